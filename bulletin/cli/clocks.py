@@ -26,7 +26,7 @@ REFRESH_SECONDS: Final = 1.0
 _STATES: Final = {
     SyncState.NEVER: N_("not set yet"),
     SyncState.IN_STEP: N_("synchronized"),
-    SyncState.FREE: N_("no reference"),
+    SyncState.FREE: N_("not synchronized"),
 }
 _STANDINGS: Final = {
     RoundResult.COUNTED: N_("used"),
@@ -83,12 +83,12 @@ async def clocks(client: CommandRunner, reference: str | None, *, once: bool, wa
         if not stale_seconds:
             await client.link.sleep(REFRESH_SECONDS)
         answer = Deferred()
-    message = N_("The reference did not answer within {seconds:g} s ({endpoint}).")
+    message = N_("The reference service did not answer within {seconds:g} s ({endpoint}).")
     show.notice(message, seconds=timeout, endpoint=endpoint)
     if connection.has_wrong_key:
-        show.notice(N_("It needs the board's key file: --keys FILE"))
+        show.notice(N_("The encryption keys do not match. Pass the key file that it uses: --keys FILE"))
     else:
-        show.notice(N_("Check that it is running, or pass its address: --reference ADDRESS"))
+        show.notice(N_("Check that bulletin-reference is running, or pass its address: --reference ADDRESS"))
     return EXIT_NO_ANSWER
 
 
@@ -109,7 +109,7 @@ def _draw(show: Printer, reply: ClocksReply, stale_seconds: float, lines_drawn: 
     width = shutil.get_terminal_size().columns - 1 if terminal else None
     lines = list(format_table(reply, show.language, show.zone, width))
     if stale_seconds:
-        message = N_("The reference has not answered for {seconds:.0f} s. Last known values:")
+        message = N_("The reference service has not answered for {seconds:.0f} s. Last known values:")
         lines[0] = show.language.translate(message, seconds=stale_seconds)
     if width is not None:
         lines = [wcwidth.clip(line, 0, width) for line in lines]

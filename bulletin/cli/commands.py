@@ -221,7 +221,10 @@ async def history(client: CommandRunner, channel: str, **page: Any) -> None:
         Option(
             "with",
             TEXT,
-            N_("show your conversation with this user; --since and --before then take Lamport clock values"),
+            N_(
+                "show your conversation with this user; --since and --before then take Lamport clock "
+                "values instead of post numbers"
+            ),
         ),
         SINCE,
         BEFORE,
@@ -280,7 +283,7 @@ async def tail(
         raise UsageError(N_("this command takes at most {most} channels"), most=TAIL_CHANNELS_MAX)
     if since is not None and len(channels) > 1:
         raise UsageError(N_("--since works with one channel only"))
-    outage_hint = N_("New posts will be shown when it is back.")
+    outage_hint = N_("New posts will be shown when the board answers again.")
     monitor = OutageMonitor(client.link, client.now, client.show.notice, client.show.language, outage_hint)
     client.link.on_link_change = monitor.on_link_change
     client.every(1.0, monitor.tick)
@@ -313,7 +316,13 @@ def _raise_unless_transient(
     if isinstance(why, Unreachable):
         raise NoAnswer(write=False)
     if several:
-        client.show.notice(N_("{channel} cannot be followed."), channel=escape_controls(stream.name))
+        client.show.notice(
+            N_(
+                "Cannot follow {channel}, so the command stops. Fix the problem below, or run it again without "
+                "this channel."
+            ),
+            channel=escape_controls(stream.name),
+        )
     raise Refused(as_definite(why), "", stream.name)
 
 
@@ -360,7 +369,10 @@ async def search(host: CommandContext, words: tuple[str, ...], **options: Any) -
 @command(
     "edit",
     N_("edit a post"),
-    N_("Edits the text of a post. For a private message, use its recipient as CHANNEL."),
+    N_(
+        "Edits the text of a post. For a private message, replace CHANNEL with the name of the user you "
+        "sent it to."
+    ),
     CHANNEL,
     NUMBER,
     POST_TEXT,
@@ -375,8 +387,8 @@ async def edit(client: CommandRunner, channel: str, seq: int, text: str) -> None
     "delete",
     N_("delete a post"),
     N_(
-        "Deletes one of your posts, or anybody's if you are a moderator. For a private message, use its "
-        "recipient as CHANNEL."
+        "Deletes one of your posts, or anybody's if you are a moderator. For a private message, replace "
+        "CHANNEL with the name of the user you sent it to."
     ),
     CHANNEL,
     NUMBER,
@@ -418,8 +430,9 @@ async def react(client: CommandRunner, channel: str, seq: int, emoji: str, *, re
     "download",
     N_("download the attachments of a post"),
     N_(
-        "Downloads the attachments of a post. For a private message, use its recipient as CHANNEL. A "
-        "file is renamed if its name is unsafe or already taken."
+        "Downloads the attachments of a post. For a private message, replace CHANNEL with the name of the "
+        "user who received it (your own, if it was sent to you). A file is renamed if its name is unsafe "
+        "or already taken."
     ),
     CHANNEL,
     NUMBER,
@@ -517,7 +530,7 @@ command(
         Option(
             "reference",
             endpoint(listen=False),
-            N_("the reference's address; by default --broker, port + 5"),
+            N_("the address of the reference service; by default that of --broker, with 5 added to the port"),
             port=5560,
         ),
         attrs.evolve(KEYS, doc=N_("the board's key file, if it uses encryption")),

@@ -242,9 +242,9 @@ async def devices(host: CommandContext) -> None:
         host.show.notice(_NO_PASSWORD, user=escape_controls(host.board.user))
     for id_, device in logins.items():
         message = (
-            N_("{id} {device}, since {since}, until {until} (this one)")
+            N_("{id} {device}, logged in {since}, expires {until} (this one)")
             if device["este"]
-            else N_("{id} {device}, since {since}, until {until}")
+            else N_("{id} {device}, logged in {since}, expires {until}")
         )
         since, until = (format_time(device[when]).partition(" ")[0] for when in ("desde", "ate"))
         name = escape_controls(device["aparelho"])

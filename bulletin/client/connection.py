@@ -281,7 +281,9 @@ class BoardConnection:
         except QueueFull:
             # The dealer counts the dropped request, and the caller retries it.
             self._role.rate_limited_log.info(
-                "broker full", "A broker is not accepting requests at the moment."
+                "broker full",
+                "A broker is not accepting requests at the moment. They are retried automatically. If "
+                "this persists, check that broker and the network to it.",
             )
 
 

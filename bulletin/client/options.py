@@ -43,7 +43,7 @@ CONNECTION_OPTIONS: Final = (
     Option(
         "proxy",
         endpoints(listen=False),
-        N_("the proxy's address, for live updates; by default --broker, port + 3"),
+        N_("the proxy's address, for live updates; by default that of --broker, with 3 added to the port"),
         port=5558,
     ),
     BOARD_KEY,

@@ -10,7 +10,7 @@ from typing import Final
 
 from bulletin.transport.endpoints import EndpointError, parse_host_port
 
-USAGE: Final = "Usage: bulletin-health HOST:PORT\nChecks whether the role with this --http address is ready. Exit status 0 means yes."
+USAGE: Final = "Usage: bulletin-health HOST:PORT\nChecks whether the service with this --http address is ready. Exit status 0 means yes."
 
 
 def main(arguments: Sequence[str] | None = None) -> int:
@@ -32,5 +32,5 @@ def main(arguments: Sequence[str] | None = None) -> int:
         sys.stdout.write(f"{address} does not answer: {error}\n")
         return 1
     reason = "".join(c if c.isprintable() else " " for c in body.decode(errors="replace")).strip()
-    sys.stdout.write((reason or f"{address} is not the --http address of a role") + "\n")
+    sys.stdout.write((reason or f"{address} is not the --http address of a BulletInBoard service") + "\n")
     return 0 if head[9:12] == b"200" else 1

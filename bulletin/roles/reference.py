@@ -58,7 +58,7 @@ class Options(ProgramOptions):
 class Reference(Role):
     """Keeps the list of servers, bootstraps the cluster and synchronizes the servers' clocks."""
 
-    label = "reference"
+    label = "reference service"
 
     def __init__(self, options: Mapping[str, Any], **arguments: Any) -> None:
         super().__init__(http=options["http"], keys=options["keys"], **arguments)
@@ -95,7 +95,7 @@ class Reference(Role):
 
     def health(self) -> Health:
         if self._router is None:
-            return Health(ready=False, reason="The reference is not running.")
+            return Health(ready=False, reason="The reference service is not running.")
         status = self._coordinator.status()
         if status.cluster is None or status.waiting is not None:
             return Health(ready=True, reason=f"Ready. {status.waiting or 'There is no cluster yet.'}")
@@ -104,7 +104,7 @@ class Reference(Role):
     def samples(self) -> Iterable[Sample]:
         status = self._coordinator.status()
         clocks = self._coordinator.rounds.status(self.now())
-        known = "1 if a cluster is registered with the reference."
+        known = "1 if a cluster is registered with the reference service."
         result = "Servers by their result in the latest clock synchronization round."
         ahead = "Offset of the board's time from this machine's clock, in seconds."
         yield gauge("reference_names", "Servers that have ever registered.", status.names)
@@ -158,7 +158,7 @@ class Reference(Role):
             try:
                 self._store.write(ready.record)
             except StoreError as error:
-                shutdown.fail(self.reactor, f"reference: {error}")
+                shutdown.fail(self.reactor, f"reference service: {error}")
                 return
         for route, frame in ready.replies:
             self._router.send_to(route, frame)

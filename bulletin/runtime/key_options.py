@@ -30,7 +30,7 @@ _SHELL_SAFE_KEY: Final = re.compile(rb"[A-Za-z0-9][A-Za-z0-9.+/=@:-]*")
 """Matches public keys that need no quoting in a shell: about one in a thousand."""
 
 _KEY_FILE_TEMPLATE: Final = """\
-# The keys of a BulletInBoard. Every role of the board needs this file. Keep it secret:
+# The keys of a BulletInBoard. Every service of the board needs this file. Keep it secret:
 # anyone who has it can join the board as a server. Clients need only the public key.
 public-key = "{public}"
 secret-key = "{secret}"
@@ -85,7 +85,7 @@ def _parse_public_key(text: str) -> CurveKeys:
 KEYS: Final = Option(
     "keys",
     OptionType(lambda text: read_key_file(FILE.parse(text))),
-    "the board's key file, created by the 'keys' command; encrypts connections and admits only roles "
+    "the board's key file, created by the 'keys' command; encrypts connections and admits only services "
     "with the same keys",
 )
 """The ``--keys`` option of the board's roles, which need the secret key."""
@@ -93,7 +93,10 @@ KEYS: Final = Option(
 BOARD_KEY: Final = Option(
     "board-key",
     OptionType(_parse_public_key),
-    N_("the board's public key; enables encryption, on the ports of --broker and --proxy + 100"),
+    N_(
+        "the board's public key; encrypts the connection, and adds 100 to the ports of --broker and "
+        "--proxy (5555 becomes 5655)"
+    ),
 )
 """The ``--board-key`` option of clients, which need only the public key."""
 

@@ -46,7 +46,10 @@ def listening(name: str, peers: str, port: int) -> Option:
 HTTP: Final = Option("http", HOST_PORT, "HOST:PORT for /healthz, /readyz and /metrics")
 BROKER: Final = Option("broker", endpoints(listen=False), "addresses of the brokers", f"{TCP}127.0.0.1:5555")
 PROXY: Final = Option(
-    "proxy", endpoints(listen=False), "addresses of the proxies; by default the brokers, port + 3", port=5558
+    "proxy",
+    endpoints(listen=False),
+    "addresses of the proxies; by default those of --broker, with 3 added to each port",
+    port=5558,
 )
 
 

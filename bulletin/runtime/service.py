@@ -202,7 +202,7 @@ class Role(Service):
         for name, connection in self._watched.items():
             yield from counters("socket", connection.counters, _SOCKET_COUNTER_HELP, socket=name)
             yield gauge("socket_backlog", waiting, connection.counters.backlog, socket=name)
-        yield gauge("ready", "Whether the role is ready.", float(self.health().ready))
+        yield gauge("ready", "Whether the service is ready.", float(self.health().ready))
         yield gauge("build_info", "Always 1; the label holds the program's version.", 1, version=version())
         yield from self.samples()
 

@@ -19,8 +19,9 @@ FREE_BYTES_MIN: Final = 64 * MIB
 """A backup or restore leaves this much disk space free, because a server may need it."""
 
 DAMAGED_SERVER_MESSAGE: Final = N_(
-    "The data in {place} is damaged ({why}). Use another server's data. To repair this server, start it "
-    "with an empty directory, then use the 'replace' command."
+    "The data in {place} is damaged ({why}). Run this command again with another server's data directory. "
+    "Later, once the board is running, repair the damaged server: start it with an empty data directory, "
+    "then use the 'replace' command."
 )
 
 DAMAGED_BACKUP_MESSAGE: Final = N_(

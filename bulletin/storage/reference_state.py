@@ -59,8 +59,8 @@ class ReferenceStore:
             replace_durably(self._path, _MAGIC + hashlib.sha256(body).digest() + body)
         except OSError as error:
             raise StoreError(
-                f"{self._path} could not be written: {error.strerror}. Check the disk and its free space, then start the "
-                "reference again."
+                f"{self._path} could not be written: {error.strerror}. Check the disk and its free space, "
+                "then start bulletin-reference again."
             ) from error
 
     def close(self) -> None:
@@ -81,7 +81,7 @@ class ReferenceStore:
             and b"\n" in data[: len(_MAGIC) + 8]
         ):
             raise StoreError(
-                f"{self._path} was written by a newer version of the reference. Start that version."
+                f"{self._path} was written by a newer version of the reference service. Start that version."
             )
         body = data[len(_MAGIC) + _CHECKSUM_BYTES :]
         is_intact = data.startswith(_MAGIC + hashlib.sha256(body).digest())
@@ -91,6 +91,6 @@ class ReferenceStore:
         except ValueError:
             is_intact = False
         raise StoreError(
-            f"{self._path} is damaged. Move it away, and restart the reference while the servers are "
+            f"{self._path} is damaged. Move it away, and restart bulletin-reference while the servers are "
             "running: it rebuilds its state from them."
         )

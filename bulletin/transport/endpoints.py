@@ -81,7 +81,7 @@ def endpoint_at_offset(broker: str, port_offset: int, option: str) -> str:
     """
     prefix, _, port = broker.rpartition(":")
     if not broker.startswith(TCP) or int(port) + port_offset > 65535:
-        message = N_("cannot derive the other roles' addresses from {broker}; add {option} ADDRESS")
+        message = N_("cannot derive the other services' addresses from {broker}; add {option} ADDRESS")
         raise EndpointError(message, broker=broker, option=option)
     return f"{prefix}:{int(port) + port_offset}"
 

@@ -183,14 +183,15 @@ class ReconnectingConnection(Connection):
             and self.factory.keys is None
         ):
             message = (
-                "{endpoint} accepts only encrypted connections. Start this role with --keys or --board-key"
+                "{endpoint} accepts only encrypted connections. Start this program with --keys (a service) "
+                "or --board-key (a client)"
             )
         elif self.factory.keys is not None and (
             event == _PROTOCOL_MISMATCH or value in {errno.EPIPE, errno.ECONNRESET}
         ):
             message = (
-                "{endpoint} uses a different key than this role, or none. Start all roles with the same "
-                "--keys, and clients with the matching --board-key"
+                "{endpoint} uses a different key than this program, or none. Start all services with the "
+                "same --keys, and clients with the matching --board-key"
             )
         else:
             return
@@ -244,7 +245,7 @@ class ListeningConnection(Connection):
         if event == _HANDSHAKE_FAILED and value in _WRONG_KEY_ERRORS:
             self._log.warn(
                 "wrong key",
-                "A program with a wrong or missing key tried to connect to {endpoint}. If it is a role "
+                "A program with a wrong or missing key tried to connect to {endpoint}. If it is a service "
                 "of this board, give it the same --keys. If it is a client, correct its --board-key",
                 endpoint=endpoint.decode(),
             )

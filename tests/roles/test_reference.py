@@ -133,7 +133,7 @@ class ReferenceTests(SynchronousTestCase):
         self.patch(shutdown, "fail", lambda reactor, message: failures.append(message))
         self.patch(ReferenceStore, "write", mock.Mock(side_effect=StoreError("the disk is full.")))
         self.deliver((b"1", rank_request("a")))
-        self.assertEqual(failures, ["reference: the disk is full."])
+        self.assertEqual(failures, ["reference service: the disk is full."])
         self.assertEqual(self.sent(), [])
 
     def test_malformed_requests_are_refused(self):

@@ -34,7 +34,9 @@ FIRST_SERVER_NAME: Final = "server1"
 _FILE: Final = Argument(N_("FILE"), "file")
 
 _SERVER_NAME: Final = Option(
-    "name", NAME, N_("the server to restore as; omit it to restore a single-machine board (bulletin-board)")
+    "name",
+    NAME,
+    N_("the name for the restored server; omit it to restore a single-machine board (bulletin-board)"),
 )
 
 
@@ -224,7 +226,10 @@ def _print_next_steps(admin: Admin, *, is_single_server: bool, has_voters: bool 
     show = admin.show
     if is_single_server:
         show.say(
-            N_("Restart the reference with an empty data directory. Otherwise it rejects the new board.")
+            N_(
+                "Restart the reference service (bulletin-reference) with an empty data directory. "
+                "Otherwise it rejects the new board."
+            )
         )
     if not has_voters:
         template = N_(

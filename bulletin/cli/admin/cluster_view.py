@@ -16,12 +16,13 @@ from bulletin.i18n import Language, UserError
 from bulletin.runtime import key_options
 
 WRONG_KEYS: Final = N_(
-    "{server} and the {role} at {address} use different keys. Start all roles with the same --keys."
+    "{server} and the {role} service at {address} use different keys. Start all services with the same "
+    "--keys."
 )
 
 NO_REFERENCE: Final = N_(
-    "The reference at {address} does not answer. Start it: without it, clocks are not synchronized and "
-    "servers that change address cannot be found."
+    "The reference service at {address} does not answer. Start it (bulletin-reference): without it, clocks "
+    "are not synchronized and servers that change address cannot be found."
 )
 
 

@@ -56,15 +56,15 @@ _HTTP_ADDRESSES: Final = OptionType(
     "doctor",
     N_("diagnose problems and suggest fixes"),
     N_(
-        "Checks the servers (including disks, clocks and versions), brokers, proxies and reference. "
-        "Lists the problems and their fixes, most severe first. The exit status is 0 if there are none, "
-        "otherwise 1."
+        "Checks the servers (including disks, clocks and versions), the brokers, the proxies and the "
+        "reference service. Lists the problems and their fixes, most severe first. The exit status is 0 if "
+        "there are none, otherwise 1."
     ),
     options=(
         Option(
             "http",
             _HTTP_ADDRESSES,
-            N_("the --http addresses of other roles to check, such as the web role"),
+            N_("the --http addresses of other services to check, such as the web UI"),
         ),
     ),
 )
@@ -202,8 +202,8 @@ def _check_silent_server(cluster: ClusterView, server: ServerRow) -> Iterator[Fi
         template = N_("{server}, a learner, does not answer. Start it, unless you removed it on purpose.")
     elif any(each.answers for each in namesakes):
         template = N_(
-            "{server} is running with a new data directory, but its lost predecessor is still the "
-            "voter. Run: {command}"
+            "{server} is running with a new data directory, but its vote still belongs to the old one. To "
+            "transfer the vote, run: {command}"
         )
     else:
         template = N_(
@@ -221,9 +221,9 @@ def _check_roles(cluster: ClusterView, reports: Iterable[HealthReport]) -> Itera
         if report.name in servers:
             continue
         if not report.answers:
-            template = N_("The role {role} does not answer ({address}). Start it, or read its log.")
+            template = N_("The service {role} does not answer ({address}). Start it, or read its log.")
             if report.name == str(report.address):
-                template = N_("No role answers at {address}. Start it, or correct --http.")
+                template = N_("No service answers at {address}. Start it, or correct --http.")
             yield Finding("role_silent", report.name, template, {"address": report.address})
         elif report.problem is not None:
             yield Finding("role_not_ready", report.name, N_("{role}: {problem}"), {"problem": report.problem})
@@ -262,7 +262,8 @@ def _check_clocks(cluster: ClusterView) -> Iterator[Finding]:
         elif clock.state is not SyncState.IN_STEP and not is_new:
             template = N_(
                 "The clock of {server} is not being synchronized. Check the network between its machine "
-                "and the reference, and the reference's log."
+                "and the reference service, then read the log of bulletin-reference (logs/reference.log on "
+                "a single-machine board)."
             )
             yield Finding("clock", clock.name, template)
 
@@ -277,6 +278,7 @@ def _check_versions(roles: Iterable[HealthReport | ServerRow]) -> Iterator[Findi
             f"{version}: {', '.join(sorted(names))}" for version, names in sorted(running.items())
         )
         template = N_(
-            "Not all roles run the same version ({versions}). Finish the upgrade, and restart the outdated roles."
+            "Not all services run the same version ({versions}). Finish the upgrade, and restart the "
+            "outdated ones."
         )
         yield Finding("versions", "board", template, {"versions": versions})

@@ -31,7 +31,8 @@ async def keys(admin: Admin, file: str | None) -> None:
     template = N_("The keys are in {file}. Keep this file secret. bulletin-board uses it at its next start.")
     if file is not None:
         template = N_(
-            "The keys are in {file}. Keep this file secret. Copy it to every machine of the board, and start all roles with --keys {file}"
+            "The keys are in {file}. Keep this file secret. Copy it to every machine of the board, and "
+            "start all services with --keys {file}"
         )
     show.say(template, file=path)
     show.say(N_("Clients need the public key: --board-key {key}"), key=key_pair.public.decode())

@@ -37,7 +37,12 @@ _DESCRIPTIONS: Final = {
 )
 async def policy(admin: Admin, new_policy: str | None, code: str | None) -> None:
     if code and new_policy != POLICY_NAMES[settings.INVITE_ONLY]:
-        raise UsageError(N_("only invite takes a code, not {policy}"), policy=new_policy)
+        raise UsageError(
+            N_(
+                "the policy {policy} takes no invitation code. Leave the code out, or choose the policy invite"
+            ),
+            policy=new_policy,
+        )
     if new_policy == POLICY_NAMES[settings.INVITE_ONLY]:
         code = code or new_secret()
         await send_request(admin, SetSetting("", settings.INVITE, "", "", code))

@@ -98,7 +98,7 @@ _SERVER: Final = Argument(N_("SERVER"), "server")
 
 @command(
     "add",
-    N_("promote a new server to voter"),
+    N_("give a new server a vote, for fault tolerance"),
     N_(
         "Promotes a server to voter, so that the board tolerates more server failures. Start the new "
         "server first: it joins automatically as a learner."
@@ -112,10 +112,10 @@ async def add(admin: Admin, server: str) -> None:
 
 @command(
     "remove",
-    N_("remove a server from the voters"),
+    N_("retire a server, so that you can shut it down"),
     N_(
-        "Demotes a voter to learner, so that you can shut it down permanently. It disappears from the "
-        "server list a minute after it stops."
+        "Takes away the server's vote, so that it no longer counts towards the quorum. It keeps running as "
+        "a learner until you shut it down. It disappears from the server list a minute after it stops."
     ),
     _SERVER,
 )
@@ -131,7 +131,7 @@ async def remove(admin: Admin, server: str) -> None:
 
 @command(
     "replace",
-    N_("replace a voter with a new server"),
+    N_("replace a lost or old server with a new one"),
     N_(
         "Replaces the voter OLD with the server NEW. Start the new server first: it joins "
         "automatically, and may reuse the old name. NEW can be omitted if there is only one learner."
@@ -143,7 +143,12 @@ async def replace(admin: Admin, old: str, new: str | None) -> None:
     cluster = await inspect_cluster(admin)
     leaving = _servers_named(cluster, old)[-1]
     if not leaving.votes:
-        raise UserError(N_("{server} is not a voter, so it cannot be replaced."), server=leaving.name)
+        raise UserError(
+            N_(
+                "{server} is not a voter, so it needs no replacement. If you no longer want it, just stop it."
+            ),
+            server=leaving.name,
+        )
     others = [server for server in cluster.servers if server is not leaving and server.answers]
     if new is not None:
         candidates = [server for server in _servers_named(cluster, new)[:1] if server is not leaving]

@@ -81,7 +81,7 @@ async def run_interactive(client: CommandRunner) -> int:
     screen = open_terminal(language, locale_encoding())
     client.interrupted_status = EXIT_OK  # unsent input is saved, so an interrupt is no failure
     renderer = Renderer(client.show, initial_name or "", client.now, screen)
-    outage_hint = N_("Your messages will be sent when it is back.")
+    outage_hint = N_("Your messages will be sent when the board answers again.")
     outage_monitor = OutageMonitor(client.link, client.now, renderer.notice, language, outage_hint)
     client.link.on_link_change = outage_monitor.on_link_change
     client.every(1.0, outage_monitor.tick)

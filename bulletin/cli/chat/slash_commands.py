@@ -443,7 +443,7 @@ async def discard(session: Session) -> None:
         return
     for entry in entries:
         session.show.say(N_("Deleted: {line}"), line=session.show.summary(entry.request))
-    session.show.say(N_("The first message may already have been posted."))
+    session.show.say(N_("The first of these messages may have been posted before you deleted it."))
 
 
 # Users

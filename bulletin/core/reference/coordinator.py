@@ -352,14 +352,18 @@ class Coordinator:
             self._cluster = cluster
             self._changed = True
             self._log_messages.append(
-                f"The server {name} belongs to cluster {cluster.hex()}. From now on this reference serves only that cluster."
+                f"The server {name} belongs to cluster {cluster.hex()}. From now on this reference service "
+                "accepts only that cluster."
             )
         elif cluster != self._cluster:
-            other = f"it belongs to cluster {cluster.hex()}, and this reference serves cluster {self._cluster.hex()}"
+            other = (
+                f"it belongs to cluster {cluster.hex()}, and this reference service accepts cluster "
+                f"{self._cluster.hex()}"
+            )
             self._refuse(
                 name,
-                f"{other}. Start it with the --reference of its own board. If that board was restored "
-                "from a backup, restart the reference with an empty data directory.",
+                f"{other}. Start it with the --reference of its own board. If that board was restored from "
+                "a backup, restart bulletin-reference with an empty data directory.",
                 "cluster",
             )
 
@@ -373,7 +377,7 @@ class Coordinator:
         try:
             self._membership, self._membership_version = Membership.decode(request.membership), version
         except ValueError:
-            self._log("roster", "The list of servers cannot be read. Run the same version on all roles.")
+            self._log("roster", "The list of servers cannot be read. Run the same version of all services.")
 
     def _learn_document(self, name: str, data: bytes) -> None:
         """Adopt a server's bootstrap document if none is known yet. Refuse one that differs from the known one."""
@@ -382,7 +386,7 @@ class Coordinator:
         try:
             document = BootstrapDocument.decode(data)
         except ValueError:
-            explanation = "its list of members cannot be read. Run the same version on all roles."
+            explanation = "its list of members cannot be read. Run the same version of all services."
             self._refuse(name, explanation, "documento", Reason.NOT_DECODABLE)
         self._learn_cluster(name, document.cluster)
         if self._document is not None:
@@ -426,7 +430,7 @@ class Coordinator:
                 self._bootstrap_blocker = (
                     f"A server of cluster {self._cluster.hex()} registered, but disconnected before it "
                     "reported the other members. Start the servers of that cluster. If they no longer "
-                    "exist, stop the reference, delete its data directory, and start it again."
+                    "exist, stop bulletin-reference, delete its data directory, and start it again."
                 )
             return
         candidates = [

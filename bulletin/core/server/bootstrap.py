@@ -55,7 +55,11 @@ NAME_TAKEN: Final = N_(
     "Another server has this name, so this one can't join the board. Start it with another --name."
 )
 
-REFUSED: Final = N_("The reference rejected this server. See the reference's log for the reason.")
+REFUSED: Final = N_(
+    "The reference service rejected this server, probably because they belong to different boards. Check "
+    "the server's --reference and --data. For details, see the log of bulletin-reference "
+    "(logs/reference.log on a single-machine board)."
+)
 
 
 class Bootstrap:
@@ -171,7 +175,10 @@ class Bootstrap:
                 self.refusal = REFUSED
                 self._notices.add_rate_limited(
                     "refused",
-                    f"The reference rejected this server ({refusal.word}). See the reference's log for the reason.",
+                    f"The reference service rejected this server (error code {refusal.word}), probably "
+                    "because they belong to different boards. Check this server's --reference and --data. "
+                    "For details, see the log of bulletin-reference (logs/reference.log on a "
+                    "single-machine board).",
                     now,
                     urgent=True,
                 )
@@ -218,7 +225,8 @@ class Bootstrap:
             if encoded != self.document.encode():
                 self._notices.add_rate_limited(
                     "other cluster",
-                    "The reference belongs to another board, so this server ignores it. Check --reference.",
+                    "The reference service belongs to another board, so this server ignores it. Check "
+                    "--reference.",
                     now,
                     urgent=True,
                 )
@@ -228,7 +236,8 @@ class Bootstrap:
         except ValueError as error:
             self._notices.add_rate_limited(
                 "bad document",
-                f"This version cannot read the reference's reply ({error}). Run the same version on all roles.",
+                f"This version cannot read the reply of the reference service ({error}). Run the same "
+                "version of all services.",
                 now,
                 urgent=True,
             )
@@ -278,6 +287,7 @@ class Bootstrap:
         else:
             self._notices.add_rate_limited(
                 "no reference",
-                "The board cannot be created: the reference does not answer. Start it, or check --reference.",
+                "The board cannot be created: the reference service does not answer. Start it "
+                "(bulletin-reference), or check --reference.",
                 now,
             )

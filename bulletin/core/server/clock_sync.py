@@ -160,11 +160,11 @@ class ClockSync:
         if before is not SyncState.FREE and self._state is SyncState.FREE:
             self._notices.add_rate_limited(
                 "clock free",
-                "The reference has not synchronized this server's clock for 10 s, so the clock may "
-                "drift. Check that the reference is running.",
+                "The reference service has not synchronized this server's clock for 10 s, so the clock may "
+                "drift. Check that bulletin-reference is running.",
                 now,
             )
         elif before is SyncState.FREE and self._state is not SyncState.FREE:
             self._notices.add_rate_limited(
-                "clock in step", "Clock synchronization with the reference has resumed.", now
+                "clock in step", "Clock synchronization with the reference service has resumed.", now
             )

@@ -53,7 +53,7 @@ class ServerStatus:
             (not replica.is_caught_up, self.etcd_problem or CATCHING_UP),
             (
                 not self._clock_sync.is_settled,
-                N_("The server is waiting for the reference to synchronize its clock."),
+                N_("The server is waiting for the reference service to synchronize its clock."),
             ),
             (self._context.store.backlog > BACKLOG_BYTES_MAX, DISK_TOO_SLOW),
             (log.status().stalled, N_("The disk is not responding. Check it.")),
@@ -104,9 +104,9 @@ class ServerStatus:
         is_isolated = len(silent) == len(replica.membership.voters) - 1
         if previous != current and not bootstrap.is_reference_up(now) and is_isolated:
             return (
-                f"There is no leader: this server moved from {previous} to {current}, and the other "
-                "servers do not know the new address yet. Start the reference, so that they can "
-                "discover it."
+                f"There is no leader: this server moved from {previous} to {current}, and the other servers "
+                "do not know the new address yet. Start the reference service (bulletin-reference), so "
+                "that they can discover it."
             )
         return (
             f"There is no leader: no answer from {', '.join(silent)}. Check that they are running, and that their machines can"

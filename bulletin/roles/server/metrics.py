@@ -66,7 +66,7 @@ def server_samples(server: ServerCore, store: Store) -> Iterator[Sample]:
         (
             "server_reference_heard",
             server.bootstrap.is_reference_up(now),
-            "1 if the reference answered in the last 3 seconds.",
+            "1 if the reference service answered in the last 3 seconds.",
         ),
         ("server_session", brokers.session, "The server's current session number with the brokers."),
         (

@@ -167,7 +167,7 @@ class Options(ProgramOptions):
         Option(
             "publications",
             choice("full", "flat"),
-            "the format of publications; flat omits the duplicate of the post in 'data'",
+            "the format of live updates to subscribers; flat omits the copy of the post in the field 'data'",
             "full",
         ),
         Option("data", DIRECTORY, f"the data directory; by default {DEFAULT_DATA_DIRECTORY}"),

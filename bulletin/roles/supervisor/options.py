@@ -59,12 +59,13 @@ class Options(ProgramOptions):
         Option(
             "base-port",
             integer(1, 65_535),
-            f"the broker's port, {DEFAULT_BASE_PORT} for a new board; the other roles use the ports after it",
+            f"the broker's port, {DEFAULT_BASE_PORT} for a new board; the other services use the ports "
+            "after it",
         ),
         Option(
             "http-base-port",
             integer(1, 65_535),
-            "the broker's port for health checks and metrics; the other roles use the ports after it; "
+            "the broker's port for health checks and metrics; the other services use the ports after it; "
             "by default any free ports",
         ),
         Option(
@@ -166,7 +167,7 @@ class Options(ProgramOptions):
         except StoreBusy:
             kill = f"fuser -k {shlex.quote(str(path))}"
             shutdown.print_error(
-                f"The roles from the previous run are still stopping. To kill them now, run: {kill}"
+                f"The services from the previous run are still stopping. To kill them now, run: {kill}"
             )
             os.close(lock_file(path, wait=True))
 

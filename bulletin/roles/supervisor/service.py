@@ -184,7 +184,10 @@ class Supervisor(Service):
         self._health_loop = LoopingCall(lambda: Deferred.fromCoroutine(self._check_health()))
         self._health_loop.clock = self._reactor
         self._health_loop.start(STARTUP_CHECK_INTERVAL_SECONDS, now=False).addErrback(
-            partial(_log.failure, "The health checks ended")
+            partial(
+                _log.failure,
+                "Internal error: the services are no longer checked. Restart the board, and please report it",
+            )
         )
 
     def stopService(self) -> Deferred[None]:
@@ -220,7 +223,7 @@ class Supervisor(Service):
         leads = "There is no leader yet." if leader is None else f"{leader} is the leader."
         if leader is not None and ready == roles:
             return Health(True, f"{leads} All roles are ready now.")
-        return Health(False, f"{ready} of {roles} roles are ready. {leads}")
+        return Health(False, f"{ready} of {roles} services are ready. {leads}")
 
     def report(self, text: str) -> None:
         """Print a message and log it."""
@@ -326,7 +329,11 @@ class Supervisor(Service):
             self._write(banner.qr_code(link))
         self.report(banner.next_steps(self._options, link, addresses))
         if health.ready:
-            failed = partial(_log.failure, "Cannot set the URL of the web UI")
+            failed = partial(
+                _log.failure,
+                "Cannot set the URL of the web UI, which links to attachments and webhooks need. Set it "
+                "with the 'page' command",
+            )
             Deferred.fromCoroutine(self._update_page_setting(link.rstrip("/"))).addErrback(failed)
 
     async def _update_page_setting(self, link: str) -> None:

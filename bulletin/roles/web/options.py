@@ -62,7 +62,7 @@ class Options(ProgramOptions):
         Option(
             "reference",
             endpoint(listen=False),
-            "the reference's address, for the cluster status page",
+            "the address of the reference service, for the cluster status page",
             "tcp://127.0.0.1:5560",
         ),
         HOSTNAMES,

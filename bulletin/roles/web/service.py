@@ -55,7 +55,7 @@ class Web(Role):
     :param reference: the reference's endpoint.
     """
 
-    label: ClassVar[str] = "web"
+    label: ClassVar[str] = "web service"
 
     def __init__(
         self,
@@ -121,7 +121,7 @@ class Web(Role):
 
     def health(self) -> Health:
         if not self.running:
-            return Health(False, "The web role is stopping.")
+            return Health(False, "The web service is stopping.")
         if not self.events.board_reachable:
             return Health(False, NO_ANSWER_MESSAGE)
         return Health(True, "Ready.")
