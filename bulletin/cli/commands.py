@@ -117,7 +117,7 @@ command(
     N_("register a user, or log in"),
     N_(
         "Registers a user, or logs in. --password prompts for the password. Scripts can pass it on "
-        "standard input or in the environment variable."
+        "standard input or in BULLETIN_PASSWORD."
     ),
     USER,
     options=(

@@ -48,7 +48,7 @@ CONNECTION_OPTIONS: Final = (
     ),
     BOARD_KEY,
     Option("user", TEXT, N_("your name")),
-    Option("token", TEXT, N_("the token printed by login --password; safer as an environment variable")),
+    Option("token", TEXT, N_("the token printed by login --password; safer in BULLETIN_TOKEN")),
     Option("timeout", real(0.1, 3600), N_("request timeout, in seconds"), "5"),
 )
 

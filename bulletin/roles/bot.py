@@ -85,9 +85,7 @@ class Options(ProgramOptions):
         PROXY,
         BOARD_KEY,
         Option("name", NAME, "the bot's user name; by default derived from --seed"),
-        Option(
-            "token", TEXT, "the access token, if the user has a password; safer as an environment variable"
-        ),
+        Option("token", TEXT, "the access token, if the user has a password; safer in BULLETIN_TOKEN"),
         Option("rate", real(0, 1000), "posts per second; 0 makes the bot read-only", "1"),
         Option(
             "seed",

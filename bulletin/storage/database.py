@@ -221,7 +221,7 @@ def check_version(connection: apsw.Connection, path: Path) -> int:
     if version < OLDEST_VERSION:
         raise StoreError(
             f"{path} has a pre-release format (format {version}; this version reads {OLDEST_VERSION} to "
-            f"{SCHEMA_VERSION}). Choose another --data."
+            f"{SCHEMA_VERSION}), which cannot be upgraded. Start a new board with another --data."
         )
     if compatible > SCHEMA_VERSION:
         raise StoreError(

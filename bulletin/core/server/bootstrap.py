@@ -247,9 +247,9 @@ class Bootstrap:
         names = {member.name: member.id for member in document.members}
         if votes and names.get(self._name, self._member) != self._member:
             self._notices.add(
-                f"This server joins as a learner, because the voter {self._name} has a different data "
-                "directory. If that directory is still intact, restart this server with the right "
-                f"--data. Otherwise, run: {self._admin_command} replace {shlex.quote(self._name)}",
+                f"The board knows the server {self._name} with another data directory, so this one joins as a "
+                "learner, which cannot vote. If the previous directory is intact, restart this server with "
+                f"it as --data. Otherwise, run: {self._admin_command} replace {shlex.quote(self._name)}",
                 urgent=True,
             )
 

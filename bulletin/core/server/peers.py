@@ -108,7 +108,7 @@ class Peers:
                 self._step_down_requested_at.pop(frame.sender, None)
             return True
         self.dropped += 1
-        self._notices.add_rate_limited("foreign frame", f"Dropped a message {reason}.", now)
+        self._notices.add_rate_limited("foreign frame", f"Dropped a replication message {reason}.", now)
         return False
 
     def stepping_down(self, now: Instant) -> frozenset[bytes]:
