@@ -81,9 +81,9 @@ FILE: Final = Option(
     "file", OptionType(_parse_readable_paths, repeatable=True), N_("a file to attach; may be repeated")
 )
 _PASSWORD_FLAG: Final = OptionType(bool, flag=True)
-"""The type of ``--password``: a flag that any non-empty value turns on.
+"""The type of the ``--password`` flag, which any non-empty value turns on.
 
-Its environment variable holds the password itself, not a boolean.
+The value is not parsed as a boolean, because the flag's environment variable contains the password itself.
 """
 
 
@@ -249,7 +249,8 @@ async def _show_page(
 ) -> None:
     """Fetch and print a page of posts.
 
-    :param mixed: whether the posts come from several streams. The cursor is then a Lamport clock.
+    :param mixed: whether the posts come from several channels or inboxes. If so, ``since`` and ``before`` are
+        Lamport clock values instead of post numbers.
     """
     if since is not None and before is not None:
         raise UsageError(N_("use either --since or --before, not both"))
@@ -305,7 +306,9 @@ async def tail(
 def _raise_unless_transient(
     client: CommandRunner, event: Failed, started: Collection[Stream], *, several: bool
 ) -> None:
-    """Raise an error for a failed stream, unless the failure is transient and the stream has worked before.
+    """Raise an error for a failed read of a channel or inbox, unless the read is worth retrying.
+
+    It is worth retrying if the failure is temporary and an earlier read of that channel or inbox succeeded.
 
     :raises Refused: the board refuses to serve the channel.
     :raises NoAnswer: the first read of the channel timed out.

@@ -1,8 +1,8 @@
-"""Black-box checker for users or channels: a grow-only set that is listed in order of creation.
+"""Checks that the recorded calls that create and list user names (or channel names) are linearizable.
 
-Each name is created once, and its position in the final listing identifies that creation. A listing shows the
-names up to some creation. A reply that sees a name comes after its creation, and one that misses it comes
-before.
+Names are never removed, and are listed in order of creation, so the listing taken at the end of the test
+gives the order of all creations. Any earlier listing must match the names that existed at some moment. A call
+that sees a name is ordered after that name's creation, and a call that misses it is ordered before.
 """
 
 from collections import defaultdict
@@ -64,7 +64,7 @@ def check_names(
     listings: Iterable[Listing] = (),
     sights: Iterable[Observation] = (),
 ) -> list[Anomaly]:
-    """Return all anomalies in the history of one kind of name.
+    """Return all linearizability violations in the recorded calls about user names or channel names.
 
     :param kind: a label for reports: ``users`` or ``channels``.
     :param final: the complete listing, read after all writes had finished.
@@ -101,7 +101,10 @@ def check_names(
 def _check_creations(
     kind: str, positions: dict[str, int], registrations: Iterable[Registration], effects: list[Effect]
 ) -> list[Anomaly]:
-    """Check that some call could have created each name, and that every acknowledged name exists."""
+    """Check the final list of names against the calls that create names.
+
+    Each listed name needs a call that could have created it, and each acknowledged creation must be listed.
+    """
     calls: defaultdict[str, list[Registration]] = defaultdict(list)
     for call in registrations:
         calls[call.name].append(call)
@@ -134,9 +137,9 @@ def _check_creations(
 def _check_listing(
     kind: str, final: Sequence[str], positions: dict[str, int], listing: Listing, effects: list[Effect]
 ) -> list[Anomaly]:
-    """Check that a listing is a contiguous slice of the final listing.
+    """Check that a list of names read during the test is a contiguous slice of the list read at the end.
 
-    Unless it sets ``more``, it must end with the name that was newest at the time.
+    Unless the reply said that more names follow, it must end with the name that was newest when it was read.
     """
     what = "a listing" if listing.after is None else f"a listing after {listing.after}"
     start = 0 if listing.after is None else positions.get(listing.after)

@@ -1,4 +1,7 @@
-"""Chooses the servers that stay up for the liveness check: any quorum of intact servers must suffice."""
+"""Chooses a minimal majority of servers to keep running while a simulation checks for progress.
+
+The cluster must make progress with any majority of undamaged servers.
+"""
 
 from collections.abc import Collection, Iterable
 from random import Random
@@ -7,7 +10,7 @@ from bulletin.core.log.membership import Membership
 
 
 def has_quorum(members: Collection[bytes], memberships: Iterable[Membership]) -> bool:
-    """Return whether the members are a majority of the voters in every given membership."""
+    """Return whether ``members`` includes a majority of the voters of each of the cluster configurations."""
     return all(
         sum(voter.id in members for voter in membership.voters) > len(membership.voters) // 2
         for membership in memberships
@@ -17,9 +20,10 @@ def has_quorum(members: Collection[bytes], memberships: Iterable[Membership]) ->
 def minimal_quorum(
     running: Collection[bytes], stopped: Collection[bytes], memberships: Collection[Membership], rng: Random
 ) -> list[bytes] | None:
-    """Return a random minimal quorum, or None if the servers cannot form a quorum.
+    """Return a random majority from which no server can be removed, or None if there is no majority at all.
 
-    Running servers are preferred to stopped ones, so that the injected faults decide which are left out.
+    Stopped servers are left out before running ones, so the choice follows from the faults that were
+    injected.
     """
     quorum = [*rng.sample([*stopped], len(stopped)), *rng.sample([*running], len(running))]
     if not has_quorum(quorum, memberships):

@@ -13,7 +13,10 @@ from bulletin.core.store.errors import StoreBusy, StoreError
 LOCK_FILE: Final = "lock"
 
 LOCK_ATTEMPTS_MAX: Final = 10
-"""Locking is retried because another process may remove the parent directory at the same moment."""
+"""Maximum number of attempts to lock a directory.
+
+An attempt can fail because another process removes the parent directory at the same moment.
+"""
 
 
 def sync(path: Path) -> None:

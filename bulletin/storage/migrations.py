@@ -191,7 +191,7 @@ def _read_settings(connection: apsw.Connection, what: str) -> list[SettingRow]:
 
 
 def _migrate_to_in_place_edits(connection: apsw.Connection, *, has_edits: bool) -> None:
-    """Move edited texts into the posts' rows, and delete the rows of removed posts.
+    """Migrate an old database: write edited texts into the posts' own rows, and delete removed posts' rows.
 
     :param has_edits: whether the database has the ``amendments`` table.
     """
@@ -216,7 +216,10 @@ def _migrate_to_in_place_edits(connection: apsw.Connection, *, has_edits: bool) 
 
 
 def _drop_partial_transfer(connection: apsw.Connection) -> None:
-    """Delete the posts beyond each stream's head, which an interrupted transfer from another server left behind."""
+    """Delete the posts that are numbered above the recorded last post of their channel or inbox.
+
+    An interrupted transfer of data from another server can leave such posts behind.
+    """
     streams: Any = connection.execute(
         "SELECT number, heads.body FROM streams LEFT JOIN heads USING (number)"
     ).fetchall()

@@ -38,7 +38,7 @@ SHM_SUFFIX: Final = "-shm"
 JOURNAL_SUFFIXES: Final = (WAL_SUFFIX, SHM_SUFFIX)
 """SQLite keeps the write-ahead log and its index in files with these suffixes."""
 _OBSOLETE_FILES: Final = ("ballast", "founding")
-"""Only earlier versions used these files."""
+"""Files in a server's data directory that only earlier versions used, and that can be deleted."""
 
 _REASON_BYTES_MAX: Final = 4096
 _DISK_FULL_ERRNOS: Final = (errno.ENOSPC, errno.EDQUOT)

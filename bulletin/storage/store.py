@@ -63,22 +63,22 @@ ERASE_DELAY_SECONDS: Final = 10.0
 """Deleted texts stay in the write-ahead log for at most about this long."""
 
 CHECK_INTERVAL_SECONDS: Final = 1.0
-"""The store checks at this interval that its directory still exists, and retries a blocked checkpoint."""
+"""How often to check that the data directory still exists, and to retry a blocked SQLite checkpoint."""
 
 ROW_OVERHEAD_BYTES: Final = 512
 """A queued row counts as this many bytes of backlog, in addition to a post's text."""
 
 
 _Write = tuple[WriteBatch, int, int, Callable[[], object]]
-"""A queued write holds the rows, their last entry's term, their size and the completion callback."""
+"""A queued database write: (rows, Raft term of their last log entry, size in bytes, completion callback)."""
 
 
 @attrs.frozen
 class StoreTuning:
-    """Holds the settings that tests and benchmarks override.
+    """The store's settings that tests and benchmarks override.
 
-    :param window: the size of the deduplication window, in operations.
-    :param reserve: the number of bytes that must be free for the server to start.
+    :param window: how many recent operations are remembered in order to recognize retries.
+    :param reserve: the number of bytes that must be free on the disk for the server to start.
     :param search: whether to keep a full-text index. Without it, searches return nothing.
     """
 
@@ -129,7 +129,7 @@ class SqliteStore:
         self._erased = 0
         """The index of the last written log entry that deleted or replaced a text, or 0."""
         self._erase_at: float | None = None
-        """When deleted texts are next purged from SQLite's write-ahead log, or None if there are none."""
+        """When to next purge deleted posts' texts from SQLite's write-ahead log; None if no purge is pending."""
         self._next_check_at = 0.0
         self._snapshot_source: SnapshotSource | None = None
         self._threads: list[tuple[Worker, Callable[[], Any]]] = []
@@ -232,7 +232,7 @@ class SqliteStore:
         return opened
 
     def _refuse_unapplied_entries(self, opened: OpenedStore) -> None:
-        """Refuse to switch to etcd while the local log has entries that the tables lack."""
+        """Refuse to switch to a log in etcd while the local Raft log has entries not yet applied to the database."""
         if opened.document is None or opened.board is None:
             return
         applied_state = opened.board.applied_state
@@ -245,9 +245,9 @@ class SqliteStore:
                 )
 
     def _open_journal(self, connection: apsw.Connection, files: ClosingLogFiles) -> Journal:
-        """Open the log, and check that it continues where the tables end.
+        """Open the Raft log, and check that it continues from the last entry applied to the database.
 
-        :raises RowDamaged: the log and the tables do not match.
+        :raises RowDamaged: the log and the database do not match.
         """
         journal, old = Journal(files), load_legacy_log(connection, self._directory)
         if read_bootstrap_document(connection) is None:
@@ -268,7 +268,7 @@ class SqliteStore:
         return journal
 
     def _mark_journal_created(self, connection: apsw.Connection) -> None:
-        """Record that the journal exists, so that losing it counts as damage from now on."""
+        """Record in the database that the Raft log files exist. From now on, missing log files count as damage."""
         set_needs_new_journal(connection, needed=False)
         self._sync()
 

@@ -117,7 +117,11 @@ class ReconnectingConnection(Connection):
         self._scheduled_retries: dict[str, Any] = {}
         """Maps each endpoint to its scheduled connection attempt."""
         self._has_handshake_failed = False
-        """Whether the last handshake failed. If so, the disconnect that follows is not logged as a wrong port."""
+        """Whether the last handshake failed.
+
+        If it did, the disconnect that follows is expected, so no warning about a possibly wrong port is
+        logged.
+        """
         self.locked_out = False
         """Whether the last handshake failed because the keys differ, or because only one side has a key."""
         super().__init__(transport, connect=self._targets, **arguments)

@@ -76,7 +76,7 @@ class TextOutputTests(SynchronousTestCase):
         self.assertEqual(len(lines), 6)
         self.assertFalse([line for line in lines if "\x1b" in line])
 
-    def test_refusal_is_translated_and_warns_of_an_unknown_outcome(self):
+    def test_refusal_text_is_translated_and_adds_a_warning_if_the_request_may_have_taken_effect(self):
         refusal = Refusal(Code.NO_SUCH_CHANNEL)
         for language in (ENGLISH, PORTUGUESE):
             self.assertEqual(describe_refusal(refusal, "x", language), refusal.sentence(language.code))
@@ -127,7 +127,7 @@ class JsonOutputTests(SynchronousTestCase):
             (item["type"], item["message"], item["seq"], item["canal"]), ("channel", "o\x1bi\n", 3, "geral")
         )
 
-    def test_refusal_is_an_object_on_stdout_and_a_message_on_stderr(self):
+    def test_refusal_is_printed_as_json_on_stdout_and_as_plain_text_on_stderr(self):
         self.show.refused(Refusal(Code.TIMED_OUT), "Not in time.")
         (item,) = self.objects
         self.assertEqual((item["erro"], item["definitivo"]), ("tempo_esgotado", False))

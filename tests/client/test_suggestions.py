@@ -26,6 +26,6 @@ class SuggestionTests(SynchronousTestCase):
         self.assertIsNone(closest_match("xyzzy", ["avisos", "geral"]))
         self.assertIsNone(closest_match("x", []))
 
-    def test_names_with_the_same_initial_are_compared_first(self):
+    def test_match_with_the_same_first_letter_is_found_even_after_thousands_of_other_names(self):
         many = [f"zz{number}" for number in range(5000)]
         self.assertEqual(closest_match("geal", [*many, "geral"]), "geral")

@@ -32,12 +32,12 @@ class NamesTests(SynchronousTestCase):
         sights = [Observation("ana", 6, 7, there=True), Observation("caio", 0, 1, there=False)]
         self.assertEqual(check_names("users", ["ana", "bia", "caio"], registrations, listings, sights), [])
 
-    def test_acknowledged_or_observed_name_missing_from_the_final_listing_is_a_lost_write(self):
+    def test_name_known_to_exist_but_missing_from_the_final_name_list_is_reported_as_a_lost_write(self):
         self.assertEqual(self.kinds([], [Registration("ana", 0, 1, existing=False)]), ["lost write"])
         self.assertEqual(self.kinds([], [Registration("ana", 0)]), [])
         self.assertEqual(self.kinds([], sights=[Observation("ana", 0, 1, there=True)]), ["lost write"])
 
-    def test_name_that_no_call_created_is_an_invented_write(self):
+    def test_listed_name_that_nobody_registered_is_reported_as_an_invented_write(self):
         self.assertEqual(self.kinds(["ana"]), ["invented write"])
 
     def test_name_created_or_listed_twice_is_a_duplicate(self):
@@ -45,7 +45,7 @@ class NamesTests(SynchronousTestCase):
         self.assertEqual(self.kinds(["ana"], twice), ["duplicate"])
         self.assertEqual(self.kinds(["ana", "ana"], twice[:1]), ["duplicate"])
 
-    def test_listing_that_is_no_slice_of_the_final_one_is_a_wrong_answer(self):
+    def test_name_list_that_is_not_a_slice_of_the_final_name_list_is_reported_as_a_wrong_answer(self):
         registrations = [Registration("ana", 0), Registration("bia", 0)]
         for listing in (
             Listing(("bia",), 1, 2),
@@ -55,14 +55,14 @@ class NamesTests(SynchronousTestCase):
         ):
             self.assertEqual(self.kinds(["ana", "bia"], registrations, [listing]), ["wrong answer"], listing)
 
-    def test_read_that_misses_an_acknowledged_name_is_stale(self):
+    def test_read_that_misses_a_name_registered_earlier_is_reported_as_a_stale_read(self):
         registrations = [Registration("ana", 0, 1, existing=False)]
         self.assertEqual(self.kinds(["ana"], registrations, [Listing((), 2, 3)]), ["stale read"])
         self.assertEqual(
             self.kinds(["ana"], registrations, sights=[Observation("ana", 2, 3, there=False)]), ["stale read"]
         )
 
-    def test_read_that_shows_a_name_before_its_registration_is_a_future_read(self):
+    def test_read_that_shows_a_name_before_its_registration_began_is_reported_as_a_future_read(self):
         registrations = [Registration("ana", 2, 3, existing=False)]
         self.assertEqual(self.kinds(["ana"], registrations, [Listing(("ana",), 0, 1)]), ["future read"])
         self.assertEqual(
@@ -75,11 +75,11 @@ class NamesTests(SynchronousTestCase):
             ["future read"],
         )
 
-    def test_listing_that_shows_less_than_an_earlier_one_is_nonmonotonic(self):
+    def test_name_list_that_lacks_a_name_from_an_earlier_list_is_reported_as_nonmonotonic(self):
         listings = [Listing(("ana",), 1, 2), Listing((), 3, 4)]
         self.assertEqual(self.kinds(["ana"], [Registration("ana", 0)], listings), ["nonmonotonic"])
 
-    def test_names_whose_order_violates_real_time_are_reported_as_reordered(self):
+    def test_names_listed_in_another_order_than_they_were_registered_are_reported_as_reordered(self):
         registrations = [Registration("ana", 2, 3, existing=False), Registration("bia", 0, 1, existing=False)]
         self.assertEqual(self.kinds(["ana", "bia"], registrations), ["reordered"])
 
@@ -133,7 +133,7 @@ class CrossCheckTests(SynchronousTestCase):
         ]
         return final, registrations, listings, sights
 
-    def test_checker_agrees_with_the_exhaustive_search(self):
+    def test_check_names_agrees_with_a_brute_force_linearizability_search_on_random_histories(self):
         rng = Random(11)
         verdicts = {True: 0, False: 0}
         for _ in range(4000):

@@ -45,7 +45,7 @@ class HealthCheckTests(SynchronousTestCase):
         self.assertEqual(self.check(self.address), (1, "No broker knows this server.\n", ""))
         self.assertEqual(self.server.paths, ["/readyz"] * 2)
 
-    def test_reason_is_printed_as_one_line_without_control_characters(self):
+    def test_reason_from_the_readyz_response_is_printed_as_one_line_without_control_characters(self):
         self.patch(ReadyzHandler, "reason", b"\x1b[2Jgone\nREADY\r\n")
         self.assertEqual(self.check(self.address)[1], "[2Jgone READY\n")
 

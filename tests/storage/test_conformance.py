@@ -42,7 +42,7 @@ class Conformance:
 
     # Opening
 
-    def test_an_empty_server_keeps_its_member_id(self):
+    def test_server_without_data_keeps_its_member_id_across_a_restart(self):
         opened = self.disk.start()
         self.assertEqual((len(opened.member), opened.journal, opened.board), (16, None, None))
         self.assertEqual(self.reopen().member, opened.member)
@@ -193,7 +193,7 @@ class Conformance:
         for query in (channel("nenhum"), inbox("ana"), inbox("ana", "rui"), inbox("x", "y")):
             self.assertEqual((self.disk.page(query).posts, self.disk.page(query).more), ((), False))
 
-    def test_page_size_limit_counts_edited_texts(self):
+    def test_byte_limit_of_a_history_page_counts_the_edited_text_of_a_post_instead_of_the_original(self):
         core = self.disk.begin()
         self.disk.write(core.persist([core.login("ana"), core.channel("geral")]))
         self.disk.write(core.persist([core.post("geral", "x") for _ in range(40)]), core.apply())

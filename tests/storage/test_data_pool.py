@@ -68,7 +68,7 @@ class PoolTests(SynchronousTestCase):
         self.assertEqual(self.claim().name, "servidor-2")
         self.assertEqual(self.claim().name, "servidor-4")
 
-    def test_directories_of_members_are_claimed_before_those_of_waiting_servers_and_empty_ones(self):
+    def test_directories_with_cluster_data_are_claimed_first_then_unjoined_databases_then_empty_ones(self):
         names = [self.claim().name for _ in range(5)]
         self.release_slots(*names)
         self.create_database("servidor-2")
@@ -79,7 +79,7 @@ class PoolTests(SynchronousTestCase):
             ["servidor-4", "servidor-5", "servidor-2", "servidor-1", "servidor-3"],
         )
 
-    def test_damaged_directory_has_the_priority_of_a_member(self):
+    def test_directory_with_a_corrupt_database_is_claimed_before_those_that_never_joined_a_cluster(self):
         names = [self.claim().name for _ in range(4)]
         self.release_slots(*names)
         for name in names[1:3]:
@@ -100,8 +100,8 @@ class PoolTests(SynchronousTestCase):
             self.release_slots(seen[-1])
         self.assertEqual(seen, ["servidor-1", "servidor-2"] * 2)
 
-    def test_unusable_directory_is_skipped_and_reported_if_no_other_is_free(self):
-        """This holds whichever of its files is unusable, and no new directory is created instead."""
+    def test_unusable_directory_is_skipped_and_causes_an_error_only_if_no_other_directory_is_free(self):
+        """The unusable file may be either lock file or the database. No new directory is created as a substitute."""
         for file in (
             "servidor-1/lock",
             "servidor-1.lock",

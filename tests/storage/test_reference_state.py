@@ -38,7 +38,7 @@ class RankStoreTests(SynchronousTestCase):
         self.write_record()
         self.assertEqual(self.open()[1], RECORD)
 
-    def test_two_references_do_not_share_a_directory(self):
+    def test_second_reference_store_on_the_same_directory_raises_store_busy(self):
         self.open()
         self.assertRaises(StoreBusy, ReferenceStore(self.directory).open)
 

@@ -175,7 +175,7 @@ class FaultTests(SimulatedDiskTestCase):
         file.sync()
         self.assertEqual(self.content(nothing), {str(FILE): b"old"})
 
-    def test_flipped_bit_survives_a_power_loss(self):
+    def test_injected_bit_flip_is_still_in_the_file_after_a_power_loss(self):
         self.synced_file()
         self.disk.flip(str(FILE), 9)
         self.assertEqual(self.disk.files()[str(FILE)], b"ond")

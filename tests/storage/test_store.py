@@ -147,7 +147,7 @@ class BatchingTests(SynchronousTestCase):
         self.assertEqual(disk.failures, [])
         return self.dump(disk.directory)
 
-    def test_tables_do_not_depend_on_how_writes_are_batched(self):
+    def test_database_contents_are_the_same_however_the_writes_are_batched(self):
         first = self.run_with(1)
         self.assertEqual(len(first["operations"]), 2)
         self.assertEqual(len(first["sessions"]), 1)

@@ -41,7 +41,7 @@ class Contract:
         self.assertFalse(router.send_to((b"nobody",), b"x"))
         self.assertEqual(router.counters.dropped, 1)
 
-    async def test_dealer_queues_until_its_peer_appears_and_reports_connection_changes(self):
+    async def test_dealer_socket_queues_messages_until_connected_and_reports_connects_and_disconnects(self):
         links, heard = [], []
         dealer = self.sockets.Dealer(
             self.transport,

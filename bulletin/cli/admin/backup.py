@@ -140,7 +140,7 @@ async def rescue(admin: Admin, others: tuple[str, ...], name: str | None, *, yes
 
 
 def _print_comparison(admin: Admin, disks: list[SurvivingData], best: SurvivingData) -> None:
-    """Print what each disk holds, and what a rescue would lose."""
+    """Print what each data directory given to ``rescue`` contains, and what the rescue would lose."""
     for disk in disks:
         directory, contents, lost_entries = str(disk.directory), disk.contents, disk.unreadable_entries
         admin.print_item(
@@ -204,9 +204,11 @@ def parse_path(text: str) -> Path:
 
 
 def _first_server(data: Path, name: str | None) -> tuple[Path, str]:
-    """Return the data directory and the name of the new board's first server.
+    """Return the data directory and the name of the first server of a recovered board.
 
-    :param name: the server's name if ``data`` is its own directory, or None if ``data`` is a whole board's.
+    :param data: the directory of one server if ``name`` is given; otherwise that of the whole board, in which
+        the server gets a subdirectory.
+    :param name: the server's name, or None to use the default.
     :raises UserError: ``name`` is None and ``data`` is not empty.
     """
     if name is not None:
@@ -217,7 +219,7 @@ def _first_server(data: Path, name: str | None) -> tuple[Path, str]:
 
 
 def _print_next_steps(admin: Admin, *, is_single_server: bool, has_voters: bool = True) -> None:
-    """Print how to add servers to the recovered board, which starts with only one.
+    """Print how to add more servers to a recovered board, which starts with a single server.
 
     :param is_single_server: whether ``--data`` holds only one server instead of a whole board. The operator
         must then clear the reference's data directory separately.

@@ -115,10 +115,10 @@ def parse_line(line: str, language: Language) -> ParsedCommand | str | None:
 
 
 def split_pasted(text: str) -> list[str]:
-    """Split pasted text into separate inputs if it starts with a command; otherwise keep it whole.
+    """Split pasted text into separate inputs if it starts with a slash command; otherwise keep it whole.
 
-    If a command takes a text, the lines up to the next command belong to that text, because they may be
-    private.
+    After a command that takes a message, such as ``/msg``, all lines up to the next command are part of that
+    message. As separate inputs, the lines of a private message would be posted publicly.
     """
     if _leading_command(text) is None:
         return [text]

@@ -60,11 +60,11 @@ class PageQuery:
 
 @value
 class HistoryPage:
-    """One page of history.
+    """One page of the posts of a channel, an inbox or a private conversation.
 
-    :param posts: the posts in ascending order.
-    :param more: whether there are more posts in the query's direction.
-    :param gone: the ``seq`` of the last post that was purged from the channel, or 0.
+    :param posts: the posts, oldest first.
+    :param more: whether further posts follow this page in the direction of paging (to newer or older posts).
+    :param gone: the sequence number up to which the channel's old posts were purged, or 0 if none were.
     """
 
     posts: tuple[Post, ...]
@@ -102,9 +102,9 @@ class ConversationSide:
 
 
 def seq_range(query: PageQuery, head: int) -> SeqRange:
-    """Return the range of posts to read for a page of a channel or an inbox.
+    """Return the range of sequence numbers to read for one page of a channel or an inbox.
 
-    :param head: the ``seq`` of the stream's last post, or 0 if it has none.
+    :param head: the sequence number of the newest post in the channel or inbox, or 0 if there is none.
     """
     assert query.partner is None, "a conversation has no range of seq"
     assert query.limit > 0
@@ -170,10 +170,10 @@ def build_search_page(results: Iterator[Post], query: SearchQuery) -> HistoryPag
 
 
 def post_bytes(post: Post) -> int:
-    """Return the size that a post adds to a page: its text and names, in UTF-8 bytes.
+    """Return how many bytes a post counts towards the size limit of a page: its text and names, in UTF-8.
 
-    Reactions are not counted. They can be so large that only one post would fit, and a reader needs two per
-    page to advance, because each page repeats the last post that it has.
+    Reactions are not counted, because they can be so large that only one post would fit. A client would then
+    never advance, since each page that it requests starts with the last post that it already has.
     """
     size = len(post.message.encode()) + len(post.user.encode()) + len(post.stream.encode())
     for file in post.files:

@@ -83,7 +83,10 @@ class _FoldingTable(dict[int, str]):
 
 
 def _fold(character: str) -> str:
-    """Fold a fully decomposed character to itself, to a word separator, or to nothing."""
+    """Normalise one character for searching: keep it, turn it into a word separator, or drop it.
+
+    The character must come from Unicode-decomposed text, in which accents are separate characters.
+    """
     category = unicodedata.category(character)
     if is_blank(character):
         return " " if character.isspace() or character == _ZERO_WIDTH_SPACE else ""
@@ -161,9 +164,10 @@ def is_in_search_scope(query: SearchQuery, post: Post) -> bool:
 
 
 def scope_terms(post: Post) -> str:
-    """Return the index terms that identify a post's channel or conversation.
+    """Return the search index tokens that identify the channel or private conversation of a post.
 
-    :func:`fts_expression` uses them to filter like :func:`is_in_search_scope`, except for hidden channels.
+    :func:`fts_expression` matches these tokens to restrict a search to the requested channel or user. They
+    are not used to exclude channels that the user may not read.
     """
     if post.kind is StreamKind.INBOX:
         return f"{_PRIVATE_TERM} {_user_term(post.stream)} {_user_term(post.user)}"

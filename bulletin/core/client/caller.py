@@ -1,6 +1,7 @@
-"""Sends requests, and retries each with the same id and bytes until it is answered or times out.
+"""Sends a client's requests, and retries each one until it is answered or times out.
 
-A request thus takes effect at most once, and its outcome is known unless no broker could be reached.
+A retry has the same id and bytes as the first attempt, so a request takes effect at most once. The client
+learns whether it took effect, unless no broker could be reached.
 """
 
 from collections.abc import Callable
@@ -42,9 +43,10 @@ CallOutcome = replies.Result | Refusal | Unreachable
 
 @attrs.frozen
 class FinishedCall:
-    """The final result of a request.
+    """The final result of a request, after all retries.
 
-    :param outcome: the result or refusal. A refusal is definite only if no attempt can still take effect.
+    :param outcome: the result or refusal. A refusal has ``definite`` set only if it is certain that no
+        attempt can still take effect.
     :param message: the server's error message for a refusal; otherwise empty.
     """
 
@@ -202,7 +204,10 @@ class Caller:
                 self._attempt(call, now)
 
     def _check_id(self, id_: str) -> Refusal | None:
-        """Return a refusal if a new request cannot use this id now, or None."""
+        """Check the id chosen for a new request. Return None if it is usable, and otherwise a refusal.
+
+        An id is unusable if a pending request has it, or if this client would later generate the same id.
+        """
         if id_ in self._calls:
             return Refusal(Code.TIMED_OUT)  # a later retry with the same id returns the outcome
         session, _, number = id_.partition(":")

@@ -33,17 +33,18 @@ PAGE_BATCHES: Final = 256
 """Maximum number of batches read in one request."""
 
 LATE_AFTER_ENTRIES: Final = DEDUP_WINDOW_OPERATIONS // ENTRY_COMMANDS_MAX
-"""A batch is *late* if this many entries lie between it and the last entry that its proposer knew.
+"""How many log entries may overtake a batch of commands on its way to etcd before it counts as *late*.
 
-All servers ignore late batches. etcd may apply a write long after the server has given up on it. By then its
-commands may have left the deduplication window, and would be applied again. Never change this number: all
-servers of a cluster must agree on it, and logs outlive upgrades.
+The count starts at the last entry that the sending server knew. All servers ignore late batches: etcd may
+apply a write long after the sender has given up on it, when the commands may no longer be recognized as
+duplicates and would be applied twice. Never change this number: all servers of a cluster must agree on it,
+and logs outlive upgrades.
 """
 
 BATCH_FORMAT: Final = 2
-"""The format version of new batches. A server stops when it reads a batch of a newer format.
+"""The version of the format in which batches of commands are written to etcd.
 
-In format 1, each command was preceded by a key.
+A server stops when it reads a batch with a higher version. In version 1, each command was preceded by a key.
 """
 
 NEWER_VERSION_MESSAGE: Final = (
@@ -57,13 +58,13 @@ Json = dict[str, Any]
 
 @value
 class LogStart:
-    """The value of the key ``board``, which says where the log in etcd starts.
+    """The value of the etcd key ``board``, which records where the log in etcd starts.
 
-    :param document: the encoded bootstrap document.
-    :param base: the term of the last entry before the log moved to etcd. A later entry's term is this plus
-        the revision of its batch.
-    :param index: entries up to this index were never in etcd, or have been trimmed.
-    :param revision: the etcd revision at which the key was last written, or 0 if it is not written yet.
+    :param document: the encoded bootstrap document, which describes the initial cluster.
+    :param base: the Raft term of the last entry before the log moved to etcd. The term of each later entry is
+        ``base`` plus the etcd revision (etcd's global write counter) at which the entry was written.
+    :param index: entries up to this index were never in etcd, or have been deleted from it.
+    :param revision: the etcd revision at which this key was last written, or 0 if it is not written yet.
     """
 
     document: bytes
@@ -79,10 +80,10 @@ class LogStart:
 
 @value
 class Batch:
-    """A batch of commands, stored as one key under ``log/``.
+    """Commands that a server wrote to etcd together, as one key under ``log/``.
 
-    :param revision: the etcd revision at which it was written, which determines its place in the log.
-    :param seen: the last index that its proposer knew.
+    :param revision: the value of etcd's global write counter for this key. It orders the batches in the log.
+    :param seen: the index of the last log entry that the server knew when it sent the batch.
     """
 
     revision: int
@@ -92,7 +93,10 @@ class Batch:
     body: bytes
 
     def is_late(self, last: int) -> bool:
-        """Return whether this batch must be ignored if it follows entry ``last``; see :data:`LATE_AFTER_ENTRIES`."""
+        """Return whether this batch reached etcd so late that it must be ignored; see :data:`LATE_AFTER_ENTRIES`.
+
+        :param last: the index of the log entry just before this batch.
+        """
         return last - self.seen >= LATE_AFTER_ENTRIES
 
 
@@ -120,10 +124,11 @@ class EtcdKeys:
     # The log
 
     def bootstrap(self, log_start: LogStart) -> Json:
-        """Build a transaction that creates the log. If one exists, it reads the log's start and the live servers.
+        """Build an etcd transaction that creates the board's log, unless it already exists.
 
-        The first entry is a membership without voters. Once a server has stored it, its data directory
-        records that the log is in etcd.
+        If the log exists, the transaction instead reads where the log starts and which servers are live. The
+        first entry of a new log is a Raft membership without voters. Storing that entry marks a server's data
+        directory as belonging to a board whose log is in etcd.
         """
         first_entry = bytes((EntryKind.MEMBERSHIP, 1)) + Membership(()).encode()
         return {
@@ -145,7 +150,7 @@ class EtcdKeys:
         }
 
     def barrier(self) -> Json:
-        """Build a read barrier: a transaction that reads the latest batch's revision and the log's start.
+        """Build the etcd transaction that precedes a linearizable read, to learn where the log ends and starts.
 
         It includes a write, because linearizable reads are occasionally stale in etcd 3.4.20 to 3.4.41, 3.5.0
         to 3.5.27 and 3.6.0 to 3.6.8.
@@ -153,11 +158,12 @@ class EtcdKeys:
         return {"success": [self._put("read"), self._range("head"), self._range("board")]}
 
     def page(self, last: int, revision: int) -> Json:
-        """Build a transaction that reads the log's start and the next page of batches.
+        """Build an etcd transaction that reads where the log starts, and the next page of command batches.
 
-        :param last: the last index that this server has. Later batches have a SEEN above ``last - LATE_AFTER_ENTRIES``, or
-            are late.
-        :param revision: the revision of the first batch to read.
+        :param last: the index of the last log entry that this server has. Each batch's key contains the last
+            index that its sender knew. Keys below ``last - LATE_AFTER_ENTRIES`` are skipped, since those
+            batches are either already read or too late to be applied.
+        :param revision: the etcd revision (global write counter) of the first batch to read.
         """
         batches = self._range(
             f"log/{max(0, last - LATE_AFTER_ENTRIES):016x}/",
@@ -182,7 +188,11 @@ class EtcdKeys:
         }
 
     def trim(self, known: LogStart, index: int) -> Json:
-        """Build a transaction that trims the log up to ``index``, if the log's start is still ``known``."""
+        """Build an etcd transaction that discards the log entries up to ``index``.
+
+        :param known: the start of the log as this server last read it. If that has changed, nothing is
+            discarded.
+        """
         new_start = LogStart(known.document, known.base, index)
         trimmed_range = {
             "key": self._key("log/"),
@@ -194,13 +204,17 @@ class EtcdKeys:
         }
 
     def read_at_revision(self, revision: int) -> Json:
-        """Build a request that reads a key at an old revision. It fails if that revision has been compacted."""
+        """Build a request that tests whether etcd still has its history back to ``revision``.
+
+        The request reads a key as it was at that revision, which fails if etcd has compacted the revision
+        away.
+        """
         return {"key": self._key("board"), "revision": str(revision)}
 
     # The servers
 
     def poll(self) -> Json:
-        """Build a transaction that reads the live servers, the latest batch's revision and the log's start."""
+        """Build an etcd transaction that reads which servers are live, and where the log ends and starts."""
         servers = self._range("servers/", range_end=self._key("servers0"))
         return {"success": [servers, self._range("head"), self._range("board")]}
 
@@ -235,7 +249,10 @@ def log_start_of(response: Json, position: int) -> LogStart | None:
 
 
 def head_of(response: Json) -> int:
-    """Return the latest batch's revision, or 0, from the response to a barrier or a poll."""
+    """Return the etcd revision of the last write to the log, or 0 if there has been none.
+
+    :param response: etcd's response to :meth:`EtcdKeys.barrier` or :meth:`EtcdKeys.poll`.
+    """
     return max((int(kv["mod_revision"]) for kv in kvs_of(response, 1)), default=0)
 
 
@@ -253,7 +270,9 @@ def batches_of(kvs: Iterable[Json]) -> Iterator[Batch]:
 
 
 def live_servers_in(response: Json, position: int) -> dict[Member, int]:
-    """Return the live servers, oldest first, each with the last index that it no longer needs.
+    """Return the live servers that an etcd response lists, in the order in which they registered.
+
+    Each server comes with the log index up to which that server no longer needs the entries.
 
     Servers whose keys have an unknown format are skipped.
     """

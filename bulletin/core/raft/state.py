@@ -14,9 +14,10 @@ from bulletin.core.raft.write_ahead_log import Journal
 
 
 class RaftState(ABC):
-    """A node's log, term, commit index and membership, and its means of sending messages.
+    """A Raft node's log, term, commit index and membership, and its methods for sending messages.
 
-    This is the base of :class:`~bulletin.core.raft.node.Node`, and all that a leader sees of its node.
+    :class:`~bulletin.core.raft.node.Node` extends this class. The code for the leader role accesses the node
+    only through what is defined here.
     """
 
     def __init__(
@@ -101,6 +102,9 @@ class RaftState(ABC):
             self._memberships.append((index, Membership.decode(data[1:])))
 
     def advance_commit(self, committed: int) -> None:
-        """Advance the commit index, but not past the synced entries: the tables must never be ahead of the log."""
+        """Advance the commit index, but not past the entries that are synced to this server's disk.
+
+        Committed entries are applied to the database, which must never be ahead of the log on disk.
+        """
         self._leader_commit = max(self._leader_commit, committed)
         self.commit = max(self.commit, min(self._leader_commit, self._synced_match))

@@ -93,7 +93,10 @@ class Coordinator:
         self._membership = Membership(()) if self._document is None else Membership.initial(self._document)
         """The cluster's membership, as the leader last reported it."""
         self._membership_version = (0, 0)
-        """The leader's term and commit index when it last reported the membership, to detect stale reports."""
+        """The Raft term and commit index of the heartbeat that last reported the cluster's membership.
+
+        A report with a lower pair is outdated, and is ignored.
+        """
         self._changed = False
         self._clock = clock
         self._rng = rng
@@ -255,9 +258,9 @@ class Coordinator:
         return max(self._ranks.values(), default=0) + 1
 
     def _may_replace(self, holder: Registration, request: RankRequest) -> bool:
-        """Return whether a server may take over a name that is registered with a different data directory.
+        """Return whether a registering server may take over a name from a server with another data directory.
 
-        The server is told the name's rank even if it may not.
+        Even if the answer is no, the registering server is told the rank that belongs to the name.
         """
         name = request.user
         if not holder.is_alive(self._now):
@@ -293,9 +296,10 @@ class Coordinator:
         return HeartbeatReply(True, self._document_for(request.member))
 
     def _document_for(self, member: bytes | None) -> bytes | None:
-        """Return the encoded bootstrap document, or None if there is none yet or the server has no id.
+        """Return the encoded bootstrap document (the description of the initial cluster) to send to a server.
 
-        Only third-party servers have no id.
+        Return None if no cluster has been bootstrapped yet, or if ``member`` is None, which means that the
+        server is a third-party implementation without a member id.
         """
         return None if member is None or self._document is None else self._document.encode()
 
@@ -368,7 +372,10 @@ class Coordinator:
             )
 
     def _learn_membership(self, request: HeartbeatRequest) -> None:
-        """Adopt the membership in a heartbeat, unless it is stale: a former leader may still report its own."""
+        """Store the cluster membership that a leader's heartbeat reports, unless a newer one is already known.
+
+        A deposed leader may still be reporting an outdated membership.
+        """
         if request.membership is None or request.log is None or request.cluster != self._cluster:
             return
         version = request.log.term, request.log.commit

@@ -13,7 +13,7 @@ from bulletin.core.wire.reference import HEARTBEAT_TIMEOUT_SECONDS, HeartbeatReq
 
 @attrs.define
 class Registration:
-    """A server that has requested its rank since the reference started.
+    """What the reference service knows about a server that has registered since the service started.
 
     :param heard_at: when it last sent anything, in monotonic seconds.
     :param heartbeats: the number of heartbeats that it has sent.
@@ -33,7 +33,7 @@ class Registration:
 
     @property
     def is_empty(self) -> bool:
-        """Whether the server is waiting for a bootstrap document."""
+        """Whether the server has no data yet, and is waiting to be told which cluster it belongs to."""
         has_data = self.request.document or (self.last_heartbeat and self.last_heartbeat.cluster)
         return self.member is not None and not has_data
 
@@ -43,7 +43,10 @@ class Registration:
 
 
 def bootstrap_blocker(candidates: Sequence[RankRequest]) -> str | None:
-    """Return why these empty servers, sorted by rank, can't bootstrap a cluster yet, or None if they can."""
+    """Return the reason why a new cluster cannot be formed yet, or None if it can.
+
+    :param candidates: the registration requests of the servers that have no data, sorted by rank.
+    """
     if not candidates:
         return "No server has registered yet. Start the servers."
     expect = candidates[0].expect

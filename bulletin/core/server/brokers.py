@@ -16,7 +16,7 @@ from bulletin.core.wire.broker import (
 )
 
 PAUSE_TIMEOUT_SECONDS: Final = HEARTBEAT_TIMEOUT_SECONDS
-"""After a process pause of this length, the brokers have reassigned the server's requests to other servers."""
+"""If the server process is suspended this long, it assumes that brokers have sent its requests elsewhere."""
 
 Stamp = Callable[[], tuple[int, float]]
 """Returns the Lamport clock and the timestamp for an outgoing message."""
@@ -47,7 +47,11 @@ class Brokers:
         return sum(now.monotonic - heard < HEARTBEAT_TIMEOUT_SECONDS for heard in self._heard_at)
 
     def renew_session(self) -> None:
-        """Start a new session. Late requests from the old one are dropped, because other servers have them by now."""
+        """Increment the session number that this server announces to the brokers.
+
+        Requests that still arrive with the old number are dropped, since the brokers have by now resent them
+        to other servers.
+        """
         self.session += 1
         self._heartbeat_sent_at = float("-inf")
 
@@ -76,7 +80,7 @@ class Brokers:
         return number is not None and now.monotonic - self._heard_at[number] < HEARTBEAT_TIMEOUT_SECONDS
 
     def reply(self, reply: ForwardedReply) -> None:
-        """Queue a reply for the broker that sent the request, even if the request came through a peer."""
+        """Queue a reply for the broker where the request originated, even if another server relayed the request."""
         number = self._numbers.get(reply.id[:BROKER_ID_BYTES])
         if number is not None:
             self._replies[number].append(reply)

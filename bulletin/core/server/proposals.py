@@ -45,10 +45,13 @@ class Proposals:
         self.queued: list[tuple[Request, bytes]] = []
         """The commands for the next log entry, each with its request."""
         self.in_flight: dict[Hashable, Sequence[Request]] = {}
-        """The requests of each proposed entry, one per command, by the entry's ticket."""
+        """The requests that wait for a proposed log entry to be applied, one per command in the entry.
+
+        The key is the identifier that ``Log.propose`` returned for the entry.
+        """
 
     def propose(self, log: Log) -> None:
-        """Append the queued commands to the log, as far as it accepts them."""
+        """Append the queued commands to the log in batches, stopping at the first batch that the log refuses."""
         queued, self.queued = self.queued, []
         start = 0
         for batch in split_batch([command for _, command in queued], ENTRY_BYTES_MAX) if queued else ():
@@ -60,7 +63,7 @@ class Proposals:
         self.queued = queued[start:]
 
     def complete(self, request: Request, outcome: Outcome, board: StateMachine, now: Instant) -> None:
-        """Queue the publication and the result of a command that this server proposed and has now applied."""
+        """Finish a request whose command this server has now applied: notify subscribers and pass on the result."""
         post, settings, operation = outcome.post, board.settings, request.operation
         if post is not None:
             is_hidden = settings.has_restrictions and is_read_restricted(settings, post.kind, post.stream)

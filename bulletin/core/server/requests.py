@@ -103,7 +103,7 @@ class RequestCounts:
 
 
 class Requests:
-    """Authenticates requests, decides their steps, and encodes their replies.
+    """Decodes and authenticates client requests, decides what I/O each one needs, and encodes the replies.
 
     :param lamport: this server's logical clock.
     :param time: this server's synchronized physical clock.
@@ -141,7 +141,7 @@ class Requests:
         return Request(raw.id, raw.attempt, now.monotonic + left, incoming, incoming.request)
 
     def begin(self, request: Request, now: Instant) -> Step[Any] | Result | Refusal:
-        """Return the first step of a request, or its result if it needs no step."""
+        """Start handling a request. Return the first I/O operation that it needs, or its result if it needs none."""
         operation, incoming, board = request.operation, request.incoming, self.board
         if isinstance(operation, Refusal):
             return operation
@@ -174,10 +174,11 @@ class Requests:
             return refusal.as_value()
 
     def reply(self, request: Request, result: Result | Refusal, now: Instant) -> wire.ForwardedReply:
-        """Encode the reply for the broker.
+        """Encode the result of a request as a reply to the broker.
 
-        ``RETRY_ELSEWHERE`` asks the broker to try another server, and to pass the refusal to the client if there is
-        none. Retries are safe because an operation takes effect once, however many servers propose it.
+        Some temporary refusals are marked ``RETRY_ELSEWHERE``: the broker then tries another server, and
+        passes the refusal to the client only if no server is left. Such retries are safe, because an
+        operation takes effect once, however many servers propose it.
         """
         header, counts = request.incoming.header, self.counts
         clock, timestamp = self._lamport.tick(), self._time.read(now)
@@ -194,10 +195,10 @@ class Requests:
         return wire.ForwardedReply(request.id, request.attempt, status, body)
 
     def _adjust_refusal(self, request: Request, refusal: Refusal) -> Refusal:
-        """Adapt a refusal to what the caller may read.
+        """Adjust the details of a refusal to the user's read permissions.
 
-        A suggestion that would reveal a private channel is removed. Readers of an archived channel are told
-        that it is archived.
+        A suggested similar name is removed if it would reveal a private channel. If a write is forbidden in
+        an archived channel that the user may read, the refusal gives archiving as the reason.
         """
         if self.board is None:
             return refusal
@@ -259,7 +260,7 @@ class Requests:
         *,
         deduplicate: bool = True,
     ) -> Propose:
-        """Build the step that proposes the command for a write.
+        """Encode a write request as a command, and return the instruction to append that command to the log.
 
         :param deduplicate: whether the command carries the request's id, so that the state machine recognizes
             retries.
@@ -348,7 +349,11 @@ class Requests:
     async def _change_post(
         self, request: Request, operation: EditPost | React, board: StateMachine
     ) -> Result:
-        """Edit, delete or react to a post. It is read first, because only the tables know its author and whether it still exists."""
+        """Edit, delete or react to a post.
+
+        The post is read from the database first, because its author and whether it still exists are not kept
+        in memory.
+        """
         kind = StreamKind.INBOX if operation.inbox else StreamKind.CHANNEL
         query = PageQuery(kind, operation.stream, None, operation.seq - 1, None, 1)
         id_ = request.incoming.header.id
@@ -434,4 +439,7 @@ _PLAIN_WRITES: Final[dict[type, Callable[[Any], tuple[CommandKind, str, str, Pay
         WebhookChange(operation.webhook),
     ),
 }
-"""The single-step writes. Each function returns the kind, target, text and payload of the command."""
+"""For each type of write that needs no preparatory I/O, a function that gives the fields of its command.
+
+The fields are the kind, the target, the text and the payload.
+"""

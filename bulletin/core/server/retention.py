@@ -26,7 +26,7 @@ REMOVAL_BATCH_POSTS: Final = 2000
 """The maximum number of posts removed by one command, so that other requests are not delayed."""
 
 STEP_TIMEOUT_SECONDS: Final = 3.0
-"""The timeout for each step of a scan."""
+"""The timeout for each read or write that is made while scanning the channels for expired posts."""
 
 CLOCK_STABLE_SECONDS: Final = 600.0
 """Nothing is removed by age until the clock has run this long without a jump. A machine may boot with its clock a month ahead, and NTP takes a moment to correct it."""

@@ -25,7 +25,10 @@ HEARTBEAT_INTERVAL_SECONDS: Final = 0.4
 """The interval between heartbeats."""
 
 HEARTBEAT_TIMEOUT_SECONDS: Final = 1.0
-"""Silence after which a broker considers a server dead. A server that stalls this long starts a new session."""
+"""A broker considers a server dead after this long without a heartbeat from it.
+
+A server that was stalled this long therefore drops its pending requests and announces a new session number.
+"""
 
 ID_BYTES: Final = 16
 BROKER_ID_BYTES: Final = 8
@@ -57,7 +60,9 @@ class ForwardedRequest(NamedTuple):
 
 
 class ForwardedReply(NamedTuple):
-    """A server's reply to one attempt. It may come from another server than the one that got the request.
+    """A server's reply to a request that a broker forwarded.
+
+    The replying server need not be the one to which the broker sent the request.
 
     :param body: the reply for the client, in the client's envelope and encoding.
     """
@@ -155,7 +160,11 @@ class BrokerHeartbeat:
 
 @value
 class Requests:
-    """A batch of requests for one session of a server."""
+    """A batch of client requests from a broker to a server.
+
+    :param session: the session number from the server's heartbeat. The server drops the batch if its number
+        has changed since.
+    """
 
     session: Annotated[int, _SESSION]
     requests: Annotated[

@@ -1,4 +1,4 @@
-"""A run of the board tier: its phases, and the wiring of the cluster to the faults and the checks."""
+"""Runs one simulation of a whole board (servers, brokers and clients), with injected faults and checks."""
 
 from random import Random
 from unittest.mock import patch
@@ -17,7 +17,7 @@ from bulletin.simulation.board_tier.safety import BoardSafety
 
 
 class BoardRun(BoardCluster):
-    """One run of the board tier, which injects faults and then checks recovery and all replies."""
+    """One simulation of a whole board. It injects faults, then checks recovery and every reply to a client."""
 
     faults: BoardFaults
 

@@ -17,16 +17,18 @@ KINDS: Final = (
 
 
 RIVALS_SHARE: Final = 0.2
-"""The share of runs with only the faults "rivals" and "echo".
+"""The fraction of runs whose only faults are partitioning successive leaders and replaying old messages.
 
-Raft's rarest cases need several elections in a row that no other fault disturbs.
+These are the faults "rivals" and "echo". Raft's rarest cases need several elections in a row that no other
+fault disturbs.
 """
 
 
 SNAPSHOTS_SHARE: Final = 0.1
-"""The share of runs that exercise snapshots: short logs, and few faults besides "sender_dies".
+"""The fraction of runs that are set up to exercise snapshot transfers.
 
-Under many faults, logs grow too slowly to be trimmed.
+In these runs, servers keep few log entries, and the main fault is crashing a server that sends a snapshot.
+Other faults are rare, because under many faults logs grow too slowly to be trimmed.
 """
 
 
@@ -34,7 +36,7 @@ REQUIRED_EVENTS: Final = (
     *("copied", "reads", "joined", "votes_changed", "left", "refused", "outdated", "far", "lead"),
     *("restored", "kept_out", "replaced", "damage_found", "quorum_lost"),
 )
-"""Events that must occur in a campaign of a few hundred seeds."""
+"""Events that must each occur at least once in a few hundred simulation runs, as a check of coverage."""
 
 
 @attrs.frozen

@@ -1,4 +1,4 @@
-"""A run of the log tier: its phases, and the wiring of the cluster to the faults and the checks."""
+"""Runs one simulation of the replicated log alone, with injected faults and checks."""
 
 from functools import partial
 from random import Random
@@ -16,7 +16,7 @@ from bulletin.simulation.log_tier.server import RaftServer
 
 
 class LogRun(LogCluster):
-    """One run of the log tier, which injects faults and then checks that the cluster recovers."""
+    """One simulation of the replicated log alone. It injects faults, then checks that the cluster recovers."""
 
     faults: LogFaults
 

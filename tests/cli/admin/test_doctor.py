@@ -75,8 +75,8 @@ class FindingTests(SynchronousTestCase):
     def test_server_with_the_wrong_keys_is_reported_first(self):
         self.assertEqual(self.findings(local=[state(broker=None)])[0], ("wrong_key", "a"))
 
-    def test_inspection_reports_wrong_keys_if_they_keep_the_only_local_server_from_joining(self):
-        """The server can't join, so there is no cluster to inspect."""
+    def test_inspect_cluster_raises_wrong_keys_error_if_the_only_local_server_has_mismatched_keys(self):
+        """With the wrong encryption keys the server cannot join, so there is no cluster to inspect."""
 
         async def states_here(_admin):
             return [state(broker=None) | {"servers": [], "reason": "no board yet"}]
@@ -87,19 +87,19 @@ class FindingTests(SynchronousTestCase):
         ).value
         self.assertEqual(error.template, cluster_view.WRONG_KEYS)
 
-    def test_learners_are_reported_as_lacking_a_vote_if_there_are_too_few_voters(self):
+    def test_non_voting_servers_get_a_no_vote_finding_if_the_cluster_has_too_few_voters(self):
         """A restored board has one voter, and servers that join it are learners."""
         servers = [attrs.evolve(server, votes=server.leads) for server in SERVERS]
         self.assertEqual(self.findings(servers), [("no_vote", "b"), ("no_vote", "c")])
         self.assertEqual(self.findings(SERVERS[:1]), [])
 
-    def test_dead_server_is_reported_as_silent_until_its_replacement_is_a_voter(self):
+    def test_dead_server_gets_a_server_silent_finding_until_its_replacement_becomes_a_voter(self):
         new = attrs.evolve(SERVERS[1], member="new", votes=False)
         self.assertEqual(self.findings([*servers_with("b", answers=False), new]), [("server_silent", "b")])
         replaced = [*servers_with("b", answers=False, votes=False), attrs.evolve(new, votes=True)]
         self.assertEqual(self.findings(replaced), [])
 
-    def test_local_server_that_cannot_join_is_reported_once(self):
+    def test_local_server_that_cannot_join_the_cluster_gets_a_single_server_not_ready_finding(self):
         local = [state() | {"name": "d", "ready": False, "reason": "It is alone.", "servers": []}]
         page = HealthReport("d", HostPort("h", 1), answers=True, problem="It is alone.")
         self.assertEqual(self.findings(local=local, reports=[page]), [("server_not_ready", "d")])
@@ -135,13 +135,13 @@ class FindingTests(SynchronousTestCase):
                 self.findings(self.inspect_cluster({"a": 0.0, "b": 9.0}, [row])), [("server_silent", "b")]
             )
 
-    def test_missing_leader_is_reported_first(self):
+    def test_no_leader_finding_is_listed_before_the_findings_about_silent_servers(self):
         servers = [attrs.evolve(server, leads=False, answers=server.name == "b") for server in SERVERS]
         self.assertEqual(
             self.findings(servers), [("no_leader", "board"), ("server_silent", "a"), ("server_silent", "c")]
         )
 
-    def test_never_synchronized_clock_is_reported_only_if_its_probe_timed_out(self):
+    def test_never_synchronized_clock_is_a_finding_only_if_the_server_answered_a_time_query_too_slowly(self):
         for standing, expected in (
             (None, []),
             (RoundResult.COUNTED, []),
@@ -170,7 +170,7 @@ class FindingTests(SynchronousTestCase):
         for message in (NO_BROKER, NO_ANSWER_MESSAGE, DISK_TOO_SLOW, NAME_TAKEN):
             self.assertNotEqual(Language("pt").translate(message), message)
 
-    def test_missing_broker_is_reported_instead_of_the_server_problems_that_it_causes(self):
+    def test_broker_that_is_down_is_reported_instead_of_the_servers_that_cannot_reach_it(self):
         servers = servers_with("b", problem=NO_BROKER)
         self.assertEqual(self.findings(servers), [("server_not_ready", "b")])
         local = [state(broker=False)]

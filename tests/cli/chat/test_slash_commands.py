@@ -149,8 +149,8 @@ class EditAndDeleteTests(AuthenticatedTestCase):
         self.assertEqual(self.board.posts[GERAL][0].message, "2 vezes")
         self.assertEqual(self.screen.prefilled, ["/edit #2 Bom dia"])
 
-    def test_edit_with_an_ambiguous_number_changes_nothing_and_suggests_a_command_for_each_meaning(self):
-        """The number may refer to a post, or be the start of the new text."""
+    def test_ambiguous_edit_command_changes_nothing_and_suggests_two_unambiguous_commands(self):
+        """In ``/edit 1 Nova hora``, the 1 may be the number of a post or the start of the new text."""
         self.type("dois", seconds=1)
         for line in (
             "/edit 1 Nova hora",
@@ -178,7 +178,7 @@ class EditAndDeleteTests(AuthenticatedTestCase):
             self.type(f"/edit {text}", seconds=1)
             self.assertEqual(self.board.posts[GERAL][1].message, text)
 
-    def test_prefilled_edit_of_a_private_message_leaves_channel_posts_unchanged(self):
+    def test_edit_without_arguments_after_a_private_message_edits_that_message_and_no_channel_post(self):
         self.type("/msg bob 1 quilo", "/edit", seconds=1)
         (prefilled,) = self.screen.prefilled
         self.type(prefilled + " e meio", seconds=1)
@@ -290,7 +290,7 @@ class ModerationTests(AuthenticatedTestCase):
         self.assertEqual(len(self.errors), 4)
         self.assertIn("bob", self.errors[0])
 
-    def test_muted_user_is_told_the_end_time_unless_banned(self):
+    def test_muted_user_is_told_when_the_mute_ends_but_a_banned_user_gets_no_end_time(self):
         for until, notice_count in ((WALL_TIME + 7200, 1), (WALL_TIME + BAN_SECONDS, 0)):
             self.board.settings[MUTED, "geral", "ana"] = until
             self.type("oi", seconds=1)
@@ -326,7 +326,7 @@ class ReadMarkerTests(AuthenticatedTestCase):
         self.type("/status", seconds=11)
         self.assertEqual(self.markers(), {"geral": 2, "bob": 1})
 
-    def test_posts_shown_after_the_last_input_are_shown_again_in_the_next_session(self):
+    def test_posts_that_arrive_after_the_user_last_typed_are_shown_again_in_the_next_session(self):
         self.type("oi", seconds=11)
         self.publish("geral", "três")
         self.pass_time(11)
@@ -400,7 +400,7 @@ class PresenceAndDisplayTests(SessionTestCase):
     def publish_heartbeats(self, *users):
         self.sockets.publish(*(write(Presence(user, 9, WALL_TIME)) for user in users))
 
-    def test_who_lists_users_with_a_recent_heartbeat_and_recent_authors(self):
+    def test_who_command_lists_users_who_are_online_and_users_who_posted_recently(self):
         self.begin()
         self.pass_time(2 * PRESENCE_INTERVAL_SECONDS + 1)
         self.assertEqual(self.board.present, ["ana"] * 3)
@@ -415,7 +415,7 @@ class PresenceAndDisplayTests(SessionTestCase):
         self.type("/join geral", "/quem", seconds=1)
         self.assertTrue(any(line.startswith("bob ") for line in self.lines))  # a recent author
 
-    def test_newcomer_triggers_one_early_heartbeat(self):
+    def test_session_sends_one_extra_presence_heartbeat_when_another_user_comes_online(self):
         self.begin()
         self.pass_time(5)
         for _ in range(2):

@@ -8,7 +8,7 @@ from bulletin.core.log.interface import OFFSET_BITS, index_of, position_of
 
 class PositionTests(SynchronousTestCase):
     @given(st.integers(1, 2**47 - 1), st.integers(1, 2**OFFSET_BITS - 1))
-    def test_position_maps_back_to_its_entry_index_and_sorts_before_positions_of_the_next_entry(
+    def test_command_position_encodes_its_log_entry_index_and_sorts_before_the_next_entry(
         self, index, offset
     ) -> None:
         """A position also fits in 63 bits."""

@@ -68,7 +68,7 @@ class AddressesTests(SynchronousTestCase):
             [address.endpoint for address in addresses.drain_changes()], ["tcp://gama:1", "tcp://beta:1"]
         )
 
-    def test_change_of_own_address_is_recorded_but_not_reported_as_a_moved_peer(self):
+    def test_servers_own_new_address_is_stored_without_a_peer_change_or_an_operator_notice(self):
         addresses = self.make()
         self.assertEqual(addresses.endpoint(ME), "tcp://alfa:1")
         addresses.drain_changes()
@@ -76,7 +76,7 @@ class AddressesTests(SynchronousTestCase):
         self.assertEqual((addresses.endpoint(ME), addresses.drain_changes()), ("tcp://m:2", ()))
         self.assertEqual(self.notices.drain(), ())
 
-    def test_listed_server_is_ignored_if_its_id_or_name_is_wrong_or_its_endpoint_is_empty(self):
+    def test_address_from_the_reference_is_ignored_if_empty_or_if_its_server_id_or_name_is_wrong(self):
         addresses = self.make()
         addresses.drain_changes()
         addresses.update_from_reference(

@@ -31,7 +31,7 @@ class AuditLogTests(AccountsTestCase):
             ],
         )
 
-    def test_audit_log_omits_unauthenticated_actions_and_changes_to_a_users_own_data(self):
+    def test_audit_log_omits_actions_without_a_token_and_changes_that_users_make_to_their_own_data(self):
         self.done("publish", user="ana", channel="geral", message="um", token=self.ana)
         self.done("delete", user="ana", channel="geral", seq=1, token=self.ana)
         self.done("set", user="ana", setting="lido", which="geral", value=1, token=self.ana)

@@ -26,7 +26,7 @@ class IdentityTests(SynchronousTestCase):
     def test_directory_of_another_server_is_refused(self):
         self.assertIn("'s1'", check_identity(OPENED, "s2"))
 
-    def test_directory_of_a_server_that_joined_after_bootstrap_is_refused_under_another_name(self):
+    def test_data_directory_of_a_server_added_later_cannot_be_opened_under_another_server_name(self):
         joined = Membership.initial(DOCUMENT).with_member(Member(b"n" * 16, "s3", "tcp://127.0.0.1:3", 3))
         applied_state = attrs.evolve(BOARD.applied_state, membership=joined.encode())
         opened = OpenedStore(b"n" * 16, DOCUMENT, attrs.evolve(BOARD, applied_state=applied_state))

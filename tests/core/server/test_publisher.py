@@ -42,7 +42,7 @@ class PublisherTests(SynchronousTestCase):
         self.assertIn(b"service", body)
         self.assertEqual(self.publisher.published, 1)
 
-    def test_only_the_seq_of_a_restricted_post_is_published(self) -> None:
+    def test_secret_post_is_announced_by_channel_and_sequence_number_without_its_text(self) -> None:
         self.publisher.publish(POST, Instant(1.0, 1.0), secret=True)
         (heads,) = self.drain()
         assert isinstance(heads, Heads)
@@ -58,20 +58,20 @@ class PublisherTests(SynchronousTestCase):
         self.publisher.tick(Instant(10.0 + BEACON_INTERVAL_SECONDS, 0.0), leads=True)
         self.assertEqual([type(each) for each in self.drain()], [Heads])
 
-    def test_flat_publication_has_no_service_envelope(self) -> None:
+    def test_flat_only_publisher_sends_a_post_without_the_service_key(self) -> None:
         self.publisher = Publisher(LamportClock(), flat_only=True)
         self.publisher.publish(POST, Instant(1.0, 1.0))
         ((_, body),) = self.publisher.drain()
         self.assertNotIn(b"service", body)
 
-    def test_new_leader_announces_itself(self) -> None:
+    def test_election_announcement_carries_the_new_leaders_name_clock_and_timestamp(self) -> None:
         self.publisher.publish_election("alfa", Instant(0.0, 5.0))
         self.assertEqual(self.drain(), [Election("alfa", 1, 5.0)])
 
-    def test_stream_stream_heads_that_changed_during_a_failover_are_published_once_by_the_new_leader(
+    def test_new_leader_publishes_once_the_latest_post_numbers_recorded_during_a_slow_failover(
         self,
     ) -> None:
-        """A failover is this slow if the crashed leader had a long lease in etcd."""
+        """A failover can take the 20 seconds used here if the crashed leader had a long lease in etcd."""
         self.publisher.record_head(POST, Instant(10.0, 0.0))
         for seconds in (11.0, 15.0, 25.0):
             self.publisher.tick(Instant(seconds, 0.0), leads=False)
@@ -81,7 +81,7 @@ class PublisherTests(SynchronousTestCase):
         self.publisher.tick(Instant(30.0 + BEACON_INTERVAL_SECONDS, 7.0), leads=True)
         self.assertEqual(self.drain(), [])
 
-    def test_leader_repeats_recently_changed_stream_heads_until_they_expire(self) -> None:
+    def test_leader_republishes_the_latest_post_number_of_a_channel_for_a_limited_time(self) -> None:
         self.publisher.record_head(POST, Instant(10.0, 0.0))
         self.publisher.record_head(attrs.evolve(POST, seq=4), Instant(10.5, 0.0))
         self.publisher.tick(Instant(10.5, 7.0), leads=True)
@@ -94,14 +94,14 @@ class PublisherTests(SynchronousTestCase):
         self.publisher.tick(Instant(10.5 + RECENT_HEAD_SECONDS, 7.0), leads=True)
         self.assertEqual(self.drain(), [])
 
-    def test_follower_remembers_changed_stream_heads_in_case_it_becomes_the_leader(self) -> None:
+    def test_follower_publishes_the_latest_post_numbers_only_once_it_becomes_the_leader(self) -> None:
         self.publisher.record_head(POST, Instant(10.0, 0.0))
         self.publisher.tick(Instant(11.0, 0.0), leads=False)
         self.assertEqual(self.drain(), [])
         self.publisher.tick(Instant(11.0 + BEACON_INTERVAL_SECONDS, 0.0), leads=True)
         self.assertEqual(len(self.drain()), 1)
 
-    def test_stream_heads_are_limited_in_number_and_split_across_frames(self) -> None:
+    def test_latest_post_numbers_are_published_for_at_most_heads_max_channels_in_several_frames(self) -> None:
         for number in range(HEADS_MAX + 10):
             self.publisher.record_head(attrs.evolve(POST, stream=f"c{number}"), Instant(0.0, 0.0))
         self.publisher.tick(Instant(1.0, 0.0), leads=True)

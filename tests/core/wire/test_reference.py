@@ -111,7 +111,7 @@ class RoundTripTests(SynchronousTestCase):
             self.assertEqual(refusal_fields(read.body), refusal_fields(refusal))
             self.assertEqual(attrs.evolve(read, body=refusal), sent)
 
-    def test_reply_has_clock_and_timestamp_in_the_outer_map_too(self):
+    def test_reply_has_clock_and_timestamp_both_in_its_payload_and_at_the_top_level(self):
         reply = codec.unpack(
             encode(reference_message(RankReply(2, None), Dialect.NATIVE)),
             bytes_max=999,
@@ -139,7 +139,7 @@ class RoundTripTests(SynchronousTestCase):
         alive = reference_message(HeartbeatReply(known=True, document=None), encoding=Encoding.JSON)
         self.assertIn(b'{"status":"OK","pedido"', encode(alive))
 
-    def test_success_replies_contain_no_error_keyword_and_vice_versa(self):
+    def test_success_replies_never_contain_erro_and_refusals_never_contain_ok_or_sucesso(self):
         for body in REPLIES:
             self.assertNotIn(b"erro", encode(reference_message(body, encoding=Encoding.JSON)))
         for code in Code:
@@ -162,7 +162,7 @@ class OldClientTests(SynchronousTestCase):
         ):
             self.assertEqual(read_request(codec.pack(outer)).body, ListRequest())
 
-    def test_clock_and_timestamp_fall_back_to_the_outer_map(self):
+    def test_top_level_clock_and_timestamp_are_used_if_the_payload_has_none(self):
         read = read_request(codec.pack({"opcao": "clock", "dados": {}, "clock": 5, "timestamp": 9}))
         self.assertEqual((read.clock, read.timestamp), (5, 9.0))
 
@@ -229,7 +229,7 @@ class RefusalTests(SynchronousTestCase):
         self.assert_refused(request(user="s", x=[[[[1]]]]), Code.TOO_LARGE, reason=Reason.TOO_DEEP)
         self.assert_refused(b"\xa0" * 200_000, Code.TOO_LARGE, reason=Reason.TOO_MANY_BYTES)
 
-    def test_refused_request_keeps_its_envelope_format_encoding_nonce_and_name(self):
+    def test_decoding_an_invalid_request_still_yields_its_dialect_encoding_nonce_and_operation_name(self):
         for dialect, encoding in COMBINATIONS:
             frame = encode(
                 reference_message(RankRequest("", "", None, None, None), dialect, encoding, nonce=9)
@@ -274,7 +274,7 @@ NAMES = st.sampled_from(["rank", "list", "heartbeat", "clock", "sonda", "rodada"
 class FuzzTests(SynchronousTestCase):
     @settings(deadline=None, max_examples=150, derandomize=True)
     @given(NAMES, st.dictionaries(st.sampled_from(FIELDS), PLAIN, max_size=6), st.sampled_from(Dialect))
-    def test_arbitrary_maps_raise_only_refusals(self, name, inner, dialect):
+    def test_decoding_arbitrary_maps_raises_no_exception_other_than_refusal(self, name, inner, dialect):
         operation, data = dialect.value
         self.assert_decodes_safely(codec.pack({operation: name, data: inner}))
 
@@ -282,7 +282,9 @@ class FuzzTests(SynchronousTestCase):
     @given(
         st.binary(max_size=64), st.sampled_from(REQUESTS + REPLIES), st.sampled_from(COMBINATIONS), st.data()
     )
-    def test_arbitrary_bytes_raise_only_refusals(self, junk, body, form, data):
+    def test_decoding_random_or_corrupted_bytes_raises_no_exception_other_than_refusal(
+        self, junk, body, form, data
+    ):
         self.assert_decodes_safely(junk)
         frame = bytearray(encode(reference_message(body, *form)))
         place = data.draw(st.integers(0, len(frame) - 1))

@@ -106,11 +106,11 @@ class OperationTests(RequestsCase):
                 name, {"user": "ana", channel: "geral", message: "olá\n"}, Publish("ana", "geral", "olá\n")
             )
 
-    def test_only_boolean_true_enables_the_similar_name_check(self):
+    def test_login_checks_for_similar_user_names_only_if_the_conferir_field_is_boolean_true(self):
         for raw, careful in ((True, True), (False, False), (None, False), ("sim", False)):
             self.assert_accepted("login", {"user": "ana", "conferir": raw}, Login("ana", careful))
 
-    def test_blank_text_is_refused_in_new_posts_only(self):
+    def test_blank_text_is_refused_in_a_publish_request_but_decodes_in_an_already_stored_post(self):
         for text in (" ", "\n\t", "\u00a0", "\u200b\u2800"):
             fields = {"user": "ana", "canal": "geral", "message": text}
             self.assert_invalid("publish", fields, "message", Reason.EMPTY)
@@ -132,7 +132,7 @@ class OperationTests(RequestsCase):
         for name in ("apagar tudo", "LOGIN", "Login", " login", "opcao"):
             self.assert_refused(name, {}, Code.UNKNOWN_OPERATION)
 
-    def test_unsafe_operation_name_is_echoed_as_the_word_error(self):
+    def test_malformed_operation_name_is_replaced_by_the_word_error_in_the_reply_header(self):
         for name in ("tudo OK", "x" * 65, 5, ["login"], {"login": 1}, True):
             incoming = read(msgpack.packb({"opcao": name, "dados": {"id": "7"}}))
             self.assertEqual(incoming.header, Header(Dialect.NATIVE, Encoding.MSGPACK, "error", "7"))
@@ -161,7 +161,7 @@ class OperationTests(RequestsCase):
 
 
 class QueryDetectionTests(SynchronousTestCase):
-    def test_queries_are_distinguished_from_writes_without_decoding(self):
+    def test_may_be_query_tells_read_requests_from_writes_by_their_raw_bytes(self):
         for dialect, encoding, name in itertools.product(Dialect, Encoding, OPERATIONS_BY_NAME):
             body = encode_envelope(Header(dialect, encoding, name), {"user": "ana"}, 1, 1.0)
             is_query = OPERATIONS_BY_NAME[name].safe or name in {"presente", "present"}
@@ -195,7 +195,7 @@ class FieldTests(RequestsCase):
         self.assert_invalid("message", {"src": "ana", "message": "oi"}, "receptor", Reason.MISSING)
         self.assert_invalid("history", {}, "canal", Reason.MISSING)
 
-    def test_refusal_of_an_empty_field_names_the_alias_that_the_client_used(self):
+    def test_error_for_an_empty_field_uses_the_same_field_name_as_the_request(self):
         self.assert_invalid("login", {"user": ""}, "user", Reason.EMPTY)
         self.assert_invalid("channel", {"name": ""}, "name", Reason.EMPTY)
         self.assert_invalid(
@@ -222,7 +222,7 @@ class FieldTests(RequestsCase):
         incoming = read(msgpack.packb({"opcao": "login", "dados": {"user": b"ana"}}))
         self.assertEqual(incoming.request, Refusal(Code.INVALID_FIELD, "user", Reason.WRONG_TYPE))
 
-    def test_refusal_of_invalid_unicode_names_the_field(self):
+    def test_error_for_invalid_unicode_says_which_field_contains_it(self):
         packed = b"\x82\xa5opcao\xa5login\xa5dados\x82\xa4user\xa2\xc3\x28\xa2id\xa17"
         text = b'{"opcao":"login","dados":{"user":"\xc3\x28","id":"7"}}'
         escaped = b'{"opcao":"login","dados":{"user":"\\ud800","id":"7"}}'
@@ -359,7 +359,7 @@ class HistoryTests(RequestsCase):
             self.assert_accepted("users", {"desde": value}, ListUsers(LINEARIZABLE))
         self.assert_invalid("users", {"desde": "x" * 65}, "desde", Reason.TOO_LONG)
 
-    def test_history_accepts_reserved_names(self):
+    def test_history_can_be_requested_for_the_reserved_channel_name_servers(self):
         self.assert_accepted("history", {"canal": "servers"}, page(CHANNEL, "servers"))
 
 
@@ -389,7 +389,7 @@ class ClockTests(RequestsCase):
                 )
                 self.assertEqual((incoming.clock, incoming.request), (None, Login("ana")))
 
-    def test_clock_out_of_range_is_refused_and_not_adopted(self):
+    def test_out_of_range_lamport_clock_is_refused_and_left_out_of_the_decoded_request(self):
         for clock in (-1, CLOCK_MAX + 1, 2**63, 2**64 - 1, -(2**63)):
             incoming = self.decode_with_clock(clock)
             self.assertEqual(incoming.request, Refusal(Code.INVALID_CLOCK, "clock", Reason.OUT_OF_RANGE))
@@ -400,7 +400,7 @@ class ClockTests(RequestsCase):
             body = b'{"opcao":"login","dados":{"user":"ana","clock":%s}}' % digits.encode()
             self.assertEqual(read(body).request.code, Code.INVALID_CLOCK)
 
-    def test_clock_falls_back_to_the_outer_map(self):
+    def test_top_level_clock_is_used_only_if_the_payload_has_none(self):
         self.assertEqual(self.decode(*self.LOGIN, {"clock": 7}).clock, 7)
         self.assertEqual(self.decode_with_clock(None, clock=7).clock, 7)
         self.assertEqual(self.decode_with_clock(5, clock=7).clock, 5)
@@ -409,7 +409,7 @@ class ClockTests(RequestsCase):
             *self.LOGIN, Code.INVALID_CLOCK, "clock", Reason.OUT_OF_RANGE, outer_fields={"clock": 2**60}
         )
 
-    def test_refused_request_keeps_its_clock(self):
+    def test_lamport_clock_is_decoded_even_from_a_request_that_is_refused(self):
         self.assertEqual(self.decode("apagar", {"clock": 7}).clock, 7)
 
 
@@ -422,7 +422,7 @@ class TimestampTests(RequestsCase):
     def test_float_timestamp_is_used_as_it_is(self):
         self.assertEqual(self.decode_timestamp({"timestamp": 1_700_000_000.25}), (1_700_000_000.25, None))
 
-    def test_integer_millisecond_and_iso_timestamps_are_converted_and_the_original_is_kept(self):
+    def test_integer_millisecond_and_iso_timestamps_are_decoded_to_seconds_plus_the_original_value(self):
         for form, seconds in (
             (1_700_000_000, 1_700_000_000.0),
             (1_700_000_000_250, 1_700_000_000.25),
@@ -443,7 +443,7 @@ class TimestampTests(RequestsCase):
                 outer = {"opcao": "login", "dados": {"user": "ana", "timestamp": number}}
                 self.assertEqual(read(encode(encoding, outer)).request, Login("ana"))
 
-    def test_timestamp_falls_back_to_the_outer_map(self):
+    def test_top_level_timestamp_is_used_if_the_payload_has_no_valid_one(self):
         self.assertEqual(self.decode_timestamp({}, timestamp=1.5), (1.5, None))
         self.assertEqual(self.decode_timestamp({}, time=1.5), (1.5, None))
         self.assertEqual(self.decode_timestamp({"time": 2.5}, timestamp=1.5), (2.5, None))
@@ -484,7 +484,7 @@ class IdTests(RequestsCase):
             )
             self.assertIsNone(incoming.header.id)
 
-    def test_id_in_the_outer_map_is_ignored(self):
+    def test_request_id_is_ignored_if_it_is_at_the_top_level_instead_of_in_the_payload(self):
         self.assertIsNone(self.decode("login", {"user": "ana"}, {"id": "7"}).header.id)
 
 
@@ -511,7 +511,7 @@ class SettingTests(RequestsCase):
 
 
 class ReplicationTests(RequestsCase):
-    def test_request_that_claims_to_be_replicated_is_refused(self):
+    def test_client_request_that_sets_the_replicado_field_is_refused(self):
         for claim in (True, 1, "sim", "", 0, [], {}):
             self.assert_refused("login", {"user": "ana", "replicado": claim}, Code.REPLICATED_FORBIDDEN)
             self.assert_refused(

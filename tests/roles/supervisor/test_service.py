@@ -152,7 +152,7 @@ class SupervisorTests(SynchronousTestCase):
         self.become_ready()
         self.assertIn(str(damaged), self.output_during(STARTUP_CHECK_INTERVAL_SECONDS))
 
-    def test_banner_is_shown_after_a_timeout_and_again_when_all_roles_are_ready(self):
+    def test_startup_banner_is_shown_after_a_timeout_and_again_once_all_services_are_ready(self):
         self.assertIn("bulletin chat", self.output_during(BANNER_TIMEOUT_SECONDS))
         self.assertNotIn(ALL_READY, "\n".join(self.lines))
         self.become_ready()
@@ -221,7 +221,7 @@ class SupervisorTests(SynchronousTestCase):
         self.healths[SERVER1].callback(ready)
         self.assertFalse(self.supervisor.health().ready)
 
-    def test_page_url_is_stored_unless_an_administrator_set_a_host_name(self):
+    def test_supervisor_updates_the_stored_web_page_url_unless_that_url_has_a_host_name(self):
         for before, after in (
             ("", "http://127.0.0.1:5559"),
             ("http://192.168.1.5:5559", "http://127.0.0.1:5559"),
@@ -234,7 +234,7 @@ class SupervisorTests(SynchronousTestCase):
             self.stop()
             self.setUp()
 
-    def test_leader_change_is_reported(self):
+    def test_name_of_the_new_leader_is_printed_when_the_leader_changes(self):
         self.become_ready()
         self.output_during(STARTUP_CHECK_INTERVAL_SECONDS)
         self.become_ready(SERVER1)

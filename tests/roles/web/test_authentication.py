@@ -143,7 +143,7 @@ class EventTests(AuthenticationTestCase):
     def publish_heads(self, *heads):
         self.sockets.publish(*write_heads([Head(*head) for head in heads], 9, WALL_TIME))
 
-    def test_listeners_get_only_the_sequence_numbers_of_private_posts(self):
+    def test_event_stream_announces_a_private_post_by_sequence_number_without_its_text(self):
         self.board.write("geral", "um")
         self.board.write("segredo", "psiu")
         self.board.secret |= {SECRET, Stream(StreamKind.INBOX, "ana")}

@@ -41,7 +41,7 @@ class WebhookTests(WebTestCase):
             )
         self.assertEqual([post["user"] for post in self.board.posts()], ["alertas", "alertas"])
 
-    def test_converting_a_large_body_does_not_block_other_requests(self):
+    def test_converting_a_large_webhook_body_to_posts_does_not_block_other_requests(self):
         thread = Deferred()
         self.patch(webhooks, "deferToThread", lambda convert: thread.addCallback(lambda _: convert()))
         large = self.request(PATH, "POST", json.dumps({"text": "x " * 20_000}).encode())
@@ -51,7 +51,7 @@ class WebhookTests(WebTestCase):
         self.post_webhook()
         self.assertEqual((large.status, len(self.board.texts())), (200, 3))
 
-    def test_declared_charset_is_used(self):
+    def test_body_is_decoded_with_the_charset_in_its_content_type_header(self):
         self.post_webhook(
             '{"text": "Диск"}'.encode("koi8-r"), Content_Type="application/json; charset=koi8-r"
         )

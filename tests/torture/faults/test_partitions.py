@@ -70,12 +70,12 @@ class PartitionTests(SynchronousTestCase):
         self.assertEqual(len(links), 2)
         self.assertTrue(all(victim in link for link in links))
 
-    def test_edges_fault_cuts_the_broker_or_proxy_or_reference_off_from_servers(self):
+    def test_fault_named_edges_cuts_only_links_of_the_broker_the_proxy_or_the_reference(self):
         (edge,), links = self.cut(Edges, budget=0)
         self.assertIn(edge, {"broker", "proxy", "reference"})
         self.assertTrue(all(edge in link for link in links))
 
-    def test_no_server_is_partitioned_when_the_fault_budget_is_used_up(self):
+    def test_no_partition_is_chosen_when_no_further_server_is_allowed_to_fail(self):
         for kind in (Isolate, Halves, OneWay, Partial):
             self.assertIsNone(kind.pick(self.context, Random(1), self.context.board.roles, 0))
 
@@ -94,7 +94,7 @@ class ObstacleTests(SynchronousTestCase):
         conditions = Conditions(available, servers, etcd)
         return {name for name, kind in KINDS.items() if kind.obstacle(conditions) is None}
 
-    def test_available_faults_depend_on_where_the_log_is_stored(self):
+    def test_log_in_etcd_adds_the_etcd_faults_and_removes_those_that_target_a_majority_of_servers(self):
         """With etcd, no majority of servers is needed, and etcd itself can fail."""
         self.assertEqual(self.possible(), BUILT_IN_LOG_FAULTS)
         others = {name for name in KINDS if name.startswith("etcd-")}
@@ -102,12 +102,12 @@ class ObstacleTests(SynchronousTestCase):
             self.possible(etcd=True), (BUILT_IN_LOG_FAULTS | others) - {"majority", "full-majority"}
         )
 
-    def test_network_faults_need_namespaces(self):
+    def test_network_faults_are_unavailable_without_linux_network_namespaces(self):
         no = "there are no namespaces here"
         cut = {"isolate", "halves", "one-way", "partial", "edges", "slow"}
         self.assertEqual(self.possible(network=no, slow_links=no, mounts=no), BUILT_IN_LOG_FAULTS - cut)
 
-    def test_without_a_compiler_the_only_disk_fault_is_filling_a_mounted_file_system(self):
+    def test_disk_faults_need_a_compiler_except_disk_full_which_can_use_a_mount_instead(self):
         library_faults = {"stall", "sync-fails", "full-majority"}
         self.assertEqual(self.possible(disk_faults="no compiler"), BUILT_IN_LOG_FAULTS - library_faults)
         without = self.possible(disk_faults="no compiler", mounts="no right")

@@ -25,9 +25,9 @@ _CHARSET: Final = re.compile(
     r'charset="?(iso-8859-(?!1\b)\d+|windows-125\d|koi8-[ru]|shift_jis|euc-jp|euc-kr|gb\w+|big5)',
     re.IGNORECASE,
 )
-"""Matches the legacy charsets that a sender may declare.
+"""Matches a supported non-UTF-8 charset in the ``Content-Type`` header of a webhook request.
 
-ISO-8859-1 is left out, because on the web it means Windows-1252.
+ISO-8859-1 is not matched: on the web that label means Windows-1252, which is the fallback anyway.
 """
 
 _WINDOWS_1252: Final = {
