@@ -72,10 +72,12 @@ class OutageMonitor:
         return kind in self._failing_since
 
     def on_link_change(self, broker: int | None, up: bool) -> None:
-        """Record that a broker, or the proxies if ``broker`` is None, connected or disconnected.
+        """Record that the connection to a broker or to the proxies went up or down.
 
         A connected broker doesn't end an outage, because its servers may still be starting. Only a reply
         does.
+
+        :param broker: the broker's number, or None for the proxies.
         """
         if broker is not None:
             (self._connected_brokers.add if up else self._connected_brokers.discard)(broker)
@@ -105,7 +107,10 @@ class OutageMonitor:
         self._refusal = why
 
     def tick(self) -> None:
-        """Probe an unavailable board, and report any outage that is due. Call this periodically."""
+        """Report an outage once it has lasted long enough. Call this periodically.
+
+        While the board is down, this also sends it a request to find out whether it is back.
+        """
         now = self._now().monotonic
         if not self._link.reader.streams:  # a proxy is not needed until a stream is followed
             self._failing_since[OutageKind.PROXY] = now

@@ -197,11 +197,11 @@ class CommandParser(ProgramOptions):
     def __init__(self, environment: Mapping[str, str] = os.environ, called: str = "") -> None:
         super().__init__(environment, called)
         self.uses_short_names = called == invocation.BULLETIN
-        """Whether commands go by their short names, as they do under ``bulletin``."""
+        """Whether the program was started as ``bulletin``, where commands have shorter names than in twistd."""
         self.language = Language.from_environment(environment)
         self.parameters: dict[str, Any] = {}
         self.words: Sequence[str] = ()
-        """The words that follow the command's name."""
+        """The command-line words that follow the command's name, including options."""
         self.arguments: Sequence[str] = ()
         """The words that follow the command's name, without the options."""
 
@@ -229,7 +229,10 @@ class CommandParser(ProgramOptions):
 
     @property
     def secret(self) -> str:
-        """The secret that allows editing recent posts without a password, or empty if none is stored."""
+        """The stored secret that proves authorship of recent posts, or an empty string if there is none.
+
+        It lets a user who has no password edit those posts.
+        """
         return ""
 
     def save_login(self, user: str, token: str) -> bool:
@@ -246,8 +249,8 @@ class CommandParser(ProgramOptions):
     async def run(self, host: Any) -> int:
         """Run the chosen command, and return the exit status.
 
-        :param host: the first argument of the command's coroutine. Usage errors are printed through its
-            ``show``.
+        :param host: the running program, which is passed to the command as its first argument. Usage errors
+            are printed with ``host.show``.
         """
         assert self.command is not None, "the command line has been parsed"
         try:
@@ -285,7 +288,7 @@ class CommandParser(ProgramOptions):
         return UsageError(message, command=quoted, help=self.help_command)
 
     def check(self) -> None:
-        """Set the language, and add the command's options to its keyword arguments."""
+        """Finish parsing: choose the language, and copy the command's option values into ``parameters``."""
         assert self.command is not None, "the command line has been parsed"
         self["lang"] = self["lang"] or self.language.code
         self.language = Language(self["lang"])
@@ -319,9 +322,9 @@ class CommandParser(ProgramOptions):
 
 
 def stay_in_foreground(twistd: Any) -> None:
-    """Tell twistd not to fork, and to write no pid file and no log unless one was requested.
+    """Tell twistd not to fork and to write no pid file. It writes a log only if the user asked for one.
 
-    This works because twistd evaluates its own options after those of its plugin.
+    These settings take effect because twistd evaluates its own options after those of its plugin.
     """
     twistd["nodaemon"] = True
     twistd["no_save"] = True

@@ -89,7 +89,7 @@ class NameCache:
         self.users = KnownNames()
 
     def clear(self) -> None:
-        """Forget all names, as is needed when the board has been replaced by a new one."""
+        """Forget all names. This is needed when the board was wiped and set up again at the same address."""
         for names in (self.channels, self.users):
             names.clear()
             names.cursor = None

@@ -27,7 +27,7 @@ Group access is allowed, because that is how systemd gives a service access to t
 """
 
 _SHELL_SAFE_KEY: Final = re.compile(rb"[A-Za-z0-9][A-Za-z0-9.+/=@:-]*")
-"""Matches public keys that need no quoting in a shell: about one in a thousand."""
+"""Matches public keys that need no quoting in a shell. About one in a thousand random keys matches."""
 
 _KEY_FILE_TEMPLATE: Final = """\
 # The keys of a BulletInBoard. Every service of the board needs this file. Keep it secret:

@@ -415,7 +415,10 @@ BUGS: Final = {bug.number: bug for bug in (*LOG_BUGS, *BOARD_BUGS)}
 
 
 def seeds_until_found(seeds: int, number: str) -> tuple[int, str | None]:
-    """Run seeds with a bug planted. Return how many ran, and the violated invariant or None."""
+    """Run the simulation with bug ``number`` planted, one seed after another, until a check fails.
+
+    Return the number of seeds run and the name of the violated invariant, which is None if all seeds passed.
+    """
     bug = BUGS[number]
     tier: Tier = TIERS[bug.tier]
     with bug.planted():

@@ -1,4 +1,4 @@
-"""Rebuilds the state machine from the tables, and replays log entries on it outside a running server."""
+"""Loads the state machine from a server's database and applies log entries to it, for offline tools."""
 
 from collections.abc import Sequence
 
@@ -26,13 +26,13 @@ class PostSummary:
 
 
 def summarise_posts(board: StateMachine) -> PostSummary:
-    """Summarise a board's posts."""
+    """Return the total number of posts and private messages, and the time of the latest one."""
     heads = [head for kind in (StreamKind.CHANNEL, StreamKind.INBOX) for head in board.heads(kind)]
     return PostSummary(sum(head.seq for head in heads), max((head.received for head in heads), default=0.0))
 
 
 def load_state_machine(connection: apsw.Connection) -> StateMachine:
-    """Rebuild the state machine from the tables, which must contain a bootstrap document.
+    """Rebuild the state machine from a server's database, which must record the initial cluster members.
 
     :raises RowDamaged: a row is damaged or missing.
     """
@@ -59,7 +59,7 @@ def apply_entry(board: StateMachine, entry: Entry) -> list[Outcome]:
 
 
 def replay(connection: apsw.Connection, entries: Sequence[Entry]) -> StateMachine:
-    """Apply log entries to the tables, and return the resulting state machine.
+    """Apply log entries to a server's database, and return the resulting state machine.
 
     :param connection: a read-write connection to the tables.
     :raises UnknownCommandError: an incompatible version wrote an entry.

@@ -16,7 +16,10 @@ from bulletin.torture.recording import Receipt
 
 
 def check_term_order(receipts: Iterable[Receipt]) -> list[str]:
-    """Report receipts whose terms decrease along the log, or that give one entry two terms."""
+    """Check the Raft terms in the acknowledgements of posts, and return a message for each violation.
+
+    A later log index must not have a lower term, and one index must not have two different terms.
+    """
     ordered = sorted(receipts, key=lambda receipt: (receipt.index, receipt.term))
     return [
         f"{_describe(before)} says term {before.term} at index {before.index}; {_describe(after)} says term"
@@ -27,7 +30,7 @@ def check_term_order(receipts: Iterable[Receipt]) -> list[str]:
 
 
 def mismatched_receipts(disk: DiskContents, receipts: Sequence[Receipt]) -> Iterator[tuple[Receipt, str]]:
-    """Yield each receipt that disagrees with a server's disk, with a description."""
+    """Compare the acknowledgements of posts with a server's disk, and yield (receipt, how it differs)."""
     oldest = _oldest_in_window(disk, receipts)
     for receipt in receipts:
         mismatch = _compare_with_post(disk, receipt)
@@ -64,9 +67,10 @@ def _stored_answer(disk: DiskContents, receipt: Receipt) -> tuple[int, int, int,
 
 
 def _oldest_in_window(disk: DiskContents, receipts: Sequence[Receipt]) -> float:
-    """Return the lowest log index among the receipts found in the deduplication window.
+    """Return the log index from which a server must still have the stored reply for every receipt.
 
-    All later operations must be in the window too. The result is 0 if nothing has been evicted yet.
+    A server keeps only the replies to its latest operations, to deduplicate retries. The result is the lowest
+    index of a receipt whose reply is still on disk, or 0 if no reply has been evicted yet.
     """
     if not disk.has_evicted:
         return 0

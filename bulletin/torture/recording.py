@@ -104,10 +104,10 @@ class Receipt:
 
 @attrs.frozen
 class Change:
-    """The last edit or deletion of a post that its writer requested.
+    """The latest edit or deletion that a test client requested for one of its posts.
 
     :param returned: when it was acknowledged, or infinity if its outcome is unknown.
-    :param version: see :func:`bulletin.torture.writer.version_of`.
+    :param version: a number that grows with each edit of the post; infinity for a deletion.
     :param text: the new text, or an empty string for a deletion.
     """
 
@@ -129,7 +129,7 @@ class Recording:
         self.late: list[LateCall] = []
         """The calls that missed the reply deadline, for whatever reason."""
         self.names = {kind: NameCalls() for kind in StreamKind}
-        """The calls about users and about channels."""
+        """The recorded calls that create, list or look up names: one record for users, one for channels."""
         self.receipts: list[Receipt] = []
         self.ids: dict[tuple[str, int], str] = {}
         """The id of the post at each stream and sequence number, as first seen by a client."""
@@ -138,14 +138,17 @@ class Recording:
         self.pages = 0
         """The number of pages that were verified. It is approximate, since readers count without a lock."""
         self.wrong: list[str] = []
-        """The first :data:`CONTENT_VIOLATIONS_MAX` reports of content that differs from what was written."""
+        """Descriptions of reads that returned something other than what was written.
+
+        Only the first :data:`CONTENT_VIOLATIONS_MAX` are kept.
+        """
         self.acknowledged: list[float] = []
         self.shown: defaultdict[str, defaultdict[str, list[tuple[int, str]]]] = defaultdict(
             lambda: defaultdict(list)
         )
         """The ``(seq, id)`` of each delivered post in order, by subscriber and stream."""
         self.resets: list[str] = []
-        """Reports of subscribers that saw a stream reset."""
+        """One message for each time a subscriber was told that a stream had started over. Each fails the run."""
         self.crashes: list[str] = []
         """Reports of client threads that died with an exception."""
         self.stop = threading.Event()

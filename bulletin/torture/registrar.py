@@ -12,13 +12,16 @@ from bulletin.torture.recording import Recording
 from bulletin.torture.workload_client import WorkloadClient
 
 NAMES_MAX: Final = 500
-"""The number of user names, and of channel names, that registrars cycle through."""
+"""The test clients cycle through this many user names, and as many channel names, when creating them."""
 
 LOOKUP_DISTANCE: Final = 8
-"""Lookups use names whose number is at most this far from that of the next name to be created."""
+"""How far a looked-up name may be from the next name to be created.
+
+Test names are numbered, and this is the maximum difference between the two numbers.
+"""
 
 FULL_LISTING_SHARE: Final = 0.1
-"""The share of listings that start at the first name."""
+"""The fraction of user or channel list requests that start at the beginning, not after a given name."""
 
 
 @attrs.frozen
@@ -77,7 +80,10 @@ class Registrar(WorkloadClient):
             calls.append(Registration(name, result.invoked))
 
     def list(self, operations: NameOperations) -> None:
-        """Request a listing, from the start or after a name that exists or soon will, and record it."""
+        """Request a page of user or channel names, and record the reply.
+
+        The page starts at the beginning, or after a name that was created recently or is about to be.
+        """
         after = None if self.rng.random() < FULL_LISTING_SHARE else self._nearby_name(operations)
         fields = {} if after is None else {"desde": after}
         result = self.call(f"list after {after}", operations.listing, fields, self._timeout)
@@ -107,5 +113,5 @@ class Registrar(WorkloadClient):
 
 
 def registration(name: str, invoked: float, returned: float, answer: Reply) -> Registration:
-    """Build the history record of a login or channel creation from its successful reply."""
+    """Record a successful login or channel creation, including whether the name already existed."""
     return Registration(name, invoked, returned, answer["existente"])

@@ -141,7 +141,7 @@ class Workload:
         return reply
 
     def _caller(self, number: int, resend_after: float | None) -> RawClient:
-        """Return a new client connection, which retries requests only if ``number`` is even."""
+        """Return a new connection for client ``number``. Only even-numbered clients resend unanswered requests."""
         retry_after = resend_after if number % 2 == 0 else None
         return RawClient(self.context, self.board.broker_endpoint, retry_after)
 

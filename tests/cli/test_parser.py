@@ -69,7 +69,7 @@ class ParserTests(SynchronousTestCase):
             options = self.parse("--user", "ana", command.name, *words)
             self.assertIs(options.command, command)
 
-    def test_last_value_of_a_global_option_overrides_earlier_values_and_the_environment(self):
+    def test_repeated_global_option_takes_its_last_value_and_overrides_the_environment(self):
         options = self.parse(
             "--user", "ana", "--timeout", "2", "users", "--user", "bia", "--json", BULLETIN_USER="caio"
         )
@@ -88,7 +88,7 @@ class ParserTests(SynchronousTestCase):
             options = self.parse("history", *words)
             self.assertEqual((options.parameters["channel"], options["local"]), ("geral", True))
 
-    def test_mistyped_option_after_an_argument_is_reported(self):
+    def test_mistyped_option_after_an_argument_is_a_usage_error(self):
         self.assertIn("--sicne", self.usage_error("tail", "geral", "--sicne", "3"))
 
     def test_command_options_are_read_from_environment_variables(self):
@@ -201,7 +201,7 @@ class ParserTests(SynchronousTestCase):
     def test_single_letter_options_are_rejected(self):
         self.assertIn("'-l'", self.usage_error("-l", "users"))
 
-    def test_arguments_are_decoded_with_bom_removal_newline_conversion_and_locale_fallback(self):
+    def test_arguments_are_stripped_of_byte_order_marks_and_crlf_and_may_use_the_locale_encoding(self):
         """Text that a shell substitutes from a file may have a byte order mark and CRLF line endings."""
         self.patch(text_input, "locale_encoding", lambda: "iso8859-1")
         for word in ("\ufeffolá\r\n2\r", os.fsdecode("olá\n2\n".encode("latin-1"))):
@@ -258,7 +258,7 @@ class ParserTests(SynchronousTestCase):
         self.assertIn("CHANNEL is missing", self.usage_error("create"))
         self.assertIn("TEXT is missing", self.usage_error("--user", "ana", "publish", "geral"))
 
-    def test_closed_stdin_is_reported(self):
+    def test_command_that_needs_stdin_gives_a_usage_error_if_stdin_is_closed(self):
         self.patch(sys, "stdin", None)
         self.assertIn("closed", self.usage_error("--user", "ana", "publish", "geral", "-"))
         self.assertIn("closed", self.usage_error("--user", "ana", "interactive"))

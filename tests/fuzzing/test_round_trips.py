@@ -60,12 +60,12 @@ class StorageRoundTripTests(SynchronousTestCase):
 
     @SETTINGS
     @given(strategies.rank_records())
-    def test_rank_record_round_trips(self, record):
+    def test_stored_record_of_the_reference_decodes_to_what_was_encoded(self, record):
         self.assertEqual(ReferenceRecord.decode(record.encode()), record)
 
     @SETTINGS
     @given(strategies.POSTS, st.integers(1, 2**22 - 1))
-    def test_post_rows_round_trip_and_fail_to_decode_under_another_key(self, post, number):
+    def test_stored_post_decodes_unchanged_but_counts_as_damaged_under_another_row_key(self, post, number):
         row = records.encode_post(number, post)
         key = records.post_key(number, post.seq)
         self.assertEqual(records.decode_post(post.kind, post.stream, key, row), post)

@@ -20,7 +20,7 @@ from tests.processes.bots import (
 class BotsTests(SynchronousTestCase):
     timeout = 300
 
-    def test_bot_journals_match_the_history_after_every_role_is_killed(self):
+    def test_posts_that_bots_logged_match_the_board_history_after_every_role_is_killed(self):
         with tempfile.TemporaryDirectory(prefix="bulletin-bots-") as folder:
             statistics, violations = campaign(Path(folder), count=2, rate=10.0, seconds=2.0, seed=3)
         self.assertEqual(violations, [])
@@ -73,37 +73,37 @@ class InvariantCheckTests(SynchronousTestCase):
     def test_consistent_run_has_no_violations(self):
         self.assertEqual(self.violations_text(), "")
 
-    def test_lost_acknowledged_post_is_reported(self):
+    def test_check_fails_if_an_acknowledged_post_is_missing_from_the_history(self):
         self.stored[GERAL][1]["id"] = "another"
         self.assertIn("1 of its channel posts are lost, such as ('geral', 2, 'k:2')", self.violations_text())
 
-    def test_duplicated_post_is_reported(self):
+    def test_check_fails_if_the_board_stored_a_post_twice(self):
         self.stored[GERAL].append(post(4, number=2))
         report = self.violations_text()
         self.assertIn("are not counted", report)
         self.assertIn("posts_total is 2, the history has 3", report)
         self.assertIn("not numbered 1 to 3", report)
 
-    def test_post_journaled_twice_is_reported(self):
+    def test_check_fails_if_a_bot_logged_the_same_post_twice(self):
         self.lines.append(self.lines[-1])
         self.assertIn("counted a channel post twice", self.violations_text())
 
-    def test_post_missed_by_the_reader_is_reported(self):
+    def test_check_fails_if_a_bot_never_read_a_stored_post(self):
         del self.lines[2]
         self.assertIn("it read 2; 1 missed, 0 that are not there, 0 more than once", self.violations_text())
 
-    def test_post_read_twice_is_reported(self):
+    def test_check_fails_if_a_bot_read_a_post_twice(self):
         self.lines.append(self.lines[3])
         self.assertIn("it read 4; 0 missed, 0 that are not there, 1 more than once", self.violations_text())
 
-    def test_posts_read_out_of_order_are_reported(self):
+    def test_check_fails_if_a_bot_read_posts_out_of_order(self):
         self.lines[1], self.lines[2] = self.lines[2], self.lines[1]
         self.assertIn("it read 3; 0 missed", self.violations_text())
 
-    def test_gap_in_sequence_numbers_is_reported(self):
+    def test_check_fails_if_the_sequence_numbers_of_a_channel_have_a_gap(self):
         del self.stored[GERAL][0]
         self.assertIn("its numbers have gaps", self.violations_text())
 
-    def test_clock_that_does_not_increase_is_reported(self):
+    def test_check_fails_if_the_logical_clocks_of_successive_posts_do_not_increase(self):
         self.stored[GERAL][2]["clock"] = 20
         self.assertIn("its clocks do not rise", self.violations_text())

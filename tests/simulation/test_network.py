@@ -32,7 +32,7 @@ class NetworkTests(SynchronousTestCase):
         self.time.run_until(2.0)
         self.assertEqual((len(self.arrived), self.network.lost), (2, 2))
 
-    def test_latest_arrival_is_a_time_by_which_all_packets_have_arrived(self) -> None:
+    def test_all_delayed_packets_have_arrived_by_the_time_given_by_latest_arrival(self) -> None:
         self.network.quality = NetworkQuality(straggling=1.0, straggling_delay_max=5.0)
         for _ in range(20):
             self.network.dispatch(Packet("a", "b"))

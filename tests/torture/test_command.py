@@ -57,7 +57,7 @@ class OptionsTests(SynchronousTestCase):
         for words, seconds in (([], SECONDS), (["--minutes", "3"], 180.0), (["--seconds", "9"], 9.0)):
             self.assertEqual(parser().parse_args(words).seconds, seconds)
 
-    def test_fault_that_needs_more_servers_exits_with_2(self):
+    def test_torture_exits_with_status_2_if_a_chosen_fault_needs_more_servers(self):
         done = torture("--servers", "1", "--faults", "majority")
         self.assertEqual((done.returncode, done.stdout), (2, ""))
         self.assertIn("majority", done.stderr)

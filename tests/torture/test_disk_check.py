@@ -70,13 +70,13 @@ class DiskCheckTests(SynchronousTestCase):
         self.assertEqual(len(self.receipts), 4)
         self.assertEqual(self.check(self.receipts), DiskReport(4, 2, []))
 
-    def test_post_missing_on_one_server_is_reported(self):
+    def test_check_fails_if_a_post_is_missing_on_one_server(self):
         self.change("server2", "DELETE FROM posts WHERE key = (SELECT max(key) FROM posts)")
         violations = self.check().violations
         self.assertIn("the database of server2 is damaged: the last post of geral", violations[0])
         self.assertIn("have different posts: 1 differ, such as ('geral', 4)", violations[1])
 
-    def test_corrupt_row_is_reported(self):
+    def test_check_fails_if_a_database_row_is_corrupt(self):
         self.change(
             "server1",
             "UPDATE posts SET body = CAST(body || x'00' AS BLOB) WHERE key = (SELECT min(key) FROM posts)",
@@ -84,26 +84,26 @@ class DiskCheckTests(SynchronousTestCase):
         violations = self.check().violations
         self.assertIn("the database of server1 cannot be read at the end: row", violations[0])
 
-    def test_receipt_that_disagrees_with_the_disk_is_reported(self):
+    def test_check_fails_if_the_acknowledgement_of_a_post_disagrees_with_the_disk(self):
         for change in ({"seq": 5}, {"index": 99}, {"chain": bytes(32)}, {"stream": "avisos"}, {"term": 9}):
             forged = attrs.evolve(self.receipts[-1], **change)
             violations = self.check([forged]).violations
             self.assertEqual(len(violations), 1, change)
             self.assertIn(f"the receipt of {forged.stream} {forged.seq} (d) says", violations[0])
 
-    def test_acknowledged_deletion_missing_on_disk_is_reported(self):
+    def test_check_fails_if_a_post_is_still_on_disk_after_its_deletion_was_acknowledged(self):
         change = Change(1.0, float("inf"), "")
         violations = check_disks(self.board, (), {("geral", 2): change}).violations
         self.assertEqual(len(violations), 2)
         self.assertIn("server1 has None as the text of ('geral', 2)", violations[0])
 
-    def test_setting_present_on_only_one_server_is_reported(self):
+    def test_check_fails_if_a_setting_is_stored_on_only_one_server(self):
         row = SettingRow("topico", "geral", "", "Avisos")
         self.change("server2", "INSERT INTO settings VALUES (?, ?)", setting_key(row), encode_setting(row))
         violations = self.check().violations
         self.assertIn("server2 and server1 have different settings or edits", violations)
 
-    def test_decreasing_terms_in_receipts_are_reported(self):
+    def test_check_fails_if_a_later_post_was_acknowledged_with_a_lower_raft_term(self):
         forged = attrs.evolve(self.receipts[0], term=9)
         violations = self.check([forged, *self.receipts[1:]]).violations
         self.assertEqual(len(violations), 2)
@@ -113,7 +113,7 @@ class DiskCheckTests(SynchronousTestCase):
         self.corrupt_log("server2")
         self.assertIn("the log of server2", self.check().violations[0])
 
-    def test_stored_post_missing_from_its_log_entry_is_reported(self):
+    def test_check_fails_if_a_post_is_in_the_database_but_not_in_its_log_entry(self):
         harness = SqliteHarness(self)
         builder = harness.begin()
         harness.write(builder.persist([create("@0", "geral")]), builder.apply())
@@ -123,7 +123,7 @@ class DiskCheckTests(SynchronousTestCase):
         disk = read_disk(harness.directory, "server1")
         self.assertEqual(disk.violations, ["the log of server1 lacks post a at the position of geral 1"])
 
-    def test_first_differing_log_entry_is_reported(self):
+    def test_check_names_the_first_log_entry_that_differs_between_servers(self):
         one, other = (read_disk(self.folder / name, name) for name in ("server1", "server2"))
         self.assertEqual(differences(one, other), [])
         other.entries[4] = other.entries[5] = bytes(32)

@@ -87,7 +87,7 @@ class NemesisTests(SynchronousTestCase):
         self.assertGreater(nemesis.counts["shake"], 50)
         self.assertEqual((nemesis.concurrent_max, self.context.violations), (2, []))
 
-    def test_exclusive_fault_waits_until_all_roles_are_healthy(self):
+    def test_fault_that_must_run_alone_waits_until_all_roles_are_healthy(self):
         nemesis, seen = self.make_nemesis(MinorityFault, ExclusiveFault), set()
         self.advance_by(nemesis, 300, each=lambda: seen.add(self.unready_count()))
         self.assertEqual(seen, {0, 1, 2, 5})
@@ -97,7 +97,7 @@ class NemesisTests(SynchronousTestCase):
             nemesis.counts["quake"] - (not nemesis.is_idle and self.unready_count() == 5),
         )
 
-    def test_faults_record_when_errors_and_delays_are_excused(self):
+    def test_nemesis_records_the_periods_in_which_a_fault_may_cause_client_errors_or_delays(self):
         nemesis = self.make_nemesis(MinorityFault, ExclusiveFault)
         self.advance_by(nemesis, 100)
         self.assertGreater(len(nemesis.delayed), 5)
@@ -146,7 +146,7 @@ class NemesisTests(SynchronousTestCase):
         self.assertTrue(self.servers[2].alive)
         self.assertTrue(nemesis.is_idle)
 
-    def test_role_that_exits_as_a_fault_allows_is_restarted_without_a_violation(self):
+    def test_crash_that_an_injected_fault_explains_is_no_violation_and_the_role_is_restarted(self):
         self.context.allowed_exits["server3"] = re.compile("sync failed")
         nemesis = self.make_nemesis(MinorityFault)
         self.servers[2].end(1, "server: a sync failed.")
@@ -157,7 +157,7 @@ class NemesisTests(SynchronousTestCase):
         nemesis.step(more=False)
         self.assertIn("status -11", self.context.violations[0])
 
-    def test_fault_sequence_does_not_depend_on_recovery_time(self):
+    def test_same_seed_gives_the_same_faults_even_if_a_crashed_server_must_restart_first(self):
         logs = []
         for waits in (False, True):
             self.setUp()

@@ -102,7 +102,7 @@ class ReadingTests(InprocTestCase):
             sizes.append(len(self.heard) - sum(sizes))
         self.assertEqual(sizes, [messages_per_turn, messages_per_turn, 5])
 
-    def test_end_of_reactor_turn_callback_runs_once_and_only_if_messages_arrived(self):
+    def test_turn_ended_is_called_once_after_a_burst_of_messages_and_never_without_messages(self):
         events = []
         Pull(
             self.transport,
@@ -225,7 +225,7 @@ class SendingTests(InprocTestCase):
         self.reactor.settle()
         self.assertEqual(len(self.heard), 1)
 
-    def test_message_that_arrives_during_the_end_of_reactor_turn_callback_is_still_read(self):
+    def test_message_that_arrives_while_the_turn_ended_callback_runs_is_still_read(self):
         """By then the read loop has seen EAGAIN, and a message that arrives in between is signalled only once."""
         late = []
 
@@ -377,7 +377,7 @@ class ShutdownTests(InprocTestCase):
 
 
 class OptionsTests(InprocTestCase):
-    def test_bounds_are_applied_as_socket_options(self):
+    def test_queue_limits_frame_size_limit_and_timeouts_are_set_as_zeromq_socket_options(self):
         """By default, txZMQ sets no high-water mark at all."""
         for bounds in (INTERNAL_BOUNDS, CLIENT_PORT_BOUNDS):
             router = Router(self.transport, received=ignore, bounds=bounds)
@@ -409,7 +409,7 @@ class OptionsTests(InprocTestCase):
 
 
 class NetworkTests(LoopbackTestCase):
-    async def test_frame_size_limit_applies_to_the_first_bound_endpoint(self):
+    async def test_frame_size_limit_is_set_before_binding_so_an_oversized_frame_disconnects_its_sender(self):
         """Options set after a bind do not affect that endpoint, so libzmq would accept a longer frame."""
         heard = []
         router = Router(

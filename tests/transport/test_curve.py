@@ -152,7 +152,7 @@ class ClientPortTests(CurveTestCase):
 
 
 class EncryptedEndpointTests(SynchronousTestCase):
-    def test_encrypted_endpoint_is_derived_from_the_plain_one(self):
+    def test_encrypted_endpoint_is_the_plain_port_plus_100_or_the_ipc_path_plus_a_suffix(self):
         for plain, other in (
             ("tcp://10.0.0.1:5555", "tcp://10.0.0.1:5655"),
             ("tcp://[::1]:5558", "tcp://[::1]:5658"),

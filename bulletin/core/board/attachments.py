@@ -16,7 +16,10 @@ import attrs
 from bulletin.core.limits import PIECE_BYTES
 
 _FILE_STREAM_PREFIX: Final = "\x01"
-"""The prefix of the stream names of files. It is a control character, so no other name can have it."""
+"""Each uploaded file is stored as a stream whose name starts with this prefix.
+
+It is a control character, which no user or channel name may contain.
+"""
 
 
 def file_stream_name(file: str) -> str:
@@ -63,7 +66,10 @@ class FileIndex:
         self.unattached: Final[dict[str, float]] = {}
         """The files that are not yet attached to a post, with the start times of their uploads."""
         self.evictable: Final[dict[str, set[str]]] = {}
-        """The files of each owner that may be evicted once idle: those that are unattached and not empty."""
+        """For each owner, the non-empty files that are not attached to a post.
+
+        If such a file stays unused for long enough, it may be deleted to make room for a new upload.
+        """
         self._by_post: Final[dict[tuple[str, int], list[str]]] = {}
 
     def put(self, id_: str, old: list[Any] | None, new: list[Any] | None) -> None:

@@ -56,7 +56,7 @@ class SettingsStore:
         """Whether any setting restricts users. If none does, posts skip the permission check."""
         self.files: Final = FileIndex()
         self._channels_by_title: Final[dict[str, str]] = {}
-        """Maps titles to their channels."""
+        """Maps the display title that a channel's owner has set to the channel's name."""
         self._webhook_names: Final[Counter[str]] = Counter()
         """The number of webhooks that post under each name."""
         for row in stored:
@@ -134,7 +134,10 @@ class SettingsStore:
         return user if user is not None and self.get(TOKEN, user, token)[2] > time else None
 
     def legacy_webhook_user(self, token: str) -> str | None:
-        """Return the user of a legacy webhook token, or None for any other token."""
+        """Return the user whose login token an earlier version put into a webhook URL.
+
+        Return None if ``token`` is not such a token.
+        """
         user = self._token_owners.get(token)
         return user if user is not None and self.get(TOKEN, user, token)[0] == LEGACY_WEBHOOK_DEVICE else None
 

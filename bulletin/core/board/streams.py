@@ -28,11 +28,12 @@ class _Listing:
         self.streams_max: Final = streams_max
         self.streams: Final[list[StreamHead]] = []
         self._ends: Final = array("q")
-        """The cumulative sizes of the names, so that the end of a page can be found by bisection."""
+        """The running total of the names' sizes. A binary search in it finds how many names fit on a page."""
         self.by_casefold: Final[dict[str, str]] = {}
-        """Maps a case-folded :func:`visible_form` to the first name with that form.
+        """An index for finding names that differ only in case or in invisible characters.
 
-        Names equal to their key are omitted.
+        The key is a name's case-folded :func:`visible_form`, and the value is the first name with that key. A
+        name that equals its key is not stored.
         """
 
     def add(self, stream: StreamHead) -> None:
@@ -47,7 +48,7 @@ class _Listing:
 
 
 class StreamIndex:
-    """The heads (last ``seq``) of all streams, indexed by name and by kind."""
+    """The last sequence number of every channel, inbox and file, indexed by name and by kind."""
 
     def __init__(self, users_max: int, channels_max: int, streams: Iterable[StreamHead]) -> None:
         """Restore the streams from the database.
@@ -57,7 +58,11 @@ class StreamIndex:
         self.by_name: Final[dict[str, StreamHead]] = {}
         """The streams of all kinds, by name. Only :meth:`create` adds to it."""
         self._by_visible_form: Final[dict[str, str]] = {}
-        """Maps a :func:`visible_form` to the first name with that form. Names equal to their key are omitted."""
+        """An index for finding names that look identical, such as those that differ in invisible characters.
+
+        The key is a name's :func:`visible_form`, and the value is the first name with that key. A name that
+        equals its key is not stored.
+        """
         self._listings: Final = {
             StreamKind.INBOX: _Listing(users_max),
             StreamKind.CHANNEL: _Listing(channels_max),
@@ -73,9 +78,10 @@ class StreamIndex:
                 stream.seq, stream.chain, stream.received = head.seq, head.chain, head.received
 
     def similar_name(self, kind: StreamKind, name: str) -> str | None:
-        """Return another existing name that could be confused with ``name``, or None.
+        """Return another existing name that could be confused with ``name``, or None if there is none.
 
-        A look-alike of any kind is preferred to a name of the same kind that differs only in case.
+        First look for a user or channel name that looks identical. Then look among the names of ``kind`` for
+        one that differs only in case.
         """
         visible = visible_form(name)
         for other in (visible, self._by_visible_form.get(visible)):

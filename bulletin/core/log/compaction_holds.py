@@ -6,14 +6,20 @@ from bulletin.core.limits import LOG_RETENTION_SECONDS
 
 
 class Holds:
-    """Tracks which entries each peer needs. A hold expires when its peer has been inactive for ``seconds``."""
+    """Tracks which log entries each peer still needs, to keep them from being compacted.
+
+    A peer's entries are no longer kept once it has been inactive for ``seconds``.
+    """
 
     def __init__(self, seconds: float = LOG_RETENTION_SECONDS) -> None:
         self._seconds: Final = seconds
         self._holds: dict[bytes, tuple[int, float]] = {}
 
     def hold(self, peer: bytes, index: int, active_at: float) -> None:
-        """Keep the entries after ``index`` for a peer, replacing that peer's earlier hold."""
+        """Keep the log entries after ``index`` from being compacted, because a peer still needs them.
+
+        This replaces any index that was recorded for that peer before.
+        """
         self._holds[peer] = index, active_at + self._seconds
 
     def release(self, peer: bytes) -> None:

@@ -1,4 +1,4 @@
-"""Checks the permissions of a query, and either answers it from memory or turns it into a query of the tables."""
+"""Checks the permissions of a read request, then answers it from memory or turns it into a database query."""
 
 from typing import Final
 
@@ -63,7 +63,7 @@ WEBHOOKS_LISTED_MAX: Final = 2000
 """The maximum number of webhooks in one listing, so that the reply fits into a frame."""
 
 TableQuery = PageQuery | SearchQuery
-"""A query that must be answered from the tables."""
+"""A query that cannot be answered from memory and must be run against the database."""
 
 
 class QueryResolver:
@@ -73,7 +73,10 @@ class QueryResolver:
         self._board = board
 
     def resolve(self, request: Request, query: Query, *, trusted: bool) -> TableQuery | Result:
-        """Return the result of a query, or the table query that yields it. Raise a :class:`Refusal` if it is not allowed."""
+        """Answer a query from memory, or return the database query that the caller must run to answer it.
+
+        :raises Refusal: the query is not allowed.
+        """
         settings = self._board.settings
         if trusted:
             return self._history_query(query.query) if isinstance(query, History) else Noted()
@@ -120,7 +123,7 @@ class QueryResolver:
             raise _forbidden(request)
 
     def _history_query(self, query: PageQuery) -> PageQuery:
-        """Check that a history query's streams exist, and exclude the posts that retention has removed."""
+        """Check that a history query's channel or users exist, and make it skip posts purged as too old."""
         board = self._board
         if query.kind is StreamKind.CHANNEL:
             if not board.has_channel(query.stream):
@@ -281,9 +284,9 @@ class QueryResolver:
         return SettingsShown(shown)
 
     def _unopened_channels(self, request: Request) -> list[str]:
-        """Return the user's unopened channels, among those that are private or were created after the user.
+        """Return the names of the channels that the user may read but has never marked as read.
 
-        Channels that the user may not read are left out.
+        Only private channels and channels created after the user registered are considered.
         """
         settings = self._board.settings
         read = settings.get_all(READ_MARKER, request.user)

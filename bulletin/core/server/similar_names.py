@@ -22,11 +22,12 @@ from bulletin.core.wire.requests import (
 def check_new_names(board: StateMachine, request: Write) -> Refusal | None:
     """Return a refusal if a write would create a name that is blank or looks like an existing one.
 
-    A `careful` write is also refused if its new name differs from an existing one only in case, or if its
-    channel or receiver does not exist but a similar one does. Every change of a setting counts as careful.
+    If the request has the ``careful`` flag or changes a setting, two more cases are refused: its new name
+    differs from an existing one only in case, or its channel or receiver does not exist but a similar one
+    does.
 
-    Only the names that this server has applied are checked, so two similar names can still be created
-    concurrently.
+    The check sees only the log entries that this server has applied, so two similar names can still be
+    created concurrently.
     """
     careful = getattr(request, "careful", isinstance(request, SetSetting))
     if (
@@ -56,7 +57,10 @@ def check_new_names(board: StateMachine, request: Write) -> Refusal | None:
 
 
 def _names_in(request: Write) -> tuple[tuple[StreamKind, str, str, bool], ...]:
-    """Return the kind, value and field of each name in a write, and whether the write may create that name."""
+    """Return a tuple for each user or channel name that a write request mentions.
+
+    Each is (stream kind, name, request field that holds the name, whether the request may create the name).
+    """
     match request:
         case Login(user) | PasswordLogin(user):
             return ((StreamKind.INBOX, user, "user", True),)
@@ -75,7 +79,7 @@ def _names_in(request: Write) -> tuple[tuple[StreamKind, str, str, bool], ...]:
 
 
 def add_suggestion(board: StateMachine, request: Write, refusal: Refusal) -> Refusal:
-    """Add a suggestion to a refusal whose field names a channel or user that does not exist."""
+    """Return a "no such channel or user" refusal with a similar existing name added, if there is one."""
     for kind, name, field, creates in _names_in(request):
         if field == refusal.field and not creates:
             return attrs.evolve(refusal, similar=board.similar_name(kind, name))

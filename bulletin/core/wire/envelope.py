@@ -23,7 +23,7 @@ _JSON_WHITESPACE: Final = b" \t\r\n\xef\xbb\xbf"
 
 
 class Dialect(Enum):
-    """The key names of an envelope. Each value is (key of the operation, key of the inner map)."""
+    """The key names that a message uses. Each value is (key of the operation's name, key of its arguments)."""
 
     NATIVE = ("opcao", "dados")
     SERVICE = ("service", "data")
@@ -92,17 +92,16 @@ def detect_encoding(body: bytes) -> Encoding:
 
 
 def fallback_header(body: bytes) -> Header:
-    """Return the header for the reply to a body that is undecodable or too large."""
+    """Return the default format and operation name for the reply to an undecodable or oversized request."""
     encoding = Encoding.JSON if body[:1] == _JSON_START else Encoding.MSGPACK
     return Header(Dialect.SERVICE, encoding, UNREADABLE_OPERATION)
 
 
 def _detect_dialect(outer: dict[str, Any]) -> Dialect:
-    """Detect the dialect of a decoded body from its keys.
+    """Detect whether a body uses the keys ``opcao``/``dados`` or ``service``/``data``.
 
-    A non-empty ``opcao`` means the native dialect; otherwise a non-empty ``service`` means the service
-    dialect. Failing that, an operation key with a null or empty value decides, and then the key of the inner
-    map.
+    A non-empty ``opcao`` wins, then a non-empty ``service``. If there is neither, the mere presence of a key
+    decides: first ``opcao`` or ``service``, then ``dados`` or ``data``. The default is ``service``/``data``.
     """
     if outer.get("opcao"):
         return _NATIVE
@@ -179,10 +178,10 @@ def parse_clock(raw: object) -> int | None:
 
 
 def echoable_name(name: object) -> str:
-    """Return an operation's name if a reply can safely echo it, otherwise ``error``.
+    """Return the operation name to put into a reply: the request's own, or ``error`` if that is unsafe.
 
-    Some clients search a reply for certain words. So a name is not echoed if it is long, is not printable, or
-    contains a word that only a success reply may have.
+    A name is unsafe if it is long or unprintable, or contains ``OK`` or ``sucesso``. Some clients treat any
+    reply that contains one of these words as a success.
     """
     if (
         isinstance(name, str)

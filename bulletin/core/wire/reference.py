@@ -87,13 +87,13 @@ _KNOWN: Final = Field("status", is_status_ok, pack=lambda is_known: "OK" if is_k
 
 
 class ReferenceRequest:
-    """Base class of the messages to the reference: requests, and answers to its probes."""
+    """Base class of the messages sent to the reference: requests, and the clock readings that it asked for."""
 
     __slots__ = ()
 
 
 class ReferenceReply:
-    """Base class of the messages from the reference: replies, probes and adjustments."""
+    """Base class of the reference's messages: replies, requests for clock readings, and clock corrections."""
 
     __slots__ = ()
 
@@ -199,11 +199,11 @@ class HeartbeatRequest(ReferenceRequest):
 
 @value
 class HeartbeatReply(ReferenceReply):
-    """The reply to a heartbeat.
+    """The reference's reply to a server's heartbeat.
 
-    :param known: whether the server is registered. If not, it must request its rank again.
-    :param members: the registered servers of its cluster and those that want to join. Only a server with data
-        gets them.
+    :param known: whether the server is registered. If not, it must register again by requesting its rank.
+    :param members: the registered servers of the same cluster, and the servers that want to join it. The list
+        is sent only to a server that already stores the cluster's data.
     """
 
     known: Annotated[bool, _KNOWN]
@@ -271,7 +271,7 @@ class Probe(ReferenceReply):
 
 @value
 class ProbeAnswer(ReferenceRequest):
-    """A server's answer to a :class:`Probe`.
+    """A server's clock reading, sent when the reference asks for it during clock synchronisation.
 
     :param time: the reading of its corrected clock.
     :param bound: the error bound of that reading, or None if the clock was never synchronised.
@@ -317,9 +317,10 @@ class RoundRequest(ReferenceRequest):
 
 @value
 class RoundReply(ReferenceReply):
-    """The reply to a request for a clock synchronisation round.
+    """The reference's reply when a server asks it to synchronise the clocks.
 
-    :param known: whether the reference knows the server on this connection. If so, a round follows soon.
+    :param known: whether the requesting server is registered on this connection. If so, synchronisation
+        starts soon.
     """
 
     known: Annotated[bool, _KNOWN]
@@ -392,10 +393,10 @@ _NAMES: Final[dict[type, str]] = {
 
 @value
 class ReferenceMessage:
-    """A request or reply together with the metadata of its envelope.
+    """A request to the reference service or a reply from it, with the metadata of its envelope.
 
-    :param body: the message, or a refusal: the one to send for an invalid request, or the one that the
-        reference sent.
+    :param body: the message, or a refusal. A decoded request has a refusal here if it is invalid, and a
+        decoded reply if the reference refused the request.
     :param nonce: the request's number, which its reply echoes. Old clients send none.
     :param name: the operation's name, which is needed to encode a refusal.
     """

@@ -473,9 +473,9 @@ _PAGE: Final = (("partner", _PARTNER), ("since", _SINCE), ("before", _BEFORE), (
 
 
 def _read_history(fields: Fields) -> "History":
-    """Read a history request. ``canal`` takes precedence over ``user``.
+    """Parse a request for the history of a channel (``canal``) or, if none is named, an inbox (``user``).
 
-    If both ``desde`` and ``antes`` are given, the page holds the oldest posts between these cursors.
+    If both ``desde`` (after) and ``antes`` (before) are given, the page holds the oldest posts between them.
     """
     kind, partner = StreamKind.CHANNEL, None
     stream = _OPTIONAL_CHANNEL.read(fields)
@@ -669,9 +669,10 @@ class RevokeWebhook(Write):
 @operation("publicar por gancho", "hook", result=Posted)
 @value
 class PublishByWebhook(Write):
-    """A request to post to a channel through a webhook. It requires a token.
+    """A request to post to a channel through a webhook.
 
-    No other operation accepts a webhook's key or a legacy webhook token as its token.
+    Its token must be the webhook's key, or a login token that an earlier version put into a webhook URL. No
+    other operation accepts these two kinds of token.
     """
 
     user: Annotated[str, _USER]
@@ -807,9 +808,9 @@ def _wire_fields(request: Write | Query) -> dict[str, Any]:
 
 
 def with_invalid_character(refusal: Refusal, request: Write | Query) -> Refusal:
-    """Find the invalid character in a request that this client sent, and add it to the server's refusal.
+    """Add the offending character to a refusal that says a request contains an invalid character.
 
-    The server's reply does not include the character.
+    The server's reply does not name the character, so the client looks for it in the request that it sent.
     """
     return locate_invalid_character(refusal, _wire_fields(request))
 

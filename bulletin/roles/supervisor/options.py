@@ -138,7 +138,11 @@ class Options(ProgramOptions):
             reservation.close()
 
     def _lock_directory(self) -> bool:
-        """Lock the data directory, apply its stored layout, and return whether the board is new."""
+        """Lock the data directory, and return whether the board is new.
+
+        An existing board keeps the ``--servers`` and ``--base-port`` that it was created with. Other values
+        are a usage error.
+        """
         directory = self["data"]
         self.lock = DirectoryLock(directory)
         try:

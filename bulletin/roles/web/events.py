@@ -90,7 +90,7 @@ class EventHub:
         self._seconds = seconds
         self._listeners: dict[Listener, None] = {}
         self._private: dict[Stream, int] = {}
-        """The last announced sequence number of each stream that requires authentication to read."""
+        """For each stream that only logged-in users may read, the last post number announced to browsers."""
         self._present: dict[str, float] = {}
         """The time of each online user's latest presence announcement."""
         self._newly_present: set[str] = set()
@@ -101,13 +101,17 @@ class EventHub:
         return len(self._listeners)
 
     def add(self, listener: Listener) -> None:
-        """Add a listener. It first receives the latest sequence numbers, then every new event."""
+        """Add a browser connection. It gets the latest sequence number of each stream, then every new event."""
         self.subscriber.subscribe(ALL_TOPICS)
         self._listeners[listener] = None
         self._initialize(listener)
 
     def remove(self, listener: Listener) -> None:
-        """Remove a listener. If none remain, unsubscribe from the proxy so that the servers can stop publishing."""
+        """Remove a browser connection.
+
+        After the last one, unsubscribe from the proxy, since servers need not publish when nobody is
+        subscribed.
+        """
         self._listeners.pop(listener, None)
         if all(other.user != listener.user for other in self._listeners):
             self._forget(listener.inbox)
@@ -123,7 +127,10 @@ class EventHub:
             listener.close()
 
     def proxy_connection_changed(self, connected: bool) -> None:
-        """Resend the latest sequence numbers after reconnecting to a proxy, since publications were lost."""
+        """After reconnecting to a proxy, send every browser the latest sequence number of each of its streams.
+
+        The browsers can then fetch the posts that were published while the connection was down.
+        """
         if connected:
             for listener in self._listeners:
                 self._forget(listener.inbox)
@@ -198,7 +205,9 @@ class EventHub:
             self.refresh_channels()
 
     def _update_channel(self, channel: Stream, seq: int | None) -> None:
-        """Update how a channel is followed, given its entry in the board's channel list.
+        """Start or continue to follow a channel that appears in the board's channel list.
+
+        For a private channel, only sequence numbers are forwarded, not posts.
 
         :param seq: the channel's latest sequence number, or None if the channel is private.
         """
@@ -212,7 +221,7 @@ class EventHub:
             self._send_event(channel, "channel", {"channel": channel.name, "seq": seq})
 
     def _send_heads(self, listener: Listener) -> None:
-        """Send a listener the latest sequence numbers and the users who are online."""
+        """Send a browser the number of the latest post in each stream that it follows, and who is online."""
         channels = {
             stream.name: self._reader.last_seq(stream)
             for stream in self._reader.streams
@@ -228,7 +237,7 @@ class EventHub:
     # Events from the board
 
     def stream_event_received(self, event: Event) -> None:
-        """Handle an event from the reader, which follows the publicly readable streams."""
+        """Handle a new post, an edit or an error in one of the streams that can be read without logging in."""
         stream = event.stream
         match event:
             case Delivered(_, post):
@@ -274,7 +283,11 @@ class EventHub:
         self._reader.handle_publication(publication)
 
     def _note_head(self, stream: Stream, seq: int) -> None:
-        """Record that a stream has a post with this sequence number."""
+        """Handle the news that a stream has reached post number ``seq``.
+
+        For a private stream, tell its listeners to fetch the post. For an unknown channel, reload the channel
+        list.
+        """
         if self.requires_login and stream.kind is StreamKind.CHANNEL:
             self._private.setdefault(stream, 0)
         if stream in self._private:
@@ -285,7 +298,7 @@ class EventHub:
             self.refresh_channels()  # a new channel
 
     def _send_fetch(self, stream: Stream, seq: int) -> None:
-        """Tell the listeners of a private stream to fetch a post themselves."""
+        """Tell the browsers that follow a private stream to fetch post ``seq`` with their own credentials."""
         if stream in self._private:
             key = "channel" if stream.kind is StreamKind.CHANNEL else "user"
             self._send_event(stream, "fetch", {key: stream.name, "seq": seq})

@@ -1,1 +1,1 @@
-"""The board tier: servers, brokers, the reference and clients in one simulated cluster."""
+"""Simulates a whole board in one process: servers, brokers, the reference service and clients."""

@@ -1,4 +1,4 @@
-"""The faults and membership changes that the log tier injects."""
+"""Injects faults and membership changes into the simulation that runs only the replicated log."""
 
 from collections.abc import Callable
 from functools import partial
@@ -17,7 +17,7 @@ EXTRA_SERVERS_MAX: Final = 4
 
 
 class LogFaults(MachineFaults):
-    """Injects the faults and membership changes of the log tier."""
+    """Injects faults and membership changes into a simulated cluster that runs only the replicated log."""
 
     slow_delays = (0.05, 0.3)
     _cluster: LogCluster
@@ -28,7 +28,7 @@ class LogFaults(MachineFaults):
         self._short_reigns_left = self._rivals_left = 0
         self._partition_until = self._echoes_until = 0.0
         self._partition: list[tuple[int, int]] = []
-        """The links that were last cut to partition a leader from the majority."""
+        """The network links that were cut most recently to separate a leader from the majority."""
         for kind, mean in cluster.options.faults:
             self._schedule(kind, mean)
 
@@ -46,11 +46,11 @@ class LogFaults(MachineFaults):
         return self._rng.choice(self.machines())
 
     def _short_reign(self) -> None:
-        """Make the next leaders fail soon after their election, so that logs get divergent tails."""
+        """Make the next few leaders fail soon after their election, so that the servers' logs diverge."""
         self._short_reigns_left = self._rng.randint(1, 4)
 
     def on_elected(self, leader: RaftServer) -> None:
-        """Apply any pending "short_reign" or "rivals" fault to a newly elected leader."""
+        """Make a newly elected leader fail soon, or cut it off from the majority, if such a fault is pending."""
         if self._short_reigns_left:
             self._short_reigns_left -= 1
             self._end_reign(leader)
@@ -61,7 +61,10 @@ class LogFaults(MachineFaults):
         return self._cluster.time.now >= self.suspended_until and not self._is_stopped
 
     def _rivals(self) -> None:
-        """Partition the leader and then its successors, so that each has entries that the others lack."""
+        """Cut the leader off from the majority, and do the same to the next leaders once they are elected.
+
+        Each of these leaders ends up with log entries that the others lack.
+        """
         if self._cluster.time.now >= self._partition_until:
             self._cluster.network.cut.difference_update(self._partition)
             self._rivals_left = self._rng.randint(1, 3)
@@ -70,9 +73,9 @@ class LogFaults(MachineFaults):
                 self._partition_leader(leader)
 
     def _partition_leader(self, leader: RaftServer) -> None:
-        """Partition a leader with at most half of the voters.
+        """Cut a leader off from the other servers, leaving at most half of the voters on its side.
 
-        If there are four or more voters, also ask it to demote one of them.
+        If there are four or more voters, also ask the leader to demote a voter on the other side to learner.
         """
         cluster, rng = self._cluster, self._rng
         cluster.network.cut.difference_update(self._partition)
@@ -96,9 +99,9 @@ class LogFaults(MachineFaults):
         self._echoes_until = self._cluster.time.now + 1.0
 
     def replay_old_messages(self, server: RaftServer) -> None:
-        """Redeliver the last messages that a server received, if the "echo" fault is active.
+        """Deliver a server's most recent messages to it again, if the fault that repeats messages is active.
 
-        This is called when the server has started, stepped down or been superseded.
+        This is called when the server has started, or has given up or lost its leadership.
         """
         if self._cluster.time.now < self._echoes_until and self._may_inject():
             for packet in server.last_received.values():
@@ -131,7 +134,7 @@ class LogFaults(MachineFaults):
             self._senders_die_until = cluster.time.now + seconds + 1.0
 
     def on_snapshot_started(self, sender: RaftServer) -> None:
-        """Crash the sender of a snapshot, if the "sender_dies" fault is active."""
+        """Crash a server that starts to send a snapshot, if the fault that crashes such senders is active."""
         if self._cluster.time.now < self._senders_die_until and self._may_inject():
             sender.crash(power=False)
             self._undo_later(sender.start)

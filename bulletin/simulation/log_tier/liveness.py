@@ -1,4 +1,7 @@
-"""The liveness checks of the log tier (L1, L2, …), which run after the faults have stopped."""
+"""Checks that the simulated replicated log makes progress again once the faults have stopped.
+
+Failure messages start with the number of the violated liveness property: L1, L2 and so on.
+"""
 
 from collections.abc import Collection
 from functools import partial
@@ -20,7 +23,7 @@ def _wait_for_progress(cluster: LogCluster, what: str) -> None:
 
 
 def check_quorum(cluster: LogCluster) -> bool:
-    """Check that a minimal quorum of intact servers makes progress while the rest stay down.
+    """Check that the cluster makes progress with only a bare majority of servers, all with undamaged disks.
 
     Return False if there is no such quorum.
     """
@@ -48,7 +51,7 @@ def check_quorum(cluster: LogCluster) -> bool:
 
 
 def _check_reads(cluster: LogCluster, members: Collection[bytes]) -> None:
-    """Check that each of these servers that is still a member can complete a linearizable read."""
+    """Check that each server in ``members`` can complete a linearizable read, unless it has left the cluster."""
     cluster.wait_until(cluster.leader, 6.0, "L1: no leader was elected")
     leader = cluster.leader()
     assert leader is not None
@@ -76,7 +79,7 @@ def _is_repaired(cluster: LogCluster) -> bool:
 
 
 def check_recovery(cluster: LogCluster, safety: LogSafety) -> None:
-    """Check that the repaired cluster replaces lost servers, accepts a new voter and converges."""
+    """After the faults end, check that the cluster replaces lost servers, accepts a new voter and converges."""
     cluster.time.run_until(cluster.network.latest_arrival)  # otherwise, a dead server still seems to reply
     cluster.wait_until(cluster.leader, 6.0, "L1: no leader was elected")
     _wait_for_progress(cluster, "L2: no write was acknowledged")
@@ -111,9 +114,10 @@ def _check_trimming(cluster: LogCluster, members: list[RaftServer]) -> None:
 
 
 def _check_promotion(cluster: LogCluster) -> None:
-    """Check that a learner is promoted to voter only while it is running.
+    """Check that a learner (a non-voting member) is promoted to voter only while it is running.
 
-    As many voters as possible are crashed first, so that one more dead voter would cost the quorum.
+    The check first crashes as many voters as the cluster can tolerate. Promoting a stopped learner would then
+    leave the cluster without a quorum.
     """
     server = cluster.add()
     server.sync_seconds = SYNC_SECONDS

@@ -38,24 +38,24 @@ class EarlierCommandTests(SynchronousTestCase):
         self.react("ana", HEART, True, revision=1)
         self.assertEqual(self.reactions(), ((RED_HEART, ("bia",)),))
 
-    def test_revision_0_counts_variants_of_an_emoji_separately_towards_the_limit(self):
+    def test_old_rules_count_variants_of_one_emoji_separately_towards_the_20_emojis_per_post(self):
         for emoji in (HEART, *map(chr, range(0x1F600, 0x1F600 + 19))):
             self.react("ana", emoji)
         self.assertEqual(self.react("bia", RED_HEART), "cheio")
         self.assertEqual(self.react("bia", RED_HEART, revision=1), "")
 
-    def test_revision_0_upload_evicts_no_idle_uploads(self):
+    def test_upload_under_the_old_rules_does_not_evict_idle_uploads_to_free_space(self):
         self.apply(CommandKind.SET, "", ["espaco_aberto", "", "", 200_000], auth=AuthMethod.ADMINISTRATOR)
         self.assertEqual(self.apply(CommandKind.UPLOAD, "a" * 32, [1, 200_000]), "")
         self.assertEqual(self.apply(CommandKind.UPLOAD, "b" * 32, [1, 200_000], time=9000.0), "sem_espaco")
         self.assertEqual(self.apply(CommandKind.UPLOAD, "b" * 32, [1, 200_000], time=9000.0, revision=1), "")
 
-    def test_retry_after_an_upgrade_gets_the_original_answer(self):
+    def test_command_retried_under_newer_rules_gets_its_original_answer(self):
         payload = msgpack.packb([False, 1, HEART])
         earlier = evolve(publish("r", "ana", "geral", ""), kind=CommandKind.REACT, payload=payload)
         self.assertEqual(self.driver.answer(earlier), self.driver.answer(evolve(earlier, revision=1)))
 
-    def test_revision_0_lets_a_muted_user_set_the_topic(self):
+    def test_muted_user_can_set_the_topic_under_the_old_rules_but_not_under_the_new(self):
         self.apply(CommandKind.SET, "", ["silenciado", "geral", "ana", 60], auth=AuthMethod.ADMINISTRATOR)
         self.assertEqual(self.apply(CommandKind.SET, "", ["topico", "geral", "", "spam"]), "")
         self.assertEqual(

@@ -20,7 +20,7 @@ class CommandHandlerTests(SynchronousTestCase):
         self.settings = SettingsStore((), self.rows)
         self.handlers = CommandHandlers(self.streams, self.settings, self.rows)
 
-    def test_expired_mutes_make_room_for_new_ones(self):
+    def test_user_can_be_muted_in_a_channel_with_a_full_mute_list_once_old_mutes_expire(self):
         self.streams.create(StreamKind.CHANNEL, "geral", 1)
         for name in ("ana", *map(str, range(VALUES_PER_SETTING_MAX))):
             self.streams.create(StreamKind.INBOX, name, 1)
@@ -38,7 +38,7 @@ class CommandHandlerTests(SynchronousTestCase):
         mute("ana", 60.0)
         self.assertEqual(len(self.settings.get_all(MUTED, "geral")), VALUES_PER_SETTING_MAX - 500 + 2)
 
-    def test_purge_removes_only_the_files_and_reactions_of_its_posts(self):
+    def test_purging_posts_removes_their_files_and_reactions_and_keeps_those_of_other_posts(self):
         """The result is the same whether the board has few or many other files and reactions."""
         for others in (1, 100):
             for name in ("geral", "outro"):

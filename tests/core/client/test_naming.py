@@ -14,5 +14,5 @@ class NormalizeNameTests(SynchronousTestCase):
         for name in ("Bia", "sala 3", "می‌خواهم", "👩‍💻", "❤️"):
             self.assertEqual(normalize_name(name), name)
 
-    def test_invisible_name_becomes_empty(self):
+    def test_name_of_only_invisible_characters_is_normalized_to_the_empty_string(self):
         self.assertEqual(normalize_name(" \u2800\u200b"), "")

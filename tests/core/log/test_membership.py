@@ -32,7 +32,7 @@ class MembershipTests(SynchronousTestCase):
         ):
             self.assertEqual(Membership.decode(membership.encode()), membership)
 
-    def test_duplicate_member_or_newer_format_is_rejected(self) -> None:
+    def test_decoding_rejects_a_duplicate_member_and_an_unknown_format_version(self) -> None:
         twice = Membership((NEW,), (NEW,))
         later = msgpack.packb([2, *msgpack.unpackb(Membership.initial(THREE).encode())[1:]])
         for data in (twice.encode(), later):

@@ -172,7 +172,7 @@ class RequestTests(SynchronousTestCase):
         posts = [frames for server in self.cluster.servers for frames in server.published]
         self.assertEqual(sum(topic == b"geral" for topic, _ in posts), 1, "published once")
 
-    def test_invalid_requests_get_definite_refusals(self) -> None:
+    def test_invalid_requests_get_their_error_code_and_are_marked_as_having_had_no_effect(self) -> None:
         for service, data, code in (
             ("publish", {"user": "ana", "canal": "nada", "message": "x"}, "canal_inexistente"),
             ("message", {"src": "ana", "dst": "nada", "message": "x"}, "usuario_inexistente"),
@@ -191,7 +191,7 @@ class RequestTests(SynchronousTestCase):
             self.cluster.ask("publish", user="ana", canal="geral", message=str(number))
             self.assertEqual(seqs(self.cluster.ask("history", canal="geral", limite=1)), [number])
 
-    def test_only_the_leader_publishes_posts_and_stream_heads(self) -> None:
+    def test_only_the_leader_publishes_posts_and_the_latest_sequence_numbers(self) -> None:
         for number in range(6):
             self.cluster.ask("publish", user="ana", canal="geral", message=str(number))
         self.cluster.run(1.5)
@@ -337,7 +337,7 @@ class FailureTests(SynchronousTestCase):
         cluster.loss = 0.0
         self.check_history(cluster, calls)
 
-    def test_paused_leader_starts_a_new_broker_session_when_it_resumes(self) -> None:
+    def test_leader_that_was_paused_registers_with_the_broker_again_when_it_resumes(self) -> None:
         for seed in (50, 51):
             cluster = self.form(seed)
             victim = cluster.leader
@@ -530,7 +530,7 @@ class FailureTests(SynchronousTestCase):
         self.assertIsNotNone(victim.fatal)
         self.assertEqual([server.fatal for server in cluster.alive], [None, None])
 
-    def test_new_leader_continues_to_publish_stream_heads(self) -> None:
+    def test_new_leader_continues_to_publish_the_latest_sequence_number_of_each_stream(self) -> None:
         cluster = self.form(120)
         self.load(cluster, 0.1)
         first = cluster.leader

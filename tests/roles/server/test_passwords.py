@@ -14,7 +14,7 @@ class PasswordsTests(SynchronousTestCase):
     def test_hash_stored_by_an_earlier_version_still_verifies(self):
         self.assertTrue(matches_verifier(STORED, derive_key(b"segredo", SALT)))
 
-    def test_token_cannot_be_derived_from_the_stored_hash(self):
+    def test_login_token_cannot_be_derived_from_the_stored_password_hash(self):
         stored = STORED[1 + len(SALT) :]
         key = derive_key(b"segredo", SALT)
         self.assertNotEqual(token_of(key, "1", "", 90, 0), token_of(stored + stored, "1", "", 90, 0))

@@ -34,7 +34,7 @@ class ReconfigurationTests(SynchronousTestCase):
     def listen_address(self):
         return self.server.command[2]
 
-    def test_server_moves_to_its_other_port_and_back(self):
+    def test_move_fault_switches_a_server_to_its_spare_port_and_the_next_move_switches_it_back(self):
         self.inject_and_undo(Move, self.server)
         self.assertEqual(self.listen_address(), "tcp://127.0.0.1:10013")
         self.inject_and_undo(Move, self.server)
@@ -50,7 +50,7 @@ class ReconfigurationTests(SynchronousTestCase):
             seen.add(tuple(self.server.command[6::2]))
         self.assertGreater(len(seen), 3)
 
-    def test_reference_restarts_without_its_data_directory(self):
+    def test_forget_fault_restarts_the_reference_with_its_data_directory_deleted(self):
         self.assertEqual(
             Forget.pick(self.context, Random(1), [self.reference, self.server], 0), (self.reference,)
         )
