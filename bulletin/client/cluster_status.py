@@ -67,7 +67,10 @@ class ReferenceConnection:
         return self._dealer.locked_out
 
     def send(self, *requests: ReferenceRequest) -> bool:
-        """Send requests. Return False if the reference is disconnected and the queue is full."""
+        """Send requests to the reference service, or queue them while it is disconnected.
+
+        Return False if a request did not fit in the queue.
+        """
         try:
             for body in requests:
                 stamps = self._clock.tick(), self._role.now().wall

@@ -38,16 +38,19 @@ Further requests wait in the broker's fair queue, where light clients can overta
 """
 
 IN_FLIGHT_BYTES_PER_SERVER: Final = 8 * MIB
-"""A server with this many bytes of requests in flight gets no more.
+"""The broker sends no more requests to a server whose unanswered requests total this many bytes.
 
-Its connection buffers twice as much, and the server counts as lost if that buffer fills up.
+The connection to a server can buffer twice as much. If that buffer fills up, the broker drops the server.
 """
 
 CLIENT_SHARE_DIVISOR: Final = 4
 """One client connection may use at most 1/N of the broker's :class:`QueueLimits`, where N is this number."""
 
 REFUSED_BY_SERVER: Final = "servidor"
-"""The one metrics label for all final refusals by servers, whatever their error code."""
+"""The metrics label for refusals that a server, not the broker, issued and that are not retried.
+
+They all share this label, whatever their error code.
+"""
 
 Envelope = tuple[bytes, ...]
 """The routing frames that lead back to a client. The first one identifies its connection."""
@@ -81,15 +84,18 @@ class ServerConnection:
 
 @attrs.define(eq=False)
 class PendingRequest:
-    """A request that has not been answered yet.
+    """A client's request that has not been answered yet.
 
     :param arrived_at: when it arrived, in monotonic seconds.
-    :param round: its position in the fair queue. Each connection has at most one request per round.
-    :param turn: the turn in which it was first dispatched. Each retry goes to the next server.
+    :param round: its place in the fair queue, where lower rounds are dispatched first. Each client connection
+        has at most one request per round.
+    :param turn: the value of the broker's round-robin counter at its first dispatch. It selects the server,
+        and each retry goes to the next one.
     :param attempt: the number of times that it was dispatched.
     :param server: the server that is working on it, or None while it is queued.
     :param dispatched_at: when it was sent to that server.
-    :param refusal: the body of a ``RETRY_ELSEWHERE`` reply, for the client if no other server answers.
+    :param refusal: the body of a server's ``RETRY_ELSEWHERE`` reply. The client gets it if no other server
+        answers.
     """
 
     id: bytes
@@ -109,7 +115,8 @@ class PendingRequest:
 class ClientLoad:
     """The number and total size of the pending requests of one client connection.
 
-    :param round: the fair queue round of its latest request.
+    :param round: the place of its latest request in the fair queue. Each round of that queue has at most one
+        request per connection.
     """
 
     requests: int = 0
@@ -222,7 +229,7 @@ class Dispatcher:
         )
 
     def turn_ended(self) -> None:
-        """Dispatch the queued requests to the next server."""
+        """Send queued requests to the servers in round-robin order, as far as the in-flight limits allow."""
         while self._waiting:
             ready = [
                 server
@@ -309,9 +316,9 @@ class Dispatcher:
             server.heard_at = now.monotonic
 
     def _resend_to_leader(self, leader: ServerConnection) -> None:
-        """Resend all requests in flight to a new leader.
+        """Resend all requests in flight to a newly elected leader.
 
-        The old leader may have held any of them, and the other servers may not know the new leader yet.
+        Any of them may be stuck at the old leader, and the other servers may not know the new leader yet.
         """
         self._dispatch(leader, [request for request in self.pending.values() if self._unassign(request)])
 

@@ -113,7 +113,10 @@ def run_main(command: Callable[[], int]) -> int:
 
 @contextmanager
 def sigint_blocked() -> Iterator[None]:
-    """Block SIGINT while workers start, since they would print a traceback before :func:`init_worker` runs."""
+    """Block SIGINT while worker processes start.
+
+    A worker that received it before :func:`init_worker` has run would print a traceback.
+    """
     previous_mask = signal.pthread_sigmask(signal.SIG_BLOCK, {signal.SIGINT})
     try:
         yield

@@ -54,7 +54,7 @@ class FaultTarget(Protocol):
 
 
 class FaultScheduler:
-    """The base class of all tiers' fault injectors.
+    """Injects faults into a simulated cluster at random times. Subclasses implement the faults.
 
     :param cluster: the cluster to inject faults into.
     :param timing_rng: the random generator for the times of injections.
@@ -68,10 +68,10 @@ class FaultScheduler:
         self._timing_rng = timing_rng
         self._rng_for = rng_for
         self._rng = timing_rng
-        """The random generator for the current injection."""
+        """The random generator for the choices of the fault being injected, such as its target and duration."""
         self._is_stopped = False
         self.injections = 0
-        """The number of injections so far, including skipped ones."""
+        """The number of faults scheduled for injection so far, including those that the ``skip`` option left out."""
 
     def stop(self) -> None:
         """Stop injecting and undoing faults. The caller must repair what is still broken."""

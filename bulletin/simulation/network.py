@@ -63,7 +63,7 @@ class Network(Generic[Name, PacketT]):
         self.cut: set[tuple[Name, Name]] = set()
         """The links that drop all packets."""
         self.latency: Callable[[tuple[Name, Name]], float] = lambda _link: 0.0
-        """The constant part of a link's delay. Healing the network does not remove it."""
+        """Returns the fixed delay from a sender to a recipient. It is not a fault, so `heal` does not remove it."""
         self.lost = 0
         self.latest_arrival = 0.0
         """The time by which all packets now in flight will have arrived."""
@@ -82,7 +82,7 @@ class Network(Generic[Name, PacketT]):
                 self.post(packet)
 
     def post(self, packet: PacketT) -> None:
-        """Schedule the arrival of a packet."""
+        """Schedule a packet to arrive after a random delay, without the random loss and duplication of `dispatch`."""
         delay = self._delay(packet.link)
         self.latest_arrival = max(self.latest_arrival, self._time.now + delay)
         self._time.after(delay, partial(self._arrive, packet))

@@ -18,7 +18,7 @@ class NetworkFaultTarget(FaultTarget, Protocol[Name]):
 
 
 class NetworkFaults(FaultScheduler, ABC, Generic[Name]):
-    """Injects network faults. The tiers' fault injectors extend this class."""
+    """Injects network faults into a simulated cluster. Each kind of simulation extends this class."""
 
     slow_delays: ClassVar[tuple[float, ...]]
     """Upper bounds for the delay of a slow network, in seconds. Each injection picks one."""

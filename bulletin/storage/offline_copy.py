@@ -1,4 +1,4 @@
-"""Makes the verified copy of a server's tables that backup, restore and rescue all start from."""
+"""Copies a server's database and verifies the copy. Backup, restore and rescue all start with this step."""
 
 from collections.abc import Callable
 from functools import partial

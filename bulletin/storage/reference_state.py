@@ -37,7 +37,7 @@ class ReferenceStore:
         self._lock = DirectoryLock(directory)
 
     def open(self) -> ReferenceRecord:
-        """Lock the directory and return its record, which is empty if the directory is new.
+        """Lock the data directory and return the state stored in it, or an empty record if the directory is new.
 
         :raises StoreError: the data is in use, damaged, unreadable or from a newer version. The message says
             what to do.

@@ -49,7 +49,10 @@ INDEX_INTERVAL_SECONDS: Final = 5.0
 """New posts are indexed at this interval, and before each search."""
 
 BATCH_POSTS_MAX: Final = 1000
-"""One transaction indexes up to this many posts. The cost per post is half that of a batch of 50."""
+"""Maximum number of posts indexed in one transaction.
+
+With batches of this size, indexing a post costs half as much as with batches of 50.
+"""
 
 BATCH_STREAMS_MAX: Final = 100
 """One batch checks up to this many streams for new posts."""
@@ -64,7 +67,7 @@ REBUILD_DELAY_SECONDS: Final = 600.0
 """If a rebuilt index fails too, the next rebuild is delayed by this long."""
 
 FREE_BYTES_MIN: Final = 16 * MIB
-"""Indexing pauses while the disk has fewer free bytes than this plus the server's reserve."""
+"""Indexing pauses unless this many bytes are free on the disk, on top of the space that the server reserves."""
 
 NOTICE_THRESHOLD_POSTS: Final = 10_000
 """The operator is notified when the index is behind by more than this many posts."""
@@ -243,9 +246,15 @@ class Searcher:
         self._retry_at = 0.0
         """The earliest time at which to try opening the index again."""
         self._scan_stream: int | None = None
-        """The next stream to check in the scan that follows opening the index, or None once it is done."""
+        """The number of the next stream to check for unindexed posts, or None if all have been checked.
+
+        Every stream is checked once after the index is opened.
+        """
         self._scan_changed_key: int | None = None
-        """The scan of edited and deleted posts resumes after this key. None means that it is complete."""
+        """The key of the last edited or deleted post that a scan has queued for reindexing.
+
+        The scan continues after this key. None means that the scan is complete.
+        """
         self._dirty_streams: Final[set[int]] = set()
         """These streams may have posts to index or remove."""
         self._changed_keys: Final[set[int]] = set()
@@ -367,7 +376,8 @@ class Searcher:
     def _next_posts(self, index: SearchIndex) -> tuple[list[int], dict[int, int]]:
         """Choose the next batch of posts to index.
 
-        Return their keys, and for each stream the sequence number of its last new post in the batch.
+        :returns: the keys of the posts, and a map from each stream's number to the sequence number of its
+            last new post in the batch.
         """
         if not self._dirty_streams and self._scan_stream is not None:
             self._dirty_streams.update(range(self._scan_stream, self._scan_stream + BATCH_STREAMS_MAX))

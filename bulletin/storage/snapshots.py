@@ -68,10 +68,11 @@ def _remove(path: Path, files: Files) -> None:
 
 
 class SnapshotSource:
-    """Creates a snapshot of the tables and serves its chunks to other servers. It runs in its own thread.
+    """Creates a snapshot of the database and serves it in chunks to other servers. It runs in its own thread.
 
-    :param spare_bytes: the space that a snapshot must leave free, on top of the directory's reserve.
-    :param window: the size of the deduplication window, in operations.
+    :param spare_bytes: the disk space that a snapshot must leave free, on top of the space that the server
+        reserves.
+    :param window: how many recent operations the database keeps to recognize retries.
     """
 
     def __init__(
@@ -86,7 +87,7 @@ class SnapshotSource:
         self._was_sent = False
         self._file: OpenFile | None = None
         self._metadata = SnapshotChunk(b"", 0, 0, b"", 0, b"")
-        """The current snapshot's id, index, size and hash, in the form of a chunk without data."""
+        """The current snapshot's id, log index, size and hash, stored in a `SnapshotChunk` whose data is empty."""
 
     def read_chunk(self, offset: int, min_index: int) -> SnapshotChunk | None:
         """Read one chunk, as described in :meth:`bulletin.core.store.interface.Store.read_snapshot_chunk`.
@@ -106,8 +107,9 @@ class SnapshotSource:
     def _is_corrupted(self) -> bool:
         """Return whether the snapshot file no longer has the size and hash that it was created with.
 
-        The file is checked only if its last chunk was sent since the previous call. A receiver that then
-        starts over may have rejected the snapshot as corrupt.
+        This is called when a receiver asks for the first chunk. The file is hashed only if its last chunk was
+        sent since the previous call, because only then may a receiver be starting over after rejecting the
+        snapshot as corrupt.
         """
         was_sent, self._was_sent = self._was_sent, False
         return was_sent and self._size_and_hash() != (self._metadata.size, self._metadata.hash)
@@ -231,7 +233,10 @@ class SnapshotReceiver:
             file.close()
 
     def stage(self, member: bytes, name: str) -> None:
-        """Give the complete snapshot this server's id and name, and stage it for :func:`finish_install`."""
+        """Write this server's id and name into the received snapshot, and rename the file to `STAGED_FILE`.
+
+        :func:`finish_install` later replaces the database with that file.
+        """
         files = self._files
         connection = apsw.Connection(str(self._path), vfs=files.vfs)
         with database.close_on_failure(connection):

@@ -1,4 +1,4 @@
-"""Reads and compares the stopped servers' disks: posts, the deduplication window and the log."""
+"""Reads the data of stopped servers and compares their posts, logs and records for deduplicating retries."""
 
 from collections.abc import Iterable
 from pathlib import Path
@@ -58,15 +58,15 @@ class DiskContents:
     """The contents of one server's disk.
 
     :param name: the server's name, for reports.
-    :param applied: the index of the last log entry in its tables.
-    :param dedup_window: the deduplication window.
-    :param has_evicted: whether operations have already left the window.
+    :param applied: the index of the last log entry written to its database.
+    :param dedup_window: the recent operations that the server remembers in order to recognize retries.
+    :param has_evicted: whether old operations have already been dropped from ``dedup_window``.
     :param posts: the posts, by stream and sequence number.
     :param changed: the current text of each edited post, or an empty string for a deleted one.
     :param settings: all settings, by key.
     :param terms: ``(first index, term)`` for each run of log entries with the same term.
     :param entries: all entries that are still in its log, by index.
-    :param violations: the violations that show without comparing servers.
+    :param violations: the problems found on this disk alone, without comparing it to the others.
     """
 
     name: str

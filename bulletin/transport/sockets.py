@@ -52,10 +52,10 @@ UNSUBSCRIBE: Final = b"\0"
 
 
 class FrontXSub(ListeningConnection):
-    """Receives the servers' publications in the proxy.
+    """The proxy's socket for receiving the servers' publications.
 
-    It subscribes to everything or to nothing, so servers never learn the clients' topics. ``received(topic,
-    body)`` is called for well-formed publications; other messages are counted and dropped.
+    It subscribes to everything or to nothing, so servers never learn the clients' topics. Well-formed
+    publications are passed to ``received(topic, body)``; other messages are counted and dropped.
 
     :param wanted: whether to subscribe from the start; see :meth:`set_subscribed`.
     """
@@ -354,7 +354,10 @@ class Dealer(ReconnectingConnection):
         self.counters.backlog = len(self._backlog)
 
     def read(self) -> None:
-        """Read messages, then send the backlog, because the same notification also signals free queue space."""
+        """Read incoming messages, then send any queued outgoing ones.
+
+        ZeroMQ uses the same notification for incoming messages and for free space in its send queue.
+        """
         super().read()
         while self._backlog and self.open:
             events = self._get_option(EVENTS)

@@ -22,7 +22,7 @@ class RefreshTests(BrowserCase):
         self.ana.driver.execute_cdp_cmd("Page.addScriptToEvaluateOnNewDocument", {"source": MANUAL_TIMER})
 
     def test_page_catches_up_after_a_lost_connection_or_missed_live_updates(self):
-        """The steps share one board and one browser, because starting them takes longer than any step."""
+        """All scenarios share one board and one browser, because starting those takes longer than any scenario."""
         self.write("channel", channel="geral")
         for number in range(1, 201):
             self.write("publish", channel="geral", message=f"post {number}")

@@ -128,7 +128,7 @@ class ClientProcessTests(CommandProcessTestCase):
         os.close(master)
         self.assertEqual(await self.end(tail), (0, [], []))
 
-    async def test_unanswered_post_prints_a_shell_quoted_retry_command(self):
+    async def test_publish_timeout_prints_a_shell_command_that_retries_with_the_same_id(self):
         self.patch(self.router, "send_to", lambda *_: None)
         self.board.write("geral", "um")
         run = self.begin("--user", "ana", "publish", "--timeout", "0.5", " geral", "-", stdin=b"it's\nme\n")
@@ -145,7 +145,10 @@ class ClientProcessTests(CommandProcessTestCase):
         self.assertEqual(id_, self.board.seen[0].header.id)
 
     async def test_closed_stdout_is_an_error_but_closed_stderr_is_not(self):
-        """After the shell's ``>&-``, there is no traceback, and no socket takes over the descriptor."""
+        """If started with stdout closed (``>&-``), the command prints a one-line error, not a traceback.
+
+        No socket may reuse the closed file descriptor.
+        """
         self.board.users = ["ana"]
         run = self.begin("users", before="import os, sys; os.close(1); sys.stdout = sys.__stdout__ = None; ")
         status, lines, errors = await self.end(run)

@@ -30,7 +30,7 @@ class ErrorCodeTests(SynchronousTestCase):
                 for language in (PORTUGUESE, ENGLISH):
                     yield Refusal(code, "canal", reason).sentence(language)
 
-    def test_no_error_text_contains_a_success_keyword(self):
+    def test_no_error_text_contains_the_words_ok_or_sucesso(self):
         for text in self.texts():
             self.assertNotIn("OK", text)
             self.assertNotIn("sucesso", text.lower())
@@ -67,12 +67,12 @@ class ErrorCodeTests(SynchronousTestCase):
                 self.assertTrue(message[0].isupper() and message.endswith("."), message)
                 self.assertNotIn("{", message)
 
-    def test_only_codes_with_an_unknown_outcome_are_indefinite(self):
+    def test_definite_flag_is_false_only_for_errors_after_which_the_request_may_have_run(self):
         self.assertEqual({code for code in Code if not code.value.definite}, INDEFINITE)
 
 
 class RefusalTests(SynchronousTestCase):
-    def test_refusal_inherits_the_definite_flag_from_its_code_by_default(self):
+    def test_refusal_takes_its_definite_attribute_from_its_error_code_unless_overridden(self):
         self.assertTrue(Refusal(Code.NO_LEADER).definite)
         self.assertFalse(Refusal(Code.TIMED_OUT).definite)
         self.assertFalse(Refusal(Code.NO_LEADER, definite=False).definite)
@@ -83,7 +83,7 @@ class RefusalTests(SynchronousTestCase):
         self.assertEqual(hash(one), hash(same))
         self.assertNotEqual(one, Refusal(Code.FULL, "canal"))
 
-    def test_field_name_is_not_expanded_as_a_template(self):
+    def test_braces_in_a_field_name_appear_literally_in_the_error_message(self):
         self.assertIn("{motivo}", Refusal(Code.INVALID_FIELD, "{motivo}", Reason.EMPTY).sentence())
 
     def test_str_of_a_refusal_has_its_code_and_english_message(self):

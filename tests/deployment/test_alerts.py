@@ -87,7 +87,7 @@ class AlertTests(SynchronousTestCase):
     def test_healthy_board_fires_no_alert(self):
         self.assert_firing()
 
-    def test_lost_server_fires_one_alert(self):
+    def test_losing_a_server_machine_fires_only_the_role_down_alert(self):
         self.lose_machine(THIRD)
         self.set_series("bulletin_log_follower_silent_seconds", SECOND, 9111, 0, 600, follower="three")
         self.set_series("bulletin_log_follower_silent_seconds", SECOND, 9111, 0, follower="one")

@@ -90,7 +90,7 @@ class ClockTests(BoardTestCase):
                 self.assertIs(reply["definitivo"], True)
                 self.assertLess(reply["clock"], 2**30)
 
-    def test_clock_in_the_envelope_is_used_only_if_the_payload_has_none(self):
+    def test_top_level_clock_field_is_used_only_if_the_payload_has_no_clock(self):
         for client in self.clients():
             near = self._reply_clock(client, None) + 1000
             reply = client.call("login", {"user": self.name}, clock=near, timestamp=1.5)
@@ -185,7 +185,7 @@ class MapTests(BoardTestCase):
         self.assertEqual(len(fetch_page(client, "history", {"canal": first})[0]), 1)
         self.assertEqual(len(fetch_page(client, "history", {"canal": second})[0]), 0)
 
-    def test_request_with_the_keys_of_both_envelopes_gets_a_reply_in_the_native_envelope(self):
+    def test_request_with_both_service_and_opcao_keys_gets_a_reply_in_the_opcao_format(self):
         for encoding in (MSGPACK, JSON):
             wire_format = WireFormat(REQ, encoding, NATIVE)
             client = self.client(wire_format)
@@ -193,7 +193,7 @@ class MapTests(BoardTestCase):
             both = {"service": "login", "data": {"user": user}, "opcao": "login", "dados": {"user": user}}
             check_success(client.call_raw(wire_format.pack(both)), wire_format, "login", None, {"existente"})
 
-    def test_replicated_flag_set_to_false_is_accepted(self):
+    def test_request_with_the_replicado_field_set_to_false_is_accepted(self):
         client = self.client()
         reply = client.call("login", {"user": self.user(client), "replicado": False}, replicado=False)
         check_success(reply, client.wire_format, "login", None, {"existente"})
@@ -245,7 +245,7 @@ class MapTests(BoardTestCase):
             reply = client.call("login", {"user": user.upper()})
             check_success(reply, client.wire_format, "login", None, {"existente"})
 
-    def test_history_page_of_large_posts_is_cut_short(self):
+    def test_history_page_of_large_posts_holds_only_some_of_them_and_says_that_there_are_more(self):
         client = self.client()
         channel = self.channel(client)
         for _ in range(12):
@@ -301,7 +301,7 @@ class JsonTests(BoardTestCase):
             reply = client.call("message", {"src": good, "dst": good + "2", "message": "OK, sucesso"})
             check_error(reply, client.wire_format, "message", "usuario_inexistente")
 
-    def test_unknown_operation_name_is_not_echoed_if_it_could_confuse_a_client(self):
+    def test_unknown_operation_name_is_not_echoed_if_it_is_a_status_word_too_long_or_multiline(self):
         client = self.client(WireFormat(REQ, JSON, SERVICE))
         for name in ("OK", "sucesso", "x" * 100, "a\nb"):
             check_error(client.call(name), client.wire_format, "error", "operacao_desconhecida")

@@ -35,7 +35,7 @@ class ConsistencyTests(BoardTestCase):
         counts = [new - old for old, new in zip(before, self.success_counts(), strict=True)]
         self.assertGreater(min(counts), 0, f"requests answered by each: {counts}")
 
-    def test_every_server_lists_what_was_just_registered(self):
+    def test_every_server_lists_a_new_user_or_channel_immediately(self):
         client = self.client()
         channel, user = make_channel(client), make_user(client)
         for name, created in (("users", user), ("channels", channel)):

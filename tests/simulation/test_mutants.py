@@ -12,7 +12,7 @@ class CommandTests(SynchronousTestCase):
         status, output, errors = capture_main(mutants.main, *argv)
         return status, output.splitlines(), errors
 
-    def test_exit_status_is_0_when_all_bugs_are_found(self) -> None:
+    def test_exit_status_is_0_when_the_simulation_detects_every_injected_bug(self) -> None:
         status, lines, errors = self.run_mutants("--only", "7", "8", "--seeds", "40")
         self.assertEqual((status, errors, len(lines)), (0, "", 5), lines)
         self.assertEqual(lines[-1], "2 of 2 were found")

@@ -103,7 +103,7 @@ class QuarantineTests(DamageTestCase):
         path.write_bytes(data[:at] + b"G" + data[at + 1 :])
         self.assert_quarantined_on_start()
 
-    def test_tables_without_their_log_are_quarantined(self):
+    def test_database_is_moved_aside_at_startup_if_its_log_files_are_missing(self):
         for path in self.disk.directory.glob("log.*"):
             path.unlink()
         self.assert_quarantined_on_start()

@@ -44,7 +44,7 @@ class PageCheckTests(SynchronousTestCase):
         changed = post((7, "a")) | {"message": text_of("a")[:-1] + "y"}
         self.assertEqual(self.wrong(changed), ["a page has a text of geral 7 (a) that was never written"])
 
-    def test_edited_or_deleted_post_is_reported_only_if_its_edited_text_is_wrong(self):
+    def test_edited_and_deleted_posts_pass_the_check_unless_the_edited_text_is_wrong(self):
         edited = post((7, "a")) | {"message": text_of("a", 3), "editada": 5.0}
         self.assertEqual(self.wrong(edited, post((8, "b")) | {"message": "x", "removida": True}), [])
         self.assertEqual(len(self.wrong(edited | {"message": "b 3"})), 1)
@@ -64,18 +64,18 @@ class ReadingTests(SynchronousTestCase):
         self.assertEqual(record.ids, {("w0", 3): "a", ("w0", 4): "b"})
         self.assertEqual(caller.calls, [("listar historico", {"user": "w0", "limite": 3})])
 
-    def test_read_that_misses_an_acknowledged_edit_is_reported(self):
+    def test_read_that_misses_an_acknowledged_edit_is_recorded_as_a_violation(self):
         for returned, wrong in ((0.0, 1), (float("inf"), 0)):
             record = Recording()
             record.changes["w0", 4] = Change(returned, 2, text_of("b", 2))
             self.read(NEWEST_DRAW, [(3, "a"), (4, "b")], record)
             self.assertEqual(len(record.wrong), wrong)
 
-    def test_failed_read_is_recorded_only_as_a_failure(self):
+    def test_failed_read_is_counted_as_a_failure_and_not_as_a_completed_read(self):
         record, _ = self.read(NEWEST_DRAW, None)
         self.assertEqual((record.reads, len(record.failures), record.pages), ([], 1, 0))
 
-    def test_older_page_is_verified_but_not_recorded_as_a_read(self):
+    def test_page_of_older_posts_is_checked_but_not_recorded_as_a_read_of_the_latest_state(self):
         record, caller = self.read(0.0, [(1, "a"), (2, "b")])
         self.assertEqual((record.wrong, record.reads, record.pages), ([], [], 1))
         self.assertEqual(caller.calls[0][1]["desde"], 0)

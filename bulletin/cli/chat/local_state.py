@@ -31,9 +31,10 @@ QueuedRequest = Publish | Send | CreateChannel
 
 
 Landmark = tuple[StreamKind, str, int, str]
-"""The stream, number and id of a post that was read, which together identify the board.
+"""The stream kind, stream name, sequence number and id of a post that the user has read.
 
-If that position later holds a different post, the board at this address has been replaced.
+It identifies the board. If that sequence number later belongs to another post, a different board now runs at
+the same address.
 """
 
 
@@ -42,7 +43,8 @@ class OutboxEntry:
     """A post or a channel creation that the board has not acknowledged yet.
 
     :param id: the request id, which makes retries idempotent.
-    :param landmark: identifies the board that the entry was written for, or None if no post had been read.
+    :param landmark: a post that the user had read, used to check later that the same board still runs at this
+        address. None if no post had been read.
     """
 
     id: str
@@ -87,12 +89,12 @@ class LocalState:
     # Unsent messages: each session has its own file, with one JSON object per line.
 
     def adopt_outboxes(self, session: str) -> tuple[list[OutboxEntry], list[Path]]:
-        """Move the unsent entries of other sessions into this session's file.
+        """Move the unsent requests that other chat sessions saved into this session's outbox file.
 
-        The session that wrote them may still be running. Then both send them, and the board deduplicates
-        them.
+        One of those sessions may still be running. Then both sessions send the same requests, and the board
+        deduplicates them by id.
 
-        :returns: the entries, oldest first, and the new paths of the files that were renamed as corrupt.
+        :returns: the requests, oldest first, and the new paths of any corrupt files, which are renamed.
         """
         files, entries, unreadable = [], {}, []
         for path in self._folder.glob(f"outbox-{self._key}-*.json"):

@@ -90,12 +90,12 @@ class Post:
 
 @attrs.define
 class StreamHead:
-    """A stream's identity, and the data of its last post that is needed to append the next one.
+    """Identifies a stream (a channel, inbox or file), and holds what is needed to append its next post.
 
     :param seq: the number of the last post, or 0 if there is none.
-    :param chain: the chain hash after that post. It is unused before the first post, when the hash follows
-        from kind and name.
-    :param received: the board's time of the last post.
+    :param chain: the hash chain's value after the last post. It is unused while there are no posts, because
+        the initial hash is computed from ``kind`` and ``name``.
+    :param received: the time that the board assigned to the last post.
     """
 
     number: int

@@ -101,7 +101,7 @@ A legacy token can only post as a webhook.
 """
 
 VALUES_PER_SETTING_MAX: Final = 1000
-"""Maximum number of values of one setting for one channel or user."""
+"""Maximum number of values that one setting can have for one channel or user, such as a user's tokens."""
 
 SETTINGS_MAX: Final = 2_000_000
 """Maximum number of values of all settings together.

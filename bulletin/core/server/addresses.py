@@ -71,7 +71,7 @@ class Addresses:
             self._changed[address.member] = address
 
     def _forget_unlisted(self) -> None:
-        """Forget servers that are neither members nor listed by the reference."""
+        """Forget the addresses of servers that are neither cluster members nor listed by the reference service."""
         current = {*self._members, *self._listed, self._member}
         for gone in [address for member, address in self._known.items() if member not in current]:
             del self._known[gone.member]

@@ -38,15 +38,19 @@ class Peers:
         self._messages: defaultdict[bytes, list[PeerMessage]] = defaultdict(list)
         self._heard_at: dict[bytes, float] = {}
         self.dropped = 0
-        """The number of frames dropped as misdirected.
+        """The number of incoming frames that were dropped because this server should not have received them.
 
-        They came from another board or from a copy of this server, or were meant for another server.
+        They came from another cluster, had this server's own id as the sender, or were addressed to another
+        server.
         """
         self.digests: Final = Digests(member)
         self._latest_digest = (0, b"")
         self._announced_digest_index = 0
         self.should_step_down = True
-        """Whether this server should avoid leading because its disk is nearly full, it is stopping, or no broker reaches it."""
+        """Whether this server should avoid being the leader.
+
+        That is the case when its disk is nearly full, when it is stopping, or when no broker reaches it.
+        """
         self._step_down_requested_at: dict[bytes, float] = {}
         """When each peer last announced that it is unfit to lead."""
         self._step_down_announced_at = float("-inf")
@@ -67,7 +71,11 @@ class Peers:
         self._messages[receiver].append(message)
 
     def drain_frames(self, clock: Callable[[], int], now: Instant) -> Iterator[Frame]:
-        """Yield this reactor turn's frames, one for each peer that has something to receive."""
+        """Empty the outgoing queues, and yield one frame per peer with the messages queued for that peer.
+
+        Every peer gets a frame, even without messages, when this server has to announce a new hash of its
+        state, or that it should not be the leader.
+        """
         entry, digest = self._latest_digest
         if entry == self._announced_digest_index:
             entry, digest = 0, b""
@@ -148,6 +156,9 @@ class Peers:
         self._reported_silent = silent
 
     def announce_digest(self, entry: int, digest: bytes) -> None:
-        """Record this server's digest at an entry, and send it to all peers at the end of the reactor turn."""
+        """Record the hash of this server's state after log entry ``entry``, and queue it for all peers.
+
+        Servers compare these hashes to detect diverging data.
+        """
         self._latest_digest = entry, digest
         self.digests.record(entry, self._member, digest)

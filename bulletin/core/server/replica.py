@@ -1,4 +1,4 @@
-"""A server's replica of the board: it applies committed entries, writes them to the tables and trims the log.
+"""A server's copy of the board: it applies committed log entries, stores the result and compacts the log.
 
 A server has no replica before the board is bootstrapped or while it installs a snapshot. It creates a new one after each installation.
 """
@@ -57,13 +57,16 @@ WRITE_DELAY_SECONDS: Final = 0.1
 WRITE_BATCH_BYTES: Final = 256 * KIB
 
 BACKLOG_BYTES_MAX: Final = 64 * MIB
-"""The server stops applying entries while more than this is waiting to be written to the tables."""
+"""The server pauses applying log entries while more than this many bytes wait to be written to its database."""
 
 TRIM_SECONDS: Final = 10.0
 """The interval between two compactions of the log."""
 
 RETAINED_BYTES: Final = 64 * MIB
-"""A log that is larger than this keeps only the entries that a peer is known to need."""
+"""Above this log size, compaction keeps only the old entries that a peer is known to need.
+
+A smaller log also keeps a number of recent entries, in case an absent server returns.
+"""
 
 
 class Replica:
@@ -93,7 +96,7 @@ class Replica:
         self.applied = tables.applied_state.applied
         """The index of the last entry applied to the state machine."""
         self.written = self.applied
-        """The index of the last entry written to the tables."""
+        """The index of the last log entry whose effects have been written to the database."""
         self.log: Final = self._open_log(opened, etcd)
         self.board: Final = StateMachine(tables, context.settings.dedup_window)
         self.reads: Final = Reads(self.log, self.board, context.finished)
@@ -116,7 +119,10 @@ class Replica:
         self._unwritten_since: float | None = None
         self._trimmed_at = -inf
         self._synced_index = 0
-        """The last index that was synced to the tables when the log was last trimmed."""
+        """The last log index that was synced to the database at the previous log compaction.
+
+        The next compaction removes no entries beyond it.
+        """
 
         self._reported_leader: bytes | None = None
         self._leader_seen_at = now.monotonic
@@ -156,13 +162,17 @@ class Replica:
         self._catch_up_index = index
 
     def close(self) -> None:
-        """Refuse all pending reads and administrative questions, because a snapshot replaces this replica."""
+        """Refuse pending reads and forwarded admin requests, because a snapshot is replacing this replica's data."""
         self._is_closed = True
         self.reads.abandon()
         self.membership_manager.expire_forwarded()
 
     def turn(self, transport: ServerTransport, now: Instant) -> None:
-        """Send this reactor turn's frames to the peers, apply committed entries, advance reads and write new rows."""
+        """Do the work that was deferred to the end of this event loop iteration.
+
+        Send queued messages to the peers, apply committed entries, process waiting reads, and write new rows
+        to the database.
+        """
         context, log = self._context, self.log
         if log.leader is not None:
             self.reads.request_barrier()
@@ -236,7 +246,10 @@ class Replica:
         return len(commands)
 
     def check_digests(self, now: Instant) -> None:
-        """Stop the server if its data differs from the majority's, and warn about any other mismatch."""
+        """Compare the servers' state hashes, and stop this server if the majority disagrees with its hash.
+
+        Any other mismatch only causes a warning.
+        """
         mismatch = self.peers.digests.find_mismatch(self.membership)
         if mismatch is None:
             return
@@ -272,7 +285,7 @@ class Replica:
             context.schedule_turn()
 
     def _write(self, now: Instant) -> None:
-        """Write new rows to the tables: immediately if a read waits for them, otherwise in batches."""
+        """Write buffered rows to the database if a read needs them, or if the buffer is old or large enough."""
         since = self._unwritten_since
         if since is None or not (
             self.reads.waits_for_tables
@@ -292,16 +305,17 @@ class Replica:
     # Compaction and snapshots
 
     def trim_if_due(self, now: Instant) -> None:
-        """Sync the tables and then trim the log, once every :data:`TRIM_SECONDS`."""
+        """Sync the database to disk and then compact the log, once every :data:`TRIM_SECONDS`."""
         if now.monotonic - self._trimmed_at >= TRIM_SECONDS:
             self._trimmed_at = now.monotonic
             self._context.store.sync(partial(self._context.dispatch, self._trim))
 
     def _trim(self, synced_index: int) -> None:
-        """Trim the log entries that are synced to the tables.
+        """Remove old log entries whose effects are already synced to the database.
 
-        Some are kept for absent servers, unless they contain deleted texts. Entries synced since the previous
-        call stay until the next one: this server may become the leader while its peers still lack them.
+        Recent entries are kept so that absent servers can catch up, unless the log is too large or contains
+        the text of a deleted post. Entries synced since the previous call stay until the next call, because
+        this server may become the leader while its peers still lack them.
         """
         if self._is_closed:
             return
@@ -315,7 +329,10 @@ class Replica:
         self.log.trim(index, erased, budget)
 
     def send_snapshot(self, peer: bytes, offset: int, min_index: int, now: Instant) -> None:
-        """Answer a peer's request for a snapshot chunk, if the tables contain the entry ``min_index``."""
+        """Answer a peer's request for a snapshot chunk.
+
+        The request is ignored if this server's database does not include log entry ``min_index`` yet.
+        """
         if min_index <= self.written:  # With etcd, this server may be behind too.
             self.snapshot_sender.on_request(peer, offset, min_index, now)
 

@@ -31,9 +31,10 @@ SEQ_BITS: Final = 40
 SEQ_MAX: Final = (1 << SEQ_BITS) - 1
 
 _UNSTORED_FIELDS: Final = frozenset(("kind", "stream", "seq", "files", "reactions"))
-"""Fields that a post's row omits.
+"""The fields of `Post` that are not stored in the post's database row.
 
-Its key determines kind, stream and ``seq``; settings hold files and reactions.
+Kind, stream and ``seq`` follow from the row's key. Attachments and reactions are stored in the settings
+table.
 """
 
 POST_FIELDS: Final = tuple(field.name for field in attrs.fields(Post) if field.name not in _UNSTORED_FIELDS)
@@ -270,8 +271,9 @@ def encode_removed(number: int, seq: int, chain: bytes) -> bytes:
 
 
 def decode_removed(number: int, body: Any) -> tuple[int, bytes]:
-    """Return the ``seq`` and ``chain`` of a stream's last removed post. ``body`` is None if none was removed.
+    """Decode a row of ``removed`` into the sequence number and chain hash of a stream's last removed post.
 
+    :param body: the stored row, or None if no post was removed. The result is then ``(0, b"")``.
     :raises RowDamaged: the row is damaged.
     """
     return (0, b"") if body is None else _read("removed", number, body, lambda seq, chain: (seq, chain))
@@ -283,7 +285,7 @@ def encode_operations(block: OperationBlock) -> bytes:
 
 
 def decode_operations(number: int, body: Any) -> OperationBlock:
-    """Decode a row of ``operations`` into a block of the deduplication window.
+    """Decode a row of ``operations``: a block of recent operations, kept so that retries can be recognized.
 
     :raises RowDamaged: the row is damaged.
     """
@@ -318,7 +320,7 @@ def decode_sessions(key: str, body: Any) -> SessionsRow:
 
 
 def applied_state_values(state: AppliedState) -> tuple[int | bytes, ...]:
-    """Return the applied state's fields in order.
+    """Return the fields of an `AppliedState` as a tuple, in the order in which they are stored.
 
     ``membership`` and ``erased_index`` are omitted if both are unset.
     """
@@ -342,7 +344,7 @@ def decode_applied_state(body: Any) -> AppliedState:
 
 
 def encode_last_entry(index: int, term: int) -> bytes:
-    """Encode the row of ``state`` that holds the index and term of the last entry in the tables."""
+    """Encode the ``state`` table's row with the index and term of the last log entry written to the database."""
     return encode_row("state", "anchor", (index, term))
 
 
@@ -356,7 +358,10 @@ def decode_last_entry(body: Any) -> tuple[int, int]:
 
 
 def encode_bootstrap(document: BootstrapDocument) -> bytes:
-    """Encode the row of ``state`` that holds the bootstrap document, which must survive trimming of the log."""
+    """Encode the ``state`` table's row with the bootstrap document: the cluster's initial members and limits.
+
+    The document is stored in the database so that it survives log compaction.
+    """
     return encode_row("state", "founding", (document.encode(),))
 
 

@@ -34,7 +34,10 @@ _SLACK_ERRORS: Final = {
 """Slack's HTTP status and error string for each refusal code."""
 
 _VERSION_MISMATCH_CODES: Final = (Code.UNKNOWN_OPERATION, Code.UNSPECIFIED)
-"""Refusals from servers that are older or newer than this role. They are temporary during an upgrade."""
+"""Error codes that a server may return when its version differs from the web service's.
+
+They are treated as temporary errors, because versions differ during an upgrade.
+"""
 
 _INLINE_BYTES_MAX: Final = 16 * KIB
 """Bodies above this size are converted in a thread, so that they do not block the reactor.

@@ -1,4 +1,4 @@
-"""The liveness checks of the board tier, which run after the faults have stopped."""
+"""Checks that a simulated cluster makes progress again after fault injection has stopped."""
 
 from collections.abc import Collection
 from functools import partial
@@ -22,9 +22,10 @@ _OUTAGE_CODES: Final = frozenset(
 
 
 def check_quorum(cluster: BoardCluster, initial_members: Membership) -> bool:
-    """Check that a minimal quorum of intact servers serves clients while the rest stay down.
+    """Check that a bare majority of servers can serve clients while all other servers are down.
 
-    Return False if there is no such quorum.
+    Only servers with an uncorrupted log are chosen. Return False, without checking, if there are too few of
+    them.
     """
     intact = [server for server in cluster.servers if not server.log_files.is_corrupt]
     running = [server.disk.member for server in intact if server.is_running]

@@ -35,7 +35,9 @@ class Conditions:
 
 @attrs.define(eq=False)
 class FaultContext:
-    """The cluster under test, and the state that faults share with the nemesis.
+    """The cluster under test, and the state that faults share with their scheduler (the nemesis).
+
+    A *role* is one process of the cluster, such as a server or a broker.
 
     :param board: the cluster.
     :param capabilities: what this machine can do.
@@ -44,7 +46,7 @@ class FaultContext:
     :param violations: descriptions of the violations found so far.
     :param held: roles that a fault has stopped, and that the nemesis must not restart.
     :param allowed_exits: roles that are allowed to exit, each with a pattern for the last line of its log.
-    :param late: calls made by faults whose replies were late.
+    :param late: the requests that faults sent to check the cluster, and that were answered late.
     """
 
     board: ProcessCluster
@@ -73,14 +75,14 @@ def copy_directory(source: Path, target: Path) -> None:
 
 
 class Fault:
-    """A temporary fault of some roles.
+    """A temporary fault that affects some of the cluster's processes.
 
-    The nemesis calls :meth:`begin`, then :meth:`end` when the time is up, and then :meth:`has_recovered`
-    until it returns True. No other fault touches the claimed roles in the meantime.
+    The fault scheduler (the nemesis) calls :meth:`begin`, then :meth:`end` when the time is up, and then
+    :meth:`has_recovered` until it returns True. No other fault touches the same processes in the meantime.
 
     :param context: the cluster and the shared state.
     :param rng: the source of random choices.
-    :param claims: the roles that :meth:`pick` chose.
+    :param claims: the processes to affect, as chosen by :meth:`pick`.
     """
 
     kind: ClassVar[str]
@@ -90,10 +92,13 @@ class Fault:
     """The shortest and the longest duration."""
 
     is_exclusive: ClassVar[bool] = False
-    """Whether no other fault may be active at the same time."""
+    """True if this fault must run alone, with no other fault active at the same time."""
 
     servers_min: ClassVar[int] = 3
-    """The smallest cluster for this fault: 3 if it breaks a minority of servers, 1 if it breaks none or all."""
+    """The minimum number of servers that a cluster needs for this fault.
+
+    It is 3 if the fault breaks a minority of the servers, and 1 if it breaks none or all of them.
+    """
 
     etcd: ClassVar[bool | None] = None
     """True if the fault requires the log in etcd, False if it requires the built-in log, None if either works."""
@@ -125,9 +130,9 @@ class Fault:
     def pick(
         cls, context: FaultContext, rng: Random, free: list[RoleProcess], budget: int
     ) -> tuple[RoleProcess, ...] | None:
-        """Choose the roles to break, or return None if the fault is not possible right now.
+        """Choose the processes to break, or return None if the fault is not possible right now.
 
-        :param free: the roles that are healthy.
+        :param free: the healthy processes to choose from.
         :param budget: how many more servers may be broken.
         """
         servers = weighted_servers(context, free)
@@ -140,7 +145,7 @@ class Fault:
         """Undo the fault, leaving to the cluster whatever it must recover by itself."""
 
     def has_recovered(self) -> bool:
-        """Return whether all claimed roles are ready again."""
+        """Return whether all processes that this fault affected report ready on ``/readyz`` again."""
         return all(role.get("/readyz")[0] == READY for role in self.claims)
 
     def __str__(self) -> str:

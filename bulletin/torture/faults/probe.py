@@ -12,14 +12,21 @@ from bulletin.torture.recording import REPLY_DEADLINE_SECONDS, UNANSWERED, LateC
 from bulletin.torture.workload import CHANNELS
 
 REPLY_TIMEOUT_SECONDS: Final = 8.0
-"""How long to wait for a reply. Late replies are judged at the end, when machine stalls are known."""
+"""How long to wait for a reply.
+
+Whether a slow reply is a violation is decided at the end of the test run, when it is known whether the test
+machine itself stalled at that time.
+"""
 
 NO_QUORUM_CODES: Final = {"sem_lider", "sem_servidores", "tempo_esgotado", UNANSWERED}
-"""The acceptable results of a write without a quorum. A missing reply is judged separately, as a late one."""
+"""The error codes that are acceptable for a write while the cluster has no quorum.
+
+`UNANSWERED` is included because a missing reply is already covered by the check for late replies.
+"""
 
 
 class Probe:
-    """A client, used as a context manager, that checks the replies of a degraded cluster.
+    """A client that sends requests during a fault and checks the replies. Use it as a context manager.
 
     :param context: where violations and late replies are recorded.
     """

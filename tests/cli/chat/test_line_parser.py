@@ -94,7 +94,7 @@ class ParsingTests(SynchronousTestCase):
         self.assert_parses_to('/msg "a\\"b\\\\" oi', parsed("msg", {"user": 'a"b\\', "text": "oi"}))
         self.assert_parses_to('/msg bia "oi"', parsed("msg", {"user": "bia", "text": '"oi"'}))
 
-    def test_trailing_number_is_a_count_unless_it_is_quoted(self):
+    def test_history_reads_a_trailing_number_as_the_post_count_unless_it_is_quoted(self):
         self.assert_parses_to("/history", parsed("history", {}))
         self.assert_parses_to("/history 30", parsed("history", {"number": 30}))
         self.assert_parses_to(
@@ -184,7 +184,7 @@ class CompletionTests(SynchronousTestCase):
     def test_name_with_control_characters_is_not_offered(self):
         self.assertEqual(self.completions("/msg e"), [])
 
-    def test_partial_name_is_detected_only_in_a_name_argument(self):
+    def test_partial_name_is_true_only_while_a_channel_or_user_argument_is_being_typed(self):
         self.assertTrue(partial_name("/join "))
         self.assertTrue(partial_name(" /msg b"))
         for before in ("/jo", " /jo", "oi", "/users ", "/msg bia oi"):

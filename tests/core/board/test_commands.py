@@ -81,7 +81,7 @@ class CommandsTests(SynchronousTestCase):
         ):
             self.assertRaises(ValueError, decode_payload, command)
 
-    def test_known_revision_is_decoded_and_unknown_one_is_rejected(self):
+    def test_command_decodes_at_the_current_rules_version_but_not_at_a_newer_one(self):
         command = evolve(POST, kind=CommandKind.UPLOAD, payload=UploadPiece(1, 3).pack(), revision=REVISION)
         self.assertEqual(decode(encode(command)), command)
         self.assertRaises(ValueError, decode, encode(evolve(command, revision=REVISION + 1)))

@@ -85,7 +85,7 @@ class RegistrationTests(SynchronousTestCase):
         self.assertEqual(again.code, "")
         self.assertEqual(driver.board.channels(None, 99), (("geral",), False))
 
-    def test_creating_a_channel_registers_nobody(self):
+    def test_creating_a_channel_does_not_register_its_creator_as_a_user(self):
         driver = new_driver()
         driver.apply(create("1", "geral", "ana"))
         self.assertFalse(driver.board.has_user("ana"))
@@ -161,7 +161,7 @@ class RefusalTests(SynchronousTestCase):
         self.assert_refused(driver, publish("5", "geral", "geral"), Code.NAME_IN_USE, "user")
         self.assert_refused(driver, send("6", "geral", "ana"), Code.NAME_IN_USE, "user")
 
-    def test_full_board_refuses_new_names_but_serves_existing_ones(self):
+    def test_user_and_channel_limits_refuse_new_names_while_existing_ones_keep_working(self):
         driver = new_driver(users_max=1, channels_max=1)
         driver.apply_entry(login("1", "ana"), create("2", "geral"))
         self.assert_refused(driver, login("3", "bia"), Code.FULL, "user")
@@ -172,7 +172,7 @@ class RefusalTests(SynchronousTestCase):
         self.assertTrue(driver.answer(create("8", "geral")).existing)
         self.assertEqual(driver.answer(publish("9", "ana", "geral")).seq, 1)
 
-    def test_refusal_advances_the_lamport_clock_and_is_repeated_on_retry(self):
+    def test_refused_command_advances_the_lamport_clock_and_its_retry_gets_the_same_refusal(self):
         driver = new_driver()
         refused = driver.apply(publish("1", "ana", "geral"))
         self.assertEqual(refused.answer.clock, 1)
@@ -188,7 +188,7 @@ class RefusalTests(SynchronousTestCase):
 
 
 class PostTests(SynchronousTestCase):
-    def test_post_combines_the_commands_fields_with_its_assigned_seq_and_position(self):
+    def test_post_has_the_fields_of_its_command_plus_a_sequence_number_and_log_position(self):
         driver = new_driver()
         driver.apply(create("1", "geral"))
         command = publish(
@@ -238,7 +238,7 @@ class PostTests(SynchronousTestCase):
         ]
         self.assertEqual(seqs, [1, 1, 2, 1, 3])
 
-    def test_each_command_gets_its_own_clock_or_the_next_one_whichever_is_higher(self):
+    def test_lamport_clock_becomes_the_maximum_of_the_commands_clock_and_the_previous_plus_one(self):
         driver = new_driver()
         clocks = [
             driver.answer(command).clock
@@ -254,7 +254,7 @@ class PostTests(SynchronousTestCase):
         ]
         self.assertEqual(clocks, [1, 10, 11, 12, 30, CLOCK_MAX, CLOCK_MAX + 1])
 
-    def test_post_time_never_decreases_and_any_correction_is_added_to_its_uncertainty(self):
+    def test_post_dated_before_the_previous_one_is_moved_forward_and_its_uncertainty_grows(self):
         driver = new_driver()
         driver.apply_entry(create("1", "geral"), create("2", "rust"))
 
@@ -312,7 +312,7 @@ class DeduplicationTests(SynchronousTestCase):
         self.assertEqual(driver.board.applied_state().ordinal, before_state.ordinal)
         self.assertEqual(driver.answer(publish("2", "ana", "geral", "one")), first.answer)
 
-    def test_each_user_and_the_broker_have_separate_id_namespaces(self):
+    def test_equal_request_ids_from_different_users_or_from_the_broker_are_not_duplicates(self):
         driver = new_driver()
         driver.apply(create("1", "geral"))
         seqs = [
@@ -321,19 +321,19 @@ class DeduplicationTests(SynchronousTestCase):
         ]
         self.assertEqual(seqs, [1, 2, 3, 3])
 
-    def test_broker_id_reused_for_another_user_is_refused(self):
+    def test_broker_generated_request_id_is_refused_if_reused_for_another_user(self):
         driver = new_driver()
         driver.apply(create("1", "geral"))
         driver.apply(publish("@2", "ana", "geral"))
         self.assertEqual(driver.answer(publish("@2", "bia", "geral")).code, "id_reutilizado")
 
-    def test_id_without_a_session_runs_again_after_eviction_from_the_window(self):
+    def test_retry_runs_again_if_its_id_left_the_dedup_cache_and_has_no_session_prefix(self):
         driver = new_driver(window=2)
         driver.apply(create("1", "geral"))
         for id_, seq in (("p", 1), ("q", 2), ("p", 1), ("r", 3), ("p", 4)):
             self.assertEqual(driver.answer(publish(id_, "ana", "geral")).seq, seq)
 
-    def test_duplicates_and_reused_ids_take_no_slot_in_the_window(self):
+    def test_retries_and_reused_ids_do_not_evict_other_ids_from_the_dedup_cache(self):
         driver = new_driver(window=2)
         driver.apply(create("1", "geral"))
         driver.apply_entry(publish("p", "ana", "geral"), publish("q", "ana", "geral"))
@@ -342,7 +342,7 @@ class DeduplicationTests(SynchronousTestCase):
             driver.apply(publish("q", "ana", "geral", "other"))
         self.assertTrue(driver.apply(publish("p", "ana", "geral")).duplicate)
 
-    def test_id_with_a_session_does_not_run_again_after_eviction_from_the_window(self):
+    def test_retry_is_refused_as_expired_if_its_id_left_the_dedup_cache_but_has_a_session_prefix(self):
         driver = new_driver(window=2)
         driver.apply(create("c", "geral"))
         for n in range(1, 6):
@@ -357,7 +357,7 @@ class DeduplicationTests(SynchronousTestCase):
         self.assertTrue(driver.apply(publish("a:4", "ana", "geral")).duplicate)
         self.assertEqual(driver.answer(publish("a:6", "ana", "geral")).seq, 6)
 
-    def test_id_still_in_the_window_gets_its_answer_after_a_higher_id_was_evicted(self):
+    def test_id_in_the_dedup_cache_keeps_its_answer_after_a_higher_numbered_id_is_evicted(self):
         driver = new_driver(window=2)
         driver.apply(create("c", "geral"))
         driver.apply(publish("a:9", "ana", "geral"))
@@ -367,14 +367,14 @@ class DeduplicationTests(SynchronousTestCase):
         self.assertEqual(driver.answer(publish("a:2", "ana", "geral")), late.answer)
         self.assertEqual(driver.answer(publish("a:3", "ana", "geral")).code, "id_expirado")
 
-    def test_session_of_an_unregistered_user_is_not_tracked(self):
+    def test_request_of_an_unregistered_user_runs_again_after_its_id_leaves_the_dedup_cache(self):
         driver = new_driver(window=1)
         driver.apply(publish("a:1", "ana", "geral"))
         outcome = driver.apply(create("c", "geral"))
         self.assertEqual(rows(outcome, SessionsRow), [])
         self.assertEqual(driver.answer(publish("a:1", "ana", "geral")).seq, 1)
 
-    def test_sessions_are_tracked_for_requests_without_a_user(self):
+    def test_request_without_a_user_is_refused_as_expired_after_its_id_leaves_the_dedup_cache(self):
         driver = new_driver(window=1)
         driver.apply(create("a:1", "geral"))
         self.assertEqual(rows(driver.apply(create("a:2", "rust")), SessionsRow), [sessions("", ("a", 1, 2))])
@@ -392,7 +392,7 @@ class AppliedStateTests(SynchronousTestCase):
         driver.apply_entry()
         self.assertEqual(driver.board.applied_state(), evolve(before, applied=2))
 
-    def test_write_batch_has_all_rows_and_the_applied_state(self):
+    def test_write_batch_has_the_rows_of_all_commands_and_the_current_applied_state(self):
         driver = new_driver()
         driver.apply_entry(login("1", "ana"), create("2", "geral"))
         driver.apply_entry(publish("3", "ana", "geral"))
@@ -403,7 +403,7 @@ class AppliedStateTests(SynchronousTestCase):
             [StreamRow, OperationRow, StreamRow, OperationRow, PostRow, OperationRow],
         )
 
-    def test_applied_state_is_unavailable_in_the_middle_of_an_entry(self):
+    def test_applied_state_and_write_batch_raise_while_a_log_entry_is_only_partly_applied(self):
         board = StateMachine.empty(9, 9)
         board.apply(position_of(1, 1), 1, encode(login("1", "ana")))
         self.assertRaises(AssertionError, board.applied_state)
@@ -452,7 +452,7 @@ class UnreadableCommandTests(SynchronousTestCase):
 class PropertyTests(SynchronousTestCase):
     @settings(deadline=None, derandomize=True, max_examples=100)
     @given(drawn_entries)
-    def test_random_logs_keep_clocks_increasing_seqs_gapless_and_answers_stable(self, entries):
+    def test_random_commands_get_increasing_clocks_gapless_seqs_and_the_same_answer_on_retry(self, entries):
         driver = new_driver(users_max=3, channels_max=2)
         for commands in entries:
             driver.apply_entry(*commands)

@@ -212,8 +212,8 @@ class FailureTests(LogCase):
 
 
 class ReadingTests(LogCase):
-    def test_late_batch_is_ignored(self) -> None:
-        """A batch may reach etcd so late that its commands have left the deduplication window."""
+    def test_batch_of_commands_that_reaches_etcd_too_many_entries_late_is_ignored(self) -> None:
+        """Such a batch could run twice, because the servers may have forgotten the ids of its commands."""
         self.patch(keys, "LATE_AFTER_ENTRIES", 4)
         cluster = self.cluster()
         self.publish(cluster, 10, "x")
@@ -283,7 +283,7 @@ class TrimmingTests(LogCase):
         self.assert_converged(cluster, 200)
         self.assertEqual(newcomer.installs, 1)
 
-    def test_a_server_that_was_away_during_a_deletion_needs_no_snapshot(self) -> None:
+    def test_server_that_was_down_while_a_post_was_deleted_catches_up_without_a_snapshot(self) -> None:
         cluster = self.cluster()
         absent = next(server for server in cluster.servers if not server.is_leader)
         absent.kill()
@@ -296,7 +296,7 @@ class TrimmingTests(LogCase):
         cluster.settle()
         self.assertEqual(absent.installs, 0)
 
-    def test_trimming_proceeds_in_steps_despite_lost_requests(self) -> None:
+    def test_log_compaction_in_small_batches_completes_although_some_etcd_requests_are_lost(self) -> None:
         self.patch(node, "TRIM_ENTRIES_MAX", 8)
         self.patch(keys, "LATE_AFTER_ENTRIES", 5)
         cluster = self.cluster(retained=1)
@@ -306,7 +306,7 @@ class TrimmingTests(LogCase):
         self.patch(EtcdKeys, "trim", lambda *arguments: {} if next(lost, False) else trim(*arguments))
         cluster.until(lambda: len(cluster.etcd.keys_with_prefix(b"board/log/")) < 15, 90.0)
 
-    def test_server_without_room_for_a_snapshot_does_not_block_trimming(self) -> None:
+    def test_server_without_disk_space_for_a_snapshot_does_not_block_log_compaction(self) -> None:
         self.patch(MemoryCluster, "retain_seconds", 5.0)
         self.patch(keys, "LATE_AFTER_ENTRIES", 5)
         cluster = self.cluster(retained=1)
@@ -320,7 +320,7 @@ class TrimmingTests(LogCase):
         newcomer.core.update_disk_space(2**40, 0)
         self.assert_converged(cluster, 70)
 
-    def test_large_posts_are_trimmed_by_size(self) -> None:
+    def test_log_is_compacted_once_large_posts_exceed_its_size_limit(self) -> None:
         """Attachments would fill etcd long before the usual number of retained entries is reached."""
         self.trim_often()
         self.patch(replica, "RETAINED_BYTES", 2**19)
@@ -348,7 +348,7 @@ class TrimmingTests(LogCase):
         self.assert_converged(cluster, 60)
         self.assertEqual(victim.installs, 1)
 
-    def test_new_server_is_unready_until_a_server_with_the_trimmed_entries_returns(self) -> None:
+    def test_new_server_is_not_ready_while_all_servers_that_could_send_it_a_snapshot_are_down(self) -> None:
         self.trim_often()
         cluster = self.cluster(retained=16)
         self.publish(cluster, 60, "x")
@@ -483,7 +483,7 @@ class WrongEtcdTests(LogCase):
             cluster.run(1.0)
             self.assertEqual(self.fatal(cluster), {keys.NEWER_VERSION_MESSAGE})
 
-    def test_server_key_of_an_unknown_format_is_skipped(self) -> None:
+    def test_server_registration_in_etcd_is_ignored_if_its_format_is_unknown(self) -> None:
         cluster = self.cluster()
         self.put(cluster, "board/servers/ff", b"\x92\x02\x01")
         cluster.run(2.0)

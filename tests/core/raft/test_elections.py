@@ -64,7 +64,7 @@ class ElectionSimulation:
 
 
 class ElectionTests(SynchronousTestCase):
-    def test_leader_is_elected_in_time_even_if_timers_tick_together(self):
+    def test_leader_is_elected_before_the_timeout_even_if_all_servers_tick_simultaneously(self):
         for voters, dead in ((3, 1), (4, 1), (5, 1), (5, 2)):
             for delay, sync in ((0.001, 0.002), (0.02, 0.1)):
                 times = sorted(

@@ -27,7 +27,7 @@ class FileTests(AttachmentTestCase):
         self.refused("arquivo_inexistente", "download", file=PHOTO)
         self.assertNotIn("arquivos", self.page()[0])
 
-    def test_file_names_count_towards_the_size_limit_of_a_page(self):
+    def test_attachment_names_count_towards_the_byte_limit_of_history_and_search_pages(self):
         self.patch(reads, "PAGE_BYTES_MAX", 2500)
         for number in range(4):
             file = f"{number:032x}"
@@ -61,7 +61,7 @@ class FileTests(AttachmentTestCase):
         self.refused("campo_invalido", "upload", **self.piece("../etc", 1))
 
     def test_local_read_of_a_just_posted_attachment_returns_all_its_pieces(self):
-        """The file is known in memory before its last pieces are in the tables."""
+        """A server may know about the file before it has written the file's last pieces to its database."""
         for file in (PHOTO, PLAN):
             self.upload(file)
             self.post(file)

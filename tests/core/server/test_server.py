@@ -57,7 +57,7 @@ class ServerTests(SynchronousTestCase):
         data = msgpack.unpackb(reply.body)["data"]
         return data["erro"], data["definitivo"]
 
-    def test_disk_full_refusal_is_definite_only_on_the_first_attempt(self) -> None:
+    def test_disk_full_refusal_guarantees_that_nothing_was_written_only_on_the_first_attempt(self) -> None:
         """An earlier attempt may have reached the log through another server."""
         self.core.update_disk_space(0, 0)
         self.deliver(self.request(attempt=1), self.request(attempt=2))
@@ -65,7 +65,7 @@ class ServerTests(SynchronousTestCase):
         self.assertEqual([*map(self.code, self.replies())], [("disco_cheio", True), ("disco_cheio", False)])
 
     def test_reply_carries_the_highest_attempt_number_even_if_attempts_arrive_out_of_order(self) -> None:
-        """The broker drops refusals of any attempt but the last."""
+        """The broker ignores a refusal unless it carries the number of the request's latest attempt."""
         request = self.request("publish", attempt=2, user="ana", channel="none", message="oi")
         self.deliver(request, request._replace(attempt=1))
         self.cluster.run(0.1)
@@ -81,12 +81,12 @@ class ServerTests(SynchronousTestCase):
         self.assertEqual([reply.id for reply in messages[0].replies], [request.id for request in requests])
         self.assertEqual(self.server.replica.applied, before + 1)
 
-    def test_many_list_requests_are_answered_without_waiting_for_ticks(self) -> None:
+    def test_100_user_list_requests_are_all_answered_without_waiting_for_timer_ticks(self) -> None:
         self.deliver(*[self.request("users", leitura="local") for _ in range(100)])
         self.cluster.run(0.1)
         self.assertEqual([reply.result for reply in self.replies()], [SUCCESS] * 100)
 
-    def test_request_with_the_replicado_field_is_logged(self) -> None:
+    def test_request_with_the_replicado_field_causes_a_message_in_the_operator_log(self) -> None:
         body = msgpack.packb({"service": "login", "data": {"user": "ana"}, "replicado": True})
         self.deliver(ForwardedRequest(self.cluster.prefix + bytes(8), 1, 4000, body))
         self.cluster.run(0.1)
@@ -114,8 +114,8 @@ class ServerTests(SynchronousTestCase):
         self.cluster.run(0.5)
         self.assertEqual([reply.result for reply in self.replies()], [SUCCESS])
 
-    def test_long_pause_starts_a_new_session_even_while_no_requests_are_accepted(self) -> None:
-        """The requests that were in transit have been reassigned by the time the server accepts requests again."""
+    def test_long_pause_discards_in_transit_requests_even_if_the_server_was_not_accepting_any(self) -> None:
+        """By the time this server accepts requests again, the broker has given those requests to other servers."""
         session = self.core.brokers.session
         self.congest(BACKLOG_BYTES_MAX + 1)
         self.cluster.run(0.2)
@@ -141,7 +141,7 @@ class ServerTests(SynchronousTestCase):
         self.cluster.run(0.5)
         self.assertEqual(len(replies), 2)
 
-    def test_short_pause_keeps_the_session(self) -> None:
+    def test_pause_shorter_than_the_timeout_keeps_the_servers_session_with_the_brokers(self) -> None:
         session = self.core.brokers.session
         self.server.pause()
         self.cluster.run(PAUSE_TIMEOUT_SECONDS - 0.1)
@@ -182,7 +182,7 @@ class ServerTests(SynchronousTestCase):
             [(RETRY_ELSEWHERE, ("tempo_esgotado", True))] * 2,
         )
 
-    def test_invalid_request_gets_a_definite_refusal_on_any_attempt(self) -> None:
+    def test_invalid_request_is_refused_as_certainly_not_executed_even_on_a_retry(self) -> None:
         self.deliver(self.request(attempt=3, user=""))
         self.cluster.run(0.2)
         (reply,) = self.replies()

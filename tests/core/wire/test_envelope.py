@@ -54,11 +54,11 @@ class DecodingTests(SynchronousTestCase):
         ):
             self.assertEqual(self.decode_both(outer).inner, {})
 
-    def test_inner_value_that_is_not_a_map_is_read_as_none(self):
+    def test_payload_that_is_not_a_map_is_decoded_as_none(self):
         for inner in (1, [], [1], "x", True, 0, False):
             self.assertIsNone(self.decode_both({"opcao": "login", "dados": inner}).inner)
 
-    def test_opcao_envelope_wins_if_both_operation_keys_are_present(self):
+    def test_request_with_both_opcao_and_service_keys_is_read_from_opcao_and_dados(self):
         envelope = self.decode_both(
             {"service": "users", "opcao": "login", "data": {"a": 1}, "dados": {"b": 2}}
         )
@@ -66,18 +66,18 @@ class DecodingTests(SynchronousTestCase):
             (envelope.dialect, envelope.name, envelope.inner), (Dialect.NATIVE, "login", {"b": 2})
         )
 
-    def test_non_empty_operation_key_decides_the_envelope_format_if_the_other_is_empty(self):
+    def test_empty_opcao_key_is_ignored_if_the_service_key_names_an_operation(self):
         for empty in (None, ""):
             envelope = self.decode_both({"opcao": empty, "service": "users"})
             self.assertEqual((envelope.dialect, envelope.name), (Dialect.SERVICE, "users"))
             self.assertEqual(self.decode_both({"opcao": empty}).dialect, Dialect.NATIVE)
             self.assertEqual(self.decode_both({"service": empty}).dialect, Dialect.SERVICE)
 
-    def test_inner_map_may_use_the_other_envelopes_key(self):
+    def test_request_with_the_opcao_key_may_put_its_payload_under_data_instead_of_dados(self):
         envelope = self.decode_both({"opcao": "login", "data": {"user": "ana"}})
         self.assertEqual((envelope.dialect, envelope.inner), (Dialect.NATIVE, {"user": "ana"}))
 
-    def test_inner_map_key_decides_the_envelope_format_if_the_operation_is_missing(self):
+    def test_format_of_a_request_without_an_operation_is_detected_from_its_dados_or_data_key(self):
         for outer, dialect in (
             ({"dados": {}}, Dialect.NATIVE),
             ({"data": {}}, Dialect.SERVICE),

@@ -131,7 +131,7 @@ class SuccessTests(RepliesCase):
 
         self.expect("history", fields)
 
-    def test_history_items_have_only_the_flat_form(self):
+    def test_posts_in_a_history_reply_are_not_wrapped_in_service_and_data_keys(self):
         inner = self.inner("history", HistoryPage((post(),), more=False), Dialect.SERVICE)
         self.assertNotIn("service", inner["messages"][0])
         self.assertNotIn("data", inner["messages"][0])
@@ -141,8 +141,8 @@ class SuccessTests(RepliesCase):
             body = write(Header(dialect, encoding, name, "k:1"), result, 9, 1.5)
             self.assertEqual(decode(body)[dialect.value[1]]["id"], "k:1")
 
-    def test_only_short_lists_are_repeated_in_the_outer_map(self):
-        """An old client reads them there, but repeating long lists would be too costly for the others."""
+    def test_lists_of_up_to_100_items_are_also_copied_to_the_top_level_of_the_reply(self):
+        """An old client reads lists at the top level, but copying longer ones would be too costly for other clients."""
         page = HistoryPage((post(),) * 100, more=False)
         longer = HistoryPage((post(),) * 101, more=False)
         for name, key, short, long in (
@@ -162,7 +162,7 @@ class SuccessTests(RepliesCase):
             write(Header(Dialect.SERVICE, Encoding.JSON, "history"), page, 9, 1.5).count(b'"seq":'), 1
         )
 
-    def test_success_reply_never_contains_the_error_keyword(self):
+    def test_success_reply_never_contains_the_word_erro(self):
         for (name, result), (dialect, encoding) in itertools.product(RESULTS.items(), COMBINATIONS):
             self.assertNotIn(b"erro", write(Header(dialect, encoding, name), result, 9, 1.5))
 
@@ -186,7 +186,7 @@ class ErrorTests(RepliesCase):
                 self.inner("login", refusal, Dialect.NATIVE, encoding), {**fields, "msg": message}
             )
 
-    def test_timeout_is_indefinite_and_has_a_retry_delay(self):
+    def test_timeout_reply_says_that_the_outcome_is_unknown_and_when_to_retry(self):
         inner = self.inner("publish", Refusal(Code.TIMED_OUT), Dialect.SERVICE)
         self.assertEqual((inner["definitivo"], inner["tente_em"]), (False, 1.0))
         inner = self.inner("publish", Refusal(Code.NO_SUCH_CHANNEL), Dialect.SERVICE)
@@ -206,7 +206,7 @@ class ErrorTests(RepliesCase):
             body = refuse(Header(dialect, encoding, "login", "k:1"), Refusal(Code.FULL), 9, 1.5)
             self.assertEqual(decode(body)[dialect.value[1]]["id"], "k:1")
 
-    def test_error_reply_never_contains_a_success_keyword(self):
+    def test_error_reply_never_contains_the_words_ok_or_sucesso(self):
         names = (*OPERATIONS_BY_NAME, "error", "apagar")
         refusals = [Refusal(code, "canal", reason) for code in Code for reason in (None, *Reason)]
         for refusal, (dialect, encoding) in itertools.product(refusals, COMBINATIONS):
@@ -218,7 +218,7 @@ class ErrorTests(RepliesCase):
             self.assertNotIn(b"OK", body)
             self.assertNotIn(b"sucesso", body)
 
-    def test_undecodable_request_is_answered_with_the_service_and_data_keys(self):
+    def test_undecodable_request_gets_an_error_reply_in_the_service_and_data_format(self):
         for body, encoding in ((b"{", Encoding.JSON), (b"\xc1", Encoding.MSGPACK), (b"", Encoding.MSGPACK)):
             reply = refuse(
                 fallback_header(body), Refusal(Code.MALFORMED, reason=Reason.NOT_DECODABLE), 9, 1.5
@@ -280,7 +280,7 @@ class AnswerTests(SynchronousTestCase):
         }
         return Answer(**{**fields, **changes})
 
-    def test_successful_answer_is_converted_to_a_result(self):
+    def test_state_machine_answer_without_an_error_becomes_the_result_type_of_its_request(self):
         for request, result in (
             (requests.Login("ana"), LoggedIn(True)),
             (requests.CreateChannel("", "geral"), ChannelCreated(True)),
@@ -289,7 +289,7 @@ class AnswerTests(SynchronousTestCase):
         ):
             self.assertEqual(result_of(request, self.answer()), result)
 
-    def test_answer_with_an_error_code_is_converted_to_a_refusal(self):
+    def test_state_machine_answer_with_an_error_code_becomes_a_refusal_with_that_code(self):
         request = requests.Publish("ana", "geral", "oi")
         for code in Code:
             self.assertEqual(result_of(request, self.answer(code=code.value.code)), Refusal(code))
@@ -307,7 +307,7 @@ class DecodingTests(SynchronousTestCase):
             received = read(refuse(header, refusal, 9, 1.5))
             self.assertEqual(received, DecodedReply(header, 9, 1.5, refusal, refusal.sentence()))
 
-    def test_definite_flag_is_taken_from_the_reply(self):
+    def test_decoded_refusal_takes_definite_from_the_reply_rather_than_from_its_error_code(self):
         for definite in (False, True):
             refusal = Refusal(Code.NO_LEADER, definite=definite)
             header = Header(Dialect.NATIVE, Encoding.MSGPACK, "login")
@@ -326,7 +326,7 @@ class DecodingTests(SynchronousTestCase):
         self.assertEqual(received.message, "Novo.")
         self.assertEqual((received.clock, received.timestamp), (None, None))
 
-    def test_error_text_with_control_characters_is_dropped(self):
+    def test_decoder_blanks_an_error_description_that_has_control_characters_or_is_no_string(self):
         for text in ("\x1b[2J", "a\nb", 5, None):
             inner = {
                 "status": "erro",
@@ -379,7 +379,7 @@ class DecodingTests(SynchronousTestCase):
         read(body)
         self.assertRaises(Refusal, read, body.replace(b"plano.pdf", b"plan\xd7.pdf"))
 
-    def test_decoded_page_has_no_internal_fields(self):
+    def test_decoded_history_page_has_only_the_public_fields_of_each_post(self):
         header = Header(Dialect.NATIVE, Encoding.MSGPACK, "listar historico")
         received = read(write(header, HistoryPage((post(), post(INBOX)), more=True), 9, 1.5))
         self.assertEqual(

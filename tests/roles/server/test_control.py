@@ -114,7 +114,7 @@ class ControlTests(TestCase):
         self.assertIs(await set_vote(admin, (b"m" * 16).hex(), votes=True), VoteOutcome.DONE)
         self.assertIs(await set_vote(admin, (b"m" * 16).hex(), votes=False), VoteOutcome.UNKNOWN)
 
-    async def test_request_moves_to_the_next_server_only_after_a_temporary_refusal(self):
+    async def test_admin_request_is_retried_on_the_next_server_only_after_a_temporary_error(self):
         admin = SimpleNamespace(
             reactor=reactor,
             options={"data": self.data, "timeout": 30.0},

@@ -63,7 +63,7 @@ class LayoutTests(SynchronousTestCase):
         self.assertEqual(roles["server2"].argv()[-2:], ["--clock-offset=-0.25", "--clock-drift=200.0"])
         self.assertEqual(roles["server1"], roles_of()["server1"])
 
-    def test_open_option_exposes_only_client_and_web_ports_to_the_network(self):
+    def test_open_flag_binds_only_the_client_subscriber_and_web_ports_to_all_interfaces(self):
         argv = [word for role in roles_of(open=True).values() for word in role.argv() if "*" in word]
         self.assertEqual(argv, ["--clients=tcp://*:5555", "--subscribers=tcp://*:5558", "--listen=*:5559"])
 
