@@ -9,7 +9,7 @@ REQUEST_BYTES_MAX: Final = 1 * MIB
 """Maximum size of a client's request body. A larger request is refused with ``grande_demais``."""
 
 REQUEST_BYTES_DISCONNECT: Final = 4 * MIB
-"""A client that sends a larger frame is disconnected (ZeroMQ's MAXMSGSIZE)."""
+"""A client that sends a frame larger than this is disconnected (ZeroMQ's MAXMSGSIZE)."""
 
 FRAME_BYTES_MAX: Final = 8 * MIB
 """Maximum size of a frame between roles."""
@@ -33,7 +33,10 @@ MEMBERS_MAX: Final = 64
 """Maximum number of servers in a cluster."""
 
 RANK_MAX: Final = 2**31 - 1
-"""The highest rank that a server can have."""
+"""The maximum of a server's rank, the number that the reference service assigns to it on registration.
+
+A server with a higher rank stands for election sooner.
+"""
 
 NAME_BYTES_MAX: Final = 64
 """Maximum length of the name of a user, channel or server, in bytes of UTF-8."""
@@ -82,10 +85,10 @@ CLOCK_JUMP_MAX: Final = 2**20
 """A received Lamport clock is ignored if it is further than this ahead of the local one."""
 
 USERS_MAX: Final = 100_000
-"""Default for the maximum number of users, which is stored in the bootstrap document."""
+"""Default for the maximum number of users. Each board stores its own maximum when it is created."""
 
 CHANNELS_MAX: Final = 10_000
-"""Default for the maximum number of channels, which is stored in the bootstrap document."""
+"""Default for the maximum number of channels. Each board stores its own maximum when it is created."""
 
 PAGE_POSTS_DEFAULT: Final = 50
 """Number of posts in a page of history if the request has no ``limite``."""
@@ -97,16 +100,19 @@ PAGE_BYTES_MAX: Final = 512 * KIB
 """A page of history ends early once its texts and names reach this size."""
 
 TOP_LEVEL_ITEMS_MAX: Final = 100
-"""Maximum length of a list that a reply repeats at its top level. A longer list appears only in ``data``."""
+"""For old clients, a reply repeats a list outside its ``data`` map, if it has at most this many items."""
 
 HEADS_PER_FRAME_MAX: Final = 1024
-"""Maximum number of streams in one frame of a head beacon."""
+"""Maximum number of streams per frame of the periodic broadcast of each stream's last post number."""
 
 PUBLICATION_BYTES_MAX: Final = 256 * KIB
-"""Maximum size of a publication's body, which holds a post (with its text twice) or part of a head beacon."""
+"""Maximum size of the body of a message broadcast to subscribers.
+
+The body holds either a post (with its text twice) or a list of the last post numbers of streams.
+"""
 
 PUBLICATION_ITEMS_MAX: Final = 2 * HEADS_PER_FRAME_MAX + 64
-"""Maximum number of values in a publication's body, counted as for :data:`ITEMS_MAX`."""
+"""Maximum number of values in a message broadcast to subscribers, counting nested values and keys."""
 
 LIST_BYTES_MAX: Final = 2 * MIB
 """Maximum total size of the names in one page of users or channels.
@@ -130,7 +136,11 @@ DEDUP_WINDOW_OPERATIONS: Final = 131_072
 """Size of the deduplication window: the number of operations whose ids and first results are kept."""
 
 SESSIONS_PER_USER: Final = 16
-"""Number of sessions per user for which the deduplication window keeps the highest evicted sequence number."""
+"""Number of client sessions per user for which retries of very old operations are still recognized.
+
+An operation id consists of a session and a sequence number. For each of these sessions, the board keeps the
+highest sequence number that has been evicted from its cache of recent operations.
+"""
 
 BALLAST_BYTES: Final = 8 * MIB
 """Default disk space reserve (``--ballast``).

@@ -128,7 +128,7 @@ RequestContent: TypeAlias = tuple[CommandKind, str, str, str, Any]
 
 
 def content_of_command(command: Command) -> RequestContent:
-    """Return the content that makes two commands with the same id the same request."""
+    """Return the fields of a command that are compared to tell a retry from another request with the same id."""
     payload: Any = None
     if command.kind is CommandKind.SET:
         payload = SettingChange.unpack(command.payload)
@@ -141,7 +141,7 @@ def content_of_command(command: Command) -> RequestContent:
 
 
 def content_of_request(request: Write) -> RequestContent:  # noqa: C901 - one case for each operation
-    """Return the same content as :func:`content_of_command`, for a request as the client sent it."""
+    """Return the fields of a client's request that identify it, in the form of :func:`content_of_command`."""
     match request:
         case Login(user):
             return CommandKind.LOGIN, user, "", "", None
@@ -301,7 +301,7 @@ class BoardModel:
         return outcome
 
     def _upload(self, requester: Requester, command: Command) -> WriteOutcome:
-        """Apply an upload piece, which must be the next one or a duplicate."""
+        """Store one piece of a file upload. A repeated piece is accepted; one that skips ahead is refused."""
         piece, owner = UploadPiece.unpack(command.payload), _owner(requester)
         file = self._files.get(command.target, ModelFile(owner, piece.size))
         known = len(file.pieces)
@@ -365,7 +365,7 @@ class BoardModel:
         return None if self.accounts.get("removido", name) else self._kinds.get(name)
 
     def _name_refusal(self, name: str, kind: StreamKind) -> Code | None:
-        """Return the error code if this name cannot be registered as this kind of stream, or None."""
+        """Return the error code for registering this name as a user or channel (``kind``), or None if allowed."""
         if kind is StreamKind.CHANNEL and self._has_title(name, besides=name):
             return Code.NAME_IN_USE
         existing_kind = self._kinds.get(name)
@@ -439,7 +439,7 @@ class BoardModel:
         return WriteOutcome()
 
     def _setting_refusal(self, requester: Requester, change: SettingChange, command: Command) -> Code | None:
-        """Return the error code that forbids a change of a setting, or None."""
+        """Return the error code with which a change of a setting must be refused, or None if it is allowed."""
         of_user = change.setting in ("lido", "ficha", "senha")
         if change.subject and not of_user and self._kind_of(change.subject) is not StreamKind.CHANNEL:
             return Code.NO_SUCH_CHANNEL
@@ -469,7 +469,7 @@ class BoardModel:
         return Code.NO_PASSWORD if right and not self.accounts.get("senha", change.which) else None
 
     def _has_title(self, title: str | None, besides: str) -> bool:
-        """Return whether another channel has this title."""
+        """Return whether any channel other than ``besides`` has this title."""
         titles = (self.accounts.get("titulo", channel) for channel in self.channels if channel != besides)
         return title is not None and title in titles
 
@@ -480,7 +480,7 @@ class BoardModel:
     # Reads
 
     def read_refusal(self, query: Query, reader: str = "") -> Code | None:
-        """Return the error code that a read must get in the current state, or None.
+        """Return the error code with which a read must be refused in the current state, or None if it is allowed.
 
         :param reader: the authenticated user, or an empty string.
         """
@@ -508,7 +508,7 @@ class BoardModel:
         return None if invited else Code.NOT_AUTHORIZED
 
     def _webhook_list_refusal(self, channel: str, reader: str, forbidden: Code) -> Code | None:
-        """Return the error code that forbids listing webhooks, or None."""
+        """Return the error code with which listing webhooks must be refused, or None if it is allowed."""
         if channel and self._kind_of(channel) is not StreamKind.CHANNEL:
             return Code.NO_SUCH_CHANNEL
         requester = Requester(reader, AuthMethod.TOKEN if reader else AuthMethod.UNAUTHENTICATED)
@@ -610,7 +610,7 @@ class BoardModel:
         return expected
 
     def _search(self, query: Search, reader: str) -> list[ModelPost]:
-        """Return the posts with a word that starts with the query's single word, newest first."""
+        """Return the posts that match a one-word search, newest first. The word matches as a prefix of any word."""
         actual: list[ModelPost] = []
         for stream, posts in self._posts.items():
             private = self._kinds[stream] is StreamKind.INBOX

@@ -36,7 +36,10 @@ DRAIN_TIMEOUT_SECONDS: Final = 2.5
 """The grace period for open requests during shutdown."""
 
 CLOSE_TIMEOUT_SECONDS: Final = 1.5
-"""The timeout for closing a role after draining. Together, the two timeouts keep a shutdown under 5 s."""
+"""The timeout for closing a role once it has finished its open requests.
+
+Together with ``DRAIN_TIMEOUT_SECONDS``, it keeps a shutdown under 5 s.
+"""
 
 _SOCKET_COUNTER_HELP: Final = {
     "sent": "Messages sent.",

@@ -1,4 +1,4 @@
-"""Reads pages of history from the tables."""
+"""Reads pages of post history from a server's SQLite database."""
 
 from collections.abc import Iterator, Mapping
 from contextlib import ExitStack, closing

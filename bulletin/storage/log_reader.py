@@ -9,7 +9,10 @@ from bulletin.storage.log_files import log_paths
 
 
 def read_log(directory: Path) -> Journal:
-    """Open a server's log read-only, up to its first damaged record. It must have format 8 or later."""
+    """Open a server's Raft log read-only, up to its first damaged record.
+
+    The data must be in version 8 or later of the storage format.
+    """
     return Journal(cast("LogFiles", _ReadOnlyFiles(directory)), read_only=True)
 
 

@@ -93,7 +93,7 @@ def enter_namespaces(arguments: Sequence[str]) -> int | None:
 
 
 def detect_capabilities() -> Capabilities:
-    """Probe all capabilities. Call this after :func:`enter_namespaces`."""
+    """Find out which kinds of fault this machine can inject. Call this after :func:`enter_namespaces`."""
     network = os.environ.get(NAMESPACE_VARIABLE, "namespaces were not probed") or None
     return Capabilities(
         network=network,
@@ -120,7 +120,7 @@ def _probe_mounts() -> str | None:
 
 
 def has_netem() -> bool:
-    """Return whether ``tc netem`` works here. Slow links do not depend on it."""
+    """Return whether ``tc netem`` works here. It is not required: slow links are emulated with TUN devices."""
     failure = _failure_of(
         "unshare", "--net", "tc", "qdisc", "add", "dev", "lo", "root", "netem", "delay", "1ms"
     )

@@ -23,7 +23,7 @@ SESSION_SECONDS: Final = (3.0, 20.0)
 """The range of session lengths of a reconnecting subscriber."""
 
 AWAY_SECONDS: Final = (0.0, 3.0)
-"""The range of pauses between two sessions."""
+"""The minimum and maximum time for which a subscriber stays disconnected before it reconnects."""
 
 BATCH_MAX: Final = 500
 """The maximum number of publications that are read at once."""
@@ -58,7 +58,7 @@ class Subscriber(threading.Thread):
         self._reconnects = reconnects
         self._rng = Random(name)
         self.sessions = 0
-        """The number of times that it has connected."""
+        """The number of times that this subscriber has connected."""
         self._connect()
 
     def _connect(self) -> None:
@@ -70,7 +70,10 @@ class Subscriber(threading.Thread):
         self._reader = Reader(self._caller, now, self._on_stream_event)
 
     def has_reached(self, heads: dict[str, int]) -> bool:
-        """Return whether all posts up to these sequence numbers were delivered. Called from another thread."""
+        """Return whether each stream in ``heads`` was delivered up to the given sequence number.
+
+        This is called from another thread.
+        """
         return all(len(self._shown[stream]) >= head for stream, head in heads.items())
 
     def run(self) -> None:
@@ -82,7 +85,7 @@ class Subscriber(threading.Thread):
             raise
 
     def _run_session(self) -> None:
-        """Run one session, resuming after the last delivered posts."""
+        """Connect, follow the streams from the last delivered posts for a while, and then disconnect."""
         if self.sessions:
             self.stop.wait(self._rng.uniform(*AWAY_SECONDS))
             self._connect()

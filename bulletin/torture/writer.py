@@ -15,13 +15,13 @@ PRIVATE_SHARE: Final = 0.15
 """The share of a writer's posts that are private messages."""
 
 CHANGE_SHARE: Final = 0.2
-"""The share of calls in which a writer with a password edits or deletes one of its posts."""
+"""The probability that a writer with a password edits or deletes one of its posts instead of posting."""
 
 DELETE_SHARE: Final = 0.3
-"""The share of those changes that are deletions."""
+"""The probability that a writer, when it changes one of its posts, deletes the post instead of editing it."""
 
 FILE_EVERY: Final = 200
-"""Every n-th post has an attachment."""
+"""One post in this many has an attachment."""
 
 TEXT_CHARACTERS_MAX: Final = 2000
 
@@ -53,7 +53,7 @@ class Writer(WorkloadClient):
         super().__init__(record, caller, name)
         self.token = token
         self.own_posts: list[tuple[str, int, str]] = []
-        """The stream, sequence number and id of each post that it can still change."""
+        """The stream, sequence number and id of each post that this writer can still edit or delete."""
         self.users, self.channels, self.timeout, self.rate = users, channels, timeout, rate
         self.number = 0
 

@@ -32,9 +32,10 @@ EVENTS: Final = int(zmq.EVENTS)
 """ZeroMQ's constants as plain integers, because arithmetic on pyzmq's enums is as slow as sending a frame."""
 
 POLLED_MESSAGES: Final = 4
-"""A read polls the socket for input before each of its first messages, up to this many.
+"""When a socket is drained, it is polled for input before each of this many initial messages.
 
-After that, it receives until ``zmq.Again`` is raised. That exception costs about as much as this many polls.
+Further messages are received without polling, until ``zmq.Again`` is raised. Raising that exception costs
+about as much as this many polls.
 """
 
 ROUNDS_PER_TURN: Final = 8
@@ -53,7 +54,7 @@ KEEPALIVE_PROBES: Final = 3
 """The connection is closed after this many unanswered TCP keepalive probes."""
 
 DEFAULT_IO_THREAD: Final = 1
-"""The affinity bit of the first I/O thread, which serves all sockets that need no DNS lookup to connect."""
+"""The ``ZMQ_AFFINITY`` bit of the first I/O thread, which serves all sockets that need no DNS lookup."""
 
 RESOLVER_THREADS: Final = 7
 """Connections to host names use this many extra I/O threads, because a slow DNS lookup blocks its thread."""
@@ -73,9 +74,9 @@ class Transport(ZmqFactory):
     lingerPeriod = 250
     """Closing waits this many milliseconds for unsent messages. Roles normally drain their queues first."""
     lookup_timeout_seconds = 0.75
-    """The shutdown timeout if any endpoint has a host name, whose DNS lookup could stall.
+    """How long shutdown waits for ZeroMQ if an endpoint has a host name, whose DNS lookup could stall.
 
-    It is long enough for the linger period, in which unsent messages are delivered.
+    This still leaves time for the linger period, in which unsent messages are delivered.
     """
 
     seconds: Callable[[], float] = staticmethod(time.monotonic)
@@ -106,7 +107,11 @@ class Transport(ZmqFactory):
     # Turns
 
     def use(self, connection: "Connection") -> None:
-        """Schedule a read of a socket that was just used, since using it may have consumed its notification."""
+        """Schedule a read of a socket that was just used.
+
+        ZeroMQ signals new messages only once (edge-triggered), and any call on the socket may consume that
+        signal.
+        """
         self._pending_reads[connection] = None
         self._schedule_turn()
 
@@ -149,7 +154,7 @@ class Transport(ZmqFactory):
 
     @property
     def is_turn_expired(self) -> bool:
-        """Return whether the current turn has used up its time."""
+        """Return whether the current run of the socket read loop has lasted ``TURN_SECONDS`` and must yield."""
         return self.seconds() >= self._turn_deadline
 
     def _schedule_turn(self) -> None:

@@ -68,7 +68,7 @@ class PasswordTests(AccountTestCase):
         self.run_command("login", "ana", status=1)
         self.assertIn("--password", self.screen.stderr_lines[-1])
 
-    def test_expired_token_is_dropped_if_the_name_no_longer_needs_one(self):
+    def test_commands_ignore_an_expired_token_if_the_user_name_no_longer_requires_authentication(self):
         """This happens after an administrator has freed the name."""
         self.board.channels = ["geral"]
         self.environment = {"BULLETIN_TOKEN": "bib_old"}
@@ -124,7 +124,7 @@ class DeviceTests(AccountTestCase):
 
 
 class TerminalPromptTests(CommandProcessTestCase):
-    async def test_new_password_is_hidden_confirmed_and_at_least_eight_characters(self):
+    async def test_new_password_prompt_hides_input_asks_twice_and_requires_eight_characters(self):
         self.board = CannedAccountBoard()
         master, terminal = pty.openpty()
         self.addCleanup(os.close, master)

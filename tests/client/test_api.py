@@ -8,7 +8,7 @@ from bulletin.client.api import Board
 
 
 class SecretTests(SynchronousTestCase):
-    def test_default_secret_is_not_sent_with_a_caller_supplied_id(self):
+    def test_post_carries_the_default_edit_secret_only_if_its_id_looks_library_generated(self):
         async def echo(request, _expected, **_options):
             return request
 

@@ -51,7 +51,7 @@ UNDECODABLE = (
 
 
 class ErrorTests(BoardTestCase):
-    def test_undecodable_body_gets_a_definitive_error(self):
+    def test_undecodable_body_gets_an_error_reply_with_the_definitivo_flag_set(self):
         for framing in (REQ, DELIMITED):
             client = self.client(WireFormat(framing, MSGPACK, SERVICE))
             for body, code in UNDECODABLE:
@@ -173,7 +173,7 @@ class ErrorTests(BoardTestCase):
             huge = client.call("history", {"canal": channel, "desde": 2**62})
             self.assertEqual((huge["status"], huge["messages"]), ("sucesso", []))
 
-    def test_name_that_is_reserved_or_taken_or_unknown_is_refused(self):
+    def test_reserved_or_taken_new_names_and_unknown_users_or_channels_are_refused(self):
         for client in self.clients():
             channel, user = self.channel(client), self.user(client)
             wire_format = client.wire_format
@@ -205,7 +205,7 @@ class ErrorTests(BoardTestCase):
                 unknown_user, client.call("users", {"desde": user})["users"], "nothing was stored"
             )
 
-    def test_request_marked_as_replicated_is_refused(self):
+    def test_client_request_that_sets_the_replicado_field_is_refused(self):
         for client in self.clients():
             unknown_user = unique_name("nada")
             for claim in (True, 1, "true", {"a": 1}):

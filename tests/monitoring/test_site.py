@@ -99,7 +99,7 @@ class MonitoringSiteTests(SynchronousTestCase):
         self.clock.advance(IDLE_TIMEOUT_SECONDS)
         self.assertTrue(transport.disconnecting)
 
-    def test_connections_above_the_limit_are_rejected(self):
+    def test_new_connection_is_rejected_while_the_maximum_number_of_connections_is_open(self):
         opened = [self.connect()[0] for _ in range(CONNECTIONS_MAX)]
         self.assertIsNone(self.connect()[0])
         opened[0].connectionLost(None)

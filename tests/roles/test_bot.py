@@ -226,7 +226,7 @@ class FailureTests(BotTestCase):
         self.assertEqual({post.user for post in self.stored()}, {"ana-2"})
         self.assertTrue(any("ana-2" in line for line in self.lines))
 
-    def test_bot_resumes_its_rate_after_an_outage_without_catching_up(self):
+    def test_bot_posts_at_its_normal_rate_after_an_outage_and_does_not_make_up_missed_posts(self):
         self.start_bot(rate=100.0)
         self.pass_time(3)
         self.drops_requests = True
@@ -264,7 +264,7 @@ class ShutdownTests(BotTestCase):
         self.assertTrue(self.lines[-1].endswith("; unsettled=0"))
         self.assertEqual(len(self.journal_entries("wrote")), len(self.stored()))
 
-    def test_shutdown_times_out_and_journals_unacknowledged_posts(self):
+    def test_shutdown_stops_waiting_for_unacknowledged_posts_and_lists_them_in_the_journal(self):
         self.start_bot(rate=20.0)
         self.pass_time(2)
         self.drops_requests = True

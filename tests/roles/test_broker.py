@@ -102,7 +102,7 @@ class InMemoryBrokerTests(SynchronousTestCase):
         self.assertEqual([request.attempt for request in self.dispatched(b"B")], [2])
         self.assertEqual(self.samples()["broker_unsent_total",], 1)
 
-    def test_skipping_a_server_with_a_full_queue_does_not_count_as_an_attempt(self):
+    def test_server_skipped_for_its_full_queue_does_not_raise_the_requests_attempt_number(self):
         self.ready(b"A")
         self.ready(b"B")
         self.servers.gone.add(b"A")
@@ -141,7 +141,7 @@ class InMemoryBrokerTests(SynchronousTestCase):
         self.assertFalse(self.broker.health().ready)
         self.assertEqual(self.samples()["broker_servers", "ready"], 0)
 
-    def test_metrics_count_requests_by_refusal_code_and_server(self):
+    def test_metrics_count_refusals_per_error_code_and_requests_in_flight_per_server(self):
         self.ready()
         for _ in range(3):
             self.send_request()

@@ -26,12 +26,12 @@ def run(*arguments: str) -> tuple[int, str, str]:
 
 
 class CampaignTests(SynchronousTestCase):
-    def test_single_seed_runs_each_tier_once(self):
+    def test_single_seed_runs_each_kind_of_simulation_once(self):
         status, output, _errors = run("--seed", "3", "--seconds", "0.5")
         self.assertEqual(status, 0, output)
         self.assertRegex(output, rf"{len(TIERS)} runs, 0 failed, \d+ events in \d+ s, \d+ events/s\n$")
 
-    def test_events_that_never_occurred_do_not_fail_a_campaign_and_are_listed_only_on_request(self):
+    def test_events_that_never_occurred_are_no_failure_and_are_listed_only_with_flag_counts(self):
         arguments = ("--tier", "log", "--seed", "3", "--faults", "none", "--seconds", "0.5")
         status, output, _errors = run(*arguments)
         self.assertEqual(status, 0, output)
@@ -69,14 +69,14 @@ class CampaignTests(SynchronousTestCase):
         self.assertEqual((status, errors), (INTERRUPTED, "interrupted\n"))
         self.assertIn("0 runs, 0 failed", output)
 
-    def test_campaign_with_the_every_flag_fails_if_a_required_event_never_occurs(self):
+    def test_flag_every_fails_the_campaign_if_a_required_event_never_occurs(self):
         status, output, _errors = run(
             "--tier", "log", "--seed", "3", "--faults", "none", "--seconds", "0.5", "--every"
         )
         self.assertEqual(status, 1)
         self.assertIn("\nFAILED: events that never occurred on tier log: ", output)
 
-    def test_campaign_with_the_every_flag_stops_once_all_required_events_have_occurred(self):
+    def test_flag_every_stops_the_campaign_once_all_required_events_have_occurred(self):
         tiers = {"log": attrs.evolve(TIERS["log"], required_events=("elected",))}
         main = partial(command.main, tiers=tiers)
         status, output, _errors = capture_main(

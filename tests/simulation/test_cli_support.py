@@ -118,13 +118,13 @@ class FolderTests(SynchronousTestCase):
 
 
 class ClockCommandTests(SynchronousTestCase):
-    def test_invalid_clock_arguments_are_usage_errors(self):
+    def test_invalid_arguments_to_the_clock_simulation_print_one_line_and_exit_with_2(self):
         for argv in (["--minutes", "0.5"], ["--seeds", "20"]):
             with redirect_stderr(StringIO()) as captured:
                 error = self.assertRaises(SystemExit, clocks.main, argv)
             self.assertEqual((error.code, captured.getvalue().count("\n")), (2, 1))
 
-    def test_clock_violation_is_reported_with_its_seed(self):
+    def test_failed_clock_simulation_prints_its_seed_and_exits_with_1(self):
         self.patch(clocks, "SHARE_INSIDE", 2.0)
         with redirect_stdout(StringIO()) as captured:
             self.assertEqual(clocks.main(["--seeds", "7:8", "--minutes", "1"]), 1)

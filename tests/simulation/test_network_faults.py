@@ -49,7 +49,7 @@ class FakeFaults(NetworkFaults):
 
 
 class FaultTests(SynchronousTestCase):
-    def test_both_ways_lists_each_link_in_both_directions(self) -> None:
+    def test_both_ways_helper_returns_each_link_in_both_directions(self) -> None:
         self.assertEqual(both_ways("a", "bc"), [("a", "b"), ("b", "a"), ("a", "c"), ("c", "a")])
 
     def test_each_network_fault_is_injected_and_later_undone(self) -> None:
@@ -63,7 +63,7 @@ class FaultTests(SynchronousTestCase):
             self.assertEqual(states, {False, True}, kind)
             self.assertGreater(cluster.counts[kind], 0)
 
-    def test_skipping_one_injection_leaves_the_others_unchanged(self) -> None:
+    def test_skipping_one_fault_injection_does_not_change_the_other_injected_faults(self) -> None:
         traces = []
         for skip in ((), (2,)):
             cluster = FakeCluster(skip)

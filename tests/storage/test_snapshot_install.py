@@ -39,7 +39,7 @@ class InstallTests(SynchronousTestCase):
             {path.name for path in self.disk.directory.glob("*.sqlite")} - {"search.sqlite"}, {"board.sqlite"}
         )
 
-    def test_log_trim_that_completes_after_a_snapshot_installation_does_no_damage(self):
+    def test_log_trim_that_completes_after_a_snapshot_installation_leaves_the_installed_state_intact(self):
         self.receive()
         journal, late = self.disk.journal, []
         journal.dispatch = lambda *call: late.append(call)
@@ -59,7 +59,7 @@ class InstallTests(SynchronousTestCase):
         self.disk.stop()
         self.assertEqual(self.disk.start().board.applied_state.applied, self.source_core.last_index)
 
-    def test_a_failed_installation_is_reported_and_keeps_the_old_tables(self):
+    def test_failed_snapshot_installation_returns_none_and_keeps_the_old_database(self):
         self.receive()
 
         def fail(_source, _target):

@@ -16,7 +16,7 @@ from bulletin.runtime.escape import escape_controls
 
 _MUTED_EVERYWHERE: Final = "silenciado-no-mural"
 _BANNED: Final = "silenciado-para-sempre"
-"""Template keys for two special mutes: one on the whole board, and a permanent one in a channel."""
+"""The keys in ``_TEMPLATES`` for muting a user on the whole board, and for a permanent mute in a channel."""
 
 _LEGACY_WEBHOOK: Final = "gancho-sem-canal"
 
@@ -59,7 +59,8 @@ _TEMPLATES: Final[dict[tuple[str, Any], str]] = {
 }
 """The message template for each kind of audit log entry.
 
-A key is the action with either its exact value, or a bool that says whether it has a value.
+A key is either ``(action, value)``, for one exact value, or ``(action, bool)``, where the bool says whether
+the entry has a value.
 """
 
 

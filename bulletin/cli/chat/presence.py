@@ -9,10 +9,13 @@ PRESENCE_TIMEOUT_SECONDS: Final = 3 * PRESENCE_INTERVAL_SECONDS
 """A user without a heartbeat for this long is considered offline."""
 
 GREETED_USERS_MAX: Final = 20
-"""Below this number of online users, a newcomer is greeted with an early heartbeat."""
+"""If fewer users than this are online, send our heartbeat early when a user appears, so that they see us."""
 
 GREETING_DELAY_SECONDS: Final = 0.5
-"""The delay of the early heartbeat, so that several newcomers share one."""
+"""How soon our heartbeat is sent after a user appears.
+
+The delay lets one heartbeat serve several newcomers.
+"""
 
 
 class Presence:

@@ -23,9 +23,9 @@ BACKLOG_POSTS_MAX: Final = 100
 """If more posts than this have arrived since the last session, only the most recent ones are shown."""
 
 SCANNED_CHANNELS_MAX: Final = 20
-"""The maximum number of channels whose unread posts are fetched to make their unread count exact.
+"""The maximum number of channels whose unread posts are fetched to count them exactly.
 
-In further channels, the count includes deleted posts and the user's own.
+For the remaining channels, the unread count also includes deleted posts and the user's own posts.
 """
 
 
@@ -43,7 +43,7 @@ class Subscriptions:
         saved = state.load_read_state() if board.is_interactive else ReadState()
         self._renderer.ignored = saved.ignored
         self.to_resume = saved.following
-        """The last session's channels that have not been resumed yet, with the current one last."""
+        """The channels of the last session that are yet to be followed again. The one that was open comes last."""
         self.followed: dict[str | None, Deferred[None]] = {}
         self._last_shown = saved.last
         """The number and id of the last post shown, by channel."""
@@ -60,7 +60,7 @@ class Subscriptions:
         self._unsaved: dict[str, int] = {}
         self._awaited: dict[tuple[Stream, int], Deferred[None]] = {}
         self._reset_channels: set[str | None] = set()
-        """The channels that have detected the latest board reset, so that the user is told about it only once."""
+        """The channels in which the latest loss of the board's history was noticed, to tell the user only once."""
 
     @property
     def channels(self) -> list[str]:
@@ -174,7 +174,10 @@ class Subscriptions:
     # Detecting that the board at this address was replaced
 
     def landmark(self) -> Landmark | None:
-        """Return the position and id of a post that was read, by which a replaced board can be detected, or None."""
+        """Return the stream, number and id of a post that was shown, or None if no post was shown.
+
+        If the board later lacks that post, its data has been wiped or swapped for another board's.
+        """
         for channel in (None, *self.to_resume, *self.followed):
             seq, id_ = self._last_shown.get(channel, (0, ""))
             if seq:
@@ -183,7 +186,7 @@ class Subscriptions:
         return None
 
     async def has_landmark(self, landmark: Landmark) -> bool:
-        """Return whether the board still has a post that was read earlier, which shows that it was not replaced."""
+        """Return whether the board still has a post that was shown earlier. If not, its data was wiped or swapped."""
         kind, name, seq, id_ = landmark
         try:
             page = await self._board.page(Stream(kind, name), since=seq - 1, limit=1)
@@ -195,7 +198,10 @@ class Subscriptions:
         return page.gone >= seq or [(post.seq, post.id) for post in page.posts] == [(seq, id_)]
 
     def _on_reset(self, channel: str | None) -> None:
-        """Clear a channel's position after a board reset, and tell the user once for all channels."""
+        """Clear a channel's read position because the board has lost the history that was read.
+
+        The user gets one notice, however many channels are affected.
+        """
         self._last_shown[channel] = 0, ""
         if not self._reset_channels or channel in self._reset_channels:
             self._reset_channels.clear()
@@ -208,7 +214,7 @@ class Subscriptions:
     # Read markers
 
     async def load_markers(self) -> None:
-        """Fetch the read markers that the user's devices share.
+        """Fetch from the board how far the user has read each conversation, on any device.
 
         A channel that has no marker and is newer than the user's account counts as entirely unread.
         """

@@ -71,7 +71,7 @@ class WasReset:
 
 @attrs.frozen
 class Failed:
-    """A page could not be fetched, and the reader keeps retrying.
+    """Event: a page of a stream's history could not be fetched. The fetch keeps being retried.
 
     The event is emitted for the first failure, and again if a later retry fails with a permanent refusal.
     """
@@ -136,7 +136,7 @@ class Reader:
         self, caller: Caller, now: Callable[[], Instant], on_event: Callable[[Event], object]
     ) -> None:
         self.healed = 0
-        """The number of posts that came from the history instead of a publication."""
+        """The number of posts that were fetched from the history instead of being received live from the proxy."""
         self._caller = caller
         self._now = now
         self._on_event = on_event
@@ -194,7 +194,7 @@ class Reader:
         self._emit_events()
 
     def note_head(self, stream: Stream, seq: int) -> None:
-        """Note that a stream has a post with this number, and fetch it unless its publication arrives soon."""
+        """Record that a stream has a post number ``seq``. Fetch that post unless it arrives live soon."""
         progress = self.streams.get(stream)
         # A lower number is either late or from a reset board, which the next page will reveal.
         if progress is not None and (progress.next is None or seq >= progress.next - 1):
@@ -245,7 +245,11 @@ class Reader:
         self._caller.call(History(ReadLevel.LINEARIZABLE, query), callback)
 
     def _plan_fetch(self, stream: Stream, progress: Progress, seconds: float) -> None:
-        """Schedule the next fetch: within ``seconds`` if a post is missing, otherwise after the idle interval."""
+        """Schedule a stream's next history fetch.
+
+        It is due within ``seconds`` if a post is missing, and after ``IDLE_POLL_SECONDS`` if the stream is up
+        to date.
+        """
         if progress.next is not None and progress.head >= progress.next:
             left = progress.due - self._now().monotonic
             self._schedule_fetch(progress, min(left, seconds))
@@ -310,7 +314,7 @@ class Reader:
         self._schedule_fetch(progress, pause)
 
     def _deliver_page(self, stream: Stream, progress: Progress, page: PublishedPage) -> None:
-        """Deliver the posts of a page."""
+        """Deliver the new posts in a fetched page of history, and schedule the next fetch."""
         previous_next = progress.next or 0
         if progress.next is None:
             if progress.last and page.posts:
@@ -345,7 +349,11 @@ class Reader:
 
 
 def _is_reset(anchor: tuple[int, str], page: PublishedPage) -> bool:
-    """Return whether a page shows that the board was reset, because its anchor post is missing or different."""
+    """Return whether a fetched page shows that the board has lost the history that was delivered.
+
+    :param anchor: the ``seq`` and id of the already delivered post that the page should start with. If that
+        post is missing (but not purged) or has another id, the history was lost.
+    """
     seq, id_ = anchor
     if not page.posts:
         return seq > page.gone

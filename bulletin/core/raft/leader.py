@@ -73,7 +73,11 @@ class Leader:
         self._transfer_deadline = 0.0
         self._round = 0
         self._read_requests: list[tuple[int, Progress, int]] = []
-        """Pending read index requests, as (round that must confirm the leadership, requester, request id)."""
+        """The pending requests for a read index, as (round, requester, request id).
+
+        A request is answered once a quorum has confirmed, in that round or a later one, that this server
+        leads.
+        """
         self._has_new_reads = False
         """Whether a read index request arrived in this reactor turn."""
         self._trimmable = 0
@@ -105,7 +109,11 @@ class Leader:
     # Proposals
 
     def propose(self, kind: EntryKind, body: bytes) -> tuple[int, int] | None:
-        """Append an entry and return its index and term, or None during a transfer or if too much is uncommitted."""
+        """Append an entry, and return its index and term.
+
+        Return None instead during a leadership transfer, or if the uncommitted entries exceed
+        ``UNCOMMITTED_BYTES_MAX``.
+        """
         journal = self._journal
         if self._successor is not None or journal.bytes_after(self._node.commit) > UNCOMMITTED_BYTES_MAX:
             return None
@@ -164,7 +172,7 @@ class Leader:
         return _reached_by_quorum([peer.heard_at for peer in self._voters])
 
     def tick(self) -> None:
-        """Schedule heartbeats, expire a leadership transfer, and renew the followers' holds."""
+        """Schedule heartbeats, abandon an overdue leadership transfer, and update how far the log may be trimmed."""
         self._is_heartbeat_due = True
         if self._node.now > self._transfer_deadline:
             self._successor = None
@@ -187,7 +195,10 @@ class Leader:
         self.followers = {peer.member: peer for peer in order}
 
     def _renew_holds(self) -> None:
-        """Hold the entries that followers lack. A follower that has not replied yet may need all of them."""
+        """Keep the entries that followers lack from being trimmed off the log.
+
+        A follower that has not replied yet may need every entry.
+        """
         node, journal = self._node, self._journal
         for follower in self.followers.values():
             if follower.next >= journal.first:  # otherwise its snapshot requests renew its hold
@@ -195,11 +206,11 @@ class Leader:
         self._trimmable = node.holds.limit(journal.last, node.now)
 
     def turn_ended(self) -> None:
-        """Send new entries.
+        """Send new entries to the followers at the end of a reactor turn.
 
-        Only as many followers as a quorum needs get them at once. The rest get them in one batch at the next
-        tick, which saves a quarter of the CPU time of a single post. If the first followers are dead, the
-        rest make up the quorum.
+        Only as many followers as a quorum needs get them at once. The other followers get them in one batch
+        at the next tick, which saves a quarter of the CPU time of a single post. If the preferred followers
+        are dead, the others then complete the quorum.
         """
         node, last = self._node, self._journal.last
         self._answer_read_requests()
@@ -283,7 +294,7 @@ class Leader:
             self._has_new_reads = True
 
     def handle_confirmation(self, sender: bytes, read_round: int) -> None:
-        """Record that a follower still recognized this leader in a read round."""
+        """Record a follower's confirmation that this server still leads, which linearizable reads wait for."""
         follower = self.followers.get(sender)
         if follower is not None:
             follower.round = max(follower.round, read_round)
@@ -312,5 +323,5 @@ class Leader:
 
 
 def _reached_by_quorum(values: list[Number]) -> Number:
-    """Return the largest value that a quorum has reached, given each voter's value."""
+    """Given one value per voter, return the largest number that a majority of the values equal or exceed."""
     return sorted(values, reverse=True)[len(values) // 2]

@@ -155,7 +155,10 @@ class Node(Elector):
     # Events
 
     def tick(self) -> None:
-        """Check the disk, retry a pending read index request, and send heartbeats or start a pre-vote."""
+        """Do the periodic work: check for a stalled fsync, and resend an unanswered request for a read index.
+
+        A leader then schedules heartbeats or steps down. Any other server checks its election timeout.
+        """
         self.now = now = self._clock()
         journal = self.journal
         if not journal.is_syncing or journal.sync_count != self._sync_count:
@@ -268,7 +271,7 @@ class Node(Elector):
         self._heard_at, self._term_leader = self.now, leader
 
     def _on_append_entries(self, sender: bytes, message: AppendEntries) -> None:
-        """Append the leader's entries if they continue this log."""
+        """Append the leader's entries if this log has the entry that precedes them, with the same term."""
         journal = self.journal
         prev_index, prev_term, records = message.prev_index, message.prev_term, message.records
         self._recognize_leader(sender)
@@ -336,7 +339,7 @@ class Node(Elector):
     # Linearizable reads
 
     def _request_read_index(self) -> None:
-        """Ask the leader for the read index: the entry to apply before the waiting reads are answered."""
+        """Ask the leader for the read index: the log index to apply up to before answering the waiting reads."""
         self._read_sent_to = self.leader
         if self.leader is not None:
             self.send(self.leader, ReadIndexRequest(self.term, self._read_request_id))

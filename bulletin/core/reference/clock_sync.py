@@ -30,10 +30,10 @@ if TYPE_CHECKING:
     from random import Random
 
 ROUND_TIMEOUT_SECONDS: Final = 0.8
-"""A round ends after this long, even if answers are missing."""
+"""A round of clock synchronization ends after this long, even if some servers have not answered."""
 
 ROUND_INTERVAL_SECONDS_MIN: Final = 1.0
-"""Minimum interval between two rounds."""
+"""Minimum interval between two rounds of clock synchronization."""
 
 FIRST_ROUND_WAIT_SECONDS: Final = 3.0
 """How long the first round waits for all servers to appear.
@@ -49,7 +49,7 @@ Route = tuple[bytes, ...]
 
 @attrs.frozen
 class Participant:
-    """A live server that takes part in the rounds.
+    """A live server that takes part in clock synchronization.
 
     :param votes: whether its machine's wall clock counts towards the board's time.
     """
@@ -76,7 +76,7 @@ class _RoundTrip:
 
     @property
     def error(self) -> float:
-        """The maximum error of :attr:`offset`."""
+        """The maximum error of the measured clock offset: half the round-trip time, plus float rounding."""
         return (self.received - self.sent) / 2 + ROUNDING_ERROR_SECONDS
 
     @property
@@ -92,7 +92,7 @@ class _RoundTrip:
 
 @attrs.define
 class _ServerClock:
-    """A server's latest round trip and result."""
+    """The latest measurement of a server's clock, and its verdict, such as "outlier" or "silent"."""
 
     rank: int
     votes: bool
@@ -131,7 +131,10 @@ class ClockRounds:
 
     def __init__(self, rng: "Random", log: Callable[[str, str], object], now: Instant) -> None:
         self.clock = CorrectedClock(now)
-        """This process's corrected clock. With its pending correction applied, it defines the board's time."""
+        """The reference's own clock, which is corrected gradually.
+
+        The board's time is this clock's reading plus the part of the correction that is not applied yet.
+        """
         self._log = log
         self._source = rng.getrandbits(48)
         self._round = rng.getrandbits(48)
@@ -140,7 +143,7 @@ class ClockRounds:
         self._to_probe: list[str] = []
         """The servers that have yet to be probed in this round."""
         self._probes_in_flight: dict[str, tuple[Route, float]] = {}
-        """The route and send time of each probe that has not been answered yet."""
+        """The unanswered requests for a clock reading, by server name: the route and the time of sending."""
         self._trips: dict[str, _RoundTrip] = {}
         """The completed round trips of this round."""
         self._outbox: list[tuple[Route, Adjustment]] = []
@@ -154,14 +157,17 @@ class ClockRounds:
         self._routes[name] = route
 
     def request_round(self, name: str, route: Route) -> bool:
-        """Schedule an early round for a server. Return False if that server is not registered on ``route``."""
+        """Schedule an early round of clock synchronization at a server's request.
+
+        Return False, and schedule nothing, if that server is not registered on the connection ``route``.
+        """
         if self._routes.get(name) != route:
             return False
         self._is_requested = True
         return True
 
     def tick(self, participants: Iterable[Participant], expected: int, now: Instant) -> None:
-        """Start or end a round if it is due."""
+        """End the current synchronization round if it has timed out, or start the next one if it is due."""
         self._expected = expected
         if self._to_probe or self._probes_in_flight:
             if now.monotonic - self._started_at >= ROUND_TIMEOUT_SECONDS:
@@ -232,7 +238,7 @@ class ClockRounds:
             self._correct(trips, now)
 
     def _correct(self, trips: dict[str, _RoundTrip], now: Instant) -> None:
-        """Adjust the board's time, and tell each server its offset from it."""
+        """Adjust the board's time from this round's measurements, and send each server its clock correction."""
         is_first = self.clock.state(now) is SyncState.NEVER
         change = self._board_time_change(
             [trip for name, trip in trips.items() if self._servers[name].votes], is_first=is_first
@@ -265,7 +271,7 @@ class ClockRounds:
             )
 
     def _board_time_change(self, trips: list[_RoundTrip], *, is_first: bool) -> float:
-        """Return the seconds to add to the board's time."""
+        """Return the seconds to add to the board's time, given this round's measurements of the servers' clocks."""
         if is_first:
             running = largest_agreeing_group(
                 [trip.offset for trip in trips if trip.answer.state is not SyncState.NEVER]
@@ -279,7 +285,7 @@ class ClockRounds:
         return median(largest_agreeing_group([0.0, *machines])) if is_first else 0.0
 
     def _record_result(self, name: str, standing: RoundResult, offset: float = 0.0) -> None:
-        """Record a round's result for one clock, and log it if it has changed."""
+        """Record this round's verdict on a server's clock, such as "outlier", and log a change of verdict."""
         server = self._servers[name]
         previous, server.standing = server.standing, standing
         if previous is standing or (previous is None and standing is RoundResult.COUNTED):

@@ -24,10 +24,10 @@ MESSAGES_PER_ROUND: Final = 10
 """A server requests a synchronization round after it has exchanged this many messages with clients."""
 
 ROUND_REQUEST_INTERVAL_SECONDS: Final = 1.0
-"""The minimum interval between two requests for a round."""
+"""The minimum interval between this server's requests for a round of clock synchronization."""
 
 NO_REFERENCE_TIMEOUT_SECONDS: Final = 2.0
-"""If the reference is silent for this long, a starting server uses its machine's time."""
+"""A starting server uses its machine's time if the reference service does not answer for this long."""
 
 FIRST_ROUND_TIMEOUT_SECONDS: Final = 8.0
 """How long a starting server waits for its first synchronization round if the reference is up.
@@ -66,16 +66,20 @@ class ClockSync:
         self._notices = notices
         self._waiting_since = now.monotonic
         self._last_answer: tuple[float, float] | None = None
-        """The clock reading in the latest probe answer, and the monotonic time at which it was taken.
+        """The clock reading last sent to the reference, and the monotonic time at which it was taken.
 
-        An adjustment must refer to this reading, and clears it, so that a duplicate is dropped.
+        A clock adjustment is accepted only if it quotes this reading. The attribute is then cleared, so a
+        duplicate of the adjustment is dropped.
         """
         self._message_count = 0
         self._requested_at = float("-inf")
         self._state = SyncState.NEVER
 
     def answer_probe(self, probe: Probe, now: Instant) -> ProbeAnswer:
-        """Return the answer to a probe. It must be sent immediately, because the reference measures the round trip."""
+        """Answer the reference service's request for this server's clock reading.
+
+        The caller must send the answer immediately, because the reference measures the round-trip time.
+        """
         clock = self._clock
         self._last_answer = clock.read(now), now.monotonic
         self.counters.answered += 1
@@ -128,11 +132,11 @@ class ClockSync:
         self._message_count += messages
 
     def restart_timeout(self, now: Instant) -> None:
-        """Restart the timeout for the first round, because the server has just become part of a board."""
+        """Restart the timeout for the first clock synchronization, because the server has just joined a board."""
         self._waiting_since = now.monotonic
 
     def tick(self, now: Instant, *, heard_at: float, is_recognized: bool) -> RoundRequest | None:
-        """Return a request for a round, if one is due.
+        """Return a message that asks the reference to synchronize the clocks, or None if none is due.
 
         :param heard_at: when the reference last answered, in monotonic seconds.
         :param is_recognized: whether the reference recognized this server's last heartbeat.

@@ -38,7 +38,7 @@ DeriveKey = Callable[[bytes, bytes, Callable[[bytes | None], object]], object]
 
 
 def derive_at_once(password: bytes, salt: bytes, done: Callable[[bytes | None], object]) -> None:
-    """Derive a key instantly, as a :data:`DeriveKey` for simulations. It is too fast to protect stolen verifiers."""
+    """Derive a key from a password with a fast hash, for simulations only: it is easy to brute-force."""
     done(secret_hash(salt + password) + secret_hash(password + salt))
 
 
@@ -67,10 +67,11 @@ def matches_verifier(verifier: bytes, key: bytes) -> bool:
 def token_of(key: bytes, id_: str, device: str, days: float, time: float) -> str:
     """Derive the token for a login, deterministically.
 
-    A retried login must get the same token. A second one would appear in the user's list of devices, and stay
-    valid after the first was revoked. Some programs use one id for all logins, so the token also depends on
-    the rest of the request and on the hour. Otherwise each login would revive a token that was revoked long
-    ago.
+    A retried login must get the same token. A second token would appear in the user's list of devices, and
+    stay valid after the first was revoked.
+
+    Some programs use one request id for all logins, so the token also depends on the rest of the request and
+    on the current hour. Otherwise such a login would revive a token that was revoked long ago.
     """
     login = repr((id_, device, days, time // 3600)).encode()
     secret = blake2b(login, key=key[len(key) // 2 :], digest_size=TOKEN_BYTES)

@@ -55,17 +55,28 @@ from bulletin.core.wire.timestamps import parse_timestamp
 _NATIVE: Final = Dialect.NATIVE
 
 _OLD_HISTORY: Final = "history_channel"
-"""A legacy name of the history operation. Its clients read either ``messages`` or ``publications`` outside ``data``."""
+"""A legacy name of the history operation.
+
+Clients that use it expect the posts at the reply's top level: some under ``messages``, others under
+``publications``.
+"""
 
 _SHORT_SUCCESS: Final = frozenset({"publish", "message", "listar", "listarCanal", "cadastrarCanal"})
-"""The operations whose success status is ``OK`` in the ``service``/``data`` envelope, because clients expect exactly that."""
+"""The operations whose success status is ``OK`` instead of ``sucesso``, because clients expect it.
+
+This applies only to replies in the ``service``/``data`` envelope format.
+"""
 
 SUCCESS: Final = "sucesso"
 SUCCESS_SHORT: Final = "OK"
 ERROR: Final = "erro"
 
 TOKEN_PREFIX: Final = "bib_"  # noqa: S105 - a prefix, not a token
-"""The prefix of our tokens. It distinguishes them from what clients of other boards send in the same fields."""
+"""The prefix of the tokens that we issue.
+
+Clients written for other implementations of the protocol send unrelated values in the same fields. The prefix
+tells our tokens apart from those values.
+"""
 
 
 # Field validators.
@@ -112,7 +123,7 @@ class Reply:
 
 
 RESULTS: Final[dict[str, type[Reply]]] = {}
-"""The result class of each operation name. The table in :mod:`bulletin.core.wire.requests` fills it."""
+"""Maps each operation's name to the class of its result. :mod:`bulletin.core.wire.requests` fills it in."""
 
 
 @value
@@ -309,11 +320,14 @@ _CONFIRMATIONS: Final[dict[type, str]] = {
     WebhookCreated: "O webhook está pronto.",
     WebhookList: "Estes são os webhooks.",
 }
-"""The ``msg`` of a success reply in the ``opcao``/``dados`` envelope, by result class. The default is "Anotado."."""
+"""The confirmation text (``msg``) of a success reply, by result class. The default is "Anotado." (noted).
+
+Only replies in the ``opcao``/``dados`` envelope format have this text.
+"""
 
 
 def fields_of_result(header: Header, result: Result) -> dict[str, Any]:
-    """Return the inner map of a success reply, without clock and timestamp."""
+    """Return the fields that go inside a success reply's envelope, except the clock and the timestamp."""
     short = header.name in _SHORT_SUCCESS and header.dialect is Dialect.SERVICE
     inner: dict[str, Any] = {"status": SUCCESS_SHORT if short else SUCCESS}
     if header.id is not None:
@@ -418,9 +432,10 @@ def _suggested_name(raw: object) -> str | None:
 
 
 def read_refusal(fields: dict[str, Any]) -> Refusal:
-    """Decode a refusal.
+    """Decode the fields of an error reply.
 
-    A code that this version doesn't know becomes ``UNSPECIFIED``, with ``definite`` as sent.
+    An error code that this version doesn't know becomes ``UNSPECIFIED``. The ``definite`` flag, which says
+    that the request certainly had no effect, is kept as the server sent it.
     """
     word, reason = fields.get("erro"), fields.get("motivo")
     return Refusal(

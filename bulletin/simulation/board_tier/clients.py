@@ -74,7 +74,7 @@ from bulletin.simulation.machine import Machine
 
 USERS: Final = ("ana", "bia", "caio", "duda")
 PASSWORD_USERS: Final = ("eva", "rui")
-"""Users with passwords, which all clients know. The first one becomes an administrator."""
+"""The users that have passwords. Every client knows these passwords. The first user is made an admin."""
 
 CHANNELS: Final = ("geral", "geral2", "noite")
 OWNED_CHANNEL: Final = "sala"
@@ -95,7 +95,7 @@ SHARED_IDS: Final = 12
 """The size of a pool of operation ids that all clients draw from, so that their ids collide."""
 
 SECRETS: Final = ("", "do navegador", "outro")
-"""Secrets that authorize editing a post without a password."""
+"""Secrets that clients send with a post. A post's secret lets a user without a password edit it later."""
 
 FILE_SIZES_BYTES: Final = (0, 10, 10, 10, PIECE_BYTES + 10, 2 * PIECE_BYTES + 10)
 
@@ -172,7 +172,7 @@ class ClientCluster(FaultTarget, Protocol):
     def send(self, sender: Machine, recipient: Machine, *parts: bytes) -> None: ...
 
     def on_delivered(self, stream: Stream, post: Published) -> None:
-        """Report a post that was delivered to a reader."""
+        """Report that a client received a post of a stream that it follows."""
 
 
 class SimulatedClient(Machine):
@@ -194,7 +194,7 @@ class SimulatedClient(Machine):
         self.completed: list[Call] = []
         self.cursors: dict[Stream, int] = {}
         self._shared_requests: dict[str, Write | Query] = {}
-        """The requests that this client made under shared ids, by id."""
+        """This client's first request under each of the operation ids that all clients share."""
         self._tokens: dict[str, str] = {}
         """The login tokens, by user."""
         self._files: dict[str, UploadProgress] = {}
@@ -407,7 +407,7 @@ class SimulatedClient(Machine):
         )
 
     def _file_request(self) -> Write | Query:
-        """Return the next request for a recent or a new upload."""
+        """Pick a recent upload at random, sometimes after adding a new one, and return its next request."""
         rng = self.rng
         if not self._files or rng.random() < 0.5:
             id_ = f"{rng.getrandbits(128):032x}"
@@ -416,7 +416,7 @@ class SimulatedClient(Machine):
         return self._next_file_request(self._file)
 
     def _next_file_request(self, file: UploadProgress) -> Write | Query:
-        """Return an upload's next request: a piece, a cancellation, the post, or a download.
+        """Return the next request for a file: upload a piece, cancel, attach it to a post, or download it.
 
         Occasionally a request is deliberately sent too early.
         """
@@ -433,7 +433,10 @@ class SimulatedClient(Machine):
         return Download(level, rng.choice(ALL_USERS), file.id, rng.choice((None, None, 1)))
 
     def _reaction_or_edit(self) -> Write:
-        """Return a reaction, or an edit or deletion authorized by the post's secret."""
+        """Return a random request to react to a post, or to edit or delete one.
+
+        An edit or deletion carries a secret, which is sometimes not the one that the post was sent with.
+        """
         rng = self.rng
         posts = [call for call in self.completed[-50:] if isinstance(call.outcome, Posted)]
         if not posts or rng.random() < 0.3:
@@ -531,7 +534,10 @@ class SimulatedClient(Machine):
         return SetSetting(user, POLICY, "", "", rng.choice((None, None, ACCOUNTS, INVITE_ONLY)))
 
     def _shared_write(self) -> tuple[Write, str]:
-        """Return a write whose id other clients use too. Occasionally the id is reused for a different request."""
+        """Return a request to post, and an operation id for it from the pool that all clients share.
+
+        The user is random and the text occasionally differs, so one id is also used for different requests.
+        """
         rng = self.rng
         number, user = rng.randrange(SHARED_IDS), rng.choice(USERS)
         text = f"shared {number}" if rng.random() < 0.9 else f"other {number}"

@@ -1,4 +1,4 @@
-"""The cluster of the board tier: its machines and their network."""
+"""The cluster for simulations of the whole board: its machines and their network."""
 
 from collections.abc import Callable, Iterable
 from random import Random
@@ -22,7 +22,8 @@ START_WALL_TIME: Final = 1_700_000_000.0
 class Sent(Packet[int]):
     """A message between two processes.
 
-    :param life: the recipient's incarnation at the time of sending, since a connection ends with its process.
+    :param life: identifies the run of the recipient's process that the message was sent to. Connections end
+        with their process, so a restarted recipient does not get the message.
     """
 
     parts: tuple[bytes, ...]
@@ -71,7 +72,7 @@ class BoardCluster(Run):
         (self.reference,) = make(SimulatedReference, 1)
         self.clients: list[SimulatedClient] = make(SimulatedClient, options.clients, options.loops)
         (self.auditor,) = make(SimulatedClient, 1, 0)
-        """The client that the liveness checks use."""
+        """An extra client, with which the checks verify that the board still answers requests."""
         self.clients.append(self.auditor)
         self.is_load_running = True
         self.calls: list[Call] = []

@@ -88,7 +88,10 @@ class BoardSafety:
 
 
 def _merge_writes(calls: Iterable[Call]) -> list[WriteCall]:
-    """Merge the calls of each operation, since clients share some operations and retry after a crash."""
+    """Return one record per write, by merging the calls that have the same user, id and request.
+
+    Such duplicates occur because clients share some ids, and retry after a crash.
+    """
     merged: dict[tuple[str, str, str], WriteCall] = {}
     for call in calls:
         request = call.request

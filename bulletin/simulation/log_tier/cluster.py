@@ -1,4 +1,4 @@
-"""The cluster of the log tier: its servers, clients and operator."""
+"""The cluster for simulations of the Raft log alone: its servers, clients and a simulated operator."""
 
 from abc import abstractmethod
 from collections.abc import Callable
@@ -37,7 +37,7 @@ class LogCluster(Run):
         self.is_restoring = False
         """Whether a server was restored from a stale backup and may not have heard from the leader since."""
         self.is_replacing = True
-        """Whether the operator is replacing lost servers."""
+        """Whether the simulated operator should replace servers that are permanently lost."""
         self._replacements: dict[RaftServer, RaftServer] = {}
         """The replacement for each lost server."""
         self.memberships: list[tuple[int, Membership]] = []
@@ -88,7 +88,10 @@ class LogCluster(Run):
         return True
 
     def replace_lost_servers(self) -> None:
-        """Take the next step in replacing a lost server, as an operator would. Runs every 0.1 seconds."""
+        """Make the next membership change to replace a permanently lost server. Runs every 0.1 seconds.
+
+        Like an operator, it adds a new server, promotes it to voter, and then removes the lost one.
+        """
         self.time.after(0.1, self.replace_lost_servers)
         leader = self.leader()
         lost = self.lost_members()
@@ -168,7 +171,7 @@ class LogCluster(Run):
     def on_snapshot_started(self, sender: RaftServer) -> None: ...
 
     def on_restored(self, server: RaftServer) -> None:
-        """Forget the acknowledgements of a server that was restored from a stale backup."""
+        """Record that a server was restored from a stale backup, and so may lack entries that it acknowledged."""
         self.count_event("restored")
         self.is_restoring = server.was_restored = server.may_need_snapshot = True
         server.acknowledged = (0, 0)

@@ -39,7 +39,7 @@ class LocalStateTests(SynchronousTestCase):
             len({account_key("ana", ["a"]), account_key("bia", ["a"]), account_key("ana", ["b"])}), 3
         )
 
-    def test_unsent_entries_are_adopted_in_order_by_the_same_user_only(self):
+    def test_unsent_messages_are_taken_over_in_order_only_by_a_later_session_of_the_same_user(self):
         self.state().save_outbox("ab", ENTRIES)
         self.assertEqual(self.state("bia").adopt_outboxes("cd"), ([], []))
         self.assertEqual(self.state().adopt_outboxes("cd"), (ENTRIES, []))
@@ -58,7 +58,7 @@ class LocalStateTests(SynchronousTestCase):
         files = list(self.folder.iterdir())
         self.assertEqual([stat.S_IMODE(file.stat().st_mode) for file in files], [0o600] * 4)
 
-    def test_corrupt_outbox_is_renamed_and_its_valid_entries_are_adopted(self):
+    def test_corrupt_outbox_file_is_renamed_and_its_valid_messages_are_recovered(self):
         for text in (
             "{",
             '{"id": "ab:1"}',
@@ -92,7 +92,7 @@ class LocalStateTests(SynchronousTestCase):
         self.assertRaises(OSError, self.state().adopt_outboxes, "cd")
         self.assertIn("mundo", self.outboxes()[0].read_text())
 
-    def test_read_state_survives_a_round_trip_and_is_renamed_if_corrupt(self):
+    def test_read_positions_are_saved_and_loaded_and_a_corrupt_file_of_them_is_set_aside(self):
         self.assertEqual(self.state().load_read_state(), ReadState())
         saved = ReadState(
             {None: (3, "a:1"), "geral": (4, "a:2"), "avisos": (0, "")}, ["avisos", "geral"], {"eva"}

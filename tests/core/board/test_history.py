@@ -98,12 +98,12 @@ budgets = st.one_of(st.integers(0, 120), st.just(PAGE_BYTES_MAX))
 
 
 class RangeTests(SynchronousTestCase):
-    def test_since_selects_the_first_posts_above_the_cursor(self):
+    def test_query_with_since_selects_the_oldest_posts_after_that_seq(self):
         self.assertEqual(seq_range(channel(since=4), 10), SeqRange(5, 7, forward=True, more=True))
         self.assertEqual(seq_range(channel(since=7), 10), SeqRange(8, 10, forward=True, more=False))
         self.assertEqual(seq_range(channel(since=0), 2), SeqRange(1, 2, forward=True, more=False))
 
-    def test_before_selects_the_last_posts_below_the_cursor(self):
+    def test_query_with_before_selects_the_newest_posts_before_that_seq(self):
         self.assertEqual(seq_range(channel(before=6), 10), SeqRange(3, 5, forward=False, more=True))
         self.assertEqual(seq_range(channel(before=4), 10), SeqRange(1, 3, forward=False, more=False))
         self.assertEqual(seq_range(channel(before=99), 10), SeqRange(8, 10, forward=False, more=True))
@@ -112,7 +112,7 @@ class RangeTests(SynchronousTestCase):
         self.assertEqual(seq_range(channel(), 10), SeqRange(8, 10, forward=False, more=True))
         self.assertEqual(seq_range(channel(), 3), SeqRange(1, 3, forward=False, more=False))
 
-    def test_two_cursors_select_the_first_posts_between_them(self):
+    def test_query_with_since_and_before_selects_the_oldest_posts_between_the_two_seqs(self):
         self.assertEqual(seq_range(channel(since=2, before=9), 10), SeqRange(3, 5, forward=True, more=True))
         self.assertEqual(seq_range(channel(since=2, before=6), 10), SeqRange(3, 5, forward=True, more=False))
 
@@ -132,14 +132,14 @@ class RangeTests(SynchronousTestCase):
                 self.assertLess(found.last, found.first)
                 self.assertFalse(found.more)
 
-    def test_conversation_has_one_side_per_sender(self):
+    def test_conversation_query_is_split_into_one_range_of_messages_per_sender(self):
         self.assertEqual(
             conversation_sides(conversation(since=4, before=9)),
             (ConversationSide("ana", "bia", 5, 8), ConversationSide("bia", "ana", 5, 8)),
         )
         self.assertEqual(conversation_sides(conversation())[0], ConversationSide("ana", "bia", 0, None))
 
-    def test_conversation_with_oneself_has_only_one_side(self):
+    def test_conversation_with_oneself_is_read_as_one_range_so_no_message_appears_twice(self):
         query = conversation(partner="ana", limit=9)
         self.assertEqual(conversation_sides(query), (ConversationSide("ana", "ana", 0, None),))
         notes = [post(n, kind=INBOX, stream="ana") for n in (1, 2)]
@@ -189,7 +189,7 @@ class SizeLimitTests(SynchronousTestCase):
         merge_conversation([reading(self.posts)], conversation(since=0, limit=2))
         self.assertEqual(read_so_far, [1, 2, 3])
 
-    def test_leading_items_are_taken_up_to_the_size_limit(self):
+    def test_take_within_size_returns_the_leading_items_that_fit_but_at_least_one(self):
         self.assertEqual(take_within_size([3, 4, 5], int, 7), ([3, 4], True))
         self.assertEqual(take_within_size([3, 4], int, 7), ([3, 4], False))
         self.assertEqual(take_within_size([9], int, 7), ([9], False))

@@ -74,7 +74,7 @@ class SettingsTests(SynchronousTestCase):
         self.patch(handlers, "TOKENS_MAX", 2)
         self.patch(handlers, "AUDIT_LOG_ENTRIES_MAX", 3)
 
-    def test_restoring_settings_at_any_log_position_does_not_change_later_outcomes(self):
+    def test_board_reloaded_from_storage_at_any_point_answers_later_commands_like_the_original(self):
         answers = Counter()
         for seed in range(20):
             generator = CommandGenerator(seed)

@@ -14,7 +14,7 @@ class VisibleFormTests(SynchronousTestCase):
         for name in ("jose\u0301 silva", " josé  silva", "josé\u00a0silva\u200b", "\ufeffjos\u00adé silva"):
             self.assertEqual(visible_form(name), "josé silva")
 
-    def test_visibly_different_names_have_different_forms(self):
+    def test_visibly_different_names_stay_different_after_normalization(self):
         self.assertEqual(len({visible_form(name) for name in ("bia", "Bia", "b ia", "bía", "bia2")}), 5)
 
     def test_text_is_blank_only_if_it_has_no_visible_character(self):
@@ -36,7 +36,7 @@ class SimilarTests(SynchronousTestCase):
         self.assertEqual(len(found), 1)
         return found.pop()
 
-    def test_look_alike_name_is_found_across_users_and_channels(self):
+    def test_look_alike_of_an_existing_name_is_detected_for_both_user_and_channel_names(self):
         for known, name in (
             ("josé", "jose\u0301"),
             ("jose\u0301", "josé"),
@@ -46,7 +46,7 @@ class SimilarTests(SynchronousTestCase):
             self.assertEqual(self.similar(USER, name, known), known)
             self.assertEqual(self.similar(CHANNEL, name, known), known)
 
-    def test_name_differing_in_case_is_similar_only_for_the_same_stream_kind(self):
+    def test_name_differing_only_in_case_is_similar_between_two_users_but_not_user_and_channel(self):
         """A look-alike takes precedence over a name that differs in case."""
         self.assertEqual(self.similar(USER, "maria", "Maria"), "Maria")
         self.assertEqual(self.similar(USER, "MARIA", "maria", "Maria"), "maria")

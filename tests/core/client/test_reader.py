@@ -199,7 +199,7 @@ class FollowTests(SynchronousTestCase):
         self.harness.advance(1)
         self.assertEqual(self.harness.pending, [])
 
-    def test_gap_that_outlasts_the_timeout_causes_exactly_one_fetch(self):
+    def test_posts_still_missing_after_the_gap_timeout_are_fetched_with_one_request(self):
         new = self.harness.write(6)
         self.harness.publish(new[0])
         self.harness.publish(new[4])
@@ -221,7 +221,7 @@ class FollowTests(SynchronousTestCase):
         self.assertLessEqual(self.harness.answer_all_pages(), 3000 / PAGE_POSTS_MAX + 1)
         self.assertEqual(self.harness.seqs(), list(range(1, 3001)))
 
-    def test_head_head_beacon_reveals_a_lost_last_post(self):
+    def test_lost_last_post_is_fetched_after_a_beacon_announces_its_seq(self):
         self.harness.write(2)
         self.harness.beacon((GERAL, 2))
         self.harness.advance(GAP_TIMEOUT_SECONDS + 0.05)
@@ -282,7 +282,7 @@ class FailureTests(SynchronousTestCase):
         self.assertEqual(self.harness.other_events()[1:], [Caught(GERAL)])
         self.assertEqual(self.harness.seqs(), [1, 2, 3, 4, 5])
 
-    def test_permanent_refusal_is_reported_even_after_an_earlier_failure(self):
+    def test_permanent_refusal_emits_a_failed_event_even_after_an_earlier_failed_fetch(self):
         self.harness.follow(since=0)
         refusal = Refusal(Code.NOT_AUTHORIZED)
         for outcome in (Unreachable(), refusal, refusal):
@@ -299,7 +299,7 @@ class FailureTests(SynchronousTestCase):
             self.harness.advance(0.2)
             self.assertEqual(len(self.harness.pending), 1)
 
-    def test_forged_seq_that_is_not_in_the_history_is_discarded(self):
+    def test_published_post_with_a_forged_seq_is_discarded_if_the_history_lacks_it(self):
         self.harness.follow(since=0)
         self.harness.answer_all_pages()
         self.harness.publish(post(10**6))
@@ -371,7 +371,7 @@ class PurgedChannelTests(SynchronousTestCase):
         self.harness.follow(last=5)
         self.assert_keeps_following()
 
-    def test_reader_resumes_from_a_cursor_in_the_purged_range(self):
+    def test_following_can_resume_after_a_post_that_has_since_been_purged(self):
         for since in (0, 3, 7):
             with self.subTest(since=since):
                 self.setUp()
@@ -379,14 +379,14 @@ class PurgedChannelTests(SynchronousTestCase):
                 self.harness.follow(since=since)
                 self.assert_keeps_following()
 
-    def test_purge_while_following_is_not_mistaken_for_a_reset(self):
+    def test_purge_of_old_posts_while_following_is_not_mistaken_for_a_wiped_board(self):
         self.harness.follow(last=5)
         self.harness.answer_all_pages()
         self.harness.gone = 7
         self.harness.advance(IDLE_POLL_SECONDS + 0.1)
         self.assert_keeps_following()
 
-    def test_unreported_purge_by_an_older_server_is_not_mistaken_for_a_reset(self):
+    def test_purge_that_an_older_server_does_not_report_is_not_mistaken_for_a_wiped_board(self):
         """Older servers don't report purges, but always keep the newest post."""
         self.harness.follow(last=5)
         self.harness.answer_all_pages()
@@ -397,7 +397,7 @@ class PurgedChannelTests(SynchronousTestCase):
         self.assertEqual(self.harness.seqs(), [3, 4, 5, 6, 7, 9])
         self.assertEqual(self.harness.other_events(), [Caught(GERAL)])
 
-    def test_cursor_above_the_last_seq_of_a_purged_channel_is_reported_as_a_reset(self):
+    def test_resuming_beyond_the_last_post_of_a_purged_channel_emits_a_was_reset_event(self):
         self.harness.gone = 7
         self.harness.follow(since=9)
         self.harness.answer_all_pages()
@@ -413,7 +413,7 @@ class ResetTests(SynchronousTestCase):
         self.harness = Harness()
         self.harness.write(20)
 
-    def test_cursor_above_the_last_seq_is_reported_as_a_reset(self):
+    def test_resuming_beyond_the_last_post_emits_a_was_reset_event_and_restarts_from_post_1(self):
         self.harness.follow(since=50)
         self.harness.answer_all_pages()
         self.assertEqual(self.harness.other_events(), [WasReset(GERAL, 50, 20), Caught(GERAL)])
@@ -424,7 +424,7 @@ class ResetTests(SynchronousTestCase):
         self.harness.posts[GERAL] = []
         return self.harness.write(count, board="b")
 
-    def test_reset_is_detected_when_the_new_board_has_as_many_posts(self):
+    def test_wiped_board_is_detected_even_if_refilled_with_the_same_number_of_posts(self):
         self.harness.follow(last=5)
         self.harness.answer_all_pages()
         self.replace(20)
@@ -433,7 +433,7 @@ class ResetTests(SynchronousTestCase):
         self.assertEqual(self.harness.other_events()[1:], [WasReset(GERAL, 20, 20)])
         self.assertEqual(len(self.harness.seqs()), 25)
 
-    def test_reset_is_detected_when_the_new_board_has_fewer_posts(self):
+    def test_wiped_board_is_detected_if_refilled_with_fewer_posts_than_before(self):
         self.harness.follow(last=5)
         self.harness.answer_all_pages()
         self.replace(3)
@@ -443,14 +443,14 @@ class ResetTests(SynchronousTestCase):
         self.assertEqual(self.harness.other_events()[1:], [WasReset(GERAL, 20, 3)])
         self.assertEqual(self.harness.seqs()[5:], [1, 2, 3])
 
-    def test_stale_head_beacon_causes_no_reset_and_no_fetch(self):
+    def test_beacon_that_announces_an_already_delivered_seq_causes_no_fetch(self):
         self.harness.follow(last=1)
         self.harness.answer_all_pages()
         self.harness.publish(*self.harness.write())
         self.harness.beacon((GERAL, 20))
         self.assertEqual(self.harness.pending, [])
 
-    def test_post_arriving_during_a_poll_is_not_mistaken_for_a_reset(self):
+    def test_page_that_lacks_a_post_published_during_its_fetch_is_not_mistaken_for_a_wiped_board(self):
         self.harness.follow(last=1)
         self.harness.answer_all_pages()
         self.harness.advance(IDLE_POLL_SECONDS + 0.1)

@@ -82,7 +82,9 @@ class NodeTests(SynchronousTestCase):
             restarted.received(voter, VoteGranted(restarted.term))
         self.assertFalse(restarted.is_leader)
 
-    def test_server_restored_from_a_backup_with_different_entries_detects_that_it_lost_entries(self) -> None:
+    def test_server_restored_from_a_backup_detects_lost_entries_if_its_log_conflicts_with_the_leaders(
+        self,
+    ) -> None:
         """The backup's log is as long as the leader's, so the length does not reveal the loss."""
         self.start_cluster(ANA, BIA, CAIO)
         self.run_for(1.0)
@@ -163,7 +165,7 @@ class NodeTests(SynchronousTestCase):
         ana.received(CAIO, VoteGranted(term))
         self.assertFalse(ana.is_leader)
 
-    def test_follower_that_has_the_last_trimmed_entry_needs_no_snapshot(self) -> None:
+    def test_follower_needs_no_snapshot_if_it_has_the_last_entry_that_the_leader_trimmed(self) -> None:
         """A snapshot would discard the follower's later entries, although it has acknowledged them."""
         self.start_cluster(ANA, BIA, CAIO)
         bia = self.nodes[BIA]

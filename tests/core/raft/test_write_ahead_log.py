@@ -57,7 +57,7 @@ class JournalTests(SynchronousTestCase):
         self.assertLess(len(self.files.numbers()), files)
         self.assertTrue(8 < self.journal.first <= 21)
 
-    def test_trimming_removes_the_file_that_contains_a_deleted_text(self) -> None:
+    def test_trimming_removes_even_the_newest_log_file_if_it_holds_the_text_of_a_deleted_post(self) -> None:
         self.add(2)
         self.journal.trim(9, erased=9)
         self.journal.sync()
@@ -105,7 +105,9 @@ class JournalTests(SynchronousTestCase):
         reopened = Journal(self.files)
         self.assertEqual((reopened.first, reopened.last, reopened.term, reopened.vote), (101, 100, 4, b"ana"))
 
-    def test_overwritten_byte_is_not_mistaken_for_a_torn_write(self) -> None:
+    def test_corrupt_byte_inside_the_log_raises_journal_damaged_instead_of_passing_as_a_torn_write(
+        self,
+    ) -> None:
         self.add(3)
         (number,) = self.files.numbers()
         self.files.write(number, 150, b"X")

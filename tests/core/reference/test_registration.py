@@ -25,7 +25,7 @@ class RecordTests(SynchronousTestCase):
         ):
             self.assertEqual(ReferenceRecord.decode(record.encode()), record)
 
-    def test_largest_possible_record_can_be_decoded(self):
+    def test_saved_state_with_the_maximum_number_of_servers_and_names_can_be_decoded(self):
         members = [Member(b"%016d" % n, f"{n:064}", "e" * 256, n) for n in range(1, 65)]
         pairs = tuple((f"{n:064}", n) for n in range(1, NAMES_MAX + 1))
         record = ReferenceRecord(pairs, document(*members), CLUSTER)

@@ -5,7 +5,7 @@ from bulletin.core.server.notices import Notice, Notices
 
 
 class NoticesTests(SynchronousTestCase):
-    def test_recurring_notice_is_queued_once_a_minute(self) -> None:
+    def test_repeated_notice_of_the_same_kind_is_queued_only_once_a_minute(self) -> None:
         notices = Notices()
         for tenths in range(1250):
             notices.add_rate_limited("kind", "it lasts", Instant(tenths / 10, 0.0))

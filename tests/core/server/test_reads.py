@@ -62,7 +62,7 @@ class ReadsTests(SynchronousTestCase):
         )
         self.assertEqual(len(self.reads), 0)
 
-    def test_reads_that_arrive_during_a_read_barrier_share_the_next_one(self) -> None:
+    def test_reads_that_arrive_while_a_read_barrier_is_pending_share_the_next_barrier(self) -> None:
         for _ in range(3):
             self.begin(ListUsers(FRESH))
             self.reads.request_barrier()
@@ -76,7 +76,7 @@ class ReadsTests(SynchronousTestCase):
         self.reads.advance(1, 1)
         self.assertEqual(len(self.results()), 2)
 
-    def test_page_read_waits_until_the_tables_have_caught_up(self) -> None:
+    def test_history_read_waits_until_the_applied_entries_are_written_to_the_database(self) -> None:
         """Otherwise the page could lack posts of a stream that is known in memory."""
         self.begin(history("#geral"), history("bia", "ana"))
         self.reads.request_barrier()
@@ -114,7 +114,7 @@ class ReadsTests(SynchronousTestCase):
         self.reads.request_barrier()
         self.assertEqual(self.log.barriers, [])
 
-    def test_local_read_of_an_unknown_name_is_retried_after_a_read_barrier(self) -> None:
+    def test_local_read_of_an_unknown_channel_waits_for_a_read_barrier_before_it_is_refused(self) -> None:
         self.log.leader = b"leader"
         self.begin(history("#nada", level=LOCAL))
         self.reads.advance(9, 0)
@@ -126,14 +126,14 @@ class ReadsTests(SynchronousTestCase):
         self.reads.advance(10, 0)
         self.assertEqual(self.results(), [Refusal(Code.NO_SUCH_CHANNEL, "canal")])
 
-    def test_concurrent_page_reads_are_limited(self) -> None:
+    def test_at_most_read_batch_max_history_pages_are_read_at_a_time(self) -> None:
         self.begin(*[history("#geral", level=LOCAL)] * (READ_BATCH_MAX + 2))
         pages = self.reads.advance(0, 0)
         self.assertEqual((len(pages), self.reads.advance(0, 0)), (READ_BATCH_MAX, []))
         self.reads.page_read(pages[0][0], PAGE)
         self.assertEqual(len(self.reads.advance(0, 0)), 1)
 
-    def test_lists_answered_per_reactor_turn_are_limited(self) -> None:
+    def test_at_most_read_batch_max_list_requests_are_answered_per_reactor_turn(self) -> None:
         self.patch(module, "READ_BATCH_MAX", 3)
         self.begin(*[ListUsers(LOCAL)] * 5)
         counts = []
@@ -142,13 +142,13 @@ class ReadsTests(SynchronousTestCase):
             counts.append(len(self.results()))
         self.assertEqual(counts, [3, 2])
 
-    def test_reads_beyond_the_limit_are_refused_as_overloaded(self) -> None:
+    def test_read_is_refused_as_overloaded_if_the_maximum_number_of_reads_is_pending(self) -> None:
         self.patch(module, "READS_MAX", 2)
         self.begin(ListUsers(FRESH), ListUsers(FRESH))
         self.begin(ListUsers(FRESH))
         self.assertEqual(self.results(), [Refusal(Code.OVERLOADED)])
 
-    def test_timed_out_read_gets_a_definite_refusal_whatever_it_was_waiting_for(self) -> None:
+    def test_read_is_refused_as_timed_out_at_its_deadline_whatever_it_was_waiting_for(self) -> None:
         self.begin(ListUsers(FRESH), deadline=1.0)
         self.reads.request_barrier()
         self.pass_barrier(5)
@@ -164,7 +164,7 @@ class ReadsTests(SynchronousTestCase):
         self.assertEqual(self.results(), [Refusal(Code.TIMED_OUT, definite=True)] * 4)
         self.assertEqual(len(self.reads), 1)
 
-    def test_read_barrier_of_a_timed_out_read_does_not_release_a_later_read(self) -> None:
+    def test_later_read_waits_for_its_own_read_barrier_and_not_for_that_of_a_timed_out_read(self) -> None:
         self.begin(ListUsers(FRESH), deadline=1.0)
         self.reads.request_barrier()
         self.reads.expire(at(1.0), leaderless=False)
