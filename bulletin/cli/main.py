@@ -96,7 +96,11 @@ async def connect(client: CommandRunner, address: str | None) -> None:
 
 
 def broker_address(address: str) -> str:
-    """Convert a pasted address, which may be the URL of the board's web page, to the address of its broker."""
+    """Return the broker's address for an address that the user gave.
+
+    A URL, such as that of the board's web page, is reduced to its host and port. For ``http``, the port is
+    lowered by `WEB_PORT_OFFSET` to get the broker's port. Any other address is returned unchanged.
+    """
     match = _URL.fullmatch(address.strip())
     if match is None:
         return address
@@ -112,7 +116,7 @@ class Options(ClientOptions):
     commands: ClassVar = (*_OWN_COMMANDS, *COMMANDS)
     missing_user_message: ClassVar[str] = N_("this command needs your name. First run: {login} NAME")
     has_options_to_save = False
-    """Whether the command line has an option that ``connect`` saves."""
+    """Whether the command line has any of `SAVED_OPTIONS`, which ``bulletin connect`` saves for later use."""
 
     @property
     def config(self) -> Config:

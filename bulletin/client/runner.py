@@ -106,5 +106,9 @@ class _Program(Role):
         self.board.link.open(on_event=self.board.heard)
 
     def close(self) -> None:
-        """Close the connection, so that `Board.follow` loops that are finalized later don't use it."""
+        """Close the connection to the board.
+
+        This keeps an unfinished `Board.follow` generator from using the connection when it is cleaned up
+        later.
+        """
         self.board.link.close()

@@ -66,7 +66,7 @@ class Accounts:
         return self.values.get((setting, subject, which))
 
     def of(self, setting: str, subject: str = "") -> dict[str, Any]:
-        """Return all values of a setting for one subject, keyed by the third part of their keys."""
+        """Return ``{which: value}`` for all values stored under a key ``(setting, subject, which)``."""
         return {key[2]: value for key, value in self.values.items() if key[:2] == (setting, subject)}
 
     def _rank(self, requester: Requester, channel: str) -> int:
@@ -94,7 +94,10 @@ class Accounts:
         return any(key[0] == "gancho" and value == name for key, value in self.values.items())
 
     def is_legacy_token(self, user: str, token: str) -> bool:
-        """Return whether this is one of the user's old-style webhook tokens, which can only post."""
+        """Return whether a user's token is a legacy webhook token: one issued to the device name ``webhook``.
+
+        Such a token can only post.
+        """
         device: str = (self.get("ficha", user, token) or [""])[0]
         return device == "webhook"
 
@@ -102,7 +105,11 @@ class Accounts:
         return any((self.get("silenciado", where, user) or 0.0) > time for where in ("", channel))
 
     def write_refusal(self, requester: Requester, command: Command) -> Code | None:
-        """Return the error code if the requester may not make this write under their user name, or None."""
+        """Return the error code with which a write must be refused, or None if the requester may make it.
+
+        This checks whether the requester may write under their user name, for example that they are
+        authenticated and not muted.
+        """
         if requester.auth is AuthMethod.ADMINISTRATOR:
             return None
         is_open = not self.get("senha", requester.user) and self.get("politica") in (None, "aberto")
@@ -134,7 +141,10 @@ class Accounts:
         return Code.FORBIDDEN if outside or self.get("arquivado", channel) else None
 
     def text_refusal(self, requester: Requester, channel: str, time: float) -> Code | None:
-        """Return an error code if muting or archiving bars the requester from setting a topic or title."""
+        """Return the error code that bars the requester from setting a topic or title, or None if there is none.
+
+        Only two things are checked: whether the requester is muted, and whether the channel is archived.
+        """
         if requester.auth is not AuthMethod.ADMINISTRATOR and self._muted(requester.user, channel, time):
             return Code.MUTED
         return (
@@ -144,7 +154,7 @@ class Accounts:
         )
 
     def can_manage_webhooks(self, requester: Requester, channel: str) -> bool:
-        """Return whether the requester may manage the webhooks of a channel, or of the board if it is empty."""
+        """Return whether the requester may manage a channel's webhooks. An empty ``channel`` means the board."""
         is_common = (
             channel != ""
             and not self.get("privado", channel)
@@ -153,9 +163,9 @@ class Accounts:
         return is_common or self._rank(requester, channel) == OWNER
 
     def change_webhook(self, requester: Requester, command: Command) -> Code | None:
-        """Create or revoke a webhook, or return the error code that forbids it.
+        """Create or revoke a webhook in the model. Return None on success, or the error code of the refusal.
 
-        The model stores a webhook's name as the value of its setting.
+        A webhook is stored as a setting whose value is the webhook's name.
         """
         change, channel = WebhookChange.unpack(command.payload), command.target
         if not self.can_manage_webhooks(requester, channel):
@@ -218,7 +228,7 @@ class Accounts:
     # State changes
 
     def remove_channel(self, channel: str) -> None:
-        """Drop a deleted channel's settings, except the deletion marker and the range of removed posts."""
+        """Drop a deleted channel's settings, except those that record its deletion and which posts were removed."""
         for setting, subject, which in list(self.values):
             if subject == channel and setting not in ("removido", "apagado_ate"):
                 del self.values[setting, subject, which]

@@ -1,4 +1,4 @@
-"""Machine faults for all tiers: crashes, pauses, and slow, stalled or corrupt disks."""
+"""Machine faults that the simulations share: crashes, pauses, and slow, stalled or corrupt disks."""
 
 from abc import abstractmethod
 from collections.abc import Sequence

@@ -11,7 +11,7 @@ from bulletin.simulation.violation import Violation
 
 
 class Run(ABC):
-    """One run of a tier.
+    """The base class of one simulation run, either of the replicated log alone or of a whole board.
 
     :param trace: whether to hash all events, so that two runs can be compared.
     """
@@ -37,11 +37,11 @@ class Run(ABC):
 
     @property
     def last_steps(self) -> list[str]:
-        """The most recent steps, formatted one per line."""
+        """The most recent actions in the simulation, one line each, for the report of a failed run."""
         return self.steps.format_lines()
 
     def step(self, who: str, *what: object) -> None:
-        """Record a step for the failure report."""
+        """Record that ``who`` did ``what``. If the run fails, its report shows the most recent of these records."""
         self.steps.add(self.time.now, who, *what)
 
     def count_event(self, what: str, times: int = 1) -> None:
@@ -49,7 +49,7 @@ class Run(ABC):
         self.counts[what] += times
 
     def run(self) -> None:
-        """Run to the end.
+        """Run the simulation to its end.
 
         :raises Violation: an invariant is violated.
         """
@@ -62,4 +62,7 @@ class Run(ABC):
 
     @abstractmethod
     def _run(self) -> None:
-        """Run all phases. A check fails with an assertion whose message starts with the invariant's name."""
+        """Run all phases of the simulation.
+
+        A violated invariant must raise an `AssertionError` whose message starts with the invariant's name.
+        """

@@ -39,7 +39,10 @@ from bulletin.storage.server_directory import DATABASE_FILE, QUARANTINE_DIRECTOR
 from bulletin.storage.tables import log_continues_from, read_bootstrap_document
 
 CATCH_UP_TIMEOUT_SECONDS: Final = 2.0
-"""The wait for a running server's tables needs a timeout: without a leader, they never catch up."""
+"""How long to wait for a running server to apply the entries in its log to its database.
+
+The wait must be limited, because a server without a leader never applies the last entries.
+"""
 
 RETIRED_SUFFIX: Final = ".old"
 """Directories that no longer belong to a board are renamed with this suffix."""
@@ -168,7 +171,7 @@ def _log_end(directory: Path, connection: apsw.Connection) -> tuple[int, int]:
 
 
 def _with_unapplied_entries(directory: Path, offline_data: OfflineData) -> OfflineData:
-    """Return a copy of ``offline_data`` that includes the log entries not yet applied to the tables."""
+    """Return a copy of ``offline_data`` with the log entries that the server's database does not reflect yet."""
     applied, term = offline_data.last
     old = _salvage_legacy_log(directory, offline_data.connection)
     if old is not None:

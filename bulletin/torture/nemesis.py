@@ -1,9 +1,10 @@
-"""Injects random, overlapping faults within the cluster's fault tolerance, and restarts roles that exit.
+"""Injects random, overlapping faults that the cluster should tolerate, and restarts processes that exit.
 
-At most a minority of the servers is broken at once, counted from the start of a fault until its servers are
-ready again. An exclusive fault waits until all roles are ready. The seed and the fault's sequence number
-determine its kind, its victims and its duration. Its start time also depends on how fast the cluster
-recovers.
+At most a minority of the servers is broken at once. A server counts as broken from the start of a fault until
+it is ready again. A fault that must not overlap with others waits until all processes are ready.
+
+The seed and a fault's sequence number determine the fault's kind, victims and duration. The fault's start
+time also depends on how fast the cluster recovers.
 """
 
 import http.client
@@ -21,13 +22,16 @@ RECOVERY_TIMEOUT_SECONDS: Final = 90.0
 """How long the cluster may take to recover from a fault on a busy machine."""
 
 FAULT_PAUSE_SECONDS: Final = (0.0, 2.0)
-"""The range of pauses before the next fault is drawn. A fault that is impossible at that moment is skipped."""
+"""The minimum and maximum pause between two random choices of a fault to inject.
+
+A chosen fault that is impossible at that moment is skipped.
+"""
 
 RESTART_DELAY_SECONDS: Final = 1.0
 """The pause before a role that exited is restarted."""
 
 AFTERMATH_SECONDS: Final = 3.0
-"""How long errors stay excused after a fault."""
+"""For this long after the cluster has recovered from a fault, client errors don't count as violations."""
 
 
 @attrs.define(eq=False)
@@ -82,7 +86,10 @@ class Nemesis:
         self._next = clock()
         self._down: dict[str, float] = {}
         self._unclaimed_exits: dict[str, float] = {}
-        """When each role exited, if the exit was allowed but came after the fault that explains it was over."""
+        """The exit time of each process that exited because of a fault that was already over, by process name.
+
+        Client errors around such an exit don't count as violations.
+        """
 
     @property
     def is_idle(self) -> bool:

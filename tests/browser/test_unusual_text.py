@@ -16,7 +16,7 @@ BREAK_ELEMENT = """
 
 
 class UnusualTextTests(BrowserCase):
-    def test_content_is_shown_despite_render_errors_or_names_of_javascript_builtins(self):
+    def test_posts_are_shown_despite_render_errors_or_names_that_match_javascript_object_properties(self):
         """Every JavaScript object inherits properties with these names, so a careless lookup finds a value."""
         channels = ["__proto__", "constructor", "hasOwnProperty"]
         for channel in channels:

@@ -121,7 +121,7 @@ class ClocksTests(CommandTestCase):
     def test_table_is_translated_to_portuguese(self):
         self.assertIn("estado", self.run_clocks("--lang", "pt", status=0))
 
-    def test_unreachable_reference_exits_3_and_suggests_the_option(self):
+    def test_unreachable_reference_service_exits_with_status_3_and_suggests_the_reference_flag(self):
         self.sockets.unreachable = {ENDPOINT}
         self.run_clocks("--timeout", "2")
         self.pass_time(1.9)
@@ -142,7 +142,7 @@ class ClocksTests(CommandTestCase):
         self.pass_time(1.0)
         self.assertTrue(self.out.getvalue().decode().split("\x1b[J")[-1].startswith("The board's time is"))
 
-    def test_unexpected_replies_are_ignored_until_the_timeout(self):
+    def test_clocks_command_ignores_replies_of_the_wrong_type_and_times_out(self):
         for body in (ClockReply(1.0), Refusal(Code.UNKNOWN_OPERATION)):
             self.reference.body = body
             self.run_clocks("--timeout", "1")

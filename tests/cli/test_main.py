@@ -72,7 +72,7 @@ class ScriptProcessTests(CommandProcessTestCase):
         tail.transport.signalProcess(signal.SIGINT)
         self.assertEqual((await self.end(tail))[::2], (0, []))
 
-    async def test_retry_command_uses_the_short_command_name(self):
+    async def test_retry_command_suggested_after_a_timeout_starts_with_bulletin_and_has_the_request_id(self):
         self.patch(self.router, "send_to", lambda *_: None)
         run = self.begin("--user", "ana", "post", "--timeout", "0.5", "geral", "it's me")
         status, _, errors = await self.end(run)

@@ -46,7 +46,7 @@ class FuzzingCommandTests(SynchronousTestCase):
         self.assertEqual(status, 1)
         self.assertIn("never documented", output)
 
-    def test_keep_option_saves_a_combined_runs_input_in_the_corpus_of_its_target(self):
+    def test_keep_flag_files_an_input_from_an_all_targets_run_in_the_corpus_of_the_target_it_selects(self):
         folder = Path(self.mktemp())
         (folder / "peers").mkdir(parents=True)
         self.patch(fuzzing, "CORPUS", folder)

@@ -60,7 +60,7 @@ class SteadyClockTests(SynchronousTestCase):
     def test_timestamp_error_bounds_hold_while_ntp_slews_the_system_clock(self):
         self.assertEqual(self.count_bound_violations(self.steady), 0)
 
-    def test_timestamp_error_bounds_would_be_violated_if_clock_boottime_were_used(self):
+    def test_timestamps_based_on_clock_boottime_would_exceed_their_error_bounds_while_ntp_slews(self):
         self.assertGreater(self.count_bound_violations(partial(self.machine.read, time.CLOCK_BOOTTIME)), 100)
 
     def test_steady_clock_advances_during_suspend(self):

@@ -50,6 +50,6 @@ class ProcessTests(SynchronousTestCase):
         self.assertEqual(self.assertRaises(SystemExit, process.startService).code, 1)
         self.assertEqual(sys.__stderr__.getvalue(), "refused: the port is taken.\n")
 
-    def test_startup_failure_in_the_background_raises(self):
+    def test_start_service_raises_start_error_if_the_role_fails_to_start_in_daemon_mode(self):
         _, process = self.process(FailingRole, daemon=True)
         self.assertRaises(StartError, process.startService)

@@ -40,7 +40,7 @@ class TextTests(SynchronousTestCase):
         self.assertEqual(text_input.decode("olá".encode()), "olá")
         self.assertEqual(self.lines("olá\nção".encode("latin-1")), ["olá", "ção"])
 
-    def test_windows_1252_is_assumed_only_if_the_text_is_plausible(self):
+    def test_non_utf_8_input_is_decoded_as_windows_1252_only_if_the_result_looks_like_real_text(self):
         """A wrong guess would post garbled text."""
         self.set_locale_encoding("utf-8")
         words = "“Não” – amanhã às 10h…"

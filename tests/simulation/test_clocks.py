@@ -12,7 +12,7 @@ SECONDS = 60.0
 
 
 class ClockTests(SynchronousTestCase):
-    def test_timestamps_are_within_their_bounds_and_clocks_agree(self):
+    def test_simulated_clocks_agree_and_timestamps_stay_within_their_error_bounds(self):
         """Reproduce a failing seed with ``python -m bulletin.simulation.clocks --seeds N:N+1``."""
         clusters = list(campaign(range(4), 2 * SECONDS))
         self.assertTrue(any(cluster.options.lies for cluster in clusters))
@@ -48,20 +48,20 @@ class PlantedBugTests(SynchronousTestCase):
         self.patch(clocks, "DRIFT_RATE_MAX", 0.0)
         self.assertDetected()
 
-    def test_ignoring_the_round_trip_error_is_detected(self):
+    def test_simulation_catches_error_bounds_that_omit_the_network_round_trip(self):
         self.patch(clock_sync._RoundTrip, "error", 0.0)
         self.assertDetected()
 
-    def test_ignoring_the_pending_correction_is_detected(self):
+    def test_simulation_catches_error_bounds_that_omit_the_clock_correction_not_yet_applied(self):
         self.patch(clocks.CorrectedClock, "remaining_correction", lambda clock, now: 0.0)
         self.assertTrue(self.fails(30))
 
-    def test_averaging_over_outliers_is_detected(self):
+    def test_simulation_catches_clock_synchronization_that_includes_outliers_in_its_average(self):
         self.patch(clock_sync, "largest_agreeing_group", list)
         self.patch(clock_sync, "median", fmean)
         self.assertDetected()
 
-    def test_steering_the_board_time_too_fast_is_detected(self):
+    def test_simulation_catches_a_reference_service_that_adjusts_the_shared_time_too_fast(self):
         self.patch(clock_sync, "STEER_RATE_MAX", 0.01)
         self.assertDetected()
 

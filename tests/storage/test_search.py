@@ -44,7 +44,7 @@ class SearchTestsMixin:
         self.assertEqual(self.search_texts("CAF 7"), ["café 7"])
         self.assertEqual(self.search_texts("chá"), [])
 
-    def test_search_results_are_paginated_by_clock(self):
+    def test_next_page_of_search_results_starts_before_the_lamport_clock_of_the_last_result(self):
         self.write(*(self.core.post("geral", f"café {number}") for number in range(10)))
         texts, before = [], None
         while True:
@@ -58,7 +58,7 @@ class SearchTestsMixin:
         self.assertEqual(self.search_texts("café", before=0), [])
         self.assertEqual(len(self.search_texts("café", before=CLOCK_MAX)), 10)
 
-    def test_search_page_ends_early_at_the_size_limit(self):
+    def test_page_of_search_results_has_fewer_posts_when_they_would_exceed_the_page_byte_limit(self):
         text = "café " * 10_000
         for _ in range(12):
             self.write(self.core.post("geral", text))

@@ -39,7 +39,7 @@ class RateLimitedLogTests(SynchronousTestCase):
         self.assertEqual(before, ["{0}", "{1}"])
         self.assertRegex(last, r"^the end .*\b3\b")
 
-    def test_each_kind_of_line_has_its_own_limit(self):
+    def test_log_messages_with_different_keys_are_rate_limited_separately(self):
         for kind in ("a", "b") * 5:
             self.limited.warn(kind, kind)
         self.assertEqual(sorted(self.lines()), ["a", "a", "b", "b"])

@@ -94,7 +94,10 @@ async def fetch_local_states(admin: Admin) -> list[ServerState]:
 
 
 async def set_vote(admin: Admin, member: str, *, votes: bool) -> VoteOutcome:
-    """Ask the leader to promote or demote a member. Call this again while the change is in progress."""
+    """Ask the leader to make a member a voter (``votes``) or a non-voting learner, and return the outcome.
+
+    If the outcome says that the change is still in progress, call this again.
+    """
     request = f"POST /vote?member={member}&votes={'yes' if votes else 'no'}"
     return VoteOutcome(json.loads(await anext(_local_replies(admin, request)))["outcome"])
 
@@ -125,7 +128,7 @@ async def send_request(admin: Admin, request: Write | Query) -> Result:
 async def fetch_settings(admin: Admin, user: str = "", *, acts: bool = False) -> Mapping[str, Any]:
     """Return the settings of the board, together with those of a user if one is named.
 
-    :param acts: whether to return only the audit log.
+    :param acts: whether to return only the audit log of administrator and moderator actions.
     """
     reply = await send_request(admin, ShowSettings(ReadLevel.LINEARIZABLE, user, "", audit_log=acts))
     assert isinstance(reply, SettingsShown)

@@ -21,7 +21,7 @@ from bulletin.i18n import UserError
 T = TypeVar("T")
 
 RETRY_DELAY_SECONDS: Final = 1.0
-"""The delay between attempts of a request that the session can't do without."""
+"""The pause before a failed request to the board is retried, if the chat session needs its result."""
 
 _log = Logger()
 
@@ -49,10 +49,10 @@ class RetryingClient(Board):
         """Whether a script's request got no answer, which ends the script."""
 
     def learn(self, refused: Refused) -> bool:
-        """Remember a suggested spelling only if it is for the user's own name.
+        """Remember the spelling of a name that a refusal suggests, but only for the user's own name.
 
-        A remembered spelling lasts for the whole session. For any other name it could become wrong, because a
-        new user may register the name exactly as it was typed.
+        A remembered spelling replaces the typed one for the whole session. For another user's name that could
+        become wrong, because somebody may later register the name exactly as it was typed.
         """
         return refused.name == self._user and super().learn(refused)
 
@@ -62,7 +62,7 @@ class RetryingClient(Board):
         return self.outage_monitor is not None and self.outage_monitor.is_down()
 
     def record_outcome(self, outcome: object) -> None:
-        """Report the outcome of a request to the outage monitor."""
+        """Pass a request's outcome to the monitor that tells the user about outages, if there is one."""
         if self.outage_monitor is not None:
             self.outage_monitor.record_outcome(outcome)
 

@@ -49,7 +49,9 @@ _log = Logger()
 
 
 class Session:
-    """One user's chat session. It implements `CommandContext` and `PasswordPrompter`.
+    """One user's chat session: logs in, and executes the lines that the user enters.
+
+    It implements the interfaces `CommandContext` and `PasswordPrompter`.
 
     :param client: provides the options, the connection and the timers.
     :param show: prints the output.
@@ -224,7 +226,7 @@ class Session:
     # Input
 
     def submit(self, text: str) -> None:
-        """Queue a typed line, or several pasted ones, for execution in order."""
+        """Queue a typed line, or several pasted lines. Queued lines are executed one by one, in order."""
         self.subscriptions.mark_read()
         self._input_queue.extend(split_pasted(normalize_line_breaks(text)))
         if self._draining.called:

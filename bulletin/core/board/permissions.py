@@ -141,7 +141,11 @@ def is_private(settings: SettingsStore, channel: str) -> bool:
 
 
 def is_read_restricted(settings: SettingsStore, kind: StreamKind, stream: str) -> bool:
-    """Return whether only some users may read a stream. The posts of such a stream are not published."""
+    """Return whether only some users may read a channel or a user's inbox.
+
+    That is the case for a private channel, the inbox of a user with a password, and everything on an
+    invite-only board. Such posts are not broadcast to subscribers.
+    """
     if settings.policy == INVITE_ONLY:
         return True
     return is_private(settings, stream) if kind is _CHANNEL else settings.has_password(stream)

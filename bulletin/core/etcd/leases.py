@@ -20,13 +20,19 @@ POLL_SECONDS: Final = 1.0
 """Interval at which the live servers are read from etcd, which also shows that etcd responds."""
 
 UNAVAILABLE_AFTER_SECONDS: Final = 2.5
-"""etcd counts as unavailable after this long without a response. That leaves time to try another member."""
+"""etcd counts as unavailable after this long without a response.
+
+This is long enough to retry a request on another member of the etcd cluster first.
+"""
 
 LEASE_SECONDS: Final = 5
-"""A killed server's key expires after this long, or later if etcd has a long election timeout."""
+"""The lifetime of the etcd lease that marks a server as live.
+
+A killed server stays listed for this long, or longer if etcd has a long election timeout.
+"""
 
 NEEDS_SNAPSHOT: Final = -1
-"""A server that is waiting for a snapshot announces this instead of an index."""
+"""A server that needs a snapshot publishes this in etcd instead of the last log index it no longer needs."""
 
 
 class ServerRegistry:
@@ -38,18 +44,18 @@ class ServerRegistry:
     def __init__(self, scheduler: RequestScheduler) -> None:
         self._scheduler = scheduler
         self.trimmed = 0
-        """The index up to which this server allows the log to be trimmed, or :data:`NEEDS_SNAPSHOT`."""
+        """The last log index that this server no longer needs, or :data:`NEEDS_SNAPSHOT` if it awaits a snapshot."""
         self.servers: dict[bytes, int] = {}
-        """The index up to which each live server allows the log to be trimmed, by server id.
+        """Maps the id of each live server to the index of the last log entry that it no longer needs.
 
-        The servers are ordered oldest first, except that those without data come last.
+        The servers that have been live the longest come first, but those waiting for a snapshot come last.
         """
         self.membership = Membership(())
         """The live servers, oldest first. None of them is a voter."""
         self.log_start: LogStart | None = None
         """Where the log in etcd starts, or None if there is no log or it has not been read yet."""
         self.head = 0
-        """The revision of the latest batch that is known to be in the log."""
+        """The etcd revision (etcd's global write counter) of the newest log entry that polling has found."""
         self.revision = 0
         """The etcd revision of the last response to :meth:`poll`."""
         self.is_read_only = False
@@ -81,7 +87,7 @@ class ServerRegistry:
                     self.membership = Membership((), (*live,))
 
     async def keep_alive(self) -> None:
-        """Keep this server's key up to date, and renew its lease, forever."""
+        """Keep this server listed as live in etcd: renew its lease and update its key, in an endless loop."""
         scheduler = self._scheduler
         while True:
             await scheduler.sleep(POLL_SECONDS if self._announced or self.is_read_only else 0)
@@ -107,5 +113,5 @@ class ServerRegistry:
                 pass
 
     def probe_writes(self) -> None:
-        """Write this server's key again, to find out whether etcd still accepts writes."""
+        """Make `keep_alive` rewrite this server's key in etcd, which shows whether etcd still accepts writes."""
         self._announced = None

@@ -1,7 +1,8 @@
 """The replicated log in etcd, an alternative to :class:`bulletin.core.raft.node.Node`.
 
-Every batch in etcd is committed, and etcd's revisions order the batches. Each server numbers them on its own
-in that order, so all servers arrive at the same entries.
+Each log entry is a batch of commands, and counts as committed once it is stored in etcd. Every server sorts
+the batches by etcd revision (etcd's global write counter) and assigns the log indexes itself, so all servers
+arrive at the same entries.
 """
 
 from collections import deque
@@ -31,16 +32,19 @@ from bulletin.core.log.membership import BootstrapDocument, Membership
 from bulletin.core.log.messages import LeaderCheck, LeaderConfirmed, LogMessage, Send, TimeoutNow
 
 WATCH_TIMEOUT_SECONDS: Final = 1.0
-"""A watch that has not delivered a known batch after this long is assumed to have ended silently."""
+"""How long an etcd watch may take to deliver a log entry that polling has already found.
+
+After that, the watch is assumed to have ended without notice.
+"""
 
 UNAPPLIED_BYTES_MAX: Final = 32 * MIB
 """The server stops reading from etcd for a while if more than this many bytes are waiting to be applied."""
 
 CONCURRENT_WRITES_MAX: Final = 8
-"""Maximum number of batches that are being written concurrently."""
+"""Maximum number of concurrent requests that write a batch of commands to etcd."""
 
 BUDGET_BYTES: Final = 64 * MIB
-"""Maximum bytes of entries kept in etcd for absent or slow servers.
+"""Maximum total size of the log entries that are kept in etcd because absent or slow servers lack them.
 
 etcd's default storage quota is 2 GiB, and old revisions count towards it.
 """
@@ -58,10 +62,13 @@ LEADER_TIMEOUT_SECONDS: Final = 0.6
 """If the leader is silent for this long, the next server in line takes over."""
 
 TAKEOVER_STAGGER_SECONDS: Final = 0.4
-"""Each further server in line waits this much longer before it takes over."""
+"""The delay between successive candidates for replacing a silent leader.
+
+The first candidate takes over when the leader times out, the second this much later, and so on.
+"""
 
 DISK_STALL_SECONDS: Final = 20.0
-"""The disk counts as stalled if the tables have not been synced for this long."""
+"""This server's disk counts as stalled if its database has not been synced to disk for this long."""
 
 OTHER_VOTERS_MESSAGE: Final = (
     "This board has several voters, so its log cannot be moved to etcd directly. Make a backup, restore "
@@ -130,41 +137,45 @@ class EtcdNode:
         self._admin_command = admin_command
         self._member, self._document = member, document
         self._raft_voters = membership.voters
-        """The Raft voters of a cluster whose log has not moved to etcd yet."""
+        """The voters that the cluster had under Raft. Emptied once this server has found the log in etcd."""
         self._heard_at: dict[bytes, float] = {}
         """When each peer last replied to this server."""
         self._last_leader: bytes | None = None
         self._leader_heard_at = scheduler.now
         """When this server last heard from a leader."""
         self._needs_snapshot = False
-        """Whether etcd has trimmed entries that this server's tables lack."""
+        """Whether this server needs a snapshot, because etcd has deleted log entries that it has not read."""
         self._is_caught_up = False
-        """Whether all batches in etcd have been read, and a watch is delivering new ones."""
+        """Whether this server has read the whole log from etcd, and an etcd watch is delivering new entries."""
         self._revision = 0
-        """All batches up to this revision have been read."""
+        """The etcd revision (etcd's global write counter) up to which this server has read the log."""
         self._barrier_revision = 0
-        """The etcd revision of the read barrier that this server wrote before it started reading the log.
+        """The etcd revision (etcd's global write counter) of a write that this server made before reading the log.
 
-        No other server has the same value, so it makes this server's tickets unique.
+        No other server has the same value, so it is used as a prefix that makes the ids of this server's
+        proposals unique.
         """
         self._caught_up_at = 0.0
-        """When this server last had all known batches."""
+        """When this server had last read every log entry that it knew to be in etcd."""
         self._unapplied: deque[Entry] = deque()
         self._unapplied_bytes = self._proposed = self._writes = 0
         self._barriers: list[Callable[[int], object]] = []
-        """The callbacks of the read barriers that have not been requested from etcd yet."""
+        """The callbacks of linearizable reads for which etcd has not been asked for the end of the log yet."""
         self._barriers_in_flight: list[Callable[[int], object]] = []
         self._head = inf
-        """The etcd revision up to which this server must read before its in-flight barriers complete."""
+        """The etcd revision up to which this server must read the log before the pending linearizable reads run.
+
+        It is infinite until etcd has reported where the log ends.
+        """
         self._trimmed = 0
-        """The index up to which this server allows the log to be trimmed."""
+        """The index of the last log entry that this server no longer needs, and so allows etcd to delete."""
         self._trim_sent_at = -inf
         self._synced_at = scheduler.now
         self._sizes: deque[int] = deque()
-        """The size of each entry that this server has read since it started and that may still be in etcd."""
+        """The sizes in bytes of the log entries read since startup that may still be in etcd, oldest first."""
         self._size = 0
         self._over_budget = 0
-        """Entries up to this index exceed the budget, and are trimmed even if a server needs them."""
+        """Entries up to this index are deleted from etcd even if a server needs them, to fit `BUDGET_BYTES`."""
         scheduler.run(self._read())
 
     @property
@@ -180,7 +191,10 @@ class EtcdNode:
         return self._registry.membership
 
     def change_membership(self, membership: Membership) -> bool:
-        """Reject the change: the membership follows from the leases in etcd, and has no voters."""
+        """Return False: with etcd, the membership cannot be changed on request.
+
+        The members are the servers that hold an etcd lease, and none of them is a voter.
+        """
         del membership
         return False
 
@@ -224,16 +238,17 @@ class EtcdNode:
                     self.transfer_leadership()
 
     def link_changed(self, peer: bytes, is_up: bool) -> None:
-        """Ignore a peer's connection opening or closing.
+        """Do nothing when the connection to a peer opens or closes.
 
-        There is no pre-vote with etcd, so reacting would let one flapping link depose the leader.
+        With etcd, a server takes over as leader without first asking its peers (Raft's pre-vote). Reacting to
+        a lost connection would therefore let one unstable link depose the leader.
         """
 
     def _update_leader(self) -> None:
-        """Become the leader if there is none. The server that has been live the longest goes first.
+        """Send heartbeats if this server leads, or take over if there is no leader and it is this server's turn.
 
-        Safety does not depend on a single leader, because etcd orders the log. Servers that can't reach each
-        other may therefore have two leaders.
+        The server that has been live the longest has the first turn. Servers that can't reach each other may
+        end up with two leaders. That is safe, because etcd orders the log.
         """
         servers, now = [*self._registry.servers], self._scheduler.now
         if not self._registry.is_writable or self._member not in servers:
@@ -284,7 +299,7 @@ class EtcdNode:
         return ticket
 
     async def _write(self, batch: Json) -> None:
-        """Write a batch, retrying until etcd responds or this server is no longer the leader."""
+        """Write a batch of commands to etcd, retrying until etcd responds or this server stops being the leader."""
         while self.is_leader:
             try:
                 await self._scheduler.request(TXN_PATH, batch)
@@ -303,7 +318,7 @@ class EtcdNode:
             self._scheduler.run(self._request_barrier())
 
     async def _request_barrier(self) -> None:
-        """Fetch the latest batch's revision, in one request for all waiting barriers."""
+        """Ask etcd where the log ends, in one request on behalf of all waiting linearizable reads."""
         while self._head == inf:
             try:
                 self._head = head_of(await self._scheduler.request(TXN_PATH, self._scheduler.keys.barrier()))
@@ -336,7 +351,7 @@ class EtcdNode:
                 self._is_caught_up = False
 
     async def _catch_up_and_watch(self) -> None:
-        """Read the existing batches, then follow the log with a watch."""
+        """Read the log entries that are already in etcd, then receive new ones through an etcd watch."""
         scheduler, keys = self._scheduler, self._scheduler.keys
         response = await scheduler.request(TXN_PATH, keys.barrier())
         log_start, self._barrier_revision = log_start_of(response, 2), revision_of(response)
@@ -394,7 +409,11 @@ class EtcdNode:
                 self._size += self._sizes[-1]
 
     def _check_watch(self) -> None:
-        """Restart reading if the watch misses batches, the log is gone, or too much is waiting to be applied."""
+        """Restart reading the log from etcd if something has gone wrong.
+
+        That is the case if the etcd watch has stopped delivering entries, if the log has been deleted, or if
+        too many bytes are waiting to be applied.
+        """
         registry, now = self._registry, self._scheduler.now
         if registry.head <= self._revision:
             self._caught_up_at = now

@@ -40,7 +40,7 @@ class PreVoteGranted(LogMessage):
 
 @value
 class VoteRequest(LogMessage):
-    """Asks for the receiver's vote for a candidate whose log ends with this entry."""
+    """A Raft candidate's request for a vote. The fields identify the last entry of the candidate's log."""
 
     last_index: int
     last_term: int
@@ -91,14 +91,20 @@ class AppendAccepted(LogMessage):
 
 @value
 class AppendRejected(LogMessage):
-    """Says that the sender lacks the preceding entry. Its log may match up to index ``match_hint``."""
+    """A follower's reply that it lacks the entry just before those that the leader sent.
+
+    :param match_hint: the last index at which the follower's log may still match the leader's.
+    """
 
     match_hint: int
 
 
 @value
 class LogTrimmed(LogMessage):
-    """Says that the leader's log starts after this entry. A receiver that lacks the entry needs a snapshot."""
+    """Tells a follower that the leader has discarded its log up to and including entry ``prev_index``.
+
+    A follower that lacks that entry needs a snapshot.
+    """
 
     prev_index: int
     prev_term: int
@@ -124,7 +130,10 @@ class ReadIndexReply(LogMessage):
 
 @value
 class LeaderCheck(LogMessage):
-    """Asks whether the receiver still follows the sender. With etcd, it is the leader's heartbeat."""
+    """The leader's request that a follower confirm that it still recognizes the sender as leader.
+
+    When the log is kept in etcd, this message also serves as the leader's heartbeat.
+    """
 
     round: int
 

@@ -37,7 +37,7 @@ DAY: Final = 86_400.0
 
 
 class PasswordLogins:
-    """Handles password logins: checks the password, then proposes a command that stores a new token.
+    """Handles password logins: checks the password, then stores a new token through the replicated log.
 
     :param now: returns the current time.
     :param salt_key: a random secret from which the salts of new passwords are derived.
@@ -101,7 +101,11 @@ class PasswordLogins:
     async def _check_password(
         self, request: Request, login: PasswordLogin, verifier: bytes
     ) -> tuple[bytes, str | None]:
-        """Verify a login's password. Return the derived key, and the new password if one has yet to be set."""
+        """Verify a login's password. Return the key derived from it, and the new password to set.
+
+        The new password is None if the login asks for no change, or if an earlier attempt has already made
+        the change.
+        """
         if login.password is None:
             raise Refusal(Code.NOT_AUTHORIZED)
         guesses: list[tuple[str, str | None]] = [(form, login.new) for form in stored_forms(login.password)]
@@ -118,7 +122,11 @@ class PasswordLogins:
 
 
 def _invite_hash_for(code: str | None, board: StateMachine) -> str:
-    """Return the hash of an invitation code, preferring the Unicode form whose hash the board has stored."""
+    """Return the hash of an invitation code.
+
+    The same code can be written in several Unicode forms. If one of them matches the hash that the board has
+    stored, that hash is returned.
+    """
     if code is None:
         return invite_hash(None)
     hashes = [invite_hash(form) for form in stored_forms(code)]

@@ -20,9 +20,12 @@ from bulletin.core.wire.reference import (
 
 
 class ReferenceClient:
-    """Hands the reference's messages to the bootstrap and the clock synchronization, and queues their requests.
+    """A server's client for the reference, the service that registers servers and synchronizes their clocks.
 
-    :param uses_etcd: whether the log is in etcd, which then bootstraps the board and lists its servers.
+    It passes the reference's messages to `Bootstrap` and `ClockSync`, and queues the requests that these two
+    make.
+
+    :param uses_etcd: whether the log is in etcd. If so, etcd bootstraps the board and lists its servers.
     """
 
     def __init__(
@@ -40,7 +43,7 @@ class ReferenceClient:
         self._time: Final = time
         self._uses_etcd: Final = uses_etcd
         self.outbox: list[ReferenceMessage] = []
-        """The requests to send at the end of the reactor turn."""
+        """The requests to send to the reference at the end of this iteration of the event loop."""
 
     def receive(
         self,
@@ -67,7 +70,7 @@ class ReferenceClient:
             replica.membership_manager.update_from_reference(listed, now)
 
     def tick(self, replica: Replica | None, leader: str | None, unready: str | None, now: Instant) -> None:
-        """Queue a registration, a heartbeat or a request for a clock round, if one is due.
+        """Queue the requests to the reference that are due: registration, heartbeat or clock synchronization.
 
         :param leader: the name of the leader, if one is known.
         :param unready: why the server is not ready, or None.

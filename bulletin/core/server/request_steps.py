@@ -21,7 +21,10 @@ T = TypeVar("T")
 
 
 class Step(Generic[T]):
-    """An operation that a request's coroutine can await. If it fails, the refusal is raised in the coroutine."""
+    """An asynchronous operation, such as a read or a log write, that a request's handler can await.
+
+    If the operation fails, the ``await`` raises the `Refusal`.
+    """
 
     __slots__ = ()
 
@@ -39,9 +42,10 @@ class Derive(Step[bytes]):
 
 @attrs.frozen
 class Read(Step[Result]):
-    """A step that executes a query.
+    """An awaitable that executes a query on behalf of a request.
 
-    :param trusted: whether the server reads for itself, in which case no permissions are checked.
+    :param trusted: whether the query is the server's own rather than a user's. If so, no permissions are
+        checked.
     """
 
     query: Query
@@ -56,7 +60,10 @@ class Propose(Step[Result]):
 
 
 CATCH_UP: Final = Read(Query(ReadLevel.LINEARIZABLE), trusted=True)
-"""An empty read that waits until this server has applied every write acknowledged before it."""
+"""Awaiting this waits until this server has applied every write that has been acknowledged so far.
+
+It is a linearizable read that fetches nothing.
+"""
 
 
 @attrs.define(eq=False)
@@ -92,11 +99,13 @@ class Request:
     steps: Coroutine[Step[Any], Any, Result] | None = None
 
     def refusal(self, code: Code, *, had_no_effect: bool = True) -> Refusal:
-        """Return a refusal of this request, marked as definite if the request can never take effect.
+        """Return a refusal of this request, which tells the client whether the request may still take effect.
 
-        :param had_no_effect: whether this attempt has had no effect and never will. An earlier attempt may
-            have reached the log through another server, so the refusal of a write is definite only on the
-            first attempt.
+        ``definite`` (guaranteed to have no effect) is always set for a query. For a write it is set only on
+        the broker's first attempt, since an earlier attempt may have reached the log through another server.
+
+        :param had_no_effect: whether this attempt has had no effect and never will. If not, the refusal of a
+            write is not marked ``definite``.
         """
         return Refusal(
             code, definite=isinstance(self.operation, Query) or (had_no_effect and self.attempt == 1)

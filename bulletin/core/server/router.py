@@ -37,9 +37,9 @@ QUEUED_COMMANDS_MAX: Final = 8192
 
 
 class RequestRouter:
-    """The requests that are in progress at this server or wait for a leader.
+    """Tracks the requests that this server is executing, and those that wait to be forwarded to the leader.
 
-    :param requests: decides the steps of each request.
+    :param requests: decides which operations (reads, log writes, key derivations) each request needs.
     :param derive: derives a key from a password, asynchronously.
     """
 
@@ -55,7 +55,7 @@ class RequestRouter:
         self._finished: Final = context.finished
         self.derivations: Final = DerivationQueue(context.finished)
         self.replica: Replica | None = None
-        """The server's current replica, which the server keeps up to date."""
+        """The server's copy of the board, or None while it has none. The server sets this attribute."""
         self.held: list[tuple[float, broker_wire.ForwardedRequest]] = []
         """The undecoded requests that must be forwarded to the leader, each with its deadline."""
         self.in_progress: Final[dict[bytes, Request]] = {}
@@ -64,7 +64,10 @@ class RequestRouter:
     # Accepting requests
 
     def accept(self, raw: broker_wire.ForwardedRequest, now: Instant, forwarded_by: bytes = b"") -> None:
-        """Decode a broker's request and start it, or hold it if only the leader can handle it."""
+        """Decode a request from a broker and start executing it.
+
+        If it is a write and this server is not the leader, queue it to be forwarded to the leader instead.
+        """
         known = self.in_progress.get(raw.id)
         if known is not None:
             if raw.attempt > known.attempt:  # The broker timed out and resent the request.
@@ -79,13 +82,16 @@ class RequestRouter:
         self._start(request, now)
 
     def accept_forwarded(self, peer: bytes, requests: list[Any], now: Instant) -> None:
-        """Start the requests that a peer has forwarded. A server that no longer leads drops them, and the broker resends them."""
+        """Start executing the requests that a peer has forwarded to this server as the leader.
+
+        If this server is no longer the leader, it drops them, and the broker resends them.
+        """
         if self.replica is not None and self.replica.log.is_leader:
             for fields in requests:
                 self.accept(broker_wire.ForwardedRequest._make(fields), now, peer)
 
     def accept_from_admin(self, body: bytes, done: Callable[[bytes], object], now: Instant) -> None:
-        """Start a request with an administrator's permissions, or forward it if only the leader can handle it."""
+        """Execute a request with administrator permissions. A follower forwards writes to the leader instead."""
         id_ = self._context.rng.randbytes(broker_wire.ID_BYTES)
         raw = broker_wire.ForwardedRequest(id_, 1, ADMIN_REQUEST_TIMEOUT_MILLISECONDS, body)
         request, replica = self._requests.open(raw, now), self.replica
@@ -129,7 +135,10 @@ class RequestRouter:
     # Running steps
 
     def run_step(self, request: Request, step: object, now: Instant) -> None:
-        """Start the next step of a request, or reply if ``step`` is its final result."""
+        """Start the operation that a request needs next: a log write, a read or a key derivation.
+
+        If ``step`` is a result or a refusal instead, send it as the request's reply.
+        """
         match step:
             case Propose(command):
                 if len(self._proposals.queued) < QUEUED_COMMANDS_MAX:
@@ -191,7 +200,7 @@ class RequestRouter:
     # Forwarding to the leader
 
     def hold(self, raw: broker_wire.ForwardedRequest, replica: Replica, now: Instant) -> None:
-        """Hold a request for the leader, or refuse it if there has been no leader for too long."""
+        """Queue a request to be forwarded to the leader, or refuse it if there has been no leader for too long."""
         if replica.is_leaderless(NO_LEADER_TIMEOUT_SECONDS, now):
             request = self._requests.open(raw, now)
             self._brokers.reply(self._requests.reply(request, request.refusal(Code.NO_LEADER), now))
@@ -199,7 +208,7 @@ class RequestRouter:
             self.held.append((now.monotonic + raw.milliseconds_left / 1000, raw))
 
     def forward_held(self, leader: bytes, replica: Replica, now: Instant) -> None:
-        """Forward the held requests to the leader, or start them if this server has become the leader."""
+        """Forward the queued writes to the leader, or execute them here if this server has become the leader."""
         held, self.held = self.held, []
         if leader == self._context.member:
             for _, raw in held:
@@ -221,9 +230,10 @@ class RequestRouter:
     # Requests that can't complete
 
     def abandon_writes(self) -> None:
-        """Drop all pending writes after a loss of leadership.
+        """Drop all pending writes after this server has lost the leadership.
 
-        The brokers resend their requests to the new leader, so only this server's own requests are refused.
+        Writes from a broker get no reply, because the broker resends them to the new leader. All other writes
+        are refused.
         """
         for request in self._proposals.drain():
             if request.is_from_broker:
@@ -236,7 +246,7 @@ class RequestRouter:
     def expire(self, replica: Replica, now: Instant) -> None:
         """Refuse reads that have timed out, and requests that have waited too long for a leader.
 
-        All other requests are timed out by the brokers.
+        Other requests need no timeout here, because the broker that sent them enforces one.
         """
         leaderless = replica.is_leaderless(NO_LEADER_TIMEOUT_SECONDS, now)
         replica.reads.expire(now, leaderless=leaderless, stuck=replica.log.status().stalled)

@@ -230,7 +230,7 @@ class ServerRole(Role):
         return closed
 
     def health(self) -> Health:
-        """Report ready if both reads and writes from a broker would succeed."""
+        """Return the server's readiness: it is ready if it could serve both reads and writes from a broker."""
         if self._disk_full_reason is not None:
             return Health(ready=False, reason=self._disk_full_reason)
         if self.core is None or self.core.is_stopped:

@@ -43,7 +43,9 @@ class BackupCommandTests(TestCase):
         status = await self.start(*words)[1]
         return status, [json.loads(line) for line in self.out.getvalue().splitlines()]
 
-    async def test_backup_can_be_restored_into_a_board_directory_or_a_single_server_directory(self):
+    async def test_restore_creates_server1_under_the_data_directory_or_with_name_option_writes_directly_into_it(
+        self,
+    ):
         status, (result,) = await self.run_command("--data", self.data, "backup", self.file)
         self.assertEqual((status, result["file"], result["posts"]), (0, str(self.file.absolute()), 1))
         self.assertIn(b"100%", self.err.getvalue())
@@ -73,7 +75,7 @@ class BackupCommandTests(TestCase):
         status, (disk, result) = await self.run_command("--data", self.data, "rescue", "--yes")
         self.assertEqual((status, disk["best"], len(result["aside"])), (0, True, 2))
 
-    async def test_rescue_can_use_a_directory_that_was_set_aside_as_damaged(self):
+    async def test_rescue_can_recover_from_the_old_data_in_a_servers_damaged_subdirectory(self):
         """After most servers have restarted empty, their old data is the best that is left."""
         server = self.data / "server2"
         server.rename(self.data / "damaged")

@@ -78,7 +78,7 @@ class AdminCommandTests(SynchronousTestCase):
         acts = [(act["act"], act["which"]) for act in self.admin("log")[1]]
         self.assertEqual(acts, [("gancho", "alertas"), ("gancho", "antigo")])
 
-    def test_webhook_name_can_be_muted_and_freed_like_a_user_name(self):
+    def test_users_command_can_mute_a_webhook_and_release_its_name_for_reuse(self):
         legacy = self.assert_succeeds("login", user="antigo", password="segredo", device="webhook")["token"]
         tokens = {"alertas": "bib_" + "k" * 32, "bia": "bib_" + "b" * 32}
         for name, key in tokens.items():
@@ -117,7 +117,7 @@ class AdminCommandTests(SynchronousTestCase):
         self.assert_succeeds("login", user="ana", password=shown["new_password"])
         self.assertEqual([user["user"] for user in self.admin("users")[1]], ["ana"])
 
-    def test_name_is_freed_only_after_confirmation(self):
+    def test_users_free_command_releases_a_user_name_only_after_confirmation(self):
         self.assert_succeeds("login", user="ana", password="segredo")
         self.cluster.settle()
         for confirms, status in ((False, 1), (True, 0)):
@@ -131,7 +131,7 @@ class AdminCommandTests(SynchronousTestCase):
             self.assertEqual(self.admin("users", "ana")[1][0]["password"], not confirms)
         self.assert_succeeds("login", user="ana")
 
-    def test_token_action_creates_a_bot_user_and_revokes_its_previous_token(self):
+    def test_users_token_command_creates_a_bot_user_and_when_repeated_revokes_the_old_token(self):
         _, (first,) = self.admin("users", "bot", "token")
         self.assert_refused("nao_autorizado", "publish", user="bot", channel="geral", message="oi")
         self.assert_succeeds("publish", user="bot", channel="geral", message="oi", token=first["token"])

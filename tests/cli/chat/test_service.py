@@ -40,7 +40,7 @@ class UserNameTests(SessionTestCase):
         self.type("/quit")
         self.assertEqual(self.status, 0)
 
-    def test_name_that_differs_from_an_existing_one_only_in_case_must_be_corrected_or_typed_twice(self):
+    def test_name_differing_from_an_existing_user_only_in_case_is_accepted_only_when_typed_again(self):
         self.board.users.append("Maria")
         session = self.begin("maria", "Maria")
         self.assertIn("Maria", self.lines[0])
@@ -63,7 +63,7 @@ class UserNameTests(SessionTestCase):
         self.answer("")
         self.assertEqual(self.session.prompt, "ana> ")
 
-    def test_refused_name_from_the_command_line_exits_with_1(self):
+    def test_chat_exits_with_status_1_if_the_user_name_on_the_command_line_is_refused(self):
         self.begin("geral", "ana")
         self.assertEqual((self.output.stderr_lines, self.status), ([IN_USE], 1))
 
@@ -110,7 +110,7 @@ class ScriptTests(SessionTestCase):
         self.assertEqual(self.status, 3)
         self.assertIn(BROKER, self.stderr_messages[0])
 
-    def test_unanswered_line_ends_the_script_and_is_sent_once_by_the_next_session(self):
+    def test_script_stops_at_a_post_that_times_out_and_the_next_session_posts_it_exactly_once(self):
 
         def cut_off(text):
             if text == "oi":
@@ -122,7 +122,7 @@ class ScriptTests(SessionTestCase):
         self.assertEqual(self.run_script("/join geral"), 0)
         self.assertEqual([post.message for post in self.board.posts[GERAL]], ["um", "oi"])
 
-    def test_script_does_not_hang_on_an_acknowledged_post_that_cannot_be_read(self):
+    def test_script_finishes_even_if_its_acknowledged_posts_cannot_be_read_back(self):
 
         def on_line(text):
             if text == "oi":

@@ -18,13 +18,13 @@ def streams_of(*names, kind=INBOX):
 
 
 class StreamsTests(SynchronousTestCase):
-    def test_users_and_channels_share_one_numbering(self):
+    def test_user_inboxes_and_channels_get_their_numbers_from_the_same_counter(self):
         streams = StreamIndex(2, 2, ())
         self.assertEqual(streams.create(INBOX, "zoe", 5), StreamRow(1, INBOX, "zoe", 5))
         self.assertEqual(streams.create(CHANNEL, "geral", 6), StreamRow(2, CHANNEL, "geral", 6))
         self.assertEqual(streams.create(INBOX, "ana", 7), StreamRow(3, INBOX, "ana", 7))
 
-    def test_each_stream_kind_has_its_own_limit(self):
+    def test_maximum_numbers_of_users_and_of_channels_are_enforced_separately(self):
         streams = StreamIndex(1, 2, ())
         streams.create(INBOX, "ana", 1)
         self.assertTrue(streams.is_full(INBOX))
@@ -33,11 +33,11 @@ class StreamsTests(SynchronousTestCase):
         streams.create(CHANNEL, "rust", 3)
         self.assertTrue(streams.is_full(CHANNEL))
 
-    def test_stream_name_cannot_be_used_twice(self):
+    def test_channel_cannot_be_created_with_the_name_of_an_existing_user(self):
         streams = streams_of("ana")
         self.assertRaises(AssertionError, streams.create, CHANNEL, "ana", 2)
 
-    def test_restored_stream_heads_equal_the_stored_ones(self):
+    def test_index_built_from_stored_channel_and_inbox_records_returns_the_same_records(self):
         heads = (
             StreamHead(1, INBOX, "ana", 5, 3, b"c" * 32, 9.5),
             StreamHead(2, CHANNEL, "geral", 6),
@@ -45,7 +45,7 @@ class StreamsTests(SynchronousTestCase):
         streams = StreamIndex(9, 9, heads)
         self.assertEqual((*streams.heads(INBOX), *streams.heads(CHANNEL)), heads)
 
-    def test_stream_heads_with_a_gap_or_duplicate_name_are_rejected(self):
+    def test_loading_stored_streams_fails_on_a_gap_in_their_numbers_or_a_duplicate_name(self):
         def head(number, name):
             return StreamHead(number, INBOX, name, 5, 0, b"", 0.0)
 
@@ -60,7 +60,7 @@ class ListingTests(SynchronousTestCase):
         self.assertEqual(streams.names(INBOX, None, 1000), (("zoe", "ana", "mia"), False))
         self.assertEqual(streams.names(CHANNEL, None, 1000), ((), False))
 
-    def test_listing_continues_after_the_given_name(self):
+    def test_listing_of_names_resumes_after_the_name_given_as_cursor(self):
         streams = streams_of("zoe", "ana", "mia")
         self.assertEqual(streams.names(INBOX, "zoe", 1000), (("ana", "mia"), False))
         self.assertEqual(streams.names(INBOX, "mia", 1000), ((), False))
@@ -78,7 +78,7 @@ class ListingTests(SynchronousTestCase):
         self.assertEqual(streams.names(INBOX, None, first + second - 1), (("é" * 10,), True))
         self.assertEqual(streams.names(INBOX, None, first + second), (("é" * 10, "b"), True))
 
-    def test_listing_has_at_least_one_name_whatever_the_limit(self):
+    def test_page_of_names_has_at_least_one_name_even_with_a_byte_limit_of_zero(self):
         streams = streams_of("ana", "bia")
         self.assertEqual(streams.names(INBOX, None, 0), (("ana",), True))
         self.assertEqual(streams.names(INBOX, "ana", 0), (("bia",), False))

@@ -39,7 +39,7 @@ class ReadingTests(SynchronousTestCase):
         self.assertEqual(clock.read(Instant(10.0, 1000.0)), 997.5)
         self.assertAlmostEqual(clock.correction(Instant(1010.0, 2000.0)), -2.0)
 
-    def test_state_goes_from_unsynchronized_to_in_step_to_free_running(self):
+    def test_clock_is_unsynchronized_until_adjusted_and_free_running_once_adjustments_stop(self):
         clock = CorrectedClock(at(0.0))
         self.assertIs(clock.state(at(1e6)), SyncState.NEVER)
         self.assertIsNone(clock.error_bound(at(1e6)))
@@ -60,7 +60,7 @@ class AdjustmentTests(SynchronousTestCase):
         self.assertEqual((clock.steps, clock.remaining_correction(at(1.0)), clock.jumped_at), (1, 0.0, 1.0))
         self.assertAlmostEqual(clock.stepped, -5.0, 6)
 
-    def test_clock_in_use_is_not_stepped_back(self):
+    def test_clock_marked_as_in_use_is_corrected_gradually_instead_of_jumping_back(self):
         clock = CorrectedClock(at(0.0), offset=5.0)
         clock.mark_in_use()
         adjust(clock, 1.0, -5.0)
@@ -102,7 +102,7 @@ class AdjustmentTests(SynchronousTestCase):
         self.assertEqual(self.clock.error_bound(at(2.0)), before)
         self.assertEqual(self.clock.remaining_correction(at(2.0)), 0.0)
 
-    def test_imprecise_measurement_replaces_a_precise_one_that_is_contradicted_or_old_or_from_another_source(
+    def test_imprecise_measurement_is_used_if_the_precise_one_disagrees_is_old_or_had_another_source(
         self,
     ):
         old = 0.0199 / DRIFT_RATE_MAX
@@ -110,7 +110,7 @@ class AdjustmentTests(SynchronousTestCase):
             self.setUp()
             self.assertTrue(adjust(self.clock, seconds, difference, error=0.02, source=source))
 
-    def test_measurement_out_of_range_is_rejected(self):
+    def test_measurement_with_a_non_finite_or_huge_time_or_a_nan_error_raises_value_error(self):
         for time in (float("nan"), float("inf"), 1e12):
             self.assertRaises(ValueError, self.clock.adjust, Measurement(1.0, time, 0.0), at(1.0))
         self.assertRaises(ValueError, self.clock.adjust, Measurement(1.0, WALL, float("nan")), at(1.0))

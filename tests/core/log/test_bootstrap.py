@@ -30,7 +30,7 @@ class BootstrapDocumentTests(SynchronousTestCase):
             with self.assertRaises(ValueError):
                 BootstrapDocument.decode(document.encode())
 
-    def test_field_of_the_wrong_type_or_out_of_range_is_rejected(self) -> None:
+    def test_decoding_rejects_a_bootstrap_document_with_a_mistyped_or_out_of_range_field(self) -> None:
         """Canonical encoding is not enough: anybody could send the reference a document with arbitrary limits."""
         one, two = DOCUMENT.members
         for document in (

@@ -122,7 +122,7 @@ class RankTests(CoordinatorCase):
         self.assertEqual(self.ask(HeartbeatRequest("old", None, None)), HeartbeatReply(True, None))
         self.assertEqual(self.ask(ListRequest()), ListReply((ListedServer("old", 1, ""),)))
 
-    def test_new_name_beyond_the_limit_is_refused(self):
+    def test_new_server_name_is_refused_once_the_maximum_number_of_names_is_registered(self):
         self.disk = ReferenceRecord(tuple((str(number), number) for number in range(1, NAMES_MAX + 1)))
         self.start()
         self.assertIs(self.rank("one more").code, Code.FULL)
@@ -194,7 +194,7 @@ class BootstrapTests(CoordinatorCase):
             self.heartbeat(name)
         self.assertEqual([member.name for member in self.stored_document().members], ["b", "a", "c"])
 
-    def test_silent_server_does_not_count_for_bootstrap(self):
+    def test_server_that_stopped_sending_heartbeats_does_not_count_towards_forming_the_cluster(self):
         self.register_and_heartbeat("a")
         self.advance(3)
         self.register_and_heartbeat("b", "c")
@@ -237,7 +237,7 @@ class BootstrapTests(CoordinatorCase):
         self.assertTrue(self.heartbeat("a", disk=1).known)
         self.assertFalse(self.heartbeat("a", disk=2).known)
 
-    def test_duplicate_id_or_endpoint_blocks_bootstrap(self):
+    def test_cluster_is_not_formed_while_two_servers_share_a_member_id_or_endpoint(self):
         self.register_and_heartbeat("a", "b")
         self.ask(RankRequest("c", endpoint("c"), member_id("a"), None, 3))
         self.ask(HeartbeatRequest("c", member_id("a"), None))
@@ -256,13 +256,13 @@ class BootstrapTests(CoordinatorCase):
         self.heartbeat("c")
         self.assertIsNone(self.stored_document())
 
-    def test_third_party_servers_do_not_count_for_bootstrap(self):
+    def test_servers_registered_without_a_member_id_do_not_count_towards_forming_the_cluster(self):
         for name in "abc":
             self.ask(RankRequest(name, endpoint(name), None, None, 3))
             self.ask(HeartbeatRequest(name, None, None))
         self.assertIsNone(self.stored_document())
 
-    def test_third_party_server_cannot_take_over_a_registered_name(self):
+    def test_server_without_a_member_id_cannot_change_the_endpoint_of_a_registered_name(self):
         self.register_and_heartbeat("a")
         self.assertEqual(
             self.ask(RankRequest("a", "tcp://elsewhere:1", None, None, None)), RankReply(1, None)
@@ -278,7 +278,7 @@ class LostDiskTests(CoordinatorCase):
         super().setUp()
         self.document = document_of("x", "y", "z")
 
-    def test_one_heartbeat_from_an_existing_cluster_prevents_bootstrap_permanently(self):
+    def test_heartbeat_from_an_existing_cluster_prevents_forming_a_new_one_even_after_a_restart(self):
         self.assertFalse(self.heartbeat("x", cluster=self.document.cluster).known)
         self.start()
         self.register_and_heartbeat("a", "b", "c")
@@ -298,7 +298,7 @@ class LostDiskTests(CoordinatorCase):
         self.assertEqual(self.rank("x").rank, 1)
         self.assertTrue(self.heartbeat("z", cluster=self.document.cluster).known)
 
-    def test_ranks_stay_unique_after_adopting_a_bootstrap_document(self):
+    def test_server_ranks_stay_unique_when_a_bootstrap_document_overrides_those_already_assigned(self):
         """Names whose ranks don't collide with the document's keep them."""
         for names in ("", "yabc", "abcdzyx", "zyxa"):
             self.disk = ReferenceRecord()
@@ -311,7 +311,7 @@ class LostDiskTests(CoordinatorCase):
             kept = {name: rank for name, rank in before.items() if name not in "xyz" and rank > 3}
             self.assertEqual(kept, {name: after[name] for name in kept})
 
-    def test_empty_server_gets_the_bootstrap_document_that_another_server_supplied(self):
+    def test_server_without_data_receives_the_bootstrap_document_that_another_server_registered_with(self):
         self.rank("z", document=self.document.encode())
         self.assertEqual(self.rank("y").document, self.document.encode())
 
@@ -324,7 +324,7 @@ class LostDiskTests(CoordinatorCase):
         self.assertEqual(self.stored_document(), self.document)
         self.assertEqual(len([message for message in self.log_messages if "refused" in message]), 1)
 
-    def test_different_bootstrap_document_for_the_same_cluster_is_refused(self):
+    def test_registration_is_refused_if_its_bootstrap_document_differs_from_the_clusters_stored_one(self):
         self.rank("x", document=self.document.encode())
         other = document_of("x", "y").encode()
         self.assertEqual(
@@ -348,7 +348,7 @@ class LostDiskTests(CoordinatorCase):
 
 
 class LamportTests(CoordinatorCase):
-    def test_lamport_clock_far_ahead_is_adopted_only_from_a_server_of_the_cluster(self):
+    def test_reference_accepts_a_huge_lamport_clock_jump_only_from_a_server_of_its_cluster(self):
         """The cluster may have run for a long time while the reference was down."""
         document = document_of("x", "y").encode()
         self.send(RankRequest("x", endpoint("x"), member_id("x"), document, 2), clock=7)
@@ -388,7 +388,7 @@ class AddressChangeTests(CoordinatorCase):
         self.register("y", "tcp://elsewhere:7")
         self.assertEqual(self.endpoints(), {"x": endpoint("x"), "y": "tcp://elsewhere:7"})
 
-    def test_unregistered_member_is_omitted_from_the_endpoints(self):
+    def test_heartbeat_reply_has_no_endpoint_for_a_member_that_has_not_registered(self):
         self.assertEqual(self.endpoints(), {"x": endpoint("x")})
 
     def test_silent_member_keeps_its_last_endpoint(self):
@@ -397,14 +397,14 @@ class AddressChangeTests(CoordinatorCase):
         self.register("x", endpoint("x"))
         self.assertEqual(self.endpoints()["y"], "tcp://elsewhere:7")
 
-    def test_other_servers_cannot_change_the_endpoint_of_a_member(self):
+    def test_registration_must_match_a_members_name_and_id_to_change_its_endpoint(self):
         self.register("y", endpoint("y"))
         self.register("y", "tcp://elsewhere:7", disk=2)
         self.ask(RankRequest("y", "tcp://elsewhere:7", None, None, None))
         self.ask(RankRequest("stranger", "tcp://elsewhere:7", member_id("y"), None, None))
         self.assertEqual(self.endpoints(), {"x": endpoint("x"), "y": endpoint("y")})
 
-    def test_non_members_learn_no_member_ids(self):
+    def test_member_ids_are_not_revealed_in_server_lists_or_in_heartbeat_replies_to_non_members(self):
         self.rank("stranger")
         self.assertEqual(self.heartbeat("stranger").members, ())
         self.assertEqual({server.member for server in self.ask(ListRequest()).servers}, {None})
@@ -427,7 +427,7 @@ class EnvelopeTests(CoordinatorCase):
         ((_, reply),) = self.replies
         self.assertEqual((reply.clock, reply.timestamp), (41, 1_000_100.0))
 
-    def test_malformed_requests_are_answered_counted_and_logged_once_a_minute(self):
+    def test_every_malformed_request_is_answered_and_counted_but_only_one_per_minute_is_logged(self):
         for parts in ([b""], [], [b"a", b"b"], [b"\xc1"], [codec.pack({"service": "drop", "data": {}})]):
             self.coordinator.receive((b"r",), parts, self.now())
         self.drain()
@@ -440,7 +440,7 @@ class EnvelopeTests(CoordinatorCase):
         self.drain()
         self.assertEqual(len(self.log_messages), 2)
 
-    def test_log_rate_limiter_remembers_a_bounded_number_of_keys(self):
+    def test_memory_for_rate_limiting_log_messages_stays_bounded_with_many_distinct_senders(self):
         self.rank("x", document=document_of("x").encode())
         for number in range(2 * coordinator.LOG_KEYS_MAX):
             self.heartbeat(f"s{number}", cluster=b"D" * 16)
@@ -450,7 +450,7 @@ class EnvelopeTests(CoordinatorCase):
 class BootstrapPropertyTests(SynchronousTestCase):
     """Random schedules in which servers register, send heartbeats and lose disks, and the reference restarts."""
 
-    def test_two_clusters_are_never_bootstrapped_under_random_interleavings(self):
+    def test_at_most_one_cluster_is_formed_under_any_of_200_random_event_orders(self):
         reached = {self.schedule(Random(seed)) for seed in range(200)}
         self.assertEqual(reached, {0, 1}, "schedules with and without a cluster were seen")
 
@@ -508,7 +508,7 @@ class MembersTests(CoordinatorCase):
             ),
         )
 
-    def test_server_with_a_members_name_but_another_disk_does_not_count_as_that_member(self):
+    def test_member_is_listed_as_dead_while_a_server_with_another_data_directory_uses_its_name(self):
         self.disk = ReferenceRecord((("a", 1),), document_of("a", "b").encode(), b"C" * 16)
         self.start()
         self.register_and_heartbeat("a", disk=2)

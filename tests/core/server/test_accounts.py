@@ -112,14 +112,14 @@ class PasswordTests(AccountsTestCase):
         devices = self.done("settings", user="ana", token=tokens[0])["settings"]["ficha"]
         self.assertEqual(len(devices), 4)
 
-    def test_reused_login_id_gives_a_new_token_on_another_device_or_an_hour_later(self):
+    def test_login_repeating_a_request_id_gets_a_different_token_on_another_device_or_an_hour_later(self):
         """Otherwise a login would revive a revoked token."""
         self.assertNotEqual(self.token("ana", id="1", device="celular"), self.token("ana", id="1"))
         key, login = bytes(range(64)), ("1", "celular", 90)
         self.assertEqual(token_of(key, *login, 7203.0), token_of(key, *login, 7200.0))
         self.assertNotEqual(token_of(key, *login, 7203.0), token_of(key, *login, 10_800.0))
 
-    def test_revoked_token_is_refused_even_by_a_server_with_stale_state(self):
+    def test_revoked_token_cannot_write_even_through_a_server_that_has_not_seen_the_revocation(self):
         """The server proposes the post, and the state machine refuses it."""
         lost, kept = self.token("ana"), self.token("ana")
         self.done("publish", user="ana", channel="geral", message="um", token=lost)
@@ -145,7 +145,7 @@ class PasswordTests(AccountsTestCase):
         ):
             self.refused("nao_autorizado", service, user="ana", token="bib_ninguem", **data)
 
-    def test_token_beyond_the_limit_evicts_only_the_oldest(self):
+    def test_login_beyond_the_maximum_number_of_tokens_per_user_revokes_only_the_oldest_token(self):
         tokens = [self.token("ana") for _ in range(TOKENS_MAX)]
         self.done("login", user="ana", token=tokens[0])
         tokens.append(self.token("ana"))

@@ -138,7 +138,7 @@ class MembershipChangeTests(BoardTestCase):
         self.board.until(lambda: not self.board.unready())
         self.assertEqual(self.board.ask("channel", channel="rust")["status"], "sucesso")
 
-    def test_vote_change_that_would_lose_the_quorum_is_refused(self) -> None:
+    def test_promoting_or_demoting_a_voter_is_refused_if_it_would_endanger_the_quorum(self) -> None:
         one, two, three = self.board.servers
         two.kill()
         self.board.run(3)
@@ -185,7 +185,7 @@ class MembershipChangeTests(BoardTestCase):
         self.board.until(lambda: not self.board.unready())
         self.board.until(lambda: sorted(self.rows()) == [*voters, ("s4", False)])
 
-    def test_former_members_do_not_increase_the_size_of_log_entries(self) -> None:
+    def test_log_entries_do_not_grow_after_several_servers_have_joined_and_been_removed(self) -> None:
         """A container without a volume is a new server at every start."""
 
         def bytes_of_a_post(tag: str) -> int:
@@ -201,7 +201,9 @@ class MembershipChangeTests(BoardTestCase):
         later = min(map(bytes_of_a_post, "bc"))  # One of the posts may start a new log file.
         self.assertLess(later, first + 10)  # The Lamport clock takes more bytes by now.
 
-    def test_learner_cut_off_from_the_leader_stays_a_member_while_it_reaches_the_reference(self) -> None:
+    def test_learner_cut_off_from_the_leader_is_not_removed_while_the_reference_service_hears_from_it(
+        self,
+    ) -> None:
         """Otherwise it would be removed and rejoin in an endless loop."""
         self.join()
         self.board.blocked.add("s4")

@@ -69,7 +69,7 @@ class WebhookTests(WebhookTestCase):
         for fields in ({"user": "builds"}, {"user": "bia"}, {"user": "ana"}, {"channel": "geral"}):
             self.assertEqual(self.post(**fields), "nao_autorizado", fields)
 
-    def test_posting_as_a_webhook_needs_a_valid_token_even_for_a_user_without_a_password(self):
+    def test_webhook_post_without_a_valid_token_is_refused_even_if_the_named_user_has_no_password(self):
         for token in (None, "x", "bib_made_up"):
             self.assertEqual(self.post(user="bia", channel="geral", token=token), "nao_autorizado")
         self.assertEqual(self.texts(channel="geral"), [])
@@ -103,7 +103,7 @@ class WebhookTests(WebhookTestCase):
         ):
             self.refused(code, "create_webhook", name=name, key=KEY, **self.owner)
 
-    def test_name_is_reserved_while_any_webhook_uses_it(self):
+    def test_user_cannot_take_a_webhooks_name_until_all_webhooks_with_that_name_are_revoked(self):
         first, second = self.create(), self.create(key=OTHER_KEY)
         self.done("revoke_webhook", webhook=first, **self.owner)
         self.refused("nome_em_uso", "login", user="alertas", password="minha")

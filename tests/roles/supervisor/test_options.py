@@ -66,7 +66,7 @@ class OptionsTests(SynchronousTestCase):
         keys = create_key_file(self.directory / "keys")
         self.assertEqual(self.parse_with_base_port("--encrypted-only")["keys"], keys)
 
-    def test_clock_offsets_are_parsed_and_validated_per_server(self):
+    def test_clock_offset_option_maps_server_numbers_to_seconds_and_rejects_invalid_pairs(self):
         options = self.parse_with_base_port("--clock-offset", "2=5,3=-0.25")
         self.assertEqual(options["clock-offset"], {2: 5.0, 3: -0.25})
         options.release()

@@ -42,13 +42,13 @@ class BodyTests(WebTestCase):
             self.assertEqual(connection.status, status, (path, length))
             self.assertIn("connection: close", connection.head.lower())
 
-    def test_oversized_body_is_refused_unread_on_every_path(self):
+    def test_oversized_body_gets_413_before_it_is_read_whatever_the_url_path(self):
         for path in ("/api/login", "/hooks/a/b/bib_c", "/remember", "/api/cluster"):
             self.assert_refused_unread(413, path, "POST", [MIB + 1])
         self.assert_refused_unread(413, "/", "GET", [MIB + 1])
         self.assert_refused_unread(413, UPLOAD, lengths=[400 * MIB])
 
-    def test_wrong_path_method_or_origin_is_refused_unread(self):
+    def test_request_with_a_wrong_path_method_or_origin_is_refused_before_its_body_is_read(self):
         self.assert_refused_unread(404, "/nothing")
         self.assert_refused_unread(405, "/api/login")
         self.assert_refused_unread(403, UPLOAD, Origin="https://other.example.org")
@@ -145,7 +145,7 @@ class BodyTests(WebTestCase):
         self.assertEqual(self.request("/api/cancel_upload", body={"user": "bia", "file": file}).status, 200)
         self.assertEqual(self.board.file_bytes, 0)
 
-    def test_concurrent_uploads_of_unknown_size_are_limited(self):
+    def test_upload_without_content_length_gets_503_while_too_many_such_uploads_are_open(self):
         waiting = [self.send_headers(UPLOAD) for _ in range(SPOOLED_UPLOADS_MAX)]
         self.assertEqual(self.send_headers(UPLOAD).status, 503)
         waiting[0].transport.loseConnection()

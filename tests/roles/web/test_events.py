@@ -45,7 +45,7 @@ class EventStreamTests(WebTestCase):
         self.sockets.publish(*self.board.write("geral", "três"))
         self.assertEqual((texts(listener), listener.closed), (["três"], False))
 
-    def test_web_role_keeps_working_when_a_client_uses_its_request_ids(self):
+    def test_event_stream_still_works_after_a_client_sends_request_ids_that_the_web_role_will_generate(self):
         post = {"user": "ana", "channel": "geral", "message": "Oi"}
         session, _, number = self.request("/api/publish", body=post).json["id"].partition(":")
         self.sockets.silent.add("tcp://127.0.0.1:5555")
@@ -106,7 +106,7 @@ class EventStreamTests(WebTestCase):
         self.assertEqual(len(texts(other)), UNREAD_BYTES_MAX // 50_000 + 1)
         self.assertEqual(len(self.web.events), 1)
 
-    def test_listeners_are_disconnected_when_the_board_is_replaced(self):
+    def test_event_streams_are_closed_when_the_boards_posts_and_channels_are_swapped_for_other_data(self):
         listener = self.listen()
         self.board.posts.clear()
         self.board.results_by_id.clear()
@@ -127,7 +127,7 @@ class EventStreamTests(WebTestCase):
         for user in ("x" * 65, " ", "\n", b"\xc3\xa1\xff"):
             self.assertEqual(self.listen(user=user).status, 400, user)
 
-    def test_new_posts_are_delivered_without_a_proxy(self):
+    def test_new_posts_reach_listeners_by_polling_when_no_pub_sub_proxy_is_connected(self):
         self.sockets.subscribers[0].connected = ()
         listener = self.listen(user="bia")
         self.request("/api/publish", body={"user": "ana", "channel": "geral", "message": "três"})
@@ -135,7 +135,7 @@ class EventStreamTests(WebTestCase):
         self.pass_time(IDLE_POLL_SECONDS + 1)
         self.assertEqual(set(texts(listener)), {"três", "psiu"})
 
-    def test_latest_sequence_numbers_are_resent_after_reconnecting_to_the_proxy(self):
+    def test_listeners_are_resent_the_latest_post_numbers_when_the_pub_sub_proxy_reconnects(self):
         """Publications may have been lost while the proxy was unreachable."""
         listener = self.listen(user="bia")
         page, self.board.page = self.board.page, lambda query: Refusal(Code.NO_LEADER)
@@ -165,7 +165,7 @@ class EventStreamTests(WebTestCase):
         self.sockets.publish(*self.board.write("canal 2999", "um"))
         self.assertEqual(texts(listener), ["um"])
 
-    def test_listeners_get_no_events_until_older_servers_are_upgraded(self):
+    def test_listeners_get_no_events_while_the_servers_run_a_version_that_omits_sequence_numbers(self):
         """Older servers list channels without sequence numbers."""
         channels = self.board.apply
         self.board.apply = lambda request, id_: (
@@ -178,7 +178,7 @@ class EventStreamTests(WebTestCase):
         self.pass_time(3)
         self.assertEqual([name for name, _ in listener.events], ["heads"])
 
-    def test_web_role_unsubscribes_while_nobody_listens_and_catches_up_for_a_new_listener(self):
+    def test_web_role_unsubscribes_when_idle_but_still_gives_the_next_listener_current_post_numbers(self):
         self.listen(user="bia").transport.loseConnection()
         self.pass_time(3)
         self.assertEqual(self.sockets.subscribers[0].topics, [])

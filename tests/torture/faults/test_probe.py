@@ -28,7 +28,7 @@ class ProbeTests(SynchronousTestCase):
         with mock.patch.object(probe.RawClient, "call", call), Probe(self.context) as one:
             return ask(one)
 
-    def test_timely_replies_are_not_recorded(self):
+    def test_replies_within_the_deadline_are_recorded_neither_as_late_nor_as_violations(self):
         self.assertEqual(self.ask(4.9, REFUSED), "sem_lider")
         self.ask(0.1, {"status": "sucesso"}, Probe.read)
         self.assertEqual((self.context.violations, self.context.late), ([], []))
@@ -39,7 +39,7 @@ class ProbeTests(SynchronousTestCase):
         self.assertEqual(self.context.late, [LateCall(what, 0.0, 5.5, "sem_lider", repeats=False)])
         self.assertEqual(self.context.violations, [])
 
-    def test_missing_reply_is_recorded_as_late(self):
+    def test_unanswered_request_is_recorded_as_a_late_call_but_not_as_a_violation(self):
         self.assertEqual(self.ask(8.0, None), UNANSWERED)
         self.ask(8.0, None, Probe.read)
         self.assertEqual(
@@ -48,6 +48,6 @@ class ProbeTests(SynchronousTestCase):
         )
         self.assertEqual(self.context.violations, [])
 
-    def test_refused_local_read_is_a_violation(self):
+    def test_refusal_of_a_non_linearizable_read_is_recorded_as_a_violation(self):
         self.ask(0.1, REFUSED, Probe.read)
         self.assertIn("a local read was refused", self.context.violations[0])
