@@ -36,7 +36,10 @@ def standard_console() -> Console:
 
 
 def _final_status(status: int, console: Console, language: Language) -> int:
-    """Return the final exit status. Failing to write the result is an error, except for a broken pipe."""
+    """Return ``status``, or ``EXIT_REFUSED`` if the job succeeded but its output could not be written.
+
+    A broken pipe does not count as a failure to write.
+    """
     error = console.write_error
     if status != EXIT_OK or error is None or error.errno == errno.EPIPE:
         return status

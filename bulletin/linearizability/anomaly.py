@@ -22,7 +22,7 @@ class Kind(Enum):
     """A write differs from what was sent, acknowledged or read earlier."""
 
     REFUSED_WRITE = "refused write"
-    """A write that was definitely refused took effect."""
+    """A write took effect although its client was told that it had been refused and would have no effect."""
 
     DUPLICATE = "duplicate"
     """A write took effect twice, or was delivered to one reader twice."""

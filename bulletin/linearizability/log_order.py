@@ -116,7 +116,7 @@ _STATE_CODES: Final = {
 
 _PERMISSION_CODES: Final = {Code.NOT_AUTHORIZED, Code.FORBIDDEN}
 _READ_CODES: Final = _STATE_CODES | _PERMISSION_CODES
-"""Error codes of reads that depend on the replicated state."""
+"""The error codes of a read that follow from the replicated state, and so can be checked on the model."""
 
 
 def check_log_order(
@@ -164,7 +164,10 @@ class _Replay:
         init=False, factory=dict
     )
     _tokens: dict[str, tuple[int, WriteOutcome, str]] = attrs.field(init=False, factory=dict)
-    """The first successful password login for each token id. All attempts of a login share one token."""
+    """Maps a token id to the log position, outcome and user of the first successful login with that token.
+
+    All attempts of one password login share a token.
+    """
     _logged_in: set[str] = attrs.field(init=False, factory=set)
     _called: set[tuple[OperationId, RequestContent]] = attrs.field(init=False, factory=set)
     _last: int = attrs.field(init=False, default=0)
@@ -216,8 +219,8 @@ class _Replay:
     def _compare_read(self, call: ReadCall, after: int) -> None:
         """Compare a read's reply with the model's current state.
 
-        :param after: the position of the last operation that the reply reflects. Log entries without
-            operations do not separate two positions.
+        :param after: the log position of the last operation that the reply reflects. Reads whose positions
+            differ only by entries without operations get the same value.
         """
         what = f"a {type(call.query).__name__} read at {call.position}"
         missing = self._read_refusal(call)
@@ -292,7 +295,10 @@ class _Replay:
             self._report(anomaly.Kind.WRONG_ANSWER, f"{what}: {wrong}")
 
     def _check_login(self, call: WriteCall, request: PasswordLogin, what: str) -> None:
-        """Check a password login, which is matched by its token because each attempt has its own id."""
+        """Check that the token returned by a successful password login was recorded in the log.
+
+        The login is looked up by its token, because each attempt has a different operation id.
+        """
         self._logged_in.add(request.user)
         if not isinstance(call.answer, LoggedIn):
             return
@@ -333,9 +339,10 @@ def _is_empty_page(answer: Result | Refusal) -> bool:
 
 
 def _is_from_log(request: Write, refusal: Refusal) -> bool:
-    """Return whether a refusal must have come from applying the log.
+    """Return whether this refusal proves that the write was committed to the log and rejected there.
 
-    Edits and reactions are exempt, since the server reads the post first, and that read can be refused too.
+    That is never certain for an edit or a reaction: the server first reads the target post, and that read can
+    fail with the same error codes.
     """
     return refusal.code in _STATE_CODES and not isinstance(request, EditPost | React)
 

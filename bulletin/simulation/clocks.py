@@ -39,7 +39,7 @@ GRACE_SECONDS = 10.0
 MINUTES_MAX = 7 * 24 * 60
 NTP_ERROR_SECONDS = 0.01
 OFFSET_MAX_SECONDS = 0.15
-"""The maximum offset of the board's time from true time when NTP disciplines most machines."""
+"""How far the cluster's agreed time may be from true time when most machines run NTP."""
 SLOW_DELAY_SECONDS = 0.2
 """The one-way delay between the reference and a slow server."""
 SHARE_INSIDE = 0.999
@@ -158,7 +158,10 @@ class ClockServer:
                 self.bootstrap.receive(reply, self.machine.now)
 
     def answer(self, answer: ProbeAnswer) -> ProbeAnswer:
-        """Return the answer to send for a probe. An honest server leaves it unchanged."""
+        """Return the reply to send when the reference asks for this server's time.
+
+        An honest server returns ``answer`` unchanged; :class:`LyingServer` overrides this.
+        """
         return answer
 
     def adjust(self, adjustment: Adjustment) -> None:
@@ -184,7 +187,10 @@ class ClockServer:
         )
 
     def check_timestamp(self) -> None:
-        """Check the clock against the true time."""
+        """Check that the clock never runs backwards, and count readings that exceed its error bound.
+
+        The error is measured from the cluster's agreed time. With NTP, that time must also be near true time.
+        """
         cluster, now = self.cluster, self.machine.now
         time, bound = self.clock.read(now), self.clock.error_bound(now)
         assert self.last_timestamp is None or time >= self.last_timestamp, (
@@ -272,7 +278,7 @@ class ClockCluster:
         self.board: CorrectedClock | None = None
         self.reference_started_at = 0.0
         self.lost_at = 0.0
-        """When the reference last restarted without being able to recover the board's time.
+        """When the reference last restarted and could not recover the cluster's agreed time from the servers.
 
         This happens if fewer than two honest servers still have a synchronized clock.
         """
@@ -386,17 +392,23 @@ class ClockCluster:
                 self.counts["a time of its own"] += 1
 
     def board_time(self) -> float | None:
-        """Return the reference's corrected time, which keeps running while the reference is down."""
+        """Return the cluster's agreed time, or None if the reference has not established one yet.
+
+        This time keeps advancing while the reference is down.
+        """
         return None if self.board is None else self.board.target(self.machine.now)
 
     def exchange(self, server: ClockServer) -> None:
-        """Add a post's request and reply to the server's message count."""
+        """Count two messages for the server, as if it had received a post and replied to it."""
         server.timekeeping.count_messages(2)
 
     # Agreement
 
     def _compare(self) -> None:
-        """Measure the spread of the clocks that have been synchronized for a while."""
+        """Record the largest difference between the clocks of honest, synchronized servers, twice a second.
+
+        Servers that are slow, or that started or resumed within ``GRACE_SECONDS``, are left out.
+        """
         self.time.after(0.5, self._compare)
         quiet = self.time.now - GRACE_SECONDS
         if self.coordinator is None or self.reference_started_at > quiet:
@@ -433,7 +445,10 @@ class ClockCluster:
 
 
 def campaign(seeds: range, seconds: float) -> Iterator[ClockCluster]:
-    """Run the seeds and yield each finished run. A failure names its seed."""
+    """Run one simulation per seed, and yield each when it has finished.
+
+    :raises AssertionError: a run violated an invariant. The message says how to reproduce it.
+    """
     for seed in seeds:
         cluster = ClockCluster(seed, seconds)
         try:

@@ -26,7 +26,7 @@ SHRINK_TIMEOUT_SECONDS: Final = 60.0
 
 SEED_BITS: Final = 40
 FAILURES_MAX: Final = 5
-"""The campaign ends after this many failures."""
+"""No more seeds are run once this many runs have failed."""
 
 
 def main(
@@ -169,7 +169,7 @@ class Report:
         return seen_all or self.failures.total() >= FAILURES_MAX
 
     def _missing_events(self, tier: Tier) -> list[str]:
-        """Return the tier's required events that have not occurred."""
+        """Return the events that this kind of simulation must trigger at least once, but has not yet."""
         counts = self.counts.get(tier.name, Counter())
         return [name for name in tier.required_events if not counts[name]]
 

@@ -135,7 +135,7 @@ class SimulatedStore:
 
     @property
     def written(self) -> int:
-        """The index of the last log entry that is in the tables."""
+        """The index of the last log entry whose changes have been written to the database."""
         return tables.read_applied_state(self.disk.database).applied
 
     def page(self, query: PageQuery, done: Callable[[HistoryPage], object]) -> None:

@@ -1,4 +1,4 @@
-"""The tiers that a campaign can run, and the interface between a campaign and a tier."""
+"""Defines the kinds of simulation, called tiers, and how the runner creates a run of each from a seed."""
 
 from collections.abc import Callable, Mapping
 from typing import Any, Final, Protocol
@@ -14,7 +14,7 @@ from bulletin.simulation.run import Run
 
 
 class RunFactory(Protocol):
-    """Creates the runs of a tier."""
+    """A callable that creates one simulation run from a seed."""
 
     def __call__(self, seed: int, options: Any = None, *, trace: bool = False) -> Run:
         """Create a run, which depends only on the seed and the options. The seed supplies missing options."""
@@ -28,8 +28,9 @@ class Tier:
     :param about: a short description.
     :param draw: derives the options of a run from a seed.
     :param make_run: creates a run.
-    :param kinds: the fault kinds that it supports.
-    :param required_events: events that must occur in a campaign. If one never does, the faults are too weak.
+    :param kinds: the kinds of fault that it can inject.
+    :param required_events: events that must each occur in at least one run. An event that never occurs shows
+        that the injected faults are too weak.
     """
 
     name: str

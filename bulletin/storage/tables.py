@@ -150,10 +150,10 @@ def write_bootstrap(connection: apsw.Connection, document: BootstrapDocument) ->
 
 
 def write_rows(connection: apsw.Connection, writes: Sequence[WriteBatch], term: int, window: int) -> None:
-    """Store rows, and the applied state after the last of them, in one transaction.
+    """Store the rows of all batches, and the last batch's ``applied_state``, in one transaction.
 
     :param term: the term of the last log entry that the rows come from.
-    :param window: the size of the deduplication window, in operations.
+    :param window: how many recent operations to keep for duplicate detection.
     :raises RowDamaged: a row to be updated is damaged.
     """
     rows = _RowBatch()
@@ -233,7 +233,10 @@ class _RowBatch:
                 connection.executemany(f"INSERT OR REPLACE INTO {table} VALUES (?, ?)", replacing)
 
     def _blocks(self, connection: apsw.Connection) -> list[tuple[int, bytes]]:
-        """Return the number and encoding of each block of the deduplication window that this batch changes."""
+        """Pack this batch's operations into rows of the ``operations`` table, which detects duplicates.
+
+        Return ``(block number, encoded block)`` for each new or extended row.
+        """
         if not self._operations:
             return []
         number = block_of(self._operations[0].ordinal)
@@ -279,7 +282,10 @@ def remove_posts(connection: apsw.Connection, number: int, seq: int) -> None:
 
 
 def set_needs_new_journal(connection: apsw.Connection, *, needed: bool) -> None:
-    """Record whether a new journal must still be created for these tables."""
+    """Record whether this database's Raft log files have yet to be created.
+
+    That is the case after a bootstrap, a restore or a snapshot. Otherwise a missing log counts as damage.
+    """
     if needed:
         connection.execute("INSERT OR REPLACE INTO state VALUES ('anew', x'')")
     else:
@@ -287,7 +293,7 @@ def set_needs_new_journal(connection: apsw.Connection, *, needed: bool) -> None:
 
 
 def needs_new_journal(connection: apsw.Connection) -> bool:
-    """Return whether a new journal must still be created for these tables."""
+    """Return whether this database's Raft log files have yet to be created, so their absence is no damage."""
     return _read_state(connection, "anew") is not None
 
 
@@ -346,7 +352,7 @@ def read_board(
 ) -> StoredState:
     """Read everything that is needed to rebuild the state machine.
 
-    :param window: the size of the deduplication window, in operations.
+    :param window: how many recent operations are kept for duplicate detection.
     :raises RowDamaged: a row is damaged or missing.
     """
     heads = dict(_rows(connection, "heads"))

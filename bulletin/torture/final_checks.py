@@ -40,7 +40,7 @@ EXCUSABLE_CODES: Final = {
     "tempo_esgotado",
     UNANSWERED,
 }
-"""The error codes that clients may see while a fault excuses them (docs/reference/protocol.md)."""
+"""The error codes that are acceptable during an injected fault (see docs/reference/protocol.md)."""
 
 KINDS: Final = {StreamKind.INBOX: "users", StreamKind.CHANNEL: "channels"}
 
@@ -73,9 +73,11 @@ class Spans:
 
 
 def unexcused_errors(failures: Iterable[Failure], excused: Spans) -> list[Failure]:
-    """Return the failures whose code is never acceptable, or that no fault excused at the time.
+    """Return the failed calls that no injected fault explains.
 
-    :param excused: the monotonic time spans in which a fault excuses errors.
+    A failure is explained if its code is in ``EXCUSABLE_CODES`` and the call overlaps ``excused``.
+
+    :param excused: the monotonic time spans in which a fault was expected to cause errors.
     """
     return [
         failure
@@ -87,12 +89,12 @@ def unexcused_errors(failures: Iterable[Failure], excused: Spans) -> list[Failur
 def unexcused_delays(
     calls: Iterable[LateCall], excused: Spans, delayed: Spans, lost: Callable[[float, float], float]
 ) -> list[LateCall]:
-    """Return the late calls whose delay nothing excuses.
+    """Return the calls that missed the reply deadline although no fault or machine stall explains it.
 
-    :param excused: when a fault excuses errors. A client that retries may then miss the first refusal, and
-        wait longer.
-    :param delayed: when replies may be late because the broker was down, links were slow or the machine
-        stalled.
+    :param excused: the time spans in which a fault was expected to cause errors. These explain only the delay
+        of a client that retries, since it may have missed the first refusal.
+    :param delayed: the time spans in which any reply may be late, because the broker was down, links were
+        slow or the machine stalled.
     :param lost: returns how long the machine stalled between two times. The deadline is extended by that
         much.
     """
@@ -116,9 +118,9 @@ def check_histories(record: Recording, stored: Sequence[StoredPost]) -> list[Ano
 
 
 def check_listings(record: Recording, final: Mapping[StreamKind, Sequence[str]]) -> list[Anomaly]:
-    """Check the users and channels that clients saw against the final listings.
+    """Check the lists of users and channels that clients saw during the run against those at its end.
 
-    :param final: the complete listing of each kind.
+    :param final: the names of all users and of all channels at the end, by kind of stream.
     """
     found = []
     for kind, listed in final.items():

@@ -30,7 +30,7 @@ The rule applies after those for cuts and before those for slow links, so no pac
 
 @attrs.define(eq=False)
 class SlowRoute:
-    """A set of links that are currently routed through one slow device."""
+    """The network links whose packets are currently routed through one device that delays them."""
 
     device: str
     table: int

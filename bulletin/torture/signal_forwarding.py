@@ -17,9 +17,10 @@ SIGNALS: Final = (signal.SIGINT, signal.SIGTERM)
 
 
 def run(command: Sequence[str], environment: Mapping[str, str]) -> int:
-    """Run a command that calls :func:`watch_parent`, and interrupt it when this process gets a signal.
+    """Run a command, and close its standard input when this process gets a signal.
 
-    Return the command's exit status as a shell would report it.
+    The command must call :func:`watch_parent`, which turns that into a ``KeyboardInterrupt``. Return the
+    command's exit status as a shell would report it.
     """
     read_end, write_end = os.pipe()
     with os.fdopen(write_end, "wb", buffering=0) as pipe:

@@ -38,13 +38,13 @@ class WebhookTests(CommandTestCase):
         self.run_command("webhook", "geral", "--revoke", second["id"], status=1)
         self.run_command("webhook", "geral", "--list", "--revoke", second["id"], status=2)
 
-    def test_webhook_named_after_a_user_needs_confirmation_and_is_refused_if_the_user_has_a_password(self):
+    def test_webhook_may_take_a_users_name_only_with_confirmation_and_if_that_user_has_no_password(self):
         self.board.do("login", user="bia")
         self.assertEqual(self.run_command("webhook", "geral", "--name", "bia", status=1), [])
         self.run_command("webhook", "geral", "--name", "bia", "--yes")
         self.assertEqual(self.run_command("webhook", "geral", "--name", "ana", "--yes", status=1), [])
 
-    def test_login_from_a_host_named_webhook_is_not_treated_as_a_webhook(self):
+    def test_login_token_from_a_machine_with_hostname_webhook_is_not_mistaken_for_a_webhook_token(self):
         self.patch(socket, "gethostname", lambda: "webhook")
         del self.environment["BULLETIN_TOKEN"]
         self.environment["BULLETIN_PASSWORD"] = "a password"

@@ -61,7 +61,7 @@ run(main, user="ana", broker="{broker}", timeout="0.2")
             status, lines, errors = await self.end(self.begin())
         self.assertEqual((status, lines, len(errors)), (1, [], 1), errors)
 
-    async def test_channel_can_be_followed_again_after_leaving_a_loop(self):
+    async def test_channel_can_be_followed_again_after_breaking_out_of_an_earlier_follow_loop(self):
         self.board.write("geral", "um", "dois", "tres")
         self.program = """
 from bulletin.client import run

@@ -103,7 +103,7 @@ class ReplyTests(BoardTestCase):
                 reply = client.call("login", {"user": unique_name("ana"), "id": id_})
                 self.assertEqual((reply["status"], reply["id"]), ("sucesso", id_))
 
-    def test_reply_to_an_undecodable_request_keeps_its_framing(self):
+    def test_error_reply_to_an_undecodable_request_uses_the_framing_of_that_request(self):
         for framing in FRAMINGS:
             for encoding in (MSGPACK, JSON):
                 client = self.client(WireFormat(framing, encoding, SERVICE))
@@ -137,7 +137,7 @@ class RequestTests(BoardTestCase):
             ((post,), _) = fetch_page(client, "history", {"canal": channel})
             self.assertEqual((post["timestamp"], post.get("enviado")), (1764000000.5, None))
 
-    def test_unknown_messagepack_extension_is_ignored_as_a_time_but_refused_as_a_name(self):
+    def test_unknown_messagepack_extension_is_ignored_in_time_fields_but_refused_in_the_user_field(self):
         client = self.client()
         fields = {
             "user": unique_name("ana"),
@@ -279,7 +279,7 @@ class ReferenceTests(BoardTestCase):
         ]
         return [PlainClient(self.context, self.endpoint, wire_format) for wire_format in wire_formats]
 
-    def test_name_gets_the_same_rank_in_every_wire_format(self):
+    def test_reference_assigns_a_server_name_the_same_rank_number_in_every_wire_format(self):
         ranks = set()
         for client in self.reference_clients():
             for fields in ({"user": self.name}, {"user": self.name, "clock": 7, "timestamp": 1764000000.5}):
@@ -300,7 +300,7 @@ class ReferenceTests(BoardTestCase):
             own = sorted(rows[name]["rank"] for name in ("server1", "server2", "server3"))
             self.assertEqual(own, [1, 2, 3])
 
-    def test_heartbeat_gets_status_unknown_until_the_server_has_requested_a_rank(self):
+    def test_reference_answers_a_heartbeat_with_unknown_until_the_sender_has_registered_for_a_rank(self):
         for number, client in enumerate(self.reference_clients()):
             name = f"{self.name}-{number}"
             self.assertEqual(client.call("heartbeat", {"user": name})["status"], "unknown")

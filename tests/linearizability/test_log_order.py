@@ -191,7 +191,7 @@ class AgreementTests(SynchronousTestCase):
             verdicts[is_explained] += 1
         self.assertGreater(min(verdicts.values()), 100)
 
-    def test_replay_and_exhaustive_search_agree_when_only_one_order_is_possible(self):
+    def test_log_replay_and_brute_force_checkers_agree_on_histories_with_only_one_possible_order(self):
         """Posts to one channel and full reads of it leave only one possible order."""
         rng = Random(6)
         verdicts = {True: 0, False: 0}
@@ -300,7 +300,7 @@ class AnomaliesTests(SynchronousTestCase):
         del self.history.writes[1]
         self.assertEqual(self.history.kinds(), ["invented write"])
 
-    def test_definitely_refused_write_in_the_log_is_reported(self):
+    def test_write_refused_for_lack_of_a_leader_but_found_in_the_log_is_a_refused_write_anomaly(self):
         self.change(self.history.writes, 1, answer=Refusal(Code.NO_LEADER))
         self.assertEqual(self.history.kinds(), ["refused write"])
 
@@ -344,7 +344,7 @@ class AnomaliesTests(SynchronousTestCase):
         self.change(self.history.reads, 0, answer=Refusal(Code.TIMED_OUT))
         self.assertEqual(self.history.kinds(), [])
 
-    def test_page_may_omit_older_posts_if_it_sets_more(self):
+    def test_history_page_with_the_more_flag_may_omit_older_posts_but_not_newer_ones(self):
         self.history.write("4", Publish("ana", "x", "t"), 8, 9)
         self.history.read(self.page, 10, 11)
         page = self.history.reads[1].answer
@@ -383,7 +383,7 @@ class AnomaliesTests(SynchronousTestCase):
         )
         self.assertIn("nonmonotonic", self.history.kinds())
 
-    def test_reads_that_differ_only_by_an_empty_log_entry_are_accepted_in_either_order(self):
+    def test_later_read_may_have_a_lower_log_position_if_only_an_empty_entry_lies_in_between(self):
         """One server has applied a new leader's empty entry and the next has not, yet both show the same state."""
         last = self.history.reads[-1]
         for offset, moment in ((1 << 16, 20), (0, 30)):
@@ -391,7 +391,7 @@ class AnomaliesTests(SynchronousTestCase):
             self.history.reads.append(again)
         self.assertEqual(self.history.kinds(), [])
 
-    def test_decreasing_log_positions_are_nonmonotonic(self):
+    def test_log_with_positions_out_of_order_is_reported_as_a_nonmonotonic_anomaly(self):
         self.history.log[1], self.history.log[2] = self.history.log[2], self.history.log[1]
         self.assertIn("nonmonotonic", self.history.kinds())
 
@@ -420,9 +420,9 @@ class EmptyPageTests(SynchronousTestCase):
             ["wrong answer"],
         )
 
-    def test_page_returned_before_the_channels_creation_was_requested_is_a_future_read(self):
+    def test_reading_a_channel_before_any_client_asked_to_create_it_is_a_future_read_anomaly(self):
         self.assertEqual(self.read(HistoryPage((), more=False), 2, 3), ["future read"])
 
-    def test_page_predating_its_channel_is_wrong_if_it_claims_more_posts_or_the_channel_never_exists(self):
+    def test_empty_page_is_a_wrong_answer_if_it_claims_more_posts_or_its_channel_is_never_created(self):
         self.assertEqual(self.read(HistoryPage((), more=True), 5.5, 9), ["wrong answer"])
         self.assertEqual(self.read(HistoryPage((), more=False), 5.5, 9, begins=False), ["wrong answer"])

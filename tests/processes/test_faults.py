@@ -96,7 +96,7 @@ class DirectoryTests(FaultCase):
         board.wait_ready()
         self.assertEqual(len(read_full_history(caller, channel_streams("geral"))), 7)
 
-    def test_no_post_is_lost_when_a_server_starts_on_a_bad_data_directory(self):
+    def test_no_post_is_lost_when_a_server_starts_on_a_missing_outdated_or_damaged_data_directory(self):
         board = self.make_board()
         board.start()
         caller = self.caller(board.broker_endpoint)

@@ -30,7 +30,7 @@ run(main, user="robo", broker=sys.argv[1], timeout="60")
 class LibraryTests(SynchronousTestCase):
     timeout = 300
 
-    def test_bot_without_a_password_can_edit_its_posts_only_from_the_same_machine(self):
+    def test_passwordless_bot_can_edit_its_posts_only_from_the_machine_that_posted_them(self):
         folder = tempfile.TemporaryDirectory(prefix="bulletin-library-")
         self.addCleanup(folder.cleanup)
         board = ProcessCluster(Path(folder.name), servers=1)

@@ -64,7 +64,7 @@ class BackupTestCase(SynchronousTestCase):
 
 
 class NewestServerTests(SynchronousTestCase):
-    def test_newest_server_is_the_one_with_the_later_term_even_if_its_log_is_shorter(self):
+    def test_find_newest_server_prefers_a_later_raft_term_to_a_longer_log(self):
         """A partitioned leader keeps appending entries that are never committed, while the others elect a new leader."""
         data = Path(self.mktemp())
         for name, term, posts in (("cut-off", 2, 9), ("elected", 3, 2)):
@@ -98,7 +98,7 @@ class BackupTests(BackupTestCase):
         self.assertEqual(self.back_up().posts, 60)
         self.disk.stop()
 
-    def test_backup_fails_if_the_log_has_a_hole(self):
+    def test_backup_fails_if_a_sector_in_the_middle_of_the_log_is_zeroed(self):
         """The backup would lack acknowledged posts."""
         for text in ("first " * 300, "second"):
             self.write(self.core.post("geral", text), applied=False)

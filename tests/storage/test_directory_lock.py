@@ -54,7 +54,7 @@ class DirectoryLockTests(SynchronousTestCase):
             holder.communicate()
         self.acquire()
 
-    def test_release_does_not_unlock_a_directory_that_replaced_the_locked_one(self):
+    def test_releasing_the_lock_of_a_moved_directory_does_not_unlock_a_new_one_at_its_old_path(self):
         own = self.acquire()
         self.directory.rename(self.mktemp())
         self.acquire()

@@ -145,7 +145,7 @@ class PowerLossTests(SynchronousTestCase):
 
             self.assertGreater(self.check_every_crash_point(disk, disk.start, verify), 60)
 
-    def test_quarantine_interrupted_by_a_power_loss_completes_at_the_next_start(self):
+    def test_moving_damaged_files_aside_resumes_at_the_next_start_after_a_power_loss(self):
         """All damaged files are moved, whenever the power fails, and the server starts empty."""
         disk, _ = self.running_server()
         disk.stop()

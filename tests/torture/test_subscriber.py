@@ -97,7 +97,7 @@ class SubscriberTests(SynchronousTestCase):
         self.assertEqual(self.record.shown["f0"]["geral"], shown)
         self.assertEqual((self.record.crashes, self.record.resets), ([], []))
 
-    def test_subscriber_catches_up_from_the_history(self):
+    def test_subscriber_fetches_the_posts_that_it_missed_from_the_channel_history(self):
         subscriber = self.follow(reconnects=False)
         until(lambda: subscriber.has_reached({"geral": 700}), "all posts were shown")
         self.stop_and_check(subscriber)

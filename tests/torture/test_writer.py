@@ -52,7 +52,7 @@ class WriterTests(SynchronousTestCase):
         self.assertEqual({fields["ficha"] for _, fields in caller.calls}, {"bib_x"})
         return record.changes["geral", 4], writer.own_posts
 
-    def test_edit_is_recorded_and_the_post_is_not_edited_again_if_no_reply_came(self):
+    def test_edit_is_recorded_and_its_post_stays_editable_only_if_the_edit_got_a_reply(self):
         done = {"status": "sucesso", "seq": 4}
         change, own_posts = self.post_and_change(1.0, done, done)
         self.assertEqual((change.version, change.text), (3, text_of("p0-1", 3)))
@@ -93,7 +93,7 @@ class WriterTests(SynchronousTestCase):
         self.assertNotIn("arquivos", caller.calls[1][1])
         self.assertEqual(record.errors, [])
 
-    def test_definitely_refused_post_is_recorded_as_refused(self):
+    def test_post_rejected_with_a_guarantee_of_no_effect_is_recorded_as_refused(self):
         record, post = self.write_once(refused("sobrecarregado", definite=True))
         self.assertEqual((post.seq, post.refused, post.returned), (None, True, float("inf")))
         self.assertIn("w0-1: sobrecarregado definitivo=True after", record.errors[0])

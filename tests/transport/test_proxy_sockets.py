@@ -49,7 +49,7 @@ class PublicationTests(ProxyTestCase):
             self.assertEqual(await self.heard(subscriber), [[b"geral", body]])
             self.assertEqual(publisher.poll(0), 0)
 
-    async def test_servers_know_whether_anybody_subscribed(self):
+    async def test_publishers_are_notified_when_the_first_subscriber_arrives_and_the_last_one_leaves(self):
         """This includes a server that connects later, and a last subscriber that leaves without unsubscribing."""
         front = FrontXSub(
             self.transport, listen=["tcp://127.0.0.1:0"], received=lambda *_: None, wanted=False
@@ -135,7 +135,7 @@ class SubscriptionTests(ProxyTestCase):
         first.close(0)
         await self.until(lambda: (self.back.topics, self.back.subscribers) == (1, 1))
 
-    async def test_counts_stay_correct_when_descriptors_are_reused(self):
+    async def test_topic_and_subscriber_counts_stay_correct_when_file_descriptors_are_reused(self):
         """Each connection reuses its predecessor's descriptor, and the proxy may learn of both at once."""
         for _ in range(50):
             first, second = (self.peer(zmq.SUB, self.back.endpoint, SUBSCRIBE=b"a") for _ in range(2))

@@ -33,7 +33,7 @@ DEVICE_NAME: Final = "bulletin-admin"
 """The device name under which this program's logins appear in a user's list of devices."""
 
 UserRow = dict[str, Any]
-"""A row of the user list, with the keys of the JSON output."""
+"""One user's row in the output of the ``users`` command. Its keys are those of the JSON output."""
 
 _SETTING_BY_ACTION: Final = {
     "free": settings.PASSWORD,
@@ -123,9 +123,10 @@ async def _webhooks_named(admin: Admin, name: str) -> list[Webhook]:
 async def _change_webhook_name(
     admin: Admin, name: str, webhooks: list[Webhook], value: Value, *, free: bool, yes: bool
 ) -> None:
-    """Mute a name that webhooks post under, or free it for others by revoking those webhooks.
+    """Apply a ``users`` action to a name that webhooks post under, which need not be a registered user.
 
-    The name need not belong to a registered user.
+    With ``free``, revoke those webhooks, which lets anybody claim the name. Otherwise set the name's mute
+    setting to ``value``.
     """
     if not free:
         await send_request(admin, SetSetting("", settings.MUTED, "", name, value))

@@ -63,7 +63,10 @@ class OperationBlock:
 
 @value
 class SessionsRow:
-    """The packed client sessions of one user (see :class:`bulletin.core.board.dedup.ClientSessions`)."""
+    """For each recent session of one user, the highest operation number evicted from deduplication.
+
+    :class:`bulletin.core.board.dedup.ClientSessions` describes the format of ``packed``.
+    """
 
     user: str
     packed: bytes
@@ -99,7 +102,7 @@ class EditRow:
 
 @value
 class PurgeRow:
-    """A purge of a stream's oldest posts, up to and including ``seq``."""
+    """Tells the database to remove the posts of stream ``number`` up to and including post ``seq``."""
 
     number: int
     seq: int
@@ -110,16 +113,16 @@ Row = StreamRow | PostRow | OperationRow | SessionsRow | SettingRow | EditRow | 
 
 @value
 class AppliedState:
-    """The state machine's counters and digest after a log entry.
+    """The state machine's counters and digest after it has applied a log entry.
 
     :param applied: the index of the last applied log entry.
     :param clock: the last Lamport clock assigned.
-    :param ordinal: the number of operations ever added to the deduplication window.
+    :param ordinal: how many operations have ever been recorded for duplicate detection.
     :param digest: the running digest of everything applied, 32 bytes.
-    :param membership: the last applied membership (:mod:`bulletin.core.log.membership`), which the state machine
-        only stores; empty for the initial one.
-    :param erased_index: the index of the last entry that deleted or replaced a text, or 0. Earlier entries must be
-        trimmed from the log soon.
+    :param membership: the last applied cluster membership (:mod:`bulletin.core.log.membership`), or empty if
+        it has never changed. The state machine stores it without interpreting it.
+    :param erased_index: the index of the last entry that deleted or replaced a text, or 0 if none has.
+        Earlier entries may contain the old text, so they must be trimmed from the log soon.
     """
 
     applied: int
@@ -132,7 +135,10 @@ class AppliedState:
 
 @value
 class WriteBatch:
-    """The rows of consecutive log entries and the resulting applied state, to be written in one transaction."""
+    """The data for one database transaction: the rows produced by applying consecutive log entries.
+
+    ``applied_state`` has the state machine's counters and digest after the last of those entries.
+    """
 
     rows: tuple[Row, ...]
     applied_state: AppliedState
@@ -142,8 +148,9 @@ class WriteBatch:
 class StoredState:
     """The stored data from which the state machine is rebuilt at startup.
 
-    :param streams: the stream heads, sorted by number.
-    :param operations: the blocks of the deduplication window, sorted by number; may include evicted ones.
+    :param streams: every channel and inbox with its latest sequence number, sorted by stream number.
+    :param operations: the recent operations that are remembered to detect duplicates, in blocks sorted by
+        block number. The blocks may include operations that have already been evicted.
     :param sessions: the users' client sessions, in any order.
     :param settings: the values of all settings, in any order.
     """

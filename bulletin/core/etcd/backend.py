@@ -73,13 +73,19 @@ class EtcdBackend:
         self._cluster_id = rng.randbytes(ID_BYTES)
         self._registry = ServerRegistry(self._scheduler)
         self.create_log: Final = partial(EtcdNode, self._scheduler, self._registry, admin_command)
-        """Creates the log once the server has data. It takes the remaining arguments of :class:`EtcdNode`."""
+        """A factory for the :class:`EtcdNode`, with the first three arguments already bound.
+
+        The server calls it once it has data.
+        """
         self._has_started = {True: False, False: False}
-        """Whether the background tasks have started: key True for an empty server's tasks, False for the rest."""
+        """Whether each group of background tasks has started, keyed by the ``empty`` argument of :meth:`tick`.
+
+        True stands for the bootstrap of a server without data, False for the tasks of a cluster member.
+        """
         self._is_name_taken = False
         self._advice: str | None = None
         self.document: bytes | None = None
-        """The bootstrap document, once an empty server has created or fetched it."""
+        """The cluster's encoded id and initial members, or None until :meth:`_bootstrap` has obtained them."""
 
     def tick(self, local_member: Member, now: Instant, *, empty: bool) -> None:
         """Run due timers, and start the background tasks if they are not running yet.
@@ -97,7 +103,10 @@ class EtcdBackend:
                 scheduler.run(task())
 
     async def _bootstrap(self) -> None:
-        """Bootstrap the cluster, or join the existing one unless it has another server with this name."""
+        """Create the cluster in etcd, or join it if it exists, and set :attr:`document`.
+
+        Joining waits for as long as another live server has this server's name.
+        """
         local_member = self._registry.local_member
         document = BootstrapDocument(self._cluster_id, (local_member,)).encode()
         request = self._scheduler.keys.bootstrap(LogStart(document, BOOTSTRAP_TERM, BOOTSTRAP_INDEX))
@@ -118,7 +127,10 @@ class EtcdBackend:
                     self.document = log_start.document
 
     async def _check_compaction(self) -> None:
-        """On the oldest server, check periodically whether etcd's old revisions are being compacted."""
+        """Check periodically that etcd compacts its old revisions, and warn the operator if it does not.
+
+        Only the oldest server runs the check.
+        """
         registry = self._registry
         while True:
             # Compaction keeps the revision that it compacts up to, and nothing may have been written since.

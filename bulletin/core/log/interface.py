@@ -26,7 +26,7 @@ class EntryKind(IntEnum):
     OPERATIONS = 1
     """A batch of commands; see :func:`encode_batch`."""
     BOOTSTRAP = 2
-    """The bootstrap document. Only logs of earlier versions contain it, as entry 1."""
+    """The cluster's id, initial members and limits. Only earlier versions logged them, as entry 1."""
     MEMBERSHIP = 3
     """A new membership; see :mod:`bulletin.core.log.membership`."""
 
@@ -37,8 +37,8 @@ class Entry:
 
     :param index: counts from 1, without gaps.
     :param term: the term of the leader that appended the entry.
-    :param ticket: on the server that proposed the entry, the value that :meth:`Log.propose` returned. On
-        other servers it is arbitrary.
+    :param ticket: lets the proposing server recognize its own entry: there it equals the value that
+        :meth:`Log.propose` returned. On other servers it has no meaning.
     """
 
     index: int
@@ -57,7 +57,10 @@ def position_of(index: int, offset: int) -> int:
 
 
 def index_of(position: int) -> int:
-    """Return the index of the entry that contains a position. Receipts report it as ``indice``."""
+    """Return the index of the log entry that contains the command at ``position``.
+
+    The reply to a write gives this index in its ``indice`` field.
+    """
     return position >> OFFSET_BITS
 
 
@@ -108,13 +111,19 @@ class Log(Protocol):
     commit: int
     """Index of the last entry that is known to be committed and is on this server's disk."""
     snapshot_source: bytes | None
-    """The peer to fetch a snapshot from, if the entries that this server needs next have been trimmed."""
+    """The peer to fetch a snapshot from, or None if this server needs no snapshot.
+
+    It needs one when the entries that it lacks have been trimmed from the log.
+    """
     snapshot_index: int
-    """While :attr:`snapshot_source` is set, the index that a snapshot must reach for the log to continue from it."""
+    """The lowest log index that the fetched snapshot must include for replication to resume after it.
+
+    It is valid only while :attr:`snapshot_source` is set.
+    """
 
     @property
     def holds(self) -> Holds:
-        """The holds on entries that peers still need."""
+        """The record of which entries must not be trimmed yet, because a peer still needs them."""
 
     @property
     def has_lost_entries(self) -> bool:
@@ -180,10 +189,12 @@ class Log(Protocol):
         """Transfer leadership to a server that is not in ``excluded``. Return False if there is no such server."""
 
     def trim(self, index: int, erased: int = 0, budget: int = LOG_BUDGET_BYTES) -> None:
-        """Drop the entries up to ``index`` unless a peer needs them. They must be in the synced tables already.
+        """Drop the entries up to ``index``, except those that a peer still needs.
 
-        :param erased: the last entry that removed a post's text. It must leave the disk soon, together with
-            all earlier entries.
+        The caller must already have applied these entries to the database and synced it.
+
+        :param erased: the index of the last entry that removed a post's text. That entry and all earlier ones
+            must be deleted from the disk soon.
         :param budget: the maximum bytes of entries to keep for peers.
         """
 
@@ -195,7 +206,10 @@ class Log(Protocol):
 
 
 ENTRY_COMMANDS_MAX: Final = 64
-"""Maximum number of commands in an entry. :data:`bulletin.core.etcd.keys.LATE_AFTER_ENTRIES` depends on it."""
+"""The maximum number of commands in one log entry.
+
+Changing it also changes :data:`bulletin.core.etcd.keys.LATE_AFTER_ENTRIES`.
+"""
 
 _FULL_BATCH_HEADER: Final = msgpack.Packer().pack_array_header(ENTRY_COMMANDS_MAX)
 

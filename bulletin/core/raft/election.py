@@ -19,12 +19,15 @@ ELECTION_TIMEOUT_SECONDS: Final = 0.6
 """Minimum election timeout: a server that hears from no leader for this long starts a pre-vote."""
 
 ELECTION_JITTER_SECONDS: Final = 0.5
-"""Maximum jitter added to the election timeout to prevent split votes. It is random or depends on rank."""
+"""The maximum jitter added to the election timeout to prevent split votes.
+
+A server's jitter is either random or set by its position in the list of voters.
+"""
 
 LEADER_HOLD: Final = b""
-"""The pseudo peer id in a follower's :class:`Holds` that stands for the entries which the leader still keeps.
+"""The key under which a follower records in :class:`Holds` which log entries the leader still keeps.
 
-A follower keeps every entry that the leader keeps, since it may become the next leader.
+The other keys are peer ids. The follower does not trim these entries, since it may become the next leader.
 """
 
 
@@ -61,7 +64,10 @@ class Elector(RaftState):
         self._pre_vote_requests: dict[bytes, tuple[float, PreVoteRequest]] = {}
         """Pre-vote requests that can't be granted yet, by sender, each with its arrival time."""
         self._term_leader: bytes | None = None
-        """The peer that leads the current term. Unlike :attr:`leader`, it is not cleared by a timeout."""
+        """The peer known to lead the current term, or None.
+
+        An election timeout clears :attr:`leader`, but not this attribute.
+        """
         self._is_failover_due = False
 
     @property
@@ -73,10 +79,10 @@ class Elector(RaftState):
         return not (self.has_lost_entries or self.journal.is_syncing)
 
     def _can_lead(self) -> bool:
-        """Return whether this server may stand for election.
+        """Return whether this server may stand for election: it is a voter with an intact, usable log.
 
-        A voter whose demotion is not committed yet may still be needed as the leader: its log may be the only
-        one with the entry that demotes it.
+        A server that is being demoted to a non-voter counts as a voter until the demotion is committed. It
+        may be the only server with that log entry, and so the only one that can win.
         """
         while len(self._memberships) > 1 and self._memberships[1][0] <= self.commit:
             del self._memberships[0]
@@ -84,10 +90,11 @@ class Elector(RaftState):
         return is_voter and self._is_log_intact() and self.snapshot_source is None
 
     def _reset_election_timeout(self, *, by_rank: bool) -> None:
-        """Choose a new election timeout, by rank or at random.
+        """Choose a new election timeout.
 
-        Only the first attempt uses ranks. Otherwise, servers whose timers tick together would split the vote
-        again in every later attempt.
+        :param by_rank: derive the jitter from this server's position among the voters, instead of at random.
+            Use it only for the first attempt to elect a leader: servers whose timers tick together would
+            otherwise split the vote again in every later attempt.
         """
         fraction = self._rng.random()
         if by_rank:
@@ -106,7 +113,10 @@ class Elector(RaftState):
     # Pre-votes
 
     def _start_pre_vote(self) -> None:
-        """Ask the voters for pre-votes, so that a server that merely can't hear the leader causes no election."""
+        """Ask the voters whether they would vote for this server, before starting a real election.
+
+        This pre-vote keeps a server that is merely cut off from the leader from forcing an election.
+        """
         journal = self.journal
         self.events["pre_campaigns"] += 1
         self.leader, self._pre_vote_started_at, self._is_failover_due = None, self.now, False
@@ -149,7 +159,10 @@ class Elector(RaftState):
             self.send_to_peer(sender, PreVoteGranted(self.term))
 
     def _is_tied_with(self, last: int, last_term: int) -> bool:
-        """Return whether this server is running a pre-vote itself, with the same log as the other candidate."""
+        """Return whether this server is collecting pre-votes too, and its log ends where a rival's does.
+
+        ``last`` and ``last_term`` are the index and term of the rival candidate's last entry.
+        """
         journal = self.journal
         is_equal = (last, last_term) == (journal.last, journal.term_of(journal.last))
         return is_equal and self.member in self._pre_votes

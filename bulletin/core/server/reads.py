@@ -43,18 +43,22 @@ READS_MAX: Final = 4096
 """The maximum number of reads in progress. Further reads are refused with ``sobrecarregado``."""
 
 READ_BATCH_MAX: Final = 16
-"""The maximum number of concurrent page reads, and of lists answered per reactor turn. One turn may have to encode all of their replies, which take up to 2 MiB each."""
+"""The maximum number of database reads in progress, and of replies from memory per reactor turn.
+
+The limit is low because one turn may have to encode all of these replies, of up to 2 MiB each.
+"""
 
 
 @attrs.define(eq=False)
 class PendingRead:
     """A read in progress.
 
-    :param trusted: whether the server reads for itself, in which case no permissions are checked.
-    :param applied: the entry that must be applied in memory, or None until the barrier is known.
-    :param is_barrier_requested: whether the log has been asked for the barrier.
-    :param written: the entry that must be in the tables.
-    :param table_query: the query to run on the tables, or None if none is needed or it is not known yet.
+    :param trusted: whether the server itself issued the read, in which case no permissions are checked.
+    :param applied: the log index that must be applied in memory before the read is answered. It is None while
+        the read waits for its Raft read index.
+    :param is_barrier_requested: whether the log has been asked for that read index.
+    :param written: the log index that must be written to the database before the query runs.
+    :param table_query: the database query, or None if none is needed or it is not known yet.
     """
 
     request: Request
@@ -82,9 +86,9 @@ class Reads:
         self._written = 0
         self._waiting: list[PendingRead] = []
         self._pages: list[PendingRead] = []
-        """The reads whose pages are being fetched from the tables."""
+        """The reads whose database query for a page of posts is running."""
         self.waits_for_tables = False
-        """Whether a read is waiting for applied entries to be written to the tables."""
+        """Whether some read is waiting for log entries that are applied in memory to reach the database."""
         self.needs_turn = False
         """Whether some reads can make progress in the next reactor turn."""
 
@@ -99,7 +103,10 @@ class Reads:
         self._waiting.append(PendingRead(request, read.query, read.trusted, applied))
 
     def request_barrier(self) -> None:
-        """Request one barrier for all reads that need one, unless a request is already pending."""
+        """Ask the log for one read index, to be shared by all reads that are waiting for one.
+
+        Do nothing while an earlier request for a read index is unanswered.
+        """
         new = [reading for reading in self._waiting if reading.applied is None]
         if new and not any(reading.is_barrier_requested for reading in new):
             for reading in new:
@@ -111,9 +118,12 @@ class Reads:
             reading.applied = index
 
     def advance(self, applied: int, written: int) -> list[tuple[PendingRead, TableQuery]]:
-        """Answer the reads that are ready, given the last entry applied in memory and the last one written to the tables.
+        """Answer the waiting reads that can now be answered from memory.
 
-        :returns: the queries to run on the tables now. Pass their results to :meth:`page_read`.
+        :param applied: the index of the last log entry applied in memory.
+        :param written: the index of the last log entry written to the database.
+        :returns: the database queries to run now, each with its read. Pass their results to
+            :meth:`page_read`.
         """
         self._applied, self._written = applied, written
         self.waits_for_tables = self.needs_turn = False
@@ -214,7 +224,10 @@ class Reads:
         self._finished.append((reading.request, result))
 
     def _resolve(self, reading: PendingRead) -> TableQuery | None:
-        """Return the query to run on the tables, or None if the read has been answered or must wait for a barrier."""
+        """Answer a read from memory if possible, or else return the database query that it needs.
+
+        Return None if the read was answered, or was queued again to wait for a Raft read index.
+        """
         try:
             resolved = self._resolver.resolve(reading.request, reading.query, trusted=reading.trusted)
         except Refusal as refusal:

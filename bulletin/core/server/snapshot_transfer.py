@@ -1,7 +1,7 @@
 """Transfers a snapshot to a server that needs entries which the log no longer has.
 
-The receiver requests one chunk at a time. Each request renews its hold on the sender's log, so replication
-can continue from the snapshot however long the transfer takes.
+The receiver requests one chunk at a time. Each request keeps the sender from trimming its log for a while
+longer. Replication can therefore resume from the snapshot, however long the transfer takes.
 """
 
 from collections import Counter
@@ -38,7 +38,8 @@ class TransferContext:
     """The parts of a server that a snapshot transfer uses.
 
     :param send: sends a message to a peer.
-    :param dispatch: calls a function as an input of the server.
+    :param dispatch: runs a callback, such as the result of a disk read, as one of the server's event
+        handlers.
     :param events: counts events by name, for metrics.
     """
 
@@ -59,7 +60,11 @@ class SnapshotSender:
         self._context: Final = context
         self._no_room: Final = no_room
         self._pending: Final[set[bytes]] = set()
-        """The peers for which a chunk is being read. Their retries must not pile up while a large snapshot is created."""
+        """The peers for which a chunk is being read from disk.
+
+        Further requests from these peers are ignored, or they would pile up while a large snapshot is
+        created.
+        """
         self.sent_bytes = 0
 
     def on_request(self, peer: bytes, offset: int, min_index: int, now: Instant) -> None:
@@ -104,7 +109,7 @@ class SnapshotReceiver:
     def progress(self) -> str:
         """Describe the transfer's progress for the operator.
 
-        Numbers are appended in parentheses, so that the fixed text before them can be translated.
+        The result is a fixed phrase, which can be translated, followed by any sizes in parentheses.
         """
         if self._missing_room():
             return f"{NO_ROOM} ({self._missing_room() // MIB + 1} MiB)"

@@ -93,7 +93,7 @@ class Store(Protocol):
     def accept_snapshot_chunk(
         self, chunk: SnapshotChunk | None, done: Callable[[int | None], object]
     ) -> None:
-        """Store a chunk of a peer's snapshot. Passing None discards the chunks received so far.
+        """Store a chunk of a snapshot received from a peer. If ``chunk`` is None, discard all stored chunks.
 
         ``done`` receives the offset of the next chunk to fetch, or None once the snapshot is complete.
         """

@@ -161,7 +161,10 @@ class Head:
 
 @value
 class Heads:
-    """A head beacon, or one chunk of it: the last ``seq`` of each recently changed stream."""
+    """A publication that lists the last ``seq`` of recently changed channels and inboxes.
+
+    It lets subscribers notice that they missed a post. A long list is split over several publications.
+    """
 
     heads: Annotated[tuple[Head, ...], _HeadsField()]
     clock: Annotated[int, _CLOCK]
@@ -179,7 +182,7 @@ class Election:
 
 @value
 class ChangeNotice:
-    """A notification that posts or channel settings have changed, so that readers fetch them again.
+    """A publication that tells subscribers to fetch changed posts or channel settings again.
 
     :param heads: the edited or deleted posts, by stream and ``seq``.
     :param settings: the channels whose settings have changed.

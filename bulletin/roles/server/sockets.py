@@ -128,7 +128,7 @@ class ServerSockets:
             self._publisher.publish(topic, body)
 
     def _subscribed(self, wanted: bool) -> None:
-        """Publish posts only while some client is subscribed."""
+        """Record whether any client is subscribed. The server publishes posts only while one is."""
         self._server.publisher.has_subscribers = wanted
 
 

@@ -1,4 +1,4 @@
-"""The options of a board-tier run, and how a seed determines them."""
+"""The options of a whole-system simulation (servers, brokers, clients), and how a seed picks them."""
 
 from random import Random
 from typing import Final
@@ -13,13 +13,17 @@ KINDS: Final = tuple(
     for kind in (*MachineFaults.KINDS, "restart", "full_disk", "outage")
     if kind not in {"duplication", "straggling"}
 )
-"""The fault kinds of this tier. Duplicates and stragglers are left out, since connections are ordered."""
+"""The kinds of fault that this simulation injects.
+
+It never duplicates messages or lets them overtake each other, since its connections are ordered.
+"""
 
 
 SNAPSHOTS_SHARE: Final = 0.2
-"""The share of runs that exercise snapshots: short logs, and few faults besides "outage".
+"""The fraction of runs that are set up to force snapshot transfers.
 
-Under many faults, logs grow too slowly to be trimmed.
+In these runs, servers retain one log entry, and there is at most one kind of fault besides "outage". With
+more faults, the logs would grow too slowly to be trimmed.
 """
 
 REQUIRED_EVENTS: Final = ("calls", "reads", "delivered", "copied", "resent", "damage_found")

@@ -39,7 +39,7 @@ REFERENCE_TICK_SECONDS: Final = 1.0
 
 
 class RoleCluster(FaultTarget, Protocol):
-    """The board-tier cluster, as a server, a broker or the reference sees it."""
+    """The interface through which a simulated server, broker or reference uses the simulated cluster."""
 
     machines: list[Machine]
     servers: "list[SimulatedServer]"
@@ -62,7 +62,7 @@ class RoleCluster(FaultTarget, Protocol):
 
 
 class RecordingStore(SimulatedStore):
-    """A store that records how far the log had been applied to its tables when a page was read."""
+    """A store that sets ``read_at`` to the last log index in its database at each page read or search."""
 
     read_at = 0
 
@@ -83,11 +83,11 @@ class InstrumentedServer(ServerCore):
     def __init__(self, cluster: RoleCluster, store: RecordingStore, *arguments: Any, **options: Any) -> None:
         self._cluster = cluster
         self._read_at: dict[bytes, int] = {}
-        """For each request, by id: the last log index in the tables when its page was read."""
+        """Maps a request id to the index of the last log entry in the database when that request read posts."""
         self._refused_at: dict[bytes, int] = {}
-        """The log index at which a request was refused after its page was read.
+        """Maps a request id to the applied log index at which it was refused, if that was after it read posts.
 
-        The next reactor turn may apply more entries before it sends the reply.
+        The index is saved because the server may apply more entries before it sends the reply.
         """
         self._recording_store = store
         super().__init__(arguments[0], store, *arguments[1:], **options)
@@ -96,7 +96,7 @@ class InstrumentedServer(ServerCore):
 
     @property
     def applied(self) -> int:
-        """The index of the last applied entry, or 0 while the server has no replica."""
+        """The index of the last applied log entry, or 0 until the server has created its state machine."""
         return 0 if self.replica is None else self.replica.applied
 
     def _dispatch(self, function: Callable[..., object], *arguments: Any) -> None:
@@ -179,7 +179,7 @@ class SimulatedServer(ServerMachine):
         self._tick()
 
     def _replace_disk(self, reason: object) -> None:
-        """Restart as a new, empty server, as the real store does after corruption."""
+        """Replace a corrupt disk with an empty one that has a new member id, as the real store does."""
         assert self.log_files.is_corrupt, f"S15: a torn write was mistaken for corruption: {reason}"
         self._cluster.count_event("damage_found")
         self.disk = SimulatedDisk(self._rng.randbytes(16))

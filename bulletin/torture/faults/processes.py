@@ -16,7 +16,10 @@ KILL_DELAY_SECONDS: Final = (0.2, 1.5)
 
 
 SHORT_RETAIN_SECONDS: Final = 20
-"""The servers' ``--retain-seconds``. With the default, no outage would be long enough to need a snapshot."""
+"""The value of ``--retain-seconds`` for the servers under test.
+
+With the default, no server would be down long enough to need a snapshot when it returns.
+"""
 
 
 class Kill(Fault):
@@ -139,13 +142,16 @@ class Proxy(_EdgeFault):
 
 
 class Reference(_EdgeFault):
-    """Takes the reference down, so that servers can neither register nor synchronize their clocks."""
+    """Takes down the reference process, which servers need to register and to synchronize their clocks."""
 
     kind = role_name = "reference"
 
 
 class Everything(Fault):
-    """Kills all processes at once. Unlike in a power loss, the kernel still writes unsynced data."""
+    """Kills all processes at once.
+
+    This is milder than a power loss, because the kernel still writes their unsynced data to disk.
+    """
 
     kind = "everything"
     servers_min = 1

@@ -11,7 +11,7 @@ from bulletin.torture.faults.processes import Kill
 CLOCK_OFFSETS_SECONDS: Final = (-3600.0, -5.0, -0.2, 0.0, 0.2, 5.0, 3600.0)
 
 SERVERS_MAX: Final = 7
-"""The largest cluster whose port range still has a spare port for each server to move to."""
+"""The most servers for which a cluster's port range has a spare port each, as :class:`Move` requires."""
 
 CLOCK_DRIFTS_PPM: Final = (-200.0, -20.0, 0.0, 20.0, 200.0)
 """Clock drift rates. The extremes are the worst drift that the board must tolerate."""

@@ -102,7 +102,7 @@ class RoundsCase(SynchronousTestCase):
 
 
 class RoundTests(RoundsCase):
-    def test_each_server_is_sent_its_offset_from_the_board_time(self):
+    def test_each_server_is_sent_the_difference_between_the_cluster_time_and_its_own_clock(self):
         self.add_servers(a=5.0, b=0.0, c=-3.0)
         adjustments = self.round()
         for name, difference in (("a", -5.0), ("b", 0.0), ("c", 3.0)):
@@ -113,7 +113,7 @@ class RoundTests(RoundsCase):
         self.assertEqual([row.standing for row in self.rounds.rows(self.now())], 3 * [RoundResult.COUNTED])
         self.assertAlmostEqual(self.board_offset(), 0.0, 5)
 
-    def test_board_time_is_stepped_in_the_first_round_and_steered_afterwards(self):
+    def test_cluster_time_jumps_to_the_servers_time_in_the_first_round_and_only_slews_later(self):
         self.add_servers(a=0.04, b=0.04, c=0.04)
         self.states = dict.fromkeys("abc", SyncState.NEVER)
         source = self.round(FIRST_ROUND_WAIT_SECONDS)["a"].source
@@ -135,12 +135,12 @@ class RoundTests(RoundsCase):
         self.assertAlmostEqual(self.board_offset(), 9.0, 4)
         self.assertAlmostEqual(self.offsets["a"], 9.0, 4)
 
-    def test_restarted_reference_does_not_adopt_the_time_of_a_single_server(self):
+    def test_restarted_reference_keeps_its_own_time_if_only_one_server_reports_another(self):
         self.add_servers(a=9.0)
         self.round(FIRST_ROUND_WAIT_SECONDS)
         self.assertAlmostEqual(self.board_offset(), 0.0, 4)
 
-    def test_slightly_wrong_server_does_not_shift_the_time_that_a_restarted_reference_adopts(self):
+    def test_restarted_reference_adopts_the_majority_time_despite_one_slightly_wrong_server(self):
         self.add_servers(a=9.0, b=9.0, c=9.09)
         self.round(FIRST_ROUND_WAIT_SECONDS)
         self.assertAlmostEqual(self.board_offset(), 9.0, 4)
@@ -186,14 +186,14 @@ class UnresponsiveServerTests(RoundsCase):
         del self.delays["b"]
         self.assertEqual(set(self.round()), {"a", "b"})
 
-    def test_slow_answer_gives_an_adjustment_with_a_larger_error(self):
+    def test_server_that_answers_slowly_gets_a_clock_correction_with_a_wide_error_bound(self):
         self.add_servers(a=0.0, b=5.0)
         self.delays["b"] = 0.6
         adjustment = self.round(FIRST_ROUND_WAIT_SECONDS)["b"]
         self.assertAlmostEqual(adjustment.error, 0.3, 4)
         self.assertLess(abs(adjustment.difference + 5.0), adjustment.error)
 
-    def test_silent_member_stays_in_the_clock_list(self):
+    def test_member_that_stops_answering_is_still_listed_in_the_clock_status(self):
         self.add_servers(a=0.0, b=0.0)
         self.round(FIRST_ROUND_WAIT_SECONDS)
         del self.offsets["b"]
@@ -209,7 +209,7 @@ class ScheduleTests(RoundsCase):
         self.tick()
         return any(isinstance(body, Probe) for _, body in self.rounds.drain_outbox(self.now()))
 
-    def test_first_round_waits_for_all_servers(self):
+    def test_first_sync_round_waits_until_all_members_have_registered(self):
         self.add_servers(a=0.0, b=0.0)
         self.assertFalse(self.round_starts())
         self.seconds += FIRST_ROUND_WAIT_SECONDS / 2
@@ -243,7 +243,7 @@ class ScheduleTests(RoundsCase):
         self.seconds += ROUND_SECONDS / 2
         self.assertTrue(self.round_starts())
 
-    def test_requested_round_starts_early_but_respects_the_minimum_interval(self):
+    def test_server_can_request_an_early_sync_round_but_not_within_the_minimum_interval(self):
         self.add_servers(a=0.0)
         self.tick()
         self.round(FIRST_ROUND_WAIT_SECONDS)
@@ -312,7 +312,7 @@ class HostileTests(RoundsCase):
         self.assertLessEqual(len(self.rounds.rows(self.now())), 2 * MEMBERS_MAX)
         self.assertLessEqual(len(self.rounds._routes), 5)
 
-    def test_members_are_probed_first_when_there_are_too_many_servers(self):
+    def test_members_take_priority_when_there_are_more_servers_than_one_sync_round_can_poll(self):
         self.deliver(self.sent)
         self.add_servers(**{f"new{number}": 0.0 for number in range(200)}, z=0.0)
         self.seconds += ROUND_SECONDS

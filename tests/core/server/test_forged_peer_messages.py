@@ -40,7 +40,9 @@ class ForgedPeerMessageTests(SynchronousTestCase):
         suppress_health_check=list(HealthCheck),
     )
     @given(STEPS, st.integers(0, 5))
-    def test_forged_peer_messages_never_crash_a_server_silently(self, steps, seed) -> None:
+    def test_server_given_forged_peer_messages_keeps_running_or_reports_a_fatal_error(
+        self, steps, seed
+    ) -> None:
         self.patch(MemoryServer, "log_malformed", lambda server, sender: None)
         cluster = MemoryCluster(seed)
         cluster.form()

@@ -28,7 +28,7 @@ class SimilarNameTests(SynchronousTestCase):
             Refusal(Code.SIMILAR_NAME, "canal", similar="geral"),
         )
 
-    def test_name_differing_only_in_case_is_refused_only_if_the_careful_flag_is_set(self):
+    def test_case_variant_of_an_existing_name_is_refused_only_if_the_request_sets_careful(self):
         for make_request, field, known in (
             (lambda careful: Login("Maria", careful), "user", "maria"),
             (lambda careful: Publish("Maria", "geral", "oi", careful), "user", "maria"),
@@ -47,7 +47,7 @@ class SimilarNameTests(SynchronousTestCase):
         for name in ("maria", "josé", "mario"):
             self.assertIsNone(self.refused(Login(name, careful=True)))
 
-    def test_misspelled_target_gets_a_suggestion_if_the_careful_flag_is_set(self):
+    def test_refusal_of_a_misspelled_channel_or_user_suggests_the_name_if_the_request_sets_careful(self):
         for request, refusal in (
             (Publish("maria", "GERAL", "oi", True), Refusal(Code.NO_SUCH_CHANNEL, "canal", similar="geral")),
             (

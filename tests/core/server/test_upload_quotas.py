@@ -68,7 +68,7 @@ class UploadTests(AttachmentTestCase):
         self.refused("sem_espaco", "upload", **self.piece(NEW, 1, BYTES * 3))
         self.assertTrue(self.resumes(SECOND) and self.resumes(THIRD))
 
-    def test_complete_upload_is_evicted_later_than_an_incomplete_one(self):
+    def test_complete_upload_may_stay_idle_longer_than_an_incomplete_one_before_it_is_evicted(self):
         self.upload(FIRST)
         self.upload(SECOND)
         self.begin(THIRD)

@@ -177,7 +177,7 @@ class ArbitraryInputTests(SynchronousTestCase):
         self.assertEqual(incoming.header, Header(Dialect.SERVICE, Encoding.MSGPACK, "error"))
         self.assertEqual(incoming.request, Refusal(Code.TOO_LARGE, reason=Reason.TOO_MANY_BYTES))
 
-    def test_refusal_leaves_no_reference_cycle(self):
+    def test_decoding_an_invalid_request_leaves_no_reference_cycle_for_the_garbage_collector(self):
         bodies = (
             b"\xc1",
             b"\xa1",

@@ -152,7 +152,7 @@ class EtcdClientTests(TestCase):
         self.client.answered = self.answered
         self.assertIn("refused", await self.send(TXN_PATH, KEYS.barrier()))
 
-    async def test_switching_members_abandons_requests_to_a_silent_member(self):
+    async def test_request_to_another_etcd_member_succeeds_while_one_to_a_silent_member_is_pending(self):
         self.members[0].silent = True
         self.client.send(EtcdRequest(0, TXN_PATH, KEYS.barrier(), None))
         self.assertTrue((await self.send(TXN_PATH, KEYS.barrier(), place=1))["succeeded"])
@@ -162,7 +162,7 @@ class EtcdClientTests(TestCase):
         answer = await self.send(TXN_PATH, KEYS.barrier())
         self.assertIn("not welcome", answer["message"])
 
-    async def test_client_logs_in_once_per_member_and_reports_an_expired_token(self):
+    async def test_client_reuses_its_token_for_each_etcd_member_and_returns_an_error_once_it_expires(self):
         for member in self.members:
             member.password = "secret"
         self.client = self.make_client(user="board", password="secret")

@@ -74,7 +74,7 @@ class ErrorResponseTests(WebTestCase):
             self.assertEqual((response.status, response.json["motivo"]), (400, "ausente"))
             self.assertIn(f" {field} ", response.json["description"])
 
-    def test_host_and_origin_errors_are_translated_and_name_the_option_to_set(self):
+    def test_errors_for_a_rejected_host_or_origin_are_translated_and_name_the_flag_that_allows_it(self):
         for headers, path, hint in (
             ({"Host": "other.example.org"}, "/api/users", "--hostnames other.example.org"),
             ({"Origin": "https://other.example.org"}, "/api/users", "--origins https://other.example.org"),
