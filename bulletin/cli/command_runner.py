@@ -45,7 +45,9 @@ HINTS: Final = {
     Code.NO_LEADER: N_("If this persists, start the servers that have stopped."),
     Code.NO_SERVERS: N_("If this persists, start the servers that have stopped."),
 }
-"""The hint for each error code, shown unless a similar name is suggested instead.
+"""The advice that is printed after a refusal, by error code.
+
+It is omitted if the client can suggest a correction for a mistyped name instead.
 
 A placeholder such as ``{users}`` is replaced by the full command line of that command.
 """

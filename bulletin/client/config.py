@@ -109,7 +109,11 @@ class Config:
         self._store({name: value for name, value in values.items() if value or name not in SAVED_OPTIONS})
 
     def with_saved_options(self, explicit: Mapping[str, str], table: Sequence[Option]) -> dict[str, str]:
-        """Return the explicit options, with saved values for those that neither they nor the environment set."""
+        """Return the ``explicit`` options, completed with the values saved in ``board.json``.
+
+        A saved value is used only if the option is set neither in ``explicit`` nor by an environment
+        variable.
+        """
         saved = self.load()
         if "broker" in explicit or read_variable(self._environment, "BULLETIN_BROKER"):
             saved.pop("board-key", None)  # the saved key belongs to the saved board

@@ -57,14 +57,17 @@ class LamportClock:
             self.value = clock
 
     def restore(self, value: int) -> None:
-        """Advance to a value from this process's own log or tables, however far ahead. Never go back."""
+        """Advance the clock to a value read from this process's own disk, unless it is already higher.
+
+        Unlike :meth:`receive`, this accepts a jump of any size.
+        """
         self.value = max(self.value, value)
 
     def join(self, clock: int | None) -> None:
-        """Adopt the clock of a running cluster, however far ahead it is.
+        """Advance to the Lamport clock of a running cluster, however far ahead it is.
 
-        After an hour, a cluster is further ahead of a new process than :meth:`receive` accepts, so the
-        process would never catch up. Only a clock above half the maximum is ignored.
+        :meth:`receive` ignores large jumps. After an hour, a cluster is so far ahead that a new process could
+        never catch up that way. This method ignores only None and values above ``CLOCK_MAX // 2``.
         """
         if clock is not None and clock <= CLOCK_MAX // 2:
             self.restore(clock)
@@ -97,19 +100,23 @@ def largest_agreeing_group(clocks: Collection[float]) -> list[float]:
 
 
 SLEW_RATE: Final = 0.9
-"""The fraction by which a clock runs faster or slower while it is being corrected."""
+"""How much a clock's speed changes during a gradual correction: 0.9 means 90% faster or slower."""
 
 STEP_THRESHOLD_SECONDS: Final = 1.0
 """A clock that is behind by more than this is stepped forward instead of slewed."""
 
 STEER_RATE_MAX: Final = 200e-6
-"""Maximum rate, in seconds per second, at which the reference steers the board's time.
+"""Maximum rate, in seconds per second, at which the reference service gradually adjusts the board's time.
 
-It is enough to cancel the drift of the reference's own machine.
+This rate is enough to compensate for the clock drift of the machine on which the reference runs.
 """
 
 DRIFT_RATE_MAX: Final = 400e-6 + STEER_RATE_MAX
-"""Maximum rate at which a clock diverges from the board's time. Each machine drifts by up to 200 ppm."""
+"""Maximum rate, in seconds per second, at which a server's clock diverges from the board's time.
+
+The server's machine and the reference's machine each drift by up to 200 ppm, and the reference's own
+adjustments add ``STEER_RATE_MAX``.
+"""
 
 FREE_RUNNING_AFTER_SECONDS: Final = 5 * ROUND_SECONDS
 """A clock counts as free-running after this long without a measurement."""
@@ -124,18 +131,19 @@ class SyncState(StrEnum):
     NEVER = "nunca"
     """The clock has never been compared with the board's time."""
     IN_STEP = "em_passo"
-    """The clock takes part in the synchronization rounds."""
+    """The clock is synchronized: it has recently taken part in a synchronization round."""
     FREE = "livre"
     """The clock is free-running: there has been no recent round."""
 
 
 @value
 class Measurement:
-    """A measurement of the board's time, from one synchronization round.
+    """A measurement of the board's time, from one clock synchronization round.
 
     :param at: when it was measured, in this process's monotonic seconds.
     :param error: the maximum error of ``time``.
-    :param source: identifies the time base. Measurements from different sources can't be compared.
+    :param source: an id that changes when the reference restarts or the board's time jumps. Only measurements
+        with the same id can be compared.
     """
 
     at: float
@@ -162,7 +170,7 @@ class CorrectedClock:
         self.steps = 0
         """The number of times that the clock was stepped."""
         self.stepped = 0.0
-        """The sum of all steps, in seconds."""
+        """The total seconds by which the clock was corrected in jumps, as opposed to gradually."""
         self.jumped_at = now.monotonic
         """When the clock started or was last stepped, in monotonic seconds."""
 
@@ -181,7 +189,7 @@ class CorrectedClock:
         return copysign(remaining, self._remaining) if remaining > 0.0 else 0.0
 
     def target(self, now: Instant) -> float:
-        """Return the time that the clock would show if the whole correction were applied at once."""
+        """Return the time that the clock would show if its pending gradual correction were already complete."""
         return self.read(now) + self.remaining_correction(now)
 
     def error_bound(self, now: Instant) -> float | None:
@@ -213,11 +221,12 @@ class CorrectedClock:
         self._in_use = True
 
     def adjust(self, measurement: Measurement, now: Instant) -> bool:
-        """Correct the clock with a measurement.
+        """Correct the clock with a new measurement of the board's time, and return whether it was used.
 
-        :returns: False if the measurement was ignored because the previous one is more precise and does not
-            contradict it.
-        :raises ValueError: the time is out of range.
+        The new measurement is ignored if the previous one is more precise and the two agree within their
+        error bounds.
+
+        :raises ValueError: the measured time is out of range.
         """
         difference = measurement.time + (now.monotonic - measurement.at) * self._speed - self.read(now)
         if not (isfinite(difference) and abs(measurement.time) <= SECONDS_MAX and measurement.error >= 0.0):
@@ -235,7 +244,10 @@ class CorrectedClock:
         return True
 
     def steer(self, seconds: float, now: Instant) -> None:
-        """Add ``seconds`` to the pending correction, which is then applied by slewing or stepping the clock."""
+        """Shift the clock by ``seconds``, in addition to any correction that is still pending.
+
+        The total is applied either gradually, by changing the clock's speed, or in one jump.
+        """
         self._heard_at = now.monotonic
         self._correct(self.remaining_correction(now) + seconds, now)
 

@@ -1,12 +1,12 @@
-"""Checks that a known order of writes is consistent with real time.
+"""Checks that a known order of writes is consistent with the times at which calls started and returned.
 
-The writes are numbered *steps*, possibly with gaps. Each call takes effect at some moment between its
-invocation and its return. A write takes effect at its step. Any other call takes effect after one step and
-before a later one, as far as these are known.
+Each write has a number, its *step*, that gives its position in the order. The numbers may have gaps. Every
+call takes effect at some moment between its invocation and its return. A write takes effect at its own step.
+Any other call takes effect between two steps, either of which may be unknown.
 
-The check walks up the steps and tracks the earliest possible moment of each: the latest invocation among the
-calls that cannot come after it. The order is possible if and only if no such moment is later than the return
-of a call that cannot come before it.
+The check visits the steps in ascending order. A step can't have happened before the latest invocation among
+the calls ordered at or before that step. The order is possible if and only if no call ordered at or after the
+step had already returned by then.
 """
 
 from collections import defaultdict
@@ -23,14 +23,15 @@ NEVER: Final = float("inf")
 
 @attrs.frozen
 class Effect:
-    """The position in the order at which a call took effect.
+    """A call's start and end times, and its position among the writes, which are numbered in order.
 
     :param what: a label for reports.
-    :param invoked: the time of the first attempt, on one monotonic clock.
-    :param returned: when the reply arrived, or :data:`NEVER`.
-    :param after: the last step before the call, or its own step if it is a write. None if unknown.
-    :param before: the first step after the call, or None if unknown.
-    :param writes: whether the call is the step ``after`` itself.
+    :param invoked: when the first attempt was sent. All times come from the same monotonic clock.
+    :param returned: when the reply arrived, or :data:`NEVER` if none did.
+    :param after: for a write, its own number. For another call, the number of the last write that precedes
+        it. None if unknown.
+    :param before: the number of the first write that follows the call, or None if unknown.
+    :param writes: whether the call is a write.
     """
 
     what: str
@@ -47,16 +48,16 @@ _KINDS: Final = {
     (True, False): Kind.FUTURE_READ,
     (True, True): Kind.REORDERED,
 }
-"""The kind of anomaly for two calls that violate real-time order.
+"""The kind of anomaly when call A is ordered before call B, although B returned before A was invoked.
 
-The key says whether each is a write: first the call that was invoked later, then the earlier call.
+The key is the pair (A is a write, B is a write).
 """
 
 
 def check_real_time(where: str, effects: Iterable[Effect]) -> list[Anomaly]:
     """Return an anomaly for each call that violates real-time order.
 
-    Such a call is ordered before another that had already returned when it was invoked.
+    Call A violates it if A is ordered before a call B, although B returned before A was invoked.
     """
     not_after: defaultdict[int, list[Effect]] = defaultdict(list)
     not_before: defaultdict[int, list[Effect]] = defaultdict(list)

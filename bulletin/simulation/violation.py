@@ -5,9 +5,9 @@ from typing import Final, Self
 
 _NAMED: Final = re.compile(r"([SL]\d+): (.*)", re.DOTALL)
 UNNAMED: Final = "invariant"
-"""The name reported for a failed assertion in the core itself."""
+"""The name of a violation caused by a failed ``assert`` whose message names no invariant."""
 CRASHED: Final = "crash"
-"""The name reported for any other exception in the code under test."""
+"""The name of a violation caused by an exception other than a failed ``assert`` in the code under test."""
 
 
 class Violation(AssertionError):

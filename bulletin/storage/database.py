@@ -45,7 +45,10 @@ They are write and read version 2 (WAL), no reserved bytes per page, and three c
 SQLite rejects other values with errors that look like those of a failing disk.
 """
 _WAL_BYTES_MAX: Final = 16 * MIB
-"""A checkpoint truncates the write-ahead log to this size, because startup reads the whole file, used or not."""
+"""The size to which SQLite truncates its write-ahead log file after a checkpoint.
+
+A larger file would slow down startup, which reads the whole file, including its unused part.
+"""
 _WRITER_CACHE_KIB: Final = 8192
 _READER_CACHE_KIB: Final = 2048
 
@@ -163,9 +166,10 @@ def open_reader(path: Path, files: Files) -> apsw.Connection:
 
 
 def check_structure(connection: apsw.Connection) -> None:
-    """Check the B-trees of the tables that are loaded at startup, where a missing row would go unnoticed.
+    """Run SQLite's ``quick_check`` on the tables that are loaded at startup.
 
-    The largest of them, ``operations``, is skipped: its rows are numbered, so a gap is detected anyway.
+    Without the check, a row lost through corruption would go unnoticed. The largest table, ``operations``, is
+    skipped: its rows are numbered consecutively, so loading it detects a missing row anyway.
 
     :raises RowDamaged: a table is damaged.
     """

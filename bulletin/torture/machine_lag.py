@@ -1,6 +1,7 @@
-"""Detects stalls of this machine by timing a short sleep and a small fsync in a loop.
+"""Detects stalls of the test machine by timing a short sleep and a small fsync in a loop.
 
-When these are slow, the machine explains why the cluster is slow, and client errors are excused.
+If the loop is slow, the machine itself is overloaded. Errors that clients see at that time are therefore not
+counted as failures of the cluster.
 """
 
 import os
@@ -11,20 +12,23 @@ from pathlib import Path
 from typing import Final
 
 BEAT_SECONDS: Final = 0.25
-"""The pause between two heartbeats."""
+"""How long the stall detector sleeps in each iteration of its timing loop."""
 
 LATE_SECONDS: Final = 1.0
-"""The heartbeat delay from which a stall excuses client errors. It is about one election timeout."""
+"""If the machine stalls for this long or more, client errors at that time are not counted as failures.
+
+The value is about one Raft election timeout.
+"""
 
 RECORDED_SECONDS: Final = 0.02
-"""The smallest heartbeat delay that is recorded."""
+"""The shortest stall of the machine that is recorded. Shorter delays are ignored as noise."""
 
 AFTERMATH_SECONDS: Final = 6.0
 """How long errors stay excused after a stall, given that each request may take 5 seconds."""
 
 
 class StallDetector(threading.Thread):
-    """A thread that measures how late its own heartbeats are.
+    """A thread that detects stalls of the machine by timing a loop of short sleeps and small fsyncs.
 
     :param path: a scratch file on the same disk as the cluster's data.
     :param clock: returns monotonic time in seconds.
@@ -34,11 +38,11 @@ class StallDetector(threading.Thread):
         super().__init__(name="pulse", daemon=True)
         self.stop = threading.Event()
         self.late: list[tuple[float, float]] = []
-        """The monotonic time spans in which a stall excuses errors."""
+        """The (start, end) monotonic times during which client errors are blamed on a stall of the machine."""
         self.delays: list[tuple[float, float, float]] = []
-        """The start, end and delay of each delayed heartbeat."""
+        """The start time, end time and excess seconds of each iteration of the timing loop that ran late."""
         self.slowest = 0.0
-        """The largest delay of a heartbeat, in seconds."""
+        """The longest stall of the machine so far, in seconds."""
         self._path = path
         self._clock = clock
 
@@ -52,7 +56,7 @@ class StallDetector(threading.Thread):
         self._path.unlink()
 
     def beat(self, began: float) -> float:
-        """Record a heartbeat that has just finished, and return the start time of the next one."""
+        """Record how late the latest iteration of the timing loop was, and return the current time."""
         now = self._clock()
         late = now - began - BEAT_SECONDS
         self.slowest = max(self.slowest, late)
@@ -63,5 +67,5 @@ class StallDetector(threading.Thread):
         return now
 
     def lost(self, begin: float, end: float) -> float:
-        """Return the seconds that the machine stalled between two times."""
+        """Return the total seconds of the machine's stalls that overlap the period from ``begin`` to ``end``."""
         return sum(late for began, ended, late in self.delays if began < end and begin < ended)

@@ -63,7 +63,7 @@ class Monitor(threading.Thread):
         self.peaks: dict[str, int] = {}
         """The peak resident bytes of each role."""
         self.compared = 0
-        """The number of times that two servers were seen at the same index."""
+        """How often two servers were seen at the same log index, which allowed comparing their data digests."""
         self.violations: list[str] = []
         self._digests: dict[float, tuple[str, str]] = {}
         self._leaders: dict[float, str] = {}
@@ -112,7 +112,10 @@ class Monitor(threading.Thread):
         return self.violations + check_memory_limits(self.peaks)
 
     def has_converged(self) -> bool:
-        """Return whether all servers have the same index and digest, and have written it all to their tables."""
+        """Return whether all servers report the same applied log index and the same hash of their data.
+
+        Each server must also have written all entries up to that index to its database.
+        """
         states = set()
         for server in self.board.servers:
             page = server.get("/metrics", 2.0)[1]

@@ -51,10 +51,11 @@ class RawClient:
         return reconnecting_socket(self.context, zmq.DEALER, self.endpoint)
 
     def call(self, operation: str, fields: Reply, timeout: float) -> Reply | None:
-        """Send a request and return the reply, or None after ``timeout`` seconds.
+        """Send a request and return the reply, or None if no reply arrives within ``timeout`` seconds.
 
-        If the request was retried, a temporary refusal (one with ``tente_em``) is marked as not definite,
-        since an earlier attempt may still take effect.
+        If the request had to be resent and the reply is a temporary refusal (it has ``tente_em``, "retry
+        in"), the reply's ``definitivo`` field is set to False. This marks the outcome as unknown, since an
+        earlier attempt may still take effect.
         """
         fields = {"id": secrets.token_hex(12), **fields, "timestamp": time.time(), "clock": 0}
         body = msgpack.packb({"opcao": operation, "dados": fields})

@@ -148,7 +148,7 @@ class OneShotCommandTests(CommandTestCase):
         self.assertEqual((len(self.screen.lines), self.screen.stderr_lines), (1, []))
         self.run_command("--exact", "publish", "GERAL", "oi", status=1)
 
-    def test_new_name_that_differs_only_in_case_needs_the_exact_option(self):
+    def test_new_user_name_that_differs_from_an_existing_one_only_in_case_needs_flag_exact(self):
         """The case may be deliberate, so the refusal names both the existing user and ``--exact``."""
         self.suggest_existing_names("maria")
         self.run_command("login", "Maria", status=1)
@@ -176,7 +176,7 @@ class OneShotCommandTests(CommandTestCase):
         (error_line,) = self.screen.stderr_lines
         self.assertIn("empty", error_line)
 
-    def test_history_prints_a_page_and_the_option_for_the_next_one(self):
+    def test_history_prints_one_page_and_the_before_or_since_flag_that_fetches_the_next_page(self):
         self.board.write("geral", "um", "dois", "tres")
         lines = self.run_command("history", "--limit", "2", "geral")
         self.assertEqual([line.rpartition(": ")[2] for line in lines], ["dois", "tres"])
@@ -186,7 +186,7 @@ class OneShotCommandTests(CommandTestCase):
         self.assertEqual(len(self.run_command("history", "--before", "3", "geral")), 2)
         self.assertEqual(self.screen.stderr_lines, [])
 
-    def test_reads_are_linearizable_unless_the_local_option_is_given(self):
+    def test_reads_are_linearizable_unless_flag_local_is_given(self):
         self.board.channels = ["geral"]
         self.run_command("history", "geral")
         self.run_command("history", "--local", "geral")
@@ -228,7 +228,7 @@ class OneShotCommandTests(CommandTestCase):
             self.assertEqual((json.loads(lines[0])["id"], json.loads(lines[0])["seq"]), (request_id, 1))
         self.assertEqual(len(self.board.posts[Stream(StreamKind.CHANNEL, "geral")]), 1)
 
-    def test_transient_refusal_of_a_retry_leaves_the_outcome_unknown(self):
+    def test_temporary_refusal_of_a_post_resent_with_flag_id_is_reported_as_an_unknown_outcome(self):
         """The first attempt may have succeeded. A user who is told otherwise would post twice."""
         request_id = "00000000000000ff:1"
         self.board.refusal = Refusal(Code.NO_SERVERS)

@@ -33,7 +33,7 @@ class StreamsTests(SynchronousTestCase):
         self.assertEqual(self.kinds([], [StreamRead("c", 0, 1, 1, shown=((1, "a"),))], []), ["lost write"])
         self.assertEqual(self.kinds([], [StreamRead("c", 0, 1, 1)], []), ["lost write"])
 
-    def test_post_stored_under_another_sequence_number_is_a_moved_write(self):
+    def test_post_stored_under_a_different_number_than_acknowledged_is_reported_as_a_moved_write(self):
         posts = [PostCall("c", "a", 0, 1, 2), PostCall("c", "b", 0, 1)]
         self.assertEqual(self.kinds(posts, [], stored("a", "b")), ["moved write"])
 
@@ -69,7 +69,7 @@ class StreamsTests(SynchronousTestCase):
         posts = [PostCall("c", "a", 0, 1, 1)]
         self.assertEqual(self.kinds(posts, [StreamRead("c", 2, 3, 0)], stored("a")), ["stale read"])
 
-    def test_read_of_an_older_page_is_not_stale(self):
+    def test_read_that_did_not_ask_for_the_newest_posts_is_not_reported_as_stale_for_missing_them(self):
         posts = [PostCall("c", "a", 0, 1, 1)]
         self.assertEqual(self.kinds(posts, [StreamRead("c", 2, 3, 0, newest=False)], stored("a")), [])
 
@@ -127,7 +127,7 @@ def apply_call(state, call):
 class CrossCheckTests(SynchronousTestCase):
     """The greedy check is exact on small random histories, both correct and incorrect."""
 
-    def test_checker_agrees_with_the_exhaustive_search(self):
+    def test_checker_gives_the_same_verdict_as_a_brute_force_linearizability_check_on_random_calls(self):
         rng = Random(7)
         verdicts = {True: 0, False: 0}
         for _ in range(4000):

@@ -53,7 +53,7 @@ class ExpositionTests(SynchronousTestCase):
 
 
 class RecentMaximumTests(SynchronousTestCase):
-    def test_peak_is_reported_for_one_to_two_minutes(self):
+    def test_recent_maximum_keeps_reporting_a_spike_for_one_to_two_minutes(self):
         for peak in (0, 1, 30, 59, 60, 61, 119):
             maximum = RecentMaximum()
             seen = {}

@@ -11,7 +11,7 @@ from tests.processes.changes import Operator
 class ChangingServersTests(SynchronousTestCase):
     timeout = 300
 
-    def test_replacing_the_leader_loses_and_duplicates_no_post(self) -> None:
+    def test_no_post_is_lost_or_duplicated_when_a_new_server_replaces_the_leader(self) -> None:
         folder = tempfile.TemporaryDirectory(prefix="bulletin-changes-")
         self.addCleanup(folder.cleanup)
         operator = Operator(Path(folder.name))

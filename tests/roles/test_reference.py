@@ -71,7 +71,7 @@ class ReferenceTests(SynchronousTestCase):
             self.successResultOf(stopping)
         self.assertEqual(self.reactor.getDelayedCalls(), [])
 
-    def test_rank_is_written_to_disk_before_the_reply_is_sent(self):
+    def test_rank_number_assigned_to_a_new_server_is_written_to_disk_before_the_reply_is_sent(self):
         written = []
         write = ReferenceStore.write
         self.patch(
@@ -114,7 +114,7 @@ class ReferenceTests(SynchronousTestCase):
         self.deliver((b"2", rank_request("b")))
         self.assertEqual(self.sent(), [(b"2", RankReply(2, None))])
 
-    def test_reference_sends_and_stores_the_bootstrap_document(self):
+    def test_initial_member_list_of_a_new_board_is_sent_to_the_servers_and_saved_to_disk(self):
         self.reactor.advance(2)
         for name in "abc":
             self.deliver((b"r", rank_request(name)))

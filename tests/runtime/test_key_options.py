@@ -51,7 +51,8 @@ class ServingOptionsTests(SynchronousTestCase):
         self.file = Path(self.mktemp()).absolute()
         create_key_file(self.file)
 
-    def test_keys_option_adds_an_encrypted_port_and_encrypted_only_option_removes_the_plain_port(self):
+    def test_flag_keys_adds_an_encrypted_port(self):
+        """Adding ``--encrypted-only`` removes the unencrypted port, and is an error without ``--keys``."""
         for module, name in ((broker, "clients"), (proxy, "subscribers")):
             for words, plain, encrypted in (
                 ([], 1, 0),

@@ -19,7 +19,7 @@ def failure(code, invoked=10.0, returned=12.0):
 
 
 class SpansTests(SynchronousTestCase):
-    def test_spans_report_whether_an_interval_overlaps_any_of_them(self):
+    def test_overlaps_is_true_only_if_the_interval_touches_one_of_the_time_spans(self):
         spans = Spans([(5.0, 6.0), (1.0, 3.0), (2.0, 2.5), (8.0, 9.0), (8.5, 12.0)])
         for begin, end, expected in (
             (0.0, 0.9, False),
@@ -34,13 +34,13 @@ class SpansTests(SynchronousTestCase):
             self.assertIs(spans.overlaps(begin, end), expected, (begin, end))
         self.assertFalse(Spans([]).overlaps(0.0, inf))
 
-    def test_overlapping_spans_count_once_in_the_total(self):
+    def test_total_duration_of_time_spans_counts_overlapping_time_only_once(self):
         self.assertEqual(Spans([(4.0, 6.0), (1.0, 3.0), (2.0, 3.5)]).seconds, 4.5)
         self.assertEqual(Spans([]).seconds, 0)
 
 
 class UnexcusedTests(SynchronousTestCase):
-    def test_error_during_a_fault_is_excused(self):
+    def test_client_error_during_an_injected_fault_is_not_a_violation(self):
         for code in ("sem_lider", "tempo_esgotado", "sobrecarregado", UNANSWERED):
             self.assertEqual(unexcused_errors([failure(code)], Spans([(11.0, 20.0)])), [])
             self.assertEqual(unexcused_errors([failure(code)], Spans([(5.0, 10.5)])), [])
@@ -65,10 +65,10 @@ class TooLateTests(SynchronousTestCase):
         self.assertTrue(self.late())
         self.assertTrue(self.late(delayed=[(0.0, 9.9), (15.6, 20.0)]))
 
-    def test_excused_error_must_still_arrive_in_time(self):
+    def test_late_reply_is_a_violation_during_a_fault_that_permits_errors_but_not_delays(self):
         self.assertTrue(self.late(excused=[(10.0, 16.0)]))
 
-    def test_late_reply_to_a_retrying_client_is_excused_during_a_fault_that_excuses_errors(self):
+    def test_late_reply_to_a_client_that_retries_is_no_violation_during_a_fault_that_permits_errors(self):
         self.assertFalse(self.late(repeats=True, excused=[(10.0, 16.0)]))
         self.assertTrue(self.late(repeats=True))
 
@@ -76,7 +76,7 @@ class TooLateTests(SynchronousTestCase):
         self.assertFalse(self.late(delayed=[(15.0, 20.0)]))
         self.assertFalse(self.late(repeats=True, delayed=[(15.0, 20.0)]))
 
-    def test_machine_stall_extends_the_deadline_by_its_length(self):
+    def test_reply_deadline_is_extended_by_the_time_that_the_test_machine_stalled(self):
         self.assertFalse(self.late(lost=0.6))
         self.assertTrue(self.late(lost=0.4))
 
@@ -138,14 +138,15 @@ class NamesTests(SynchronousTestCase):
     def test_consistent_names_pass(self):
         self.assertEqual(self.anomaly_kinds(["u0", "u1"]), [])
 
-    def test_unregistered_user_is_an_invented_write_unless_the_flood_fault_created_it(self):
+    def test_listed_user_whom_no_client_registered_is_reported_as_an_invented_write(self):
+        """The user that the message flood fault creates is exempt."""
         self.assertEqual(self.anomaly_kinds(["u0", "u1", USER]), [])
         self.assertEqual(self.anomaly_kinds(["u0", "u1", "mallory"]), [Kind.INVENTED_WRITE])
 
     def test_missing_acknowledged_name_is_a_lost_write(self):
         self.assertIn(Kind.LOST_WRITE, self.anomaly_kinds(["u0"]))
 
-    def test_outdated_listing_is_a_stale_read(self):
+    def test_user_list_that_lacks_an_already_registered_user_is_reported_as_a_stale_read(self):
         self.users.listings.append(Listing(("u0",), 7.0, 8.0))
         self.assertEqual(self.anomaly_kinds(["u0", "u1"]), [Kind.STALE_READ])
 
@@ -157,5 +158,5 @@ class NamesTests(SynchronousTestCase):
         self.users.registrations.append(Registration("u1", 3.0, 4.0, existing=False))
         self.assertIn(Kind.DUPLICATE, self.anomaly_kinds(["u0", "u1"]))
 
-    def test_listed_channel_is_an_invented_write_if_only_a_user_of_that_name_was_registered(self):
+    def test_channel_that_no_client_created_is_an_anomaly_even_if_a_user_has_the_same_name(self):
         self.assertEqual(self.anomaly_kinds(["u0", "u1"], ["u0"]), [Kind.INVENTED_WRITE])

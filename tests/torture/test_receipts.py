@@ -56,12 +56,12 @@ class ReceiptsTests(SynchronousTestCase):
             self.assertIn(expected, message)
             self.assertIn(f"the receipt of {forged.stream} {forged.seq} ({forged.id}) says", message)
 
-    def test_term_that_disagrees_with_the_deduplication_window_is_reported(self):
+    def test_receipt_is_a_violation_if_the_server_would_answer_a_retry_with_a_different_raft_term(self):
         forged = attrs.evolve(RECEIPTS[1], term=1)
         (message,) = self.wrong(disk_with(RECEIPTS), [forged])
         self.assertIn("says term 1 at index 5; server1 would answer a retry with seq 2, term 2", message)
 
-    def test_operation_evicted_too_early_from_the_deduplication_window_is_reported(self):
+    def test_server_that_forgets_a_recent_operation_needed_to_detect_retries_is_a_violation(self):
         disk = disk_with(RECEIPTS[:2])
         extra = disk_with(RECEIPTS)
         disk.posts = extra.posts
@@ -70,7 +70,8 @@ class ReceiptsTests(SynchronousTestCase):
         disk.has_evicted = True
         self.assertEqual(len(self.wrong(disk, RECEIPTS)), 1)
 
-    def test_wrong_term_outside_the_window_is_found_through_other_receipts(self):
+    def test_wrong_raft_term_in_a_receipt_too_old_for_the_server_to_confirm_is_detected(self):
+        """It is found by comparing receipts: terms must not decrease as the log index grows."""
         forged = attrs.evolve(RECEIPTS[0], term=9)
         disk = disk_with(RECEIPTS, window=2)
         self.assertEqual(self.wrong(disk, [forged, *RECEIPTS[1:]]), [])
@@ -80,6 +81,6 @@ class ReceiptsTests(SynchronousTestCase):
             "the receipt of geral 1 (i1) says term 9 at index 3; the receipt of geral 2 (i2) says term 2 at index 5",
         )
 
-    def test_two_terms_for_one_log_entry_are_reported(self):
+    def test_receipts_with_different_raft_terms_for_the_same_log_index_are_a_violation(self):
         other = attrs.evolve(RECEIPTS[2], index=5, term=3)
         self.assertEqual(len(check_term_order([RECEIPTS[1], other])), 1)

@@ -16,7 +16,7 @@ class RegistrarTests(SynchronousTestCase):
         self.caller = FakeCaller(*replies)
         return Registrar(self.record, self.caller, "n0", timeout=1.0)
 
-    def test_registration_is_recorded_unless_it_was_definitely_refused(self):
+    def test_attempt_to_register_a_name_is_recorded_unless_the_reply_says_it_had_no_effect(self):
         registrar = self.registrar(
             {"status": "sucesso", "existente": False},
             {"status": "sucesso", "existente": True},

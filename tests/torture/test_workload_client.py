@@ -50,7 +50,7 @@ class LateTests(SynchronousTestCase):
         )
         self.assertEqual(str(late[1]), "w0-3 returned sem_lider after 5.25 s")
 
-    def test_late_call_records_whether_its_client_retries(self):
+    def test_record_of_a_call_that_missed_its_deadline_says_whether_the_client_resends_requests(self):
         (late,) = self.late(1.5, (6.0, {"status": "sucesso"}))
         self.assertTrue(late.repeats)
         self.assertEqual(str(late), "w0-0 (retried) returned sucesso after 6.00 s")

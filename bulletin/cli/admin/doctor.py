@@ -35,7 +35,7 @@ CLOCK_ERROR_SECONDS_MAX: Final = 0.5
 """The tolerated clock error. The alert ``BulletinClockUncertain`` uses the same threshold."""
 
 _CODES_BY_SEVERITY: Final = ("wrong_key", "no_leader", "server_silent", "server_not_ready", "no_vote")
-"""The codes of the findings that are listed first, most severe first."""
+"""The sort order of the doctor's findings, most severe first. Findings with other codes follow these."""
 
 _NO_CONNECTION: Final = {
     "broker": N_(

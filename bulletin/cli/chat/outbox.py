@@ -42,7 +42,7 @@ class Outbox:
         self.entries: dict[str, OutboxEntry] = {}
         """The unacknowledged entries by request id, oldest first."""
         self.drained: Deferred[None] = succeed(None)
-        """Fires when the queue is empty, or when a script's request gets no answer."""
+        """Fires when sending stops: the queue is empty, or a non-interactive session has timed out."""
         self._board = board
         self._subscriptions = subscriptions
         self._renderer = board.renderer
@@ -51,7 +51,10 @@ class Outbox:
         self._session_id, _, _ = board.link.caller.next_id().partition(":")  # unique to this session
         self._is_started = False
         self._confirmed_channel: str | None = None
-        """A channel name that was refused as too similar. Repeating the command creates it anyway."""
+        """The last channel name that was refused for resembling an existing one.
+
+        If the user asks for this name again, the channel is created despite the resemblance.
+        """
         self._reported_save_error = False
         """Whether the user has been told that the entries can't be saved."""
 
@@ -84,7 +87,7 @@ class Outbox:
         self._renderer.report_unsent(text, template, join=self._renderer.usage("join"))
 
     def adopt_unsent(self) -> None:
-        """Add the entries that earlier sessions left unsent to the queue."""
+        """Take over the messages that earlier chat sessions saved but did not send, and queue them."""
         try:
             entries, unreadable = self._state.adopt_outboxes(self._session_id)
         except OSError as error:
@@ -106,7 +109,11 @@ class Outbox:
             self._renderer.error(template, path=str(path))
 
     async def drop_stale(self) -> None:
-        """Drop and report the entries that were written for an earlier board at this address."""
+        """Drop the queued messages that were meant for a board that has since been reset, and tell the user.
+
+        Each message records a post that the client had read. If the board lacks that post, it is not the same
+        board.
+        """
         for landmark in {entry.landmark for entry in self.entries.values()} - {None}:
             if landmark is not None and not await self._subscriptions.has_landmark(landmark):
                 entries = [entry for entry in self.entries.values() if entry.landmark == landmark]
@@ -171,7 +178,7 @@ class Outbox:
             self.drained = self._board.start(self._send_all())
 
     async def _send_all(self) -> None:
-        """Send the entries in order, and show each post before sending the next."""
+        """Send the queued requests in order. Each new post is displayed before the next request is sent."""
         while self.entries and not self._board.has_timed_out:
             entry = next(iter(self.entries.values()))
             outcome: Reply | Refused
@@ -209,7 +216,11 @@ class Outbox:
             self.announce_channel()
 
     async def _on_posted(self, stream: Stream, seq: int) -> None:
-        """Show an acknowledged post. If its stream is followed, wait for the subscription to show it."""
+        """Display the user's own post after the board has acknowledged it.
+
+        If the session subscribes to the post's channel or inbox, wait for the subscription to display the
+        post. Otherwise fetch it from the board.
+        """
         post = None
         if self._subscriptions.is_following(stream):
             shown = self._board.start(self._subscriptions.until_shown(stream, seq))

@@ -26,7 +26,10 @@ from bulletin.runtime.escape import escape_controls
 
 LINES_MAX: Final = 20
 CHARACTERS_MAX: Final = 1500
-"""A terminal shows at most this many lines and characters of a text; the rest is available on request."""
+"""At a terminal, a post is truncated to ``LINES_MAX`` lines and ``CHARACTERS_MAX`` characters.
+
+The user can still ask for the full text.
+"""
 
 SUMMARY_WIDTH_MAX: Final = 60
 

@@ -365,10 +365,10 @@ def _reject_ambiguous_edit(session: Session, text: str) -> None:
 
 
 async def _target_post(session: Session, seq: int | None, partner: str) -> tuple[Stream, int]:
-    """Return the stream and number of the post to edit or delete.
+    """Return the stream (channel or inbox) and the number of the post to edit or delete.
 
-    ``seq`` is a number in the inbox of ``partner`` or, without a partner, in the current channel. If neither
-    is given, the user's last message in any stream is chosen.
+    With ``partner``, this is post ``seq`` in that user's inbox. With only ``seq``, it is that post in the
+    current channel. With neither, it is the user's last message, wherever it was posted.
     """
     if partner:
         if seq is None:

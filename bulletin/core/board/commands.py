@@ -63,7 +63,11 @@ class Payload:
     __slots__ = ()
 
     def pack(self) -> bytes:
-        """Encode the payload. Trailing defaults are omitted, so that older versions without those fields can decode it."""
+        """Encode the payload as a MessagePack array.
+
+        Fields at the end that have their default value are omitted, so that older versions, which lack those
+        fields, can still decode the payload.
+        """
         fields = attrs.fields(type(self))  # type: ignore[arg-type]
         values = [getattr(self, field.name) for field in fields]
         while values and values[-1] == fields[len(values) - 1].default:
@@ -108,10 +112,11 @@ class PostEdit(Payload):
     """The payload of a command that edits or deletes a post.
 
     :param inbox: whether the post is a private message.
-    :param author: the post's author, as read by the proposing server; it never changes. Empty if the author
-        was a webhook with the same name as the command's user.
-    :param has_secret: whether the request had the post's secret and the secret had not expired, as checked
-        by the proposing server.
+    :param author: the post's author, looked up in advance by the server that proposed the command. This is
+        safe because an author never changes. It is empty if a webhook wrote the post under the requesting
+        user's name, so that the user is not mistaken for the author.
+    :param has_secret: whether the proposing server found a valid, unexpired secret for this post in the
+        request. The secret lets a sender edit a post for a limited time.
     """
 
     inbox: bool
@@ -122,10 +127,12 @@ class PostEdit(Payload):
 
 @value
 class PostExtras(Payload):
-    """The payload of a post that is a reply, or has a secret or attachments.
+    """The optional data of a post: the post it replies to, a secret for editing it, and attachments.
 
-    :param reply: the parent post's ``seq`` in a channel, or its ``clock`` in a private conversation; or 0.
-    :param secret: the hash of the secret that lets the sender edit the post for a while, or empty.
+    :param reply: identifies the post that this one replies to: by its sequence number in a channel, or by its
+        Lamport clock in a private conversation. It is 0 if this post is not a reply.
+    :param secret: the hash of the secret that lets the sender edit the post for a while; empty if there is
+        none.
     :param files: the id, name, media type, width and height of each attachment.
     """
 
@@ -195,14 +202,17 @@ class SettingChange(Payload):
 FORMAT_PLAIN: Final = 1
 FORMAT_WITH_PAYLOAD: Final = 2
 FORMAT_WITH_REVISION: Final = 3
-"""The command formats: without a payload, with a payload, and with a payload and a revision."""
+"""The format numbers of an encoded command. Format 2 adds a payload, and format 3 also a ``REVISION``."""
 
 REVISION: Final = 1
-"""The latest revision of the rules. Each command is applied under its own revision, so old entries keep their results.
+"""The current version of the rules by which commands are applied.
 
-In revision 1, a new upload evicts idle ones, emojis that differ only in U+FE0F are one reaction, and muting
-and archiving restrict topics and titles. The revision is not part of a command's content hash, so a request
-that is retried after an upgrade gets its original answer.
+Each command records its revision and is applied under those rules, so replaying an old log entry gives the
+same result as before. Revision 1 changed three rules: a new upload evicts idle uploads, emojis that differ
+only in U+FE0F count as one reaction, and muting and archiving also restrict changes to topics and titles.
+
+The hash by which a retry is recognised excludes the revision, so a request that is retried after an upgrade
+still gets its original answer.
 """
 
 SALT_BYTES: Final = 16
@@ -246,7 +256,7 @@ class AuthMethod(IntEnum):
     ADMINISTRATOR = 2
     """Authenticated by access to a server's data directory. The user name may be empty."""
     INVALID_TOKEN = 3
-    """The token has expired or was revoked.
+    """The request's token has expired or was revoked.
 
     The command will be refused, but still goes into the log, because an earlier attempt may have been
     applied.
@@ -258,7 +268,7 @@ class AuthMethod(IntEnum):
 class OperationId(NamedTuple):
     """The idempotency key of an operation: a retry with the same key takes effect only once.
 
-    :param user: the user named in the request; always empty in the broker's scope.
+    :param user: the user named in the request. It is empty if a broker assigned the id (``IdScope.BROKER``).
     """
 
     scope: IdScope
@@ -307,7 +317,7 @@ class Command:
 
 
 _COMMON_FIELDS: Final = 12
-"""The base for a command's field count: a command in format N has ``_COMMON_FIELDS + N`` fields."""
+"""Gives the length of an encoded command: in format N, the array has ``_COMMON_FIELDS + N`` elements."""
 
 _KINDS: Final = {int(kind): kind for kind in CommandKind}
 _SCOPES: Final = {int(scope): scope for scope in IdScope}
@@ -360,9 +370,9 @@ def decode(data: bytes) -> Command:
 
 
 def decode_payload(command: Command) -> Payload | None:
-    """Decode a command's payload, or return None if it has none and needs none.
+    """Decode a command's payload. Return None if the payload is empty and optional for this kind of command.
 
-    :raises ValueError: a required payload is missing, or this version doesn't know it.
+    :raises ValueError: a required payload is missing, or this version of the server can't decode it.
     """
     kind = command.kind
     if not command.payload and (kind <= CommandKind.SEND or kind is CommandKind.CANCEL_UPLOAD):

@@ -77,10 +77,17 @@ WEBHOOKS_MAX: Final = 100
 """Maximum number of webhooks per channel."""
 
 UPLOAD_IDLE_SECONDS: Final = 30.0
-"""Idle time after which an unfinished upload can be evicted. Changing it needs a new ``REVISION``."""
+"""How long an unfinished upload must be idle before it may be deleted to make room for a new one.
+
+Changing this value requires incrementing ``commands.REVISION``, because old log entries must keep their
+results when they are replayed.
+"""
 
 DRAFT_IDLE_SECONDS: Final = 600.0
-"""Idle time after which a complete but unattached file can be evicted. Its sender may still be typing."""
+"""How long a fully uploaded file that no post uses is kept before a new upload may evict it.
+
+This is long because the uploader may still be typing the post that will attach the file.
+"""
 
 _CHANNEL_SETTINGS: Final = (TOPIC, PRIVATE, ROLE, MUTED, KEEP_DAYS, KEEP_POSTS, TITLE, ARCHIVED, WEBHOOK)
 _UNAUDITED_SETTINGS: Final = (READ_MARKER, TOKEN)
@@ -89,7 +96,11 @@ _REDACTED_SETTINGS: Final = (INVITE, PASSWORD, TOPIC)
 
 
 class Actor(NamedTuple):
-    """The user behind a command and their authentication method, with the command's time, clock and revision."""
+    """The user who issued a command, how that user was authenticated, and the command's context.
+
+    :param clock: the command's Lamport clock.
+    :param revision: the version of the rules under which the command is applied.
+    """
 
     user: str
     auth: AuthMethod
@@ -99,7 +110,7 @@ class Actor(NamedTuple):
 
     @property
     def owner(self) -> str:
-        """The name under which the actor's files are stored: empty for all unauthenticated users."""
+        """The owner recorded for this user's uploads: the user name, or "" if the user is unauthenticated."""
         return "" if self.auth is AuthMethod.UNAUTHENTICATED else self.user
 
 
@@ -354,10 +365,10 @@ class CommandHandlers:
         return self._streams.by_name[name]
 
     def _choose_evictions(self, actor: Actor, shortfall: int) -> list[str]:
-        """Choose which of the actor's idle uploads to evict in order to free ``shortfall`` bytes.
+        """Return the ids of the user's idle uploads that should be deleted to free ``shortfall`` bytes.
 
-        Unfinished uploads go first, then the longest idle. The result is empty if all of them together are
-        too small.
+        Unfinished uploads are chosen before complete ones, and within each group the longest idle first. The
+        list is empty if deleting all idle uploads would not free enough.
         """
         idle = []
         for id_ in self._settings.files.evictable.get(actor.owner, ()):

@@ -36,7 +36,10 @@ import attrs
 _HEAD: Final = Struct(">IIIQQ")
 HEAD_BYTES: Final = _HEAD.size
 _STATE: Final = Struct(">QQB")
-"""Layout of a state record: the index and term that the file continues from, and flags. The vote follows."""
+"""The fixed part of the record that stores the Raft term and vote. The vote's bytes follow it.
+
+Its fields are the index and the term of the log entry that precedes the file's entries, and flags.
+"""
 _RESET_FLAG: Final = 1
 """State flag: the log restarts with this file, and earlier files are obsolete."""
 _LOST_FLAG: Final = 2
@@ -86,10 +89,10 @@ class LogFiles(Protocol):
 
 @attrs.frozen
 class _Segment:
-    """One file of the journal.
+    """One file of the write-ahead log.
 
     :param start: the total bytes of the records in all earlier files.
-    :param after: the index of the entry that the file continues from.
+    :param after: the index of the log entry that precedes this file's first entry.
     """
 
     number: int
@@ -156,17 +159,27 @@ class Journal:
         self._end = 0
         """The total bytes of the records in all files."""
         self._terms, self._offsets, self._sizes = array("Q"), array("Q"), array("I")
-        """Term, offset and size of each entry's record. Element 0 stands for the entry before :attr:`first`."""
+        """Parallel arrays with the term, offset and size of each log entry.
+
+        Element 0 describes the entry just before the oldest one in the log, so element 1 is :attr:`first`.
+        """
         self._recent: deque[tuple[int, bytes]] = deque(maxlen=4)
-        """The latest records with their offsets. They are sent and applied right away, so this saves reading them."""
+        """A cache of the last few records written, as (offset, record) pairs.
+
+        New records are replicated and applied right away, and the cache avoids reading them back from disk.
+        """
         self._is_dirty = False
         self._sync_callbacks: list[Callable[[], object]] = []
         self.dispatch: Callable[..., object] = lambda function, *arguments: function(*arguments)
-        """Runs the completion callback of an fsync. The server replaces this to treat the callback as an event."""
-        self._watermark_files: list[int] = []
-        """Numbers of the files whose watermark is rewritten after the next fsync.
+        """The function through which an fsync's completion callback is called; by default a direct call.
 
-        A file is removed from this list once its watermark points into a later file.
+        The server substitutes its own dispatcher, so that a completed fsync is handled like its other inputs.
+        """
+        self._watermark_files: list[int] = []
+        """Numbers of the files whose watermark must be updated after the next fsync.
+
+        A watermark is the record at the start of a file that says how far the log is synced. A file leaves
+        this list once that position is in a later file.
         """
         self._is_closed = False
         try:
@@ -217,7 +230,12 @@ class Journal:
         return offset
 
     def _continues_log(self, state: bytes) -> bool:
-        """Return whether a file that starts with this state record continues the entries loaded so far."""
+        """Return whether the next file fits onto the entries loaded so far, with no gap or term mismatch.
+
+        If the file starts the log anew, the entries loaded so far are dropped and the result is True.
+
+        :param state: the record at the start of the file that names the preceding entry.
+        """
         after, term, flags = _STATE.unpack_from(state, HEAD_BYTES)
         # If it continues from an entry that is gone, the power failed while the earlier files were being
         # deleted.
@@ -228,7 +246,10 @@ class Journal:
         return bool(self.first <= after + 1 <= self.last + 1 and self.term_of(after) == term)
 
     def _read_watermark(self) -> _Watermark:
-        """Return the highest readable watermark of a damaged log."""
+        """Return the furthest position up to which a damaged log is known to have been synced.
+
+        Each file records such a position, its watermark. Unreadable watermarks are skipped.
+        """
         highest = _Watermark()
         for number in self.files.numbers():
             with suppress(JournalDamaged):  # another file may have a readable one
@@ -237,7 +258,10 @@ class Journal:
         return highest
 
     def _recover(self, *, is_appendable: bool) -> None:
-        """Delete torn and obsolete files, and sync the rest, because the server will acknowledge their entries."""
+        """Prepare the log for use after loading: delete half-written and obsolete files, and fsync the others.
+
+        The fsync is needed because the server will tell the leader that the loaded entries are durable.
+        """
         self._remove_unused()
         if not is_appendable:
             self._start_file(self.last)
@@ -298,7 +322,7 @@ class Journal:
     # Writing
 
     def append(self, record: bytes) -> None:
-        """Append an entry, replacing all entries from its index on."""
+        """Append an entry. Existing entries with the same or a higher index are discarded."""
         _, _, _, index, _ = _HEAD.unpack_from(record)
         assert self.first <= index <= self.last + 1, "an entry is missing"
         self._write(record, index - 1)
@@ -327,9 +351,12 @@ class Journal:
         self._remove(old)
 
     def trim(self, index: int, erased: int = 0) -> None:
-        """Delete the files that have no entry after ``index``, once the remaining files are synced.
+        """Compact the log by deleting the files that contain only entries up to ``index``.
 
-        :param erased: an entry that must leave the disk soon. Later entries go into a new file.
+        The files are deleted only after the remaining ones have been synced.
+
+        :param erased: the index of an entry whose content must be removed from the disk soon. If it is in the
+            current file, a new file is started, so that a later call can delete the current one.
         """
         # Each file is preallocated, so a log that can't be trimmed must not get a new file for every deleted
         # post.
@@ -403,7 +430,10 @@ class Journal:
         self._sync_callbacks.append(callback)
 
     def sync(self) -> None:
-        """Start an fsync if any callbacks wait for one. Callbacks added during an fsync wait for the next one."""
+        """Start an fsync if any :meth:`when_synced` callbacks are waiting.
+
+        A callback that is registered while an fsync is running has to wait for the next fsync.
+        """
         while self._sync_callbacks and not self.is_syncing:
             callbacks, self._sync_callbacks = self._sync_callbacks, []
             if self._is_dirty:
@@ -449,7 +479,11 @@ class Journal:
 
 
 def _watermark_in(content: bytes) -> _Watermark | None:
-    """Return a file's watermark, or None if its first sector is missing or the file is of format 8."""
+    """Parse a file's watermark: its first record, which says how far the log is synced.
+
+    Return None if the file's first sector was lost, or if the file has the old format 8, which has no
+    watermark.
+    """
     record = _record_at(content, 0)
     if record is None or verify_record(record) != (0, 0):
         return None
@@ -457,9 +491,9 @@ def _watermark_in(content: bytes) -> _Watermark | None:
 
 
 def _record_at(content: bytes, offset: int) -> bytes | None:
-    """Return the record at ``offset``, or None if one of its sectors is missing.
+    """Return the record at ``offset``, or None if it is absent or was only partly written (a torn write).
 
-    :raises JournalDamaged: the record was written completely, and has changed since.
+    :raises JournalDamaged: the record was written completely, but its checksum is wrong.
     """
     if len(content) < offset + HEAD_BYTES:
         return None

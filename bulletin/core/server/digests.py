@@ -31,9 +31,10 @@ class Digests:
             del self._digests[min(self._digests)]
 
     def find_mismatch(self, membership: Membership) -> tuple[int, bool] | None:
-        """Find an entry at which a peer's digest differs from this server's.
+        """Find a log index at which a peer's digest (a hash of its data) differs from this server's.
 
-        :returns: the entry's index and whether a majority agrees on the other digest, or None if all match.
+        :returns: None if no digest differs. Otherwise the index, and whether a majority of the servers share
+            one digest that differs from this server's.
         """
         voters = {member.id for member in membership.voters or membership.members}
         mismatch = None

@@ -10,9 +10,10 @@ from bulletin.core.server.notices import Notices
 
 
 class DiskSpace:
-    """The latest measurement of the server's disk.
+    """The latest measurement of the server's disk space.
 
-    :param free_min: the free bytes below which the disk counts as full. It stays full until twice as much is free.
+    :param free_min: the disk counts as full when fewer bytes than this are free. It then keeps counting as
+        full until ``2 * free_min`` bytes are free.
     """
 
     def __init__(self, free_min: int, notices: Notices) -> None:
@@ -36,7 +37,10 @@ class DiskSpace:
                 self._notices.add("The disk has enough free space again.")
 
     def room_for_snapshot(self) -> float:
-        """Return how many bytes a received snapshot may take, leaving enough space for a restart."""
+        """Return the maximum size in bytes of a snapshot that this server can accept from the leader.
+
+        This is the free disk space, minus a reserve that the server needs in order to restart.
+        """
         return inf if self.free is None else self.free - self._free_min // 4
 
     @property

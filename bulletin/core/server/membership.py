@@ -117,9 +117,9 @@ RESPONSE_TIMEOUT_SECONDS: Final = 2.0
 """A server counts as unresponsive if it doesn't answer the leader for this long."""
 
 SNAPSHOT_RESPONSE_TIMEOUT_SECONDS: Final = 10.0
-"""How long a server without data may be silent before it counts as unresponsive.
+"""The time without an answer after which a server that has no data yet counts as unresponsive.
 
-This is longer than for other servers, because it can't answer while it installs a snapshot.
+It is longer than ``RESPONSE_TIMEOUT_SECONDS``, because a server can't answer while it installs a snapshot.
 """
 
 MESSAGE_DELAY_MAX_SECONDS: Final = 0.5
@@ -170,7 +170,10 @@ class MembershipManager:
             self._log.change_membership(desired)
 
     def expire_forwarded(self, due: float = inf) -> None:
-        """Fail the forwarded requests whose deadline is ``due`` or earlier."""
+        """Give up on the requests forwarded to the leader whose deadline is at or before the time ``due``.
+
+        Their callbacks receive None. By default, all forwarded requests are given up.
+        """
         for number in [number for number, (deadline, _) in self._forwarded.items() if deadline <= due]:
             self._forwarded.pop(number)[1](None)
 
@@ -261,10 +264,11 @@ class MembershipManager:
         return ServerList(tuple(rows))
 
     def _track_request(self, member: bytes, *, votes: bool, now: Instant) -> float:
-        """Record a request for a vote change, and return for how many seconds it has been repeated.
+        """Record a request to promote or demote a server, and return the seconds since it was first made.
 
-        The caller counts a server as alive only if it has answered within that time. Counting one that has
-        just died could cost the board its quorum.
+        The administrator repeats the request until it is done. When checking the quorum, the caller counts
+        only servers that have answered since the first request. Counting a server that has just died could
+        leave the board without a quorum.
         """
         change = member, votes
         if change != self._change or now.monotonic - self._last_requested_at >= RESPONSE_TIMEOUT_SECONDS:

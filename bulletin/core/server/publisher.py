@@ -33,7 +33,10 @@ FOLLOWER_HEAD_RETENTION_SECONDS: Final = 60.0
 """How long a follower remembers a stream's new last ``seq``, so that it can publish it if it becomes the leader. A failover takes less, even with an etcd cluster whose members are far apart."""
 
 HEADS_MAX: Final = 16_384
-"""The maximum number of changed streams that are tracked. The least recently changed ones are evicted first."""
+"""The maximum number of channels and inboxes whose latest post number is remembered for publishing.
+
+Beyond that, the one that has gone longest without a new post is forgotten.
+"""
 
 
 class Publisher:
@@ -114,7 +117,11 @@ class Publisher:
             self._queue.extend(write_heads(heads, self._lamport.tick(), now.wall))
 
     def drain(self) -> list[Frames]:
-        """Return and clear the queued publications. Their number is bounded by a reactor turn's replies and :data:`HEADS_MAX`."""
+        """Return the queued publications, and empty the queue.
+
+        The queue is bounded: it holds only the publications for one reactor turn's replies, and the latest
+        post numbers of at most :data:`HEADS_MAX` streams.
+        """
         if not self._queue:
             return []
         publications, self._queue = self._queue, []

@@ -174,9 +174,16 @@ class ServerCore:
         )
         self._status: Final = ServerStatus(self._context, self.bootstrap, self.clock_sync)
         self.replica: Replica | None = None
-        """This server's data, or None before the board is bootstrapped and while a snapshot is being installed."""
+        """This server's copy of the board.
+
+        It is None until the board has been bootstrapped, and also while a snapshot is being installed.
+        """
         self._last_replica: Replica | None = None
-        """The most recent replica, whose log state is still reported to the reference while a snapshot is being installed."""
+        """The last value of ``replica`` other than None.
+
+        While a snapshot is being installed, ``replica`` is None, and the log state that the server reports to
+        the reference service comes from here.
+        """
         if opened.board is not None:
             self._open_replica(opened)
 
@@ -293,7 +300,7 @@ class ServerCore:
     # Inputs from administrators
 
     def administer(self, question: Question, done: Callable[[Answer], object]) -> None:
-        """Ask the leader to list the members or to change a vote."""
+        """Ask the leader to list the members, or to promote or demote a server. ``done`` gets the answer."""
         self._dispatch(self._on_membership_question, question, done)
 
     def _on_membership_question(self, question: Question, done: Callable[[Answer], object]) -> None:
@@ -337,7 +344,10 @@ class ServerCore:
             self._cancel_turn = self._call_soon(self.turn)
 
     def _on_process_paused(self, seconds: float) -> None:
-        """Start a new session, because the brokers have reassigned this server's requests during the pause."""
+        """Handle a long pause of this process: warn the operator, and start a new session with the brokers.
+
+        The old session is obsolete, because the brokers gave its requests to other servers during the pause.
+        """
         self.brokers.renew_session()
         self.notices.add_rate_limited(
             "stood still",
@@ -495,7 +505,10 @@ class ServerCore:
             self.notices.add(f"This server joins the board that was created by {names}.")
 
     def _install_snapshot(self) -> None:
-        """Replace the replica with the received snapshot. The server ignores its peers until that is done."""
+        """Replace this server's data with the snapshot that it has received.
+
+        Messages from other servers are ignored until the installation is complete.
+        """
         replica = self.replica
         assert replica is not None
         self.replica = self.router.replica = None

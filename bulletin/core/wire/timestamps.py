@@ -51,10 +51,10 @@ def _parse_iso(text: str) -> float | None:
 
 
 def parse_first_timestamp(*values: object) -> tuple[float | None, int | float | str | None]:
-    """Parse the first of the values that is a valid timestamp.
+    """Find the first valid timestamp among ``values``, and return the pair ``(seconds, original)``.
 
-    :returns: the seconds since the epoch, and the original value unless it already was a float of seconds.
-        Both are None if no value is valid.
+    ``seconds`` counts from the epoch. ``original`` is the value as it was given, or None if that was already
+    a float of seconds. If no value is valid, the result is ``(None, None)``.
     """
     for value in values:
         if value is None:

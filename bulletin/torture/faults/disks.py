@@ -34,7 +34,10 @@ FSYNC_IN_FLIGHT_SECONDS: Final = 0.3
 
 
 class _LibraryFault(Fault):
-    """A disk fault injected by the preloaded library, which reads its mode from a control file."""
+    """A disk fault injected by a library that is loaded into the server with ``LD_PRELOAD``.
+
+    The fault is switched on by writing ``mode`` to a control file that the library reads.
+    """
 
     mode: str
 
@@ -90,7 +93,10 @@ class SyncFails(_LibraryFault):
         super().end()
 
     def has_recovered(self) -> bool:
-        """Return whether the servers are ready again, and report those that survived a failed fsync."""
+        """Return whether the servers are ready again.
+
+        If so, record a violation for each server that kept running after a failed fsync instead of exiting.
+        """
         if not super().has_recovered():
             return False
         for server in self.claims:
@@ -101,10 +107,10 @@ class SyncFails(_LibraryFault):
 
 
 class Full(Fault):
-    """Fills a server's disk. The server exits, and its next start waits for free space.
+    """Fills a server's disk. The server should exit, and wait for free space when it starts again.
 
-    If possible, the server's private file system is filled; otherwise, the preloaded library fails its
-    writes. A server that needs no new space in the meantime may not notice.
+    If the server has its own file system, that is really filled. Otherwise an ``LD_PRELOAD`` library makes
+    its writes fail with ENOSPC. A server that needs no new space during the fault may not notice it.
     """
 
     kind = "full"
@@ -161,10 +167,11 @@ class Full(Fault):
 
 
 class FullMajority(Full):
-    """Fills the disks of a majority of servers, so that everything but local reads must be refused.
+    """Fills the disks of a majority of servers. The board must then refuse everything except local reads.
 
-    This always uses the preloaded library. On a file system that is really full, a server could keep using
-    the free space inside its files for minutes, and refuse nothing.
+    The full disks are always simulated, by an ``LD_PRELOAD`` library that makes writes fail. On a file system
+    that is really full, a server could keep using the free space inside its files for minutes, and refuse
+    nothing.
     """
 
     kind = "full-majority"
@@ -191,7 +198,7 @@ class FullMajority(Full):
         return majority_of(context, rng) if len(free) == len(context.board.roles) else None
 
     def begin(self) -> None:
-        """Fill the disks, and check the board's answers."""
+        """Fill the disks, and check that the board refuses a write but still serves a local read."""
         super().begin()
         with Probe(self.context) as probe:
             code = probe.write()

@@ -21,16 +21,19 @@ COOLDOWN_SECONDS: Final = 3.0
 
 
 def healthy_members(context: FaultContext, free: list[RoleProcess]) -> list[EtcdMember]:
-    """Return all etcd members if all are healthy, or else an empty list.
+    """Return the etcd members if all of them are ready and free of faults, and otherwise an empty list.
 
-    With one member already unhealthy, another fault could cost etcd its quorum.
+    If one member is already unhealthy, injecting another fault could cost etcd its quorum.
     """
     members = [each for each in context.board.log_members if isinstance(each, EtcdMember)]
     return members if all(each in free and each.get("/readyz")[0] == READY for each in members) else []
 
 
 class _MemberFault(Fault):
-    """A fault of one etcd member. It claims all members, so that no other fault breaks a second one."""
+    """A fault that breaks one etcd member.
+
+    It reserves all members while it lasts, which prevents other faults from breaking a second member.
+    """
 
     etcd = True
     servers_min = 1

@@ -34,7 +34,7 @@ def has_operation(window, id_, user="ana"):
 
 
 class DedupWindowTests(SynchronousTestCase):
-    def test_window_returns_the_original_answer(self):
+    def test_lookup_of_a_recorded_operation_returns_its_original_answer(self):
         refused = evolve(ANSWER, code="canal_inexistente", field="canal", seq=0, chain=b"")
         existing = evolve(ANSWER, existing=True, seq=0, chain=b"", clock=2**53)
         for answer in (ANSWER, refused, existing):
@@ -56,7 +56,7 @@ class DedupWindowTests(SynchronousTestCase):
         self.assertTrue(all(has_operation(window, id_) for id_ in ("q", "r", "s")))
         self.assertEqual((len(window), window.ordinal), (3, 4))
 
-    def test_eviction_reports_the_session_of_the_evicted_operation(self):
+    def test_adding_to_a_full_dedup_window_returns_the_client_session_of_the_evicted_operation(self):
         window = DedupWindow(1, 0, ())
         self.assertIsNone(add_operation(window, "a:1"))
         self.assertEqual(add_operation(window, "p", user="bia"), SessionId("ana", "a", 1))
@@ -79,7 +79,7 @@ class DedupWindowTests(SynchronousTestCase):
                 last = blocks[block.number] = block
         return [blocks[number] for number in sorted(blocks)]
 
-    def test_blocks_do_not_depend_on_the_batch_size(self):
+    def test_operations_pack_into_the_same_blocks_however_many_are_packed_at_a_time(self):
         for ordinal in (1, 31, 32, 33, 100):
             for batch_size in (1, 32, 100):
                 self.assertEqual(
@@ -87,7 +87,7 @@ class DedupWindowTests(SynchronousTestCase):
                 )
         self.assertEqual([operation_count(block) for block in self.blocks(70)], [32, 32, 6])
 
-    def test_restored_window_matches_the_original(self):
+    def test_dedup_window_restored_from_stored_blocks_has_the_same_operations_and_eviction_order(self):
         for size in (3, 32, 40):
             original = DedupWindow(size, 0, ())
             for ordinal in range(110):
@@ -106,7 +106,7 @@ class DedupWindowTests(SynchronousTestCase):
                     [session.number for session in evicted if session], list(range(first, ordinal + 1))
                 )
 
-    def test_restored_window_keeps_only_the_latest_use_of_a_reused_id(self):
+    def test_dedup_window_restored_from_storage_keeps_only_the_latest_operation_with_a_reused_id(self):
         """The oldest block still holds the id's first use, which must be neither found nor evicted again."""
         original = DedupWindow(3, 0, ())
         last, rows = None, []
@@ -123,7 +123,7 @@ class DedupWindowTests(SynchronousTestCase):
             add_operation(window, "v")
             self.assertFalse(has_operation(window, "p"))
 
-    def test_inconsistent_blocks_are_rejected(self):
+    def test_restoring_from_missing_or_malformed_blocks_of_operations_raises_value_error(self):
         blocks = self.blocks(70)
         DedupWindow(40, 70, blocks[:1] + blocks[1:])
         last = blocks[-1]
@@ -145,7 +145,7 @@ class DedupWindowTests(SynchronousTestCase):
         for ordinal in (69, 71):
             self.assertRaises(ValueError, DedupWindow, 60, ordinal, blocks)
 
-    def test_packing_rejects_non_consecutive_ordinals(self):
+    def test_packing_operations_that_are_not_numbered_consecutively_fails_an_assertion(self):
         (last,) = pack_operations(None, self.rows(1, 4))
         for first in (3, 4, 6):
             self.assertRaises(AssertionError, pack_operations, last, self.rows(first, first + 1))

@@ -17,7 +17,7 @@ from tests.core.board.command_builders import content_of, create, key_of, publis
 
 
 class SessionIdTests(SynchronousTestCase):
-    def test_id_is_parsed_into_a_hex_session_and_a_decimal_number(self):
+    def test_operation_id_is_split_at_the_colon_into_a_hex_session_id_and_a_decimal_counter(self):
         for id_, session, number in (
             ("a:0", "a", 0),
             ("0:17", "0", 17),
@@ -38,7 +38,7 @@ class SessionIdTests(SynchronousTestCase):
             with self.subTest(id_):
                 self.assertIsNone(session_of(OperationId(IdScope.USER, "ana", id_)))
 
-    def test_broker_id_has_no_session(self):
+    def test_operation_id_assigned_by_a_broker_belongs_to_no_client_session(self):
         self.assertIsNone(session_of(OperationId(IdScope.BROKER, "", "a:1")))
 
 
@@ -55,7 +55,7 @@ class HashTests(SynchronousTestCase):
         self.assertEqual(len({key_of(id_) for id_ in ids}), len(ids))
         self.assertEqual(len(key_of(ids[0])), 16)
 
-    def test_content_hash_ignores_clock_salt_and_timestamp(self):
+    def test_retry_with_a_different_clock_salt_and_timestamp_has_the_same_content_hash(self):
         post = publish("p", "ana", "geral", "text")
         retry = evolve(post, clock=9, salt=b"\0" * 16, timestamp=1.0, sent="1")
         self.assertEqual(content_of(retry), content_of(post))
@@ -73,7 +73,7 @@ class HashTests(SynchronousTestCase):
 
 
 class ExpiryTests(SynchronousTestCase):
-    def test_ids_up_to_the_highest_evicted_number_are_expired(self):
+    def test_evicting_an_operation_expires_its_id_and_all_lower_numbered_ids_of_its_session(self):
         sessions = ClientSessions(())
         self.assertFalse(sessions.is_expired(SessionId("ana", "a", 0)))
         sessions.record_eviction(SessionId("ana", "a", 5), 100)
@@ -81,19 +81,19 @@ class ExpiryTests(SynchronousTestCase):
         for number, expected in ((0, True), (3, True), (4, True), (5, True), (6, False)):
             self.assertEqual(sessions.is_expired(SessionId("ana", "a", number)), expected)
 
-    def test_eviction_does_not_expire_other_sessions_or_users(self):
+    def test_evicting_an_operation_does_not_expire_the_ids_of_other_sessions_or_other_users(self):
         sessions = ClientSessions(())
         sessions.record_eviction(SessionId("ana", "a", 5), 100)
         for other in (SessionId("bia", "a", 1), SessionId("ana", "A", 1), SessionId("ana", "0a", 1)):
             self.assertFalse(sessions.is_expired(other))
 
-    def test_eviction_returns_the_updated_sessions_row(self):
+    def test_recording_an_evicted_operation_returns_the_database_row_with_the_users_sessions(self):
         sessions = ClientSessions(())
         for number, ordinal in ((5, 100), (3, 101)):
             row = sessions.record_eviction(SessionId("ana", "a", number), ordinal)
             self.assertEqual(row, SessionsRow("ana", pack_sessions([("a", 5, ordinal)])))
 
-    def test_least_recently_used_session_is_dropped_at_the_limit(self):
+    def test_least_recently_used_session_is_dropped_when_a_user_has_too_many_sessions(self):
         sessions = ClientSessions(())
         for n in range(SESSIONS_PER_USER):
             sessions.record_eviction(SessionId("ana", f"{n:x}", 5), 100 + n)
@@ -112,7 +112,7 @@ class ExpiryTests(SynchronousTestCase):
             sessions.record_eviction(SessionId("bia", f"{n:x}", 5), 2 + n)
         self.assertTrue(sessions.is_expired(SessionId("ana", "a", 5)))
 
-    def test_two_session_rows_for_one_user_are_rejected(self):
+    def test_loading_two_session_rows_for_the_same_user_raises_value_error(self):
         row = SessionsRow("ana", pack_sessions([("a", 1, 1)]))
         self.assertRaises(ValueError, ClientSessions, [row, SessionsRow("bia", b""), row])
 

@@ -51,14 +51,14 @@ class LamportClockTests(SynchronousTestCase):
         clock.restore(5)
         self.assertEqual(clock.value, 2**40)
 
-    def test_join_adopts_a_clock_that_is_far_ahead(self):
+    def test_joining_a_cluster_adopts_its_clock_even_if_that_is_far_ahead(self):
         clock = LamportClock(3)
         clock.join(2**40)
         clock.join(5)
         clock.join(None)
         self.assertEqual(clock.value, 2**40)
 
-    def test_join_ignores_a_clock_above_half_the_maximum(self):
+    def test_joining_a_cluster_ignores_its_clock_if_that_exceeds_half_the_largest_legal_value(self):
         clock = LamportClock(3)
         clock.join(CLOCK_MAX)
         self.assertEqual(clock.value, 3)

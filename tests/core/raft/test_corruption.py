@@ -78,7 +78,7 @@ class CorruptionTests(SynchronousTestCase):
         self.files.write(1, SECTOR, bytes(SECTOR))
         self.assertEqual(Journal(self.files).last, 2)
 
-    def test_file_truncated_in_an_unsynced_entry_is_treated_as_a_torn_write(self):
+    def test_file_that_ends_midway_through_an_unsynced_entry_loads_without_that_entry(self):
         self.append_and_sync(100)
         self.append(2000)
         start = self.files.content(1)[: 2 * SECTOR]

@@ -131,7 +131,7 @@ class OneMachineTests(MachinesCase):
         self.advance(10.0)
         self.assert_offsets(0.0, 0.0, 0.0)
 
-    def test_clocks_slow_down_instead_of_going_back_when_the_wall_clock_is_set_back(self):
+    def test_server_clocks_slow_down_instead_of_jumping_back_when_the_system_time_is_set_back(self):
         """``check_clock`` asserts that no server's clock runs backwards."""
         self.advance(MINUTE)
         self.machine.ahead = -HOUR
@@ -181,21 +181,21 @@ class ThreeMachinesTests(MachinesCase):
         self.run_on(*self.machines)
         self.advance(MINUTE)
 
-    def test_one_wall_clock_a_month_ahead_affects_no_corrected_clock(self):
+    def test_server_clocks_stay_correct_when_one_machines_system_time_is_a_month_ahead(self):
         for wrong in self.machines:
             wrong.ahead = MONTH
             self.advance(10 * MINUTE)
             self.assert_offsets(0.0, 0.0, 0.0)
             wrong.ahead = 0.0
 
-    def test_one_wrong_wall_clock_affects_no_corrected_clock_while_other_servers_are_down(self):
+    def test_server_clocks_stay_correct_when_one_system_time_is_wrong_and_other_servers_are_down(self):
         self.machines[1].ahead = MONTH
         for away in (self.servers[:1], self.servers[2:], [self.servers[0], self.servers[2]]):
             self.away = set(away)
             self.advance(5 * MINUTE)
             self.assertLess(max(map(abs, self.offsets())), 0.2)
 
-    def test_one_wrong_wall_clock_affects_no_corrected_clock_after_a_full_restart(self):
+    def test_server_clocks_stay_correct_after_a_full_restart_with_one_machines_system_time_wrong(self):
         """The reference runs on the wrong machine, and reports only that machine's server as an outlier."""
         self.machines[0].ahead = MONTH
         self.run_on(*self.machines)
@@ -220,7 +220,7 @@ class ThreeMachinesTests(MachinesCase):
         self.advance(10.0)
         self.assert_offsets(DAY, DAY, DAY)
 
-    def test_corrected_clocks_follow_when_two_of_three_wall_clocks_are_set_ahead(self):
+    def test_all_server_clocks_move_ahead_when_two_of_three_machines_set_their_system_time_ahead(self):
         for machine in self.machines[:2]:
             machine.ahead = 10 * MINUTE
         self.advance(10.0)

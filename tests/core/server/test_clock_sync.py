@@ -55,7 +55,7 @@ class AnswerTests(ClockSyncTestCase):
 
 
 class AdjustmentTests(ClockSyncTestCase):
-    def test_adjustment_is_applied_relative_to_the_clock_reading_in_the_probe_answer(self):
+    def test_delayed_clock_adjustment_is_relative_to_the_time_that_the_server_had_reported(self):
         self.adjust(self.probe(1.0), 2.5, -5.0)
         self.assertAlmostEqual(self.clock.correction(at(2.5)), 0.0)
         self.assertEqual(self.clock_sync.counters.adjusted, 1)
@@ -67,7 +67,7 @@ class AdjustmentTests(ClockSyncTestCase):
         self.assertAlmostEqual(self.clock.correction(at(200.0)), 0.0, 5)
         self.assertEqual(self.clock_sync.counters.dropped, 1)
 
-    def test_old_adjustment_is_dropped_after_its_probe_was_repeated(self):
+    def test_old_clock_adjustment_is_dropped_after_the_server_answers_the_same_time_query_again(self):
         """The network may duplicate messages, or deliver some that were sent before a restart."""
         first = self.settle()
         self.probe(4.0, first.round, first.number)
@@ -94,7 +94,7 @@ class AdjustmentTests(ClockSyncTestCase):
         self.assertIn("120.000 s", notice)
         self.assertIn("2 min", notice)
 
-    def test_imprecise_adjustment_is_counted_but_not_applied(self):
+    def test_clock_adjustment_less_precise_than_the_previous_one_is_counted_but_not_applied(self):
         self.settle()
         self.adjust(self.probe(3.0, 8), 3.0, 0.04, error=0.05)
         self.assertEqual(attrs.astuple(self.clock_sync.counters), (2, 1, 1, 0, 0))
@@ -118,13 +118,14 @@ class SettledTests(ClockSyncTestCase):
         self.assertFalse(self.settled_at(1.0 + NO_REFERENCE_TIMEOUT_SECONDS - 0.1, 1.0))
         self.assertTrue(self.settled_at(1.0 + NO_REFERENCE_TIMEOUT_SECONDS, 1.0))
 
-    def test_wait_for_clock_sync_times_out_if_the_reference_answers_but_starts_no_round(self):
+    def test_wait_for_clock_sync_times_out_if_the_reference_is_up_but_never_starts_synchronizing(self):
         self.assertFalse(
             self.settled_at(FIRST_ROUND_TIMEOUT_SECONDS - 0.1, FIRST_ROUND_TIMEOUT_SECONDS - 0.2)
         )
         self.assertTrue(self.settled_at(FIRST_ROUND_TIMEOUT_SECONDS, FIRST_ROUND_TIMEOUT_SECONDS - 0.1))
 
-    def test_wait_for_clock_sync_outlasts_a_first_round_delayed_by_a_late_reference_and_a_dead_server(self):
+    def test_wait_for_clock_sync_does_not_time_out_before_the_slowest_expected_first_sync(self):
+        """The slowest case: the reference starts late, and then waits for a dead server."""
         first_round = (
             NO_REFERENCE_TIMEOUT_SECONDS
             + HEARTBEAT_INTERVAL_SECONDS
@@ -143,7 +144,7 @@ class RoundRequestTests(ClockSyncTestCase):
     def ask(self, seconds, beats=True):
         return self.clock_sync.tick(at(seconds), heard_at=seconds, is_recognized=beats)
 
-    def test_first_round_is_requested_once_the_reference_knows_the_server(self):
+    def test_server_requests_its_first_clock_sync_only_once_the_reference_service_knows_it(self):
         self.assertIsNone(self.ask(0.1, beats=False))
         self.assertEqual(self.ask(0.2), RoundRequest("s1"))
         self.assertIsNone(self.ask(0.2 + ROUND_REQUEST_INTERVAL_SECONDS / 2))

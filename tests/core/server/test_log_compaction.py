@@ -67,7 +67,7 @@ class RetentionTests(CatchUpCase):
 
 
 class SlightlyBehindTests(BoardTestCase):
-    def test_failover_after_deletions_needs_no_snapshot(self) -> None:
+    def test_new_leader_need_not_send_a_snapshot_after_deleted_posts_caused_log_compaction(self) -> None:
         """The new leader's log must have what the other follower lacks, or there is no quorum until a snapshot is installed."""
         self.patch(replica, "TRIM_SECONDS", 1.0)
         for seed in (3, 6, 7, 8):
@@ -103,7 +103,9 @@ class DeletedTextTests(BoardTestCase):
         cluster.run(31.0)
         self.assertEqual(self.logs_with(cluster, "a mistake"), 0)
 
-    def test_deleted_text_is_purged_from_the_log_despite_further_deletions(self) -> None:
+    def test_further_deletions_do_not_keep_postponing_the_removal_of_a_deleted_text_from_the_log(
+        self,
+    ) -> None:
         cluster = self.cluster()
         self.delete_one(cluster, "a mistake")
         for _ in range(10):

@@ -79,7 +79,7 @@ class PostTests(AccountsTestCase):
         self.cluster.run(61)
         self.done("publish", user="ana", channel="geral", message="de volta", token=self.ana)
 
-    def test_administrator_can_change_settings_when_the_settings_limit_is_reached(self):
+    def test_administrator_can_add_a_setting_even_if_the_board_stores_the_maximum_number_of_settings(self):
         self.patch(changes, "SETTINGS_MAX", self.cluster.leader.replica.board.settings.size + 1)
         self.done("set", user="ana", setting="lido", which="geral", value=1, token=self.ana)
         self.refused("cheio", "set", user="ana", setting="lido", which="bia", value=1, token=self.ana)
@@ -133,7 +133,7 @@ class ReplyAndReactionTests(AttachmentTestCase):
         self.assertNotIn("reacoes", self.page()[0])
         self.refused("mensagem_inexistente", "react", user="bia", channel="geral", seq=seq, emoji="👍")
 
-    def test_emoji_is_the_same_with_and_without_a_variation_selector(self):
+    def test_emoji_with_and_without_the_unicode_variation_selector_counts_as_the_same_reaction(self):
         react = {"channel": "geral", "seq": self.post()}
         for user, emoji in (("ana", "👍"), ("ana", "👍\ufe0f"), ("bia", "\u2764"), ("ana", "\u2764\ufe0f")):
             self.done("react", user=user, emoji=emoji, **react)

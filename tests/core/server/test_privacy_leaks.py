@@ -44,7 +44,7 @@ class LaggingTablesTests(PrivateChannelCase):
         self.set("removido", True)
         self.assert_never_shown()
 
-    def test_local_read_never_shows_old_posts_of_a_recreated_channel(self):
+    def test_local_read_never_shows_posts_of_a_deleted_private_channel_after_its_name_is_reused(self):
         self.set("removido", True)
         self.done("channel", channel="chefia")
         self.assert_never_shown()
@@ -63,7 +63,7 @@ class LaggingTablesTests(PrivateChannelCase):
         self.set("papel", "membro", which="bia")
         self.assert_never_shown(token=bia)
 
-    def test_search_never_shows_a_private_channel_created_and_deleted_while_it_ran(self):
+    def test_search_omits_posts_of_a_private_channel_that_was_created_and_deleted_during_the_search(self):
         held = []
         for server in self.cluster.servers:
             self.patch(
@@ -108,7 +108,7 @@ class HintTests(PrivateChannelCase):
                 answer = self.ask(operation, message="x", seq=1, emoji="👍", **caller)
                 self.assertEqual((answer["erro"], answer.get("motivo")), ("sem_permissao", reason), operation)
 
-    def test_guessed_title_does_not_reveal_the_name_of_a_private_channel(self):
+    def test_outsider_who_guesses_a_private_channels_title_is_not_told_the_channels_name(self):
         self.set("titulo", "Demissões")
         guess = {"channel": "Demissões", "message": "oi", "text": "oi", "conferir": True}
         for operation in ("history", "search", "settings", "publish", "channel", "webhooks"):

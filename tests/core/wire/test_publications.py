@@ -65,7 +65,7 @@ def published(post, **changes):
 
 
 class PostTests(SynchronousTestCase):
-    def test_channel_post_has_both_the_flat_and_the_service_form(self):
+    def test_channel_post_has_its_fields_at_the_top_level_and_also_in_a_service_and_data_envelope(self):
         topic, body = write_post(post())
         self.assertEqual(topic, b"geral")
         self.assertEqual(
@@ -88,7 +88,7 @@ class PostTests(SynchronousTestCase):
             },
         )
 
-    def test_private_message_has_both_the_flat_and_the_service_form(self):
+    def test_private_message_has_its_fields_at_the_top_level_and_also_in_a_service_and_data_envelope(self):
         topic, body = write_post(post(INBOX))
         self.assertEqual(topic, b"bia")
         self.assertEqual(
@@ -121,7 +121,7 @@ class PostTests(SynchronousTestCase):
             },
         )
 
-    def test_flat_only_post_omits_service_and_data(self):
+    def test_post_encoded_with_flat_only_omits_the_service_and_data_fields(self):
         for kind in StreamKind:
             fields = msgpack.unpackb(write_post(post(kind))[1])
             del fields["service"], fields["data"]
@@ -140,7 +140,7 @@ class PostTests(SynchronousTestCase):
     def test_uncertainty_is_null_if_the_clock_was_never_synchronised(self):
         self.assertIsNone(msgpack.unpackb(write_post(post(uncertainty=None))[1])["incerteza"])
 
-    def test_post_published_as_a_bell_notification_omits_its_text(self):
+    def test_notification_that_only_announces_a_new_post_omits_the_posts_text(self):
         for flat_only in (False, True):
             frames = write_post(post(), flat_only=flat_only, bell=True)
             self.assertNotIn("olá".encode(), frames[1])
@@ -158,7 +158,7 @@ class PostTests(SynchronousTestCase):
 
 
 class HeadBeaconTests(SynchronousTestCase):
-    def test_head_beacon_topic_cannot_collide_with_a_name(self):
+    def test_topic_for_latest_post_numbers_starts_with_nul_so_no_channel_or_user_name_can_match_it(self):
         self.assertEqual(HEADS_TOPIC[:1], b"\0")
 
     def test_head_beacon_lists_the_last_seq_of_each_stream(self):
@@ -188,7 +188,7 @@ class HeadBeaconTests(SynchronousTestCase):
         self.assertLess(max(len(body) for _, body in frames), PUBLICATION_BYTES_MAX)
         self.assertEqual(tuple(head for frame in frames for head in read(*frame).heads), heads)
 
-    def test_head_beacon_without_stream_heads_produces_no_frame(self):
+    def test_nothing_is_published_for_an_empty_list_of_latest_post_numbers(self):
         self.assertEqual(list(write_heads((), 9, 1.5)), [])
 
 
@@ -257,7 +257,7 @@ class DecodingTests(SynchronousTestCase):
             self.assert_refused(b"geral", value, reason=Reason.NOT_A_MAP, code=Code.MALFORMED)
         self.assertRaises(Refusal, read_flat, [])
 
-    def test_invalid_head_beacon_or_election_is_refused(self):
+    def test_malformed_announcement_of_latest_post_numbers_or_of_a_new_leader_is_refused(self):
         for topic, fields, field in (
             (HEADS_TOPIC, {}, "service"),
             (HEADS_TOPIC, {"service": "heads"}, "data"),

@@ -127,7 +127,7 @@ class OriginCheckTests(WebTestCase):
 
 
 class ConnectionLimitTests(WebTestCase):
-    def test_listeners_above_the_limit_get_503(self):
+    def test_event_stream_beyond_the_maximum_number_of_connections_gets_503(self):
         self.patch(routes, "LISTENERS_MAX", 1)
         first, second = self.listen(), self.listen()
         self.assertEqual((first.status, second.status), (200, 503))

@@ -325,7 +325,7 @@ class RandomMessage:
 
 
 class PropertyTests(SynchronousTestCase):
-    def test_every_visible_value_is_in_the_post(self):
+    def test_post_converted_from_a_random_slack_message_keeps_all_text_that_slack_would_display(self):
         for seed in range(200):
             maker = RandomMessage(seed)
             text = message_to_text(parse_payload(json.dumps(maker.message()).encode()))

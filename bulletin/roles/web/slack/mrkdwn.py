@@ -62,7 +62,10 @@ def link(label: str, url: str) -> str:
 
 
 def date(seconds: str) -> str:
-    """Format a Unix time in UTC, since the readers' time zones are unknown. Return other text unchanged."""
+    """Format a Unix time as a date and time, or return ``seconds`` unchanged if it is not a valid time.
+
+    The result is in UTC, because the time zones of the people who will read the post are unknown.
+    """
     try:
         return f"{datetime.fromtimestamp(float(seconds), UTC):%Y-%m-%d %H:%M:%S} UTC"
     except (ValueError, OverflowError, OSError):
