@@ -73,7 +73,7 @@ class CommandTests(SynchronousTestCase):
             command(ADMIN, "servers"), "docker compose exec servidor '/a b/bin/twistd' bulletin-admin servers"
         )
 
-    def test_admin_command_names_the_data_directory_before_the_subcommand(self):
+    def test_suggested_admin_command_puts_the_data_option_before_the_subcommand(self):
         self.patch(sys, "argv", ["/usr/bin/twistd"])
         self.assertEqual(
             command(ADMIN, "add", "two", data=Path("/data/one")),

@@ -57,7 +57,10 @@ LOGIN_ATTEMPTS_MAX: Final = 20
 """Maximum login attempts while the board is overloaded, as it is when a whole class logs in at once."""
 
 UPLOAD_IDS_MAX: Final = 32
-"""Maximum upload ids to try for one attachment. Each cancelled or evicted upload uses up one id."""
+"""The maximum number of upload ids to try for one attachment.
+
+An id cannot be used again once its upload has been cancelled or evicted by the board.
+"""
 
 _GENERATED_ID: Final = re.compile(f"[0-9a-f]{{{2 * SESSION_BYTES}}}:[0-9]+")
 """Matches the request ids that the client generates, as opposed to ids that the caller supplies."""
@@ -71,7 +74,7 @@ _ATTRIBUTES_BY_FIELD: Final[dict[str, tuple[str, ...]]] = {
     "qual": ("which",),
     "com": ("partner",),
 }
-"""The request attributes that may hold a refused name, by the protocol field that the refusal cites."""
+"""Maps the protocol field named in a refusal to the request attributes that may hold the refused name."""
 
 _NAME_ATTRIBUTES: Final = frozenset(chain.from_iterable(_ATTRIBUTES_BY_FIELD.values()))
 
@@ -111,10 +114,11 @@ class Board:
 
     :param link: the open connection to the board.
     :param user: the user's name, or empty to read anonymously.
-    :param careful: whether to correct names to their existing spelling. If false, names are used exactly as
-        given.
-    :param default_secret: used while `secret` is empty, except for posts with a caller-supplied id. Another
-        machine may retry such a post, and a retry must carry the same secret.
+    :param careful: whether to correct user and channel names to the spelling that exists on the board. If
+        false, names are used exactly as given.
+    :param default_secret: replaces an empty `secret`, the string that authorizes editing a post without a
+        password. It is not used for a post whose id the caller supplies: another machine may retry such a
+        post, and a retry must carry the same secret.
     """
 
     def __init__(
@@ -127,7 +131,11 @@ class Board:
         self._followers: dict[Stream, DeferredQueue[Event]] = {}
         self._default_secret = default_secret
         self.secret = ""
-        """Sent with each post. For ten minutes, the same secret can edit or delete the post without a password."""
+        """A string sent with each post, to prove authorship later.
+
+        For ten minutes, a client that presents the same string can edit or delete the post without a
+        password.
+        """
         self.last_id = ""
         """The id of the last write. Resending the request with this id returns its original outcome."""
 
@@ -143,11 +151,14 @@ class Board:
         self._user = name
 
     def spelled(self, name: str) -> str:
-        """Return the board's spelling of a name, if an earlier reply revealed it, or else the name itself."""
+        """Return a user or channel name as it is spelled on the board, such as ``Ana`` for ``ana``.
+
+        The name is returned unchanged if no earlier reply has revealed another spelling.
+        """
         return self._spellings.get(name, name)
 
     async def near(self, refused: Refused) -> str | None:
-        """Return the existing name closest to the unknown one that caused a refusal, or None."""
+        """Return an existing user or channel name that resembles the refused one, or None if there is none."""
         refusal, name = refused.refusal, refused.name
         if refusal.similar is not None or refusal.code not in _UNKNOWN_NAME_CODES or not name:
             return refusal.similar
@@ -167,7 +178,7 @@ class Board:
         invite: str | None = None,
         device: str = "",
     ) -> LoggedIn:
-        """Log in, and register the name if it is new.
+        """Log in as this client's user, and register the user if the name is new.
 
         :param password: required if the name has a password. A name without one gets this password.
         :param new_password: replaces the current password.
@@ -230,9 +241,10 @@ class Board:
     async def channels(
         self, *, after: str | None = None, local: bool = False, most: int | None = None
     ) -> dict[str, int | None]:
-        """Return the channels, oldest first, each with the number of its last post.
+        """Return a dict that maps each channel's name to the number of its last post, oldest channel first.
 
-        The number is None if the user can't read the channel. The parameters are as for `users`.
+        The number is None if the user can't read the channel. The parameters are the same as those of
+        `users`.
         """
         channels: dict[str, int | None] = {}
         while len(channels) < (most or CHANNELS_MAX):
@@ -451,7 +463,10 @@ class Board:
                 raise refused from None
 
     async def _with_file_lines(self, channel: str, seq: int, text: str) -> str:
-        """Return the new text of a post, followed by the attachment lines that old clients rely on."""
+        """Return the edited text of a post, with a line appended for each of the post's attachments.
+
+        Old clients rely on these lines to show attachments.
+        """
         try:
             post = await self.find_post(channel, seq)
         except Refused as refused:
@@ -471,10 +486,10 @@ class Board:
         await self.edit(channel, seq, "")
 
     async def find_post(self, channel: str, seq: int) -> Published | None:
-        """Return the post with this number, or None.
+        """Return the post numbered ``seq``, or None if there is no such post.
 
-        :param channel: a channel, your own name for a private message to you, or the recipient of a private
-            message from you.
+        :param channel: the post's channel. For a private message, pass the name of its recipient, which is
+            your own name if you received it.
         """
         if channel == self.user:
             return await self.fetch(Stream(StreamKind.INBOX, channel), seq)
@@ -646,7 +661,8 @@ class Board:
     def _recover_from(self, refused: Refused) -> bool:
         """Try to fix the cause of a refusal, and return whether the request is worth retrying.
 
-        The fix is to drop a rejected token, or to adopt the board's spelling of a name.
+        If the login token was rejected, stop sending it. If the refusal suggests another spelling of a user
+        or channel name, use that spelling from now on.
         """
         if refused.refusal.code is Code.NOT_AUTHORIZED and self.link.caller.token is not None:
             self.link.caller.token = None  # if an administrator has freed the name, it needs no token
@@ -654,9 +670,10 @@ class Board:
         return self.learn(refused)
 
     def learn(self, refused: Refused) -> bool:
-        """Remember the existing spelling that a refusal suggests, and return whether there was one to use.
+        """Remember the spelling that a refusal suggests for a user or channel name, for use in later requests.
 
-        A new name that differs from an existing one in case is not corrected, because that may be deliberate.
+        Return whether a spelling was remembered. When a name is being created and differs from an existing
+        name in letter case, it is not corrected, because the difference may be deliberate.
         """
         name, refusal = refused.name, refused.refusal
         if not self._careful or refusal.similar in {None, name} or not name:
@@ -690,9 +707,10 @@ def _is_final(refused: Refused) -> bool:
 
 
 def _upload_ids(prefix: str) -> list[str]:
-    """Return the upload ids to try for one attachment.
+    """Return the ids under which to try uploading one attachment, in order.
 
-    The ids are deterministic, so that a retry of the post finds what an earlier attempt uploaded.
+    The same prefix always gives the same ids. A retried post can therefore reuse the data that an earlier
+    attempt uploaded.
     """
     seeds = (f"{prefix} {attempt}" if attempt else prefix for attempt in range(UPLOAD_IDS_MAX))
     return [sha256(seed.encode()).hexdigest()[:32] for seed in seeds]

@@ -73,7 +73,10 @@ class NoAnswer(Exception):
 
 
 def as_definite(refusal: Refusal) -> Refusal:
-    """Return a copy of a refusal that says the request certainly had no effect, as is true of any read."""
+    """Return a copy of a refusal, marked as guaranteeing that the request had no effect.
+
+    The guarantee always holds for a read request, since reads change nothing.
+    """
     return attrs.evolve(refusal, definite=True)
 
 
@@ -124,7 +127,7 @@ class BoardConnection:
         self.on_link_change: Callable[[int | None, bool], object] | None = None
         """Called on connect and disconnect, with the broker's index (None for the proxies) and the new state."""
         self.wait: Callable[[Deferred[Any]], Awaitable[Any]] = lambda deferred: deferred
-        """Converts a Deferred to something that the caller's coroutines can await, such as an asyncio future."""
+        """The function that makes a Deferred awaitable by the application, e.g. as an asyncio future."""
         self._role = role
         self._on_presence: Callable[[str], object] | None = None
         self._dealers: list[Dealer] = []
@@ -219,9 +222,11 @@ class BoardConnection:
         await self.wait(deferLater(self._role.reactor, seconds))
 
     def follow(self, stream: Stream, *, since: int | None = None, last: int = 0) -> None:
-        """Subscribe to a stream, then read its history, so that each post is delivered once and in order.
+        """Start delivering the posts of a channel or an inbox, each once and in order.
 
-        :param since: start after this ``seq``.
+        This subscribes to new posts first, and then fetches the earlier ones from the history.
+
+        :param since: start after the post with this sequence number.
         :param last: without ``since``, start with this many of the latest posts.
         """
         role = self._role

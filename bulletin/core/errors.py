@@ -214,7 +214,7 @@ class Code(Enum):
         "The request was refused.",
         definite=False,
     )
-    """The client's substitute for a code that it does not know, such as one from a newer server."""
+    """The error code that a client uses in place of one it does not recognize, e.g. from a newer server."""
 
 
 class Reason(Enum):

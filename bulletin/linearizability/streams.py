@@ -41,14 +41,15 @@ class PostCall:
 
 @attrs.frozen
 class StreamRead:
-    """A linearizable read that got a reply.
+    """A linearizable read of a channel or an inbox that got a reply.
 
     :param stream: the name of the channel or inbox.
-    :param invoked: the monotonic time at which it was sent.
+    :param invoked: the monotonic time at which the request was sent.
     :param returned: when the reply arrived.
-    :param head: the highest ``seq`` that the reply proves to exist, or 0.
-    :param newest: whether ``head`` was the stream's last post, as on the newest page or one without ``more``.
-    :param shown: the ``(seq, id)`` of the returned posts, as far as they were recorded.
+    :param head: the highest post number that the reply proves to exist, or 0 if it proves none.
+    :param newest: whether the reply also proves that no post after ``head`` existed. This is so if the read
+        asked for the latest posts, or if the reply's ``more`` flag was not set.
+    :param shown: the ``(seq, id)`` of those returned posts that the client recorded.
     """
 
     stream: str
@@ -214,10 +215,10 @@ def _check_reads(stream: str, reads: Sequence[StreamRead], rows: Sequence[Stored
 def _check_real_time(
     stream: str, posts: Sequence[PostCall], reads: Sequence[StreamRead], rows: Sequence[StoredPost]
 ) -> list[Anomaly]:
-    """Check that a stream's posts and reads respect real-time order.
+    """Check that the posts and reads of one channel or inbox respect real-time order.
 
-    Posts are ordered by sequence number. A read comes after the newest post that it proves to exist and, if
-    that was the stream's last post, before the next one.
+    Posts take effect in order of sequence number. A read that proves post N to exist takes effect after post
+    N. If it also shows that N was the last post, it takes effect before post N + 1.
     """
     by_id = {post.id: post for post in posts}
     effects = []

@@ -14,10 +14,10 @@ _SECTOR_BYTES: Final = 512
 
 @attrs.frozen
 class _Write:
-    """One change to a file.
+    """One change to a simulated file: a write, the file's creation, or its removal.
 
-    :param offset: the offset of ``data``. None means that the file was created or, if ``data`` is None too,
-        removed.
+    :param offset: where ``data`` was written, or None for a creation or a removal.
+    :param data: the bytes written. It is None only for a removal.
     """
 
     number: int
@@ -41,7 +41,7 @@ class SimulatedFiles:
         self._previous_sizes: dict[int, int] = {}
         """The size that each file had before the most recent sync."""
         self.is_corrupt = False
-        """Whether a synced sector was ever zeroed or garbled."""
+        """Whether the simulation has ever corrupted a sector of this disk after the sector was synced."""
 
     def numbers(self) -> list[int]:
         return sorted(self._files)

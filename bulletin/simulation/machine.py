@@ -11,7 +11,10 @@ from bulletin.simulation.fault_scheduler import FaultTarget
 SYNC_SECONDS: Final = 0.004
 
 ROUND_TRIPS_SECONDS: Final = (0.0, 0.0, 0.0, 0.0, 0.1, 0.3, 0.5)
-"""Round-trip times between servers. Each run picks one, which also applies during its liveness checks."""
+"""The possible network round-trip times between servers. Each simulation run picks one at random.
+
+The delay is not a fault: it stays in effect while the run checks that the cluster recovers.
+"""
 
 CLOSE_DELAY_MAX_SECONDS: Final = 0.003
 """The longest delay until a peer notices a closed connection."""
@@ -33,7 +36,7 @@ class Machine(ABC):
         self._cluster = cluster
         self._rng = rng
         self.incarnation = 0
-        """A counter that increases whenever the process starts or ends."""
+        """Increases whenever the simulated process starts or ends, to tell one run of it from the next."""
         self.disk_idle_at = 0.0
         """The time at which the disk will have finished all queued work."""
 
@@ -61,7 +64,7 @@ class Machine(ABC):
 
     @abstractmethod
     def _ended(self) -> None:
-        """React to the end of the process."""
+        """A hook for subclasses, called when the simulated process has ended."""
 
     @abstractmethod
     def _lose_power(self) -> None:
@@ -99,7 +102,7 @@ class Machine(ABC):
         self.later(self.disk_idle_at - now, action, *arguments)
 
     def repair(self) -> None:
-        """Clear all faults of this machine, and start its process."""
+        """End any pause, disk stall or disk slowdown on this machine, and start its process if it is not running."""
         self.paused_until = self.stalled_until = 0.0
         self.sync_seconds = SYNC_SECONDS
         self._resume()

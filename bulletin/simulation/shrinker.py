@@ -39,7 +39,10 @@ class Shrinker:
         return self.smallest
 
     def _try_candidates(self, candidates: Callable[[], Iterator[RunOptions]]) -> bool:
-        """Keep the first candidate that fails in the same way, and return whether there was one."""
+        """Rerun the simulation with each candidate set of options, until one reproduces the original failure.
+
+        Store that run as the smallest so far, and return whether one was found.
+        """
         for options in candidates():
             if self.should_stop():
                 return False

@@ -34,10 +34,10 @@ Entries = dict[int, tuple[int, bytes]]
 
 @attrs.define
 class LegacyLog:
-    """Holds the entries, term and vote read from a legacy log.
+    """The entries, term and vote read from a Raft log in the file format of earlier versions.
 
-    :param commit: the number of the last record.
-    :param last: the index of the last entry.
+    :param commit: the serial number of the last record in the files. It is not Raft's commit index.
+    :param last: the index of the last log entry.
     :param is_complete: False if the log is truncated, or if the server had detected data loss on its disk.
     """
 

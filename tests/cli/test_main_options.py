@@ -45,7 +45,7 @@ class SavedConfigTests(SynchronousTestCase):
         with self.assertRaisesRegex(usage.UsageError, "bulletin login"):
             self.parse("inbox")
 
-    def test_saved_key_is_used_only_with_the_saved_board(self):
+    def test_saved_encryption_key_is_not_used_when_another_broker_address_is_given(self):
         key = "Kp4mOYJh0SYqOvSVEtYXRd5WaxAFyI8zE:RVgbwD"
         self.parse("users", "--broker", "a:1", "--board-key", key).save_board()
         for words, environment, has_key in (

@@ -111,7 +111,7 @@ class MessagePackTests(CodecCase):
         for _, data in MESSAGEPACK:
             self.assert_refused(unpack, data + b"\x00")
 
-    def test_extension_types_and_timestamps_are_refused(self):
+    def test_messagepack_extension_types_are_refused_including_the_timestamp_extension(self):
         for value in (msgpack.ExtType(5, b"x" * n) for n in (1, 2, 3, 4, 8, 16, 300, 70000)):
             self.assert_refused(unpack, msgpack.packb(value))
             self.assert_refused(unpack, msgpack.packb({"a": [value]}))
@@ -155,7 +155,7 @@ class MessagePackTests(CodecCase):
             for deeper in (depth + 1, 2000):
                 self.assert_refused(unpack, opening * deeper + b"\x00", Code.TOO_LARGE, Reason.TOO_DEEP)
 
-    def test_empty_containers_count_as_nesting(self):
+    def test_empty_innermost_array_counts_towards_the_nesting_depth_limit(self):
         unpack(b"\x91" * 7 + b"\x90", **BOUNDS)
         self.assert_refused(unpack, b"\x91" * 8 + b"\x90", Code.TOO_LARGE, Reason.TOO_DEEP)
 
@@ -289,7 +289,7 @@ class JsonTests(CodecCase):
     def test_input_over_the_size_limit_is_refused(self):
         self.assert_refused(unpack_json, b" " * 11, Code.TOO_LARGE, Reason.TOO_MANY_BYTES, bytes_max=10)
 
-    def test_input_crafted_for_quadratic_scanning_is_refused(self):
+    def test_malformed_json_that_would_take_a_naive_scanner_quadratic_time_is_refused(self):
         for data in (
             b'"' + b'\\"' * 500_000,
             b'\\"' * 500_000,

@@ -46,7 +46,7 @@ class IdempotencyTests(BoardTestCase):
         self.assertEqual({(reply["status"], reply["seq"]) for reply in answers}, {("sucesso", 1)})
         self.assertEqual(len(fetch_page(self.client(), "history", {"canal": channel})[0]), 1)
 
-    def test_reused_id_is_refused_for_the_same_user_but_not_for_another(self):
+    def test_request_id_reused_for_a_different_post_is_refused_unless_another_user_sends_it(self):
         for client in self.clients():
             channel, id_ = self.channel(client), unique_name("id")
             fields = {"user": "ana", "canal": channel, "message": "Oi", "id": id_}
@@ -94,7 +94,7 @@ class IdempotencyTests(BoardTestCase):
             )
             self.assertFalse(more)
 
-    def test_req_socket_with_the_relaxed_and_correlate_options_discards_a_stale_reply(self):
+    def test_req_socket_with_req_relaxed_and_req_correlate_gets_only_the_reply_to_its_last_request(self):
         """The protocol recommends ``REQ_RELAXED`` and ``REQ_CORRELATE`` for REQ sockets."""
         options = {zmq.REQ_RELAXED: 1, zmq.REQ_CORRELATE: 1}
         client = self.client(WireFormat(REQ, MSGPACK, NATIVE), options)

@@ -42,6 +42,6 @@ class SearchTests(SynchronousTestCase):
         self.assertTrue(self.verdict((0, never, True, 5), (1, 2, False, 0)))
         self.assertFalse(self.verdict((5, never, True, 5), (1, 2, False, 5)))
 
-    def test_impossible_read_is_found_among_a_dozen_concurrent_calls(self):
+    def test_read_of_a_value_that_none_of_eleven_concurrent_writes_wrote_is_not_linearizable(self):
         calls = [(0, 9, True, number) for number in range(1, 12)] + [(0, 9, False, 12)]
         self.assertFalse(self.verdict(*calls))

@@ -68,7 +68,7 @@ class ScenarioTests(SynchronousTestCase):
         self.assertEqual((cluster.leader(), leader.node.term), (leader, term))
         self.assert_recovers(cluster)
 
-    def test_leader_that_can_send_but_not_receive_is_replaced(self) -> None:
+    def test_leader_that_can_send_but_not_receive_messages_loses_its_leadership(self) -> None:
         cluster, leader = self.cluster(3)
         cluster.network.cut |= {(other, leader.number) for other in range(3) if other != leader.number}
         cluster.time.run_until(cluster.time.now + 6.0)

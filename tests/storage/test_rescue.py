@@ -80,8 +80,8 @@ class RescueTests(SynchronousTestCase):
         self.assertRaises(DirectoryInUse, rescue, two, two.directory, "two", self.data, ignore_progress)
         disk.stop()
 
-    def test_quarantined_data_is_found_only_if_its_directory_is_given_explicitly(self):
-        """Quarantined data must not make a backup fail, but an operator can still rescue it by naming its directory."""
+    def test_data_moved_to_the_damaged_subdirectory_is_found_only_if_that_path_is_given_explicitly(self):
+        """Damaged data that a server set aside must not make a backup fail, but an operator can still rescue it."""
         damaged = self.data / "one" / "damaged"
         shutil.copytree(self.data / "two", damaged)
         self.assertEqual(find_server_directories(self.data), [self.data / "one", self.data / "two"])

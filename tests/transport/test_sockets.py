@@ -54,7 +54,7 @@ class FramingTests(LoopbackTestCase):
             peer.send(b"%d" % number)
             self.assertEqual(await self.heard(peer), [[b"%d" % number]])
 
-    async def test_reply_keeps_the_envelope_of_a_request_through_intermediaries(self):
+    async def test_reply_carries_all_routing_frames_of_a_request_that_passed_through_proxies(self):
         """The envelope has one frame per hop, and all of them are sent back."""
         echo = Echo(self.transport)
         peer = self.peer(zmq.DEALER, echo.endpoint)
@@ -329,7 +329,7 @@ class PublicationTests(LoopbackTestCase):
 class EnvelopeTests(SynchronousTestCase):
     @settings(deadline=None, derandomize=True, max_examples=100)
     @given(st.lists(st.sampled_from([b"", b"a", b"bb"]), max_size=Router.max_frames))
-    def test_splitting_into_envelope_and_body_loses_no_frame(self, frames):
+    def test_router_splits_a_message_into_routing_frames_and_body_without_losing_a_frame(self, frames):
         """The envelope ends at the first empty frame after the routing id, or consists of the routing id alone."""
         heard = []
         transport = Transport(ManualReactor())

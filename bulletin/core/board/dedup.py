@@ -34,7 +34,10 @@ KEY_BYTES: Final = 16
 CONTENT_BYTES: Final = 8
 
 BLOCK_OPERATIONS: Final = 32
-"""Number of operations per block. It is small because each transaction rewrites the last block."""
+"""The number of operations stored together in one database row, called a block.
+
+It is small because each transaction rewrites the newest block.
+"""
 
 _END_BYTES: Final = 2
 _KEYS: Final = Struct(f"{KEY_BYTES}s")
@@ -57,15 +60,20 @@ def block_of(ordinal: int) -> int:
 
 
 def last_evicted_block(ordinal: int, window: int) -> int:
-    """Return the number of the last block that is fully evicted after ``ordinal`` operations, or 0."""
+    """Return the number of the newest block whose operations are all too old to be kept, or 0 if none is.
+
+    :param ordinal: how many operations have been recorded in total.
+    :param window: how many of the most recent operations are kept for deduplication.
+    """
     return max(0, ordinal - window) // BLOCK_OPERATIONS
 
 
 def check_blocks(blocks: Sequence[OperationBlock], ordinal: int, last_evicted: int) -> None:
-    """Check that the blocks hold the complete deduplication window after ``ordinal`` operations.
+    """Check that the stored blocks of operations contain every operation that is kept for deduplication.
 
     :param blocks: the blocks in ascending order.
-    :param last_evicted: the number of the block before the first of them.
+    :param ordinal: how many operations have been recorded in total.
+    :param last_evicted: the number of the newest block that is no longer kept.
     :raises ValueError: a block is missing, or has the wrong number of operations.
     """
     if [block.number for block in blocks] != list(range(last_evicted + 1, block_of(ordinal) + 1)):
@@ -96,10 +104,10 @@ def operation_count(block: OperationBlock) -> int:
 
 
 def pack_operations(last: OperationBlock | None, rows: Sequence[OperationRow]) -> list[OperationBlock]:
-    """Append operations to the blocks, and return the blocks that are new or changed.
+    """Group new operations into blocks for storage, and return the blocks that are new or changed.
 
-    :param last: the current last block. If it is full or None, the first row starts a new block.
-    :param rows: the operations, with consecutive ordinals that continue those of ``last``.
+    :param last: the newest existing block. If it is full or None, the first operation starts a new block.
+    :param rows: the new operations, numbered consecutively after the last operation in ``last``.
     """
     blocks: list[OperationBlock] = []
     for number, group in groupby(rows, lambda row: block_of(row.ordinal)):
@@ -123,22 +131,25 @@ def pack_operations(last: OperationBlock | None, rows: Sequence[OperationRow]) -
 
 
 class DedupWindow:
-    """The most recent operations, each with its content hash and its original answer.
+    """Remembers the most recent operations, to recognize a retry and give it the original answer.
 
-    A record is a MessagePack array, which is longer if the id has a session. On eviction, the first byte is
-    enough to tell whether it has one.
+    Each operation is kept as a MessagePack array with a hash of the request and the answer. The array has
+    extra fields if the operation's id names a client session. The array's first byte encodes its length, so
+    eviction can detect those fields without decoding it.
     """
 
     def __init__(self, window: int, ordinal: int, blocks: Iterable[OperationBlock]) -> None:
-        """Restore the window from the database.
+        """Restore the most recent operations from the database.
 
-        :param blocks: the blocks in ascending order; those older than the window are ignored.
+        :param window: how many operations to keep.
+        :param ordinal: how many operations have been recorded in total.
+        :param blocks: the stored groups of operations, oldest first. Operations too old to keep are ignored.
         :raises ValueError: an operation is missing or duplicated.
         """
         assert window > 0
         self._window: Final = window
         self.ordinal = ordinal
-        """The ordinal of the latest operation."""
+        """The number of operations recorded so far, including those that have since been evicted."""
         last_evicted = last_evicted_block(ordinal, window)
         kept = [block for block in blocks if block.number > last_evicted]
         check_blocks(kept, ordinal, last_evicted)
@@ -154,7 +165,7 @@ class DedupWindow:
         return len(self._records)
 
     def find(self, key: bytes, id_: str) -> tuple[bytes, Answer] | None:
-        """Return the content hash and the original answer of an operation, or None if it is not in the window."""
+        """Return an operation's request hash and original answer, or None if the operation is unknown or evicted."""
         record = self._records.get(key)
         if record is None:
             return None
@@ -162,7 +173,11 @@ class DedupWindow:
         return content, Answer(code, field, id_, *rest)
 
     def add(self, key: bytes, record: bytes) -> tuple[OperationRow, SessionId | None]:
-        """Add an operation. Return its row, and the session id of the operation that it evicted, if any."""
+        """Remember an operation, and evict the oldest one if the capacity is reached.
+
+        :returns: the database row of the new operation, and the parsed id of the evicted one. The id is None
+            if nothing was evicted, or if the evicted id does not have the form ``SESSION:N``.
+        """
         evicted = None
         if len(self._records) == self._window:
             evicted = _session_of(self._records.pop(self._order.popleft()))
@@ -181,11 +196,14 @@ def _operations_of(block: OperationBlock) -> Iterator[tuple[bytes, bytes]]:
 
 _PLAIN_FIELDS: Final = 9
 _PLAIN_RECORD_HEADER: Final = 0x90 + _PLAIN_FIELDS
-"""The first byte of a record without a session: the MessagePack array header for its field count."""
+"""The first byte of a stored operation whose id names no client session.
+
+It is the MessagePack header of an array with `_PLAIN_FIELDS` elements.
+"""
 
 
 def operation_record(content: bytes, answer: Answer, session: SessionId | None) -> bytes:
-    """Encode the record of an operation.
+    """Encode what is remembered about an operation for deduplication: its request hash, answer and session.
 
     :param content: the request's :func:`content_hash`, which detects an id that is reused for another
         request.
@@ -221,7 +239,10 @@ _SESSION_ID: Final = re.compile(r"([0-9A-Fa-f]+):(0|[1-9][0-9]{0,15})")
 
 
 def parse_session_id(scope: int, user: str, id_: str) -> SessionId | None:
-    """Parse an id of the form ``SESSION:N``. Return None for any other form, and for a broker's id."""
+    """Parse a client's operation id of the form ``SESSION:N``.
+
+    Return None if the id has another form, or if a broker assigned it because the client sent no id.
+    """
     match = _SESSION_ID.fullmatch(id_) if scope == _USER else None
     if match is None:
         return None
@@ -243,21 +264,23 @@ def content_hash(command: Command) -> bytes:
 
 
 def pack_sessions(sessions: Iterable[Sequence[Any]]) -> bytes:
-    """Pack a user's sessions into one value. If there are too many, the least recently used are dropped.
+    """Encode a user's client sessions as one MessagePack array, keeping only the last `SESSIONS_PER_USER`.
 
-    :param sessions: one item per session, least recently used first: the session, its highest evicted
-        operation number, and the ordinal at which it last had an operation evicted.
+    :param sessions: ``[session, highest, used]`` items, least recently used first. ``highest`` is the largest
+        N among the session's ``SESSION:N`` ids that were evicted from the deduplication cache. ``used`` is
+        the board's total operation count at the session's latest eviction.
     """
     packed: bytes = _pack(list(sessions)[-SESSIONS_PER_USER:])
     return packed
 
 
 class ClientSessions:
-    """The highest evicted operation number of each user's recent client sessions.
+    """Recognizes retries of operations that are so old that they were evicted from the deduplication cache.
 
-    A user's sessions are one packed array of ``[session, highest, used]``, least recently used first.
-    ``highest`` is the session's highest evicted operation number, and ``used`` is the ordinal of the operation
-    that caused the session's last eviction. The same array is stored as the user's row.
+    Operation ids have the form ``SESSION:N``. Each user has an array of ``[session, highest, used]`` for
+    their recent sessions, least recently used first. ``highest`` is the session's largest evicted N, and
+    ``used`` is the board's total operation count at the session's latest eviction. The array is kept encoded,
+    exactly as in the user's database row.
     """
 
     def __init__(self, rows: Iterable[SessionsRow]) -> None:
@@ -272,7 +295,11 @@ class ClientSessions:
             self._packed[row.user] = row.packed
 
     def is_expired(self, session: SessionId) -> bool:
-        """Return whether an operation missing from the window may have been evicted, so must not run again."""
+        """Return whether N in the id ``SESSION:N`` is at most the highest N evicted for that session.
+
+        If so, and the operation is not in the deduplication cache, it may have run already and must be
+        refused.
+        """
         highest: int
         for name, highest, _ in self._sessions_of(session.user):
             if name == session.session:
@@ -280,9 +307,11 @@ class ClientSessions:
         return False
 
     def record_eviction(self, session: SessionId, ordinal: int) -> SessionsRow:
-        """Record that an operation of this session was evicted, and return the user's updated row.
+        """Record that an operation left the deduplication cache, and return its user's updated database row.
 
-        :param ordinal: the ordinal of the new operation that caused the eviction.
+        :param session: the parsed id of the evicted operation.
+        :param ordinal: the board's total operation count, including the new operation that caused the
+            eviction.
         """
         sessions = self._sessions_of(session.user)
         highest = session.number

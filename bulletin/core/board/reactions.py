@@ -16,7 +16,7 @@ EMOJIS_MAX: Final = 20
 
 
 def reactions_subject(stream: str, seq: int) -> str:
-    """Return the subject under which a post's reactions are stored in the settings."""
+    """Return the key, ``STREAM SEQ``, under which a post's reactions are stored in the board's settings."""
     return f"{stream} {seq}"
 
 

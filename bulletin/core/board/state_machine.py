@@ -97,8 +97,8 @@ class StateMachine:
     def __init__(self, restored: StoredState, window: int = DEDUP_WINDOW_OPERATIONS) -> None:
         """Restore the state machine from stored data.
 
-        :param window: the size of the deduplication window, which must be the same on every server. Tests use
-            small ones.
+        :param window: how many recent operations are remembered in order to detect retries. It must be the
+            same on every server. Tests use small values.
         :raises ValueError: the stored data is inconsistent.
         """
         state = restored.applied_state
@@ -116,7 +116,7 @@ class StateMachine:
         self._membership = state.membership
         self._erased = state.erased_index
         self._position = 0
-        """The position of the last command applied since startup, or 0."""
+        """The log position of the last command applied since startup, or 0 if none has been applied yet."""
 
     @classmethod
     def empty(cls, users_max: int, channels_max: int, window: int = DEDUP_WINDOW_OPERATIONS) -> Self:
@@ -200,13 +200,16 @@ class StateMachine:
         self._membership = membership
 
     def finish_entry(self, index: int) -> None:
-        """Mark the entry at ``index`` as fully applied. Its commands must have been passed to :meth:`apply`."""
+        """Mark the log entry at ``index`` as fully applied. First call :meth:`apply` for each of its commands."""
         assert index >= self._applied, "indexes must not decrease"
         assert index >= index_of(self._position), "a later entry is already partly applied"
         self._applied = index
 
     def applied_state(self) -> AppliedState:
-        """Return the applied state after the last entry. Do not call this in the middle of an entry."""
+        """Return the last applied log index, together with the clock, digest and other metadata at that index.
+
+        Do not call this while only some of a log entry's commands have been applied.
+        """
         assert index_of(self._position) <= self._applied, "an entry is only partly applied"
         return AppliedState(
             self._applied,
@@ -218,18 +221,21 @@ class StateMachine:
         )
 
     def write_batch(self, outcomes: Iterable[Outcome]) -> WriteBatch:
-        """Return the rows and the applied state to write, given the outcomes of all entries since the last call."""
+        """Collect the pending database changes into one batch: the new rows and the current :meth:`applied_state`.
+
+        :param outcomes: the outcomes of all commands applied since the previous batch.
+        """
         return WriteBatch(tuple(row for outcome in outcomes for row in outcome.rows), self.applied_state())
 
     # Queries
 
     def has_operation(self, user: str, id_: str) -> bool:
-        """Return whether a user's operation with this id is in the deduplication window."""
+        """Return whether the user's operation with this id is among the recent ones kept to detect retries."""
         return self._dedup_window.find(operation_key(_USER, user, id_), id_) is not None
 
     @property
     def erased_index(self) -> int:
-        """The index of the last entry that deleted or replaced a text, or 0."""
+        """The index of the last log entry that deleted or replaced a post's text, or 0 if no entry has."""
         return self._erased
 
     def has_user(self, name: str) -> bool:
@@ -289,10 +295,11 @@ class StateMachine:
     def _execute(
         self, command: Command, payload: Payload | None, position: int
     ) -> tuple[Post | None, ChangedPost | None, bool, int]:
-        """Execute a command. A refusal is raised before anything changes.
+        """Execute a command, or raise `Refusal` without changing anything.
 
-        :returns: the new post, the changed post, whether the user or channel already existed, and the
-            answer's ``seq`` if there is no new post.
+        :returns: a tuple of four values: the post that was added, if any; the post that was changed, if any;
+            whether the user or channel to register already existed; and the sequence number to reply with
+            when no post was added.
         """
         kind, auth = command.kind, command.auth
         if isinstance(auth, bytes):
@@ -345,7 +352,11 @@ class StateMachine:
             raise Refusal(code, "user")
 
     def _check_name(self, kind: StreamKind, name: str, field: str) -> None:
-        """Refuse a name that belongs to a stream of another kind, or a new name if the board is full."""
+        """Check the name of a user or a channel, which share one namespace.
+
+        :raises Refusal: a channel has the name wanted for a user or vice versa, or the name is new and the
+            board already has the maximum number of users or channels.
+        """
         stream = self._streams.by_name.get(name)
         if stream is None:
             if self._streams.is_full(kind):
@@ -354,7 +365,7 @@ class StateMachine:
             raise Refusal(Code.NAME_IN_USE, field)
 
     def _register(self, command: Command, auth: AuthMethod, payload: Payload | None, position: int) -> bool:
-        """Apply a login or a channel creation, and return whether the user or channel already existed."""
+        """Execute a login or "create channel" command, and return whether the user or channel already existed."""
         creates = command.kind is _CREATE
         kind, name, field = (_CHANNEL, command.target, "canal") if creates else (_INBOX, command.user, "user")
         if creates and self.settings.channel_by_title(name) not in (None, name):
@@ -408,7 +419,7 @@ class StateMachine:
         position: int,
         extras: PostExtras | None = None,
     ) -> Post:
-        """Add a post, or a piece of a file, to its stream."""
+        """Append a post to a channel or an inbox, or append a chunk of an uploaded file to that upload."""
         id_, user, sent, salt, timestamp = (
             command.id,
             command.user,

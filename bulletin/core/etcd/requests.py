@@ -21,13 +21,16 @@ TIMEOUT_SECONDS_MIN: Final = 1.0
 """Minimum time to wait for a response before failing over to the next etcd member."""
 
 TIMEOUT_SECONDS_MAX: Final = 4.0
-"""The timeout grows up to this if all members are slow. Otherwise a busy etcd would get nothing done."""
+"""The upper bound on the request timeout, which grows while etcd responds slowly.
+
+With a fixed short timeout, every request to a busy etcd would be abandoned before it finished.
+"""
 
 TIMEOUT_FACTOR: Final = 3.0
-"""The timeout, as a multiple of the time that the last response took."""
+"""The request timeout is this many times the latency of etcd's last response, within fixed bounds."""
 
 BACKOFF_FRACTION: Final = 0.1
-"""The delay before the next member is tried, as a fraction of the timeout."""
+"""The pause before failing over to the next etcd member, as a fraction of the current request timeout."""
 
 UNAVAILABLE_CODES: Final = frozenset({1, 4, 14})
 """The gRPC status codes that cause a failover: CANCELLED, DEADLINE_EXCEEDED and UNAVAILABLE.
@@ -46,10 +49,10 @@ class RequestRejected(RequestFailed):
 
 @attrs.define(eq=False)
 class EtcdRequest:
-    """A request to etcd. Await it for the response. A watch can be awaited repeatedly, for one response each.
+    """An awaitable request to etcd. A watch can be awaited repeatedly, and yields one response each time.
 
-    :param member_number: selects the etcd member, modulo the number of members. It increases with each failover,
-        which ends all requests with a lower number.
+    :param member_number: a counter that increases with each failover. Modulo the number of etcd members, it
+        gives the member to contact. A failover ends all requests made with an earlier value.
     :param path: the URL path on etcd's JSON gateway.
     :param body: the request, to be sent as JSON.
     :param task: the coroutine that awaits the response.
@@ -69,7 +72,7 @@ Task = Coroutine[EtcdRequest, Any, None]
 
 
 class RequestScheduler:
-    """Runs the tasks that use etcd, times their requests out, and fails over between etcd's members.
+    """Runs the coroutines that use etcd, enforces request timeouts, and fails over between etcd's members.
 
     :param keys: builds the requests for this board.
     :param member_number: the etcd member to try first.
@@ -86,14 +89,18 @@ class RequestScheduler:
         self._backoff_until = 0.0
         self._timeout = TIMEOUT_SECONDS_MIN
         self.heard_at = 0.0
-        """When etcd last responded or, before its first response, when the scheduler started."""
+        """The time of etcd's last response. Until the first response, it is the time when the scheduler started."""
         self.last_error = ""
         """The last error message, from etcd or the system."""
         self.last_error_member = member_number
         """The number of the etcd member that :attr:`last_error` is about."""
 
     def run(self, task: Task | None, response: Json | RequestFailed | None = None) -> None:
-        """Resume a task until it awaits again. A task that does not handle :class:`RequestFailed` ends silently."""
+        """Resume a coroutine with etcd's response, and run it until its next ``await``.
+
+        If ``response`` is a :class:`RequestFailed`, it is raised inside the coroutine. A coroutine that does
+        not catch it ends silently.
+        """
         if task is None:
             return
         with suppress(StopIteration, RequestFailed):

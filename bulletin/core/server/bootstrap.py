@@ -34,19 +34,22 @@ from bulletin.core.wire.reference import (
 )
 
 BOOTSTRAP_POLL_SECONDS: Final = 0.1
-"""The interval between requests to the reference while this server is empty. It is short so that a new board starts quickly."""
+"""The interval between requests to the reference service while this server has not yet joined a board.
+
+It is short, to let a new board start quickly.
+"""
 
 WAITING_NOTICE_SECONDS: Final = 4.0
 """An empty server logs what it is waiting for after this long. It normally has the bootstrap document by then."""
 
 REREGISTER_INTERVAL_SECONDS: Final = 10.0
-"""The minimum interval between registrations that correct this server's endpoint at the reference."""
+"""The minimum interval between re-registrations while the reference lists this server at a wrong address."""
 
 OUTSTANDING_REQUESTS_MAX: Final = 4
-"""Only replies to this many of the most recent requests are accepted."""
+"""A reply from the reference service is dropped unless it answers one of this many most recent requests."""
 
 NAME_CONFLICT_SECONDS: Final = 2 * HEARTBEAT_TIMEOUT_SECONDS
-"""If the reference doesn't recognize this server for this long, another live server is using its name.
+"""A name conflict is assumed once the reference service has not recognized this server for this long.
 
 The reference would have forgotten a stopped server sooner.
 """
@@ -96,7 +99,7 @@ class Bootstrap:
         self.is_recognized = False
         """Whether the reference recognized this server's last heartbeat."""
         self.rank: int | None = None
-        """The rank that the reference has assigned since this server started, or None."""
+        """The number that the reference service assigned to this server, or None until it arrives after startup."""
         self._nonce = 0
         self._requested_at = float("-inf")
         self._reregistered_at = float("-inf")
@@ -118,7 +121,9 @@ class Bootstrap:
         condition: ServerHealth | None = None,
         membership: Membership | None = None,
     ) -> ReferenceRequest | None:
-        """Return the request that is due, if any: a registration until the rank is known, then heartbeats.
+        """Return the next request for the reference service, or None if it is too early to send one.
+
+        The request is a registration until this server is registered, and a heartbeat afterwards.
 
         :param log: the position of this server's log.
         :param membership: the membership, if this server is the leader.
@@ -205,19 +210,22 @@ class Bootstrap:
         return listed
 
     def pop_document(self) -> BootstrapDocument | None:
-        """Return the newly accepted bootstrap document, only once, so that it can be stored as entry 1."""
+        """Return the board's initial configuration if it was just accepted, to be stored as log entry 1.
+
+        It is returned only once. All other calls return None.
+        """
         document, self._document_to_store = self._document_to_store, None
         return document
 
     def mark_stored(self, document: BootstrapDocument) -> None:
-        """Record that the bootstrap document has been stored."""
+        """Record that the bootstrap document (the board's initial configuration) is now stored in the log."""
         self.document = document
         self._is_storing = False
 
     def accept_document(self, encoded: bytes | None, now: Instant, *, votes: bool = True) -> None:
-        """Accept a bootstrap document from the reference or etcd, unless this server already has one.
+        """Accept the board's initial configuration from the reference service or etcd, unless one is known.
 
-        :param votes: whether the servers of this board vote. They don't if the log is in etcd.
+        :param votes: whether the board's servers are Raft voters. It is false if etcd stores the log.
         """
         if encoded is None or self._is_storing:
             return
@@ -254,10 +262,10 @@ class Bootstrap:
             )
 
     def _has_endpoint_conflict(self, members: Iterable[ListedServer], now: Instant) -> bool:
-        """Return whether this server must register again because another has registered with its id.
+        """Return whether to register again because the reference lists this server's id at another address.
 
-        The other server runs on a copy of the data directory. Once the copy is stopped, only this server can
-        correct the endpoint at the reference.
+        That happens when a second server runs on a copy of this server's data directory. After the second
+        server is stopped, the wrong address stays listed until this server registers again.
         """
         own = next((server for server in members if server.member == self._member), None)
         if (

@@ -15,13 +15,13 @@ from bulletin.core.server.passwords import FAILED_LOGINS_MAX
 from bulletin.core.server.request_steps import Derive, Request
 
 PENDING_DERIVATIONS_MAX: Final = 100
-"""The maximum number of pending derivations."""
+"""The maximum number of password hashes queued or being computed. Further logins are refused."""
 
 KEY_CACHE_SECONDS: Final = 30.0
 """How long a derived key is cached for a retry of its login."""
 
 COMMIT_RESERVE_SECONDS: Final = 0.5
-"""The part of a request's timeout that is reserved for committing the login."""
+"""A login stops waiting for its password hash this long before its deadline, leaving time to commit it."""
 
 
 @attrs.define(eq=False)
@@ -39,9 +39,10 @@ class _Derivation:
 
 
 class DerivationQueue:
-    """The pending and recently finished key derivations.
+    """Tracks the keys being derived from login passwords, and briefly caches the finished ones.
 
-    :param finished: receives each request with its key or a refusal.
+    :param finished: a list to which ``(request, key)`` or ``(request, refusal)`` is appended when a request
+        stops waiting.
     """
 
     def __init__(self, finished: list[tuple[Request, Any]]) -> None:
@@ -49,7 +50,11 @@ class DerivationQueue:
         self._derivations: dict[Derive, _Derivation] = {}
 
     def enqueue(self, request: Request, step: Derive) -> bool:
-        """Make a request wait for a key, and return whether the caller must start the derivation."""
+        """Queue a login request until the key has been derived from its password.
+
+        Return True if the caller must start deriving the key. Return False if the key is cached or already
+        being derived, or if the request was refused because the queue is full.
+        """
         derivation = self._derivations.get(step)
         is_new = derivation is None
         if derivation is None:

@@ -31,7 +31,7 @@ class ForwardedRequests:
 
 @value
 class ForwardedReplies:
-    """The leader's replies to forwarded requests, if it cannot reach their broker itself.
+    """Replies that the leader sends back through a follower, when the leader cannot reach the clients' broker.
 
     :param replies: each has the fields of :class:`bulletin.core.wire.broker.ForwardedReply`.
     """
@@ -112,7 +112,10 @@ KINDS: Final[dict[str, type]] = {
     "ordered": AdminRequest,
     "told": LeaderReply,
 }
-"""The class of each kind of message. The kinds must not change: servers of two versions talk during an upgrade."""
+"""Maps each message type's name on the wire to its class.
+
+The names must not change, because old and new servers exchange messages during an upgrade.
+"""
 
 KIND_OF: Final = {cls: kind for kind, cls in KINDS.items()}
 
@@ -126,12 +129,13 @@ _FORWARDED_TYPES: Final = [bytes, int, int, bytes]
 
 @value
 class Frame:
-    """All messages that one server sends to another in one reactor turn.
+    """All messages that one server sends to another in one iteration of the event loop.
 
-    :param should_step_down: whether the sender is unfit to lead: its disk is full, it is draining, or it
-        has no broker.
-    :param entry: the log index at which all servers compare their digests, or 0.
-    :param digest: the sender's digest at that index.
+    :param should_step_down: whether the sender is unfit to lead: its disk is full, it is shutting down, or it
+        is connected to no broker.
+    :param entry: the log index at which servers compare hashes of their state to detect divergence, or 0 if
+        there is nothing to compare.
+    :param digest: the hash of the sender's state at that index.
     """
 
     cluster: bytes

@@ -108,7 +108,10 @@ class Child:
         return ConnectionDone()
 
     async def check_health(self, reactor: Any) -> None:
-        """Update `health` from the role's ``/readyz``, unless the process is replaced in the meantime."""
+        """Query the child process's ``/readyz`` endpoint, and store the result in `health`.
+
+        The result is discarded if the process exited or was restarted during the query.
+        """
         process = self.process
         try:
             response = await http_client.send_request(
@@ -161,7 +164,7 @@ class Supervisor(Service):
         self._write = write
         self._leader: str | None = None
         self._ready_at_banner: bool | None = None
-        """Whether all roles were ready when the banner was last shown, or None if it has not been shown yet."""
+        """Whether all child processes were ready when the startup banner was last printed; None if it never was."""
 
     def startService(self) -> None:
         """Start all roles."""
@@ -347,7 +350,7 @@ class Supervisor(Service):
             await self._request(SetSetting("", PAGE_URL, "", "", link))
 
     async def _request(self, request: Query | Write) -> Result:
-        """Send a request to the leader's control socket, which runs it with all permissions.
+        """Send a request to the leader over its local control socket, where requests have full permissions.
 
         :raises Refusal: the leader refuses the request.
         """
@@ -368,7 +371,7 @@ class Supervisor(Service):
 
 
 def make_supervisor(options: Options) -> Process:
-    """Create a supervisor that runs each role in a fork of this process."""
+    """Create the supervisor service, which forks a child process for each server, broker and other role."""
     import_all()
     target = partial(run_role, options.release)
     return make_process_service(

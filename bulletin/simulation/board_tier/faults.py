@@ -1,4 +1,4 @@
-"""The faults that the board tier injects in addition to machine and network faults."""
+"""Faults specific to the simulation of a whole board, besides the general machine and network faults."""
 
 from collections.abc import Sequence
 from functools import partial
@@ -32,7 +32,7 @@ class BoardFaults(MachineFaults):
         return [machine.number for machine in self._cluster.machines]
 
     def _restart(self) -> None:
-        """Kill a broker, the reference or a client."""
+        """Crash a random simulated machine that is not a server: a broker, the reference service or a client."""
         self._fail(
             self._rng.choice([one for one in self._cluster.machines if not isinstance(one, SimulatedServer)])
         )

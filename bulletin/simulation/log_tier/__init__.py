@@ -1,4 +1,4 @@
-"""The log tier: the replicated log alone, with a hash in place of the state machine.
+"""The "log tier" simulation, which tests Raft alone, with a running hash in place of the state machine.
 
-It runs many times faster than the board tier.
+It runs many times faster than the "board tier", which simulates a whole board.
 """

@@ -1,4 +1,4 @@
-"""The safety checks of the log tier (S1, S2, …).
+"""Safety checks for the Raft-only simulation. Each failure message names its invariant: S1, S2 and so on.
 
 They inspect the messages that servers send, and what each disk would hold after a power loss.
 """
@@ -15,14 +15,14 @@ from bulletin.simulation.log_tier.faults import LogFaults
 from bulletin.simulation.log_tier.server import RaftServer
 
 SAMPLED_SHARE: Final = 0.05
-"""The share of opportunities at which the expensive checks run, such as those that read a disk."""
+"""The probability that an expensive check, such as one that reads a disk, is run instead of skipped."""
 
 
 class LogSafety:
     """Checks Raft's safety invariants as a run proceeds."""
 
     faults: LogFaults
-    """Told about elections, restarts and step-downs, which trigger some faults."""
+    """The fault injector. It is notified of elections, restarts and step-downs, which trigger some faults."""
 
     def __init__(self, cluster: LogCluster) -> None:
         self._cluster = cluster
@@ -33,7 +33,7 @@ class LogSafety:
         self._votes: dict[tuple[int, int], bytes] = {}
         """The vote of each server in each term."""
         self._entries: dict[tuple[int, int], tuple[int, bytes]] = {}
-        """Each entry sent so far, by index and term: its predecessor's term and its encoded record."""
+        """Maps the (index, term) of each log entry sent so far to (the previous entry's term, the encoded entry)."""
         self.committed_entries: dict[int, tuple[int, EntryKind, bytes, bytes]] = {}
         """The committed entries, each with the digest of the state after it."""
         self.committed = (BOOTSTRAP_INDEX, BOOTSTRAP_TERM)
@@ -57,7 +57,7 @@ class LogSafety:
             self.faults.replay_old_messages(server)
 
     def check_turn(self, server: RaftServer) -> None:
-        """Check election safety and commit safety after a server's reactor turn."""
+        """Check Raft's invariants on leaders and committed entries, after a server has handled a batch of events."""
         node, journal = server.node, server.node.journal
         assert server.was_restored or not node.has_lost_entries, (
             "S11: a server lacks entries that it acknowledged"
@@ -116,9 +116,10 @@ class LogSafety:
         return index >= journal.first and (index > journal.last or journal.term_of(index) != term)
 
     def _check_electability(self) -> None:
-        """Check that no server lacking a committed entry could win an election now.
+        """Check that no server whose log lacks a committed entry could win an election now.
 
-        Crashed servers count too, as if they had only been partitioned.
+        A crashed server counts as a possible candidate and voter, as if it were merely cut off from the
+        network.
         """
         for server in self._cluster.servers:
             if not server.is_lost and self._lacks_committed_entry(server):

@@ -40,7 +40,7 @@ class AppliedDigest:
 
 
 class ServerCluster(FaultTarget, Protocol):
-    """The log-tier cluster, as a server sees it."""
+    """The interface that a simulated Raft server needs from its simulated cluster."""
 
     initial_members: Membership
     servers: "list[RaftServer]"
@@ -82,12 +82,12 @@ class RaftServer(ServerMachine):
         self.acknowledged = (0, 0)
         """The term and index of the last entry that this server acknowledged."""
         self.may_need_snapshot = number >= cluster.options.servers
-        """Whether this server may lack entries that its peers were allowed to trim.
+        """Whether this server may legitimately need a snapshot, because its peers discarded log entries it lacks.
 
-        This is so once it has been outside the membership or restored from a backup.
+        It becomes true once the server has been outside the cluster membership or restored from a backup.
         """
         self.last_received: dict[tuple[int, type], Sent] = {}
-        """The last message received, by sender and kind."""
+        """The last message of each type from each sender, kept so that a fault can deliver them again."""
         Journal(self.files).reset(BOOTSTRAP_INDEX, BOOTSTRAP_TERM)
 
     def start(self) -> None:
@@ -130,7 +130,7 @@ class RaftServer(ServerMachine):
         self.later(self._tick_seconds * self._rng.random(), self._tick)
 
     def _run_or_retire(self, action: Callable[[], object]) -> None:
-        """Run an action, and retire this server if the action finds its log corrupt."""
+        """Call ``action``, and stop this server permanently if the call finds that the Raft log is corrupt."""
         try:
             action()
         except JournalDamaged:
@@ -231,7 +231,10 @@ class RaftServer(ServerMachine):
         return self.state.membership
 
     def has_vote(self, term: int, vote: bytes) -> bool:
-        """Return whether a vote would survive a power loss."""
+        """Return whether this server's vote in ``term`` is on disk and would survive a power loss.
+
+        The result is also True if a later term is on disk, or if the simulation has corrupted the disk.
+        """
         journal = Journal(self.files.after_power_loss(), read_only=True)
         return self.files.is_corrupt or journal.term > term or (journal.term, journal.vote) == (term, vote)
 

@@ -58,7 +58,7 @@ class Isolate(Cut):
 
 
 class Halves(Cut):
-    """Cuts the largest allowed minority of servers off from the rest."""
+    """Partitions the servers into two groups. The minority has as many servers as may currently fail at once."""
 
     kind = "halves"
 

@@ -171,7 +171,7 @@ class ConversationTests(SessionTestCase):
         self.type("mais", "/create servers", "e mais", seconds=1)
         self.assertEqual((self.texts(), self.unsent_texts), (["um"], ["segredo", "mais", "e mais"]))
 
-    def test_channel_that_differs_only_in_case_is_created_on_the_second_attempt(self):
+    def test_creating_a_channel_differing_only_in_case_from_another_fails_once_and_works_if_repeated(self):
         self.begin()
         self.type("/create Geral", "oi", seconds=1)
         self.assertEqual((self.board.channels, self.unsent_texts), (["geral"], ["oi"]))
@@ -193,7 +193,7 @@ class ConversationTests(SessionTestCase):
             ["Bia", "caio", "CAIO"],
         )
 
-    def test_newly_registered_exact_name_wins_over_a_cached_name_with_different_letter_case(self):
+    def test_typed_name_goes_to_a_new_exact_match_instead_of_a_cached_name_in_another_letter_case(self):
         self.begin()
         self.board.users.append("maria")
         self.type("/users", "/msg Maria oi", seconds=1)
@@ -239,7 +239,7 @@ class ConversationTests(SessionTestCase):
         self.type("/history gerla")
         self.assertIn("geral", self.errors[-1])
 
-    def test_history_reads_a_trailing_number_as_a_count_only_if_the_words_before_it_name_a_channel(self):
+    def test_history_command_reads_turma_2_as_two_posts_of_turma_only_if_channel_turma_exists(self):
         self.board.write("Turma 2", "dois", "três")
         self.begin()
         self.type("/history turma 2")
@@ -307,7 +307,7 @@ class ConversationTests(SessionTestCase):
             self.assertIn("  /entrar, /join, /canal", self.lines)
             self.assertEqual(len(self.errors), 1)
 
-    def test_completion_refreshes_names_only_in_a_name_argument(self):
+    def test_tab_completion_fetches_names_from_the_board_only_while_a_name_argument_is_being_typed(self):
         self.begin()
         self.board.write("genial", "x")
         self.assertEqual([each.text for each in self.session.completions("/join ge")], ["geral"])
@@ -432,7 +432,7 @@ class FailureTests(SessionTestCase):
         ids = {seen.header.id for seen in self.board.seen if isinstance(seen.request, requests.Publish)}
         self.assertEqual(len(ids), 1)
 
-    def test_connected_broker_without_replies_is_reported_as_missing_servers(self):
+    def test_user_is_told_that_servers_are_missing_if_the_broker_connects_but_never_replies(self):
         self.sockets.turn = lambda: None
         self.begin()
         self.pass_time(4)
@@ -521,7 +521,7 @@ class FailureTests(SessionTestCase):
         self.assertNotIn("b", self.posts())
         self.assertEqual(self.posts()[-1], "c")
 
-    def test_exit_waits_for_the_last_post_only_while_connected(self):
+    def test_exit_waits_for_a_pending_post_to_be_sent_unless_the_client_is_disconnected(self):
         self.begin()
         self.type("/join geral")
         self.session.submit("tchau")
@@ -536,7 +536,7 @@ class FailureTests(SessionTestCase):
         self.assertEqual(self.status, 0)
         self.assertIn("1", self.output.stderr_lines[0])
 
-    def test_queued_input_is_executed_before_exit_or_shown_as_unsent(self):
+    def test_lines_typed_just_before_exit_are_executed_if_connected_and_shown_as_unsent_otherwise(self):
         self.begin()
         self.session.submit("/join geral")
         self.session.submit("tchau")
@@ -559,7 +559,7 @@ class FailureTests(SessionTestCase):
         self.type("a", seconds=3)
         self.assertEqual(self.texts(), ["um", "a"])
 
-    def test_text_queued_behind_a_join_that_times_out_is_shown_as_unsent(self):
+    def test_messages_typed_after_a_join_command_are_shown_as_unsent_if_the_join_times_out(self):
         self.begin()
         self.set_connected(False)
         self.type("/join nada", "a", "b", seconds=6)
@@ -613,7 +613,7 @@ class FailureTests(SessionTestCase):
         self.assertEqual((self.texts(), self.unsent_texts, self.pending()), (["a", "b"], [], []))
         self.assertEqual(len(self.notices), before)
 
-    def test_messages_queued_for_a_replaced_board_are_not_sent_to_the_new_one(self):
+    def test_messages_queued_offline_are_not_sent_if_the_board_was_wiped_in_the_meantime(self):
         self.board.post(ANA, "bob", "psst", "o:1")
         for begin in (self.begin, self.run_script):
             self.begin()
@@ -646,7 +646,7 @@ class FailureTests(SessionTestCase):
         self.assertEqual(len(self.notices), before + 2)
         self.assertEqual(self.texts(), ["um", "a", "b"])
 
-    def test_post_with_an_expired_id_is_reported_with_its_text(self):
+    def test_post_refused_because_its_request_id_is_too_old_shows_an_error_and_the_unsent_text(self):
         """The outcome of such a post can never be determined."""
         self.begin()
         self.type("/join geral")
@@ -655,7 +655,7 @@ class FailureTests(SessionTestCase):
         self.assertEqual((len(self.errors), self.unsent_texts), (1, ["a"]))
         self.assertEqual(self.pending(), [])
 
-    def test_queued_message_is_not_sent_if_the_channel_that_identified_its_board_is_gone(self):
+    def test_private_message_queued_offline_is_not_sent_if_a_board_reset_removed_the_joined_channel(self):
         self.begin()
         self.type("/join geral")
         self.set_connected(False)

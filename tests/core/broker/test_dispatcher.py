@@ -99,7 +99,7 @@ class LoadBalancingTests(SynchronousTestCase):
         ((_, message),) = self.harness.messages
         self.assertEqual(len(message.requests), 100)
 
-    def test_unanswered_request_is_retried_on_every_server(self):
+    def test_retries_of_an_unanswered_request_reach_every_server(self):
         """This holds even if all servers are alive and other requests arrive in between."""
         for others in range(7):
             self.harness.send_request(b"waits")
@@ -129,7 +129,7 @@ class LoadBalancingTests(SynchronousTestCase):
         self.assertTrue(self.harness.pop_requests(A))
         self.assertFalse(self.harness.pop_requests(B))
 
-    def test_light_client_does_not_wait_behind_a_heavy_one(self):
+    def test_client_with_few_requests_does_not_wait_for_another_clients_whole_backlog(self):
         """The requests in flight are limited, and client connections take turns for the free slots."""
         for _ in range(IN_FLIGHT_REQUESTS_MAX + 100):
             self.harness.send_request(b"greedy")
@@ -160,7 +160,7 @@ class QueueLimitTests(SynchronousTestCase):
     def codes(self, harness):
         return [refusal_of(reply) for _, reply in harness.answers]
 
-    def test_request_beyond_the_count_limit_is_refused(self):
+    def test_request_is_refused_as_overloaded_when_the_queue_holds_the_maximum_number_of_requests(self):
         harness = DispatcherHarness(bounds=QueueLimits(requests=3))
         for number in range(4):
             harness.send_request(b"c%d" % number)
@@ -184,7 +184,7 @@ class QueueLimitTests(SynchronousTestCase):
         harness.send_request(b"greedy")
         self.assertEqual(len(harness.answers), 2)
 
-    def test_one_connection_may_use_only_its_share_of_the_bytes(self):
+    def test_request_is_refused_when_its_connection_exceeds_its_share_of_the_queues_byte_limit(self):
         """A connection's first request is accepted even if it exceeds that share."""
         harness = DispatcherHarness(bounds=QueueLimits(size=3 * MIB))
         for _ in range(2):
@@ -219,14 +219,14 @@ class RetryTests(SynchronousTestCase):
         self.harness.advance(wire.HEARTBEAT_INTERVAL_SECONDS + 0.05, alive=[B])
         self.assert_retried_on_b()
 
-    def test_failed_send_does_not_count_as_an_attempt(self):
+    def test_failed_send_to_a_disconnected_server_does_not_increase_the_requests_attempt_number(self):
         self.harness.disconnected.add(A)
         for _ in range(2):
             self.harness.send_request()
         attempts = sorted(request.attempt for request in self.harness.pop_requests(B))
         self.assertEqual(attempts, [1, 1, 2])
 
-    def test_request_is_retried_when_its_server_starts_a_new_session(self):
+    def test_request_is_retried_when_its_servers_heartbeat_shows_a_new_session_number(self):
         """A server starts a new session after a pause, and forgets the requests that it had."""
         self.harness.heartbeat(A, 2)
         (retry,) = self.harness.pop_requests(A) + self.harness.pop_requests(B)
@@ -277,8 +277,8 @@ class RetryTests(SynchronousTestCase):
         self.harness.advance(REQUEST_TIMEOUT_SECONDS, alive=[B])
         self.assertEqual(self.harness.pop_requests(B), [])
 
-    def test_refusal_of_an_earlier_attempt_is_ignored(self):
-        """The newer attempt may still succeed. A late LATER is ignored, too."""
+    def test_late_refusal_from_the_first_server_is_ignored_once_the_request_was_retried_on_another(self):
+        """The retry may still succeed. A late ``RETRY_ELSEWHERE`` reply is ignored, too."""
         self.harness.advance(wire.HEARTBEAT_TIMEOUT_SECONDS + 0.05, alive=[B])
         retry = self.assert_retried_on_b()
         for result in (wire.REFUSAL, wire.RETRY_ELSEWHERE):
@@ -300,7 +300,7 @@ class LaterReplyTests(SynchronousTestCase):
         self.harness.send_request()
 
     def decline(self, seconds, refusal):
-        """Make both servers reply LATER to everything for a while, and return the number of attempts."""
+        """Make both servers answer ``RETRY_ELSEWHERE`` for a while, and return the number of attempts."""
         attempts = 0
         end = self.harness.now.monotonic + seconds
         while self.harness.now.monotonic < end:
@@ -311,7 +311,7 @@ class LaterReplyTests(SynchronousTestCase):
             self.harness.advance(0.1, alive=[A, B], step=0.1)
         return attempts
 
-    def test_retry_elsewhere_reply_causes_an_immediate_retry_on_another_server(self):
+    def test_request_goes_to_another_server_at_once_if_the_first_answers_retry_elsewhere(self):
         (first,), other = (
             (self.harness.pop_requests(A), B)
             if A in self.harness.dispatched
@@ -321,7 +321,7 @@ class LaterReplyTests(SynchronousTestCase):
         (retry,) = self.harness.pop_requests(other)
         self.assertEqual((retry.id, retry.attempt), (first.id, 2))
 
-    def test_client_gets_the_last_refusal_if_every_server_keeps_declining_the_request(self):
+    def test_client_gets_the_last_servers_error_if_all_servers_keep_answering_retry_elsewhere(self):
         """The number of attempts is bounded."""
         refusal = replies.refuse(requests.read(b"{}").header, Refusal(Code.NO_LEADER), 1, 1.0)
         attempts = self.decline(REQUEST_TIMEOUT_SECONDS + 0.2, refusal)
@@ -329,7 +329,7 @@ class LaterReplyTests(SynchronousTestCase):
         self.assertEqual(self.harness.counters.refused, {"sem_lider": 1})
         self.assertLess(attempts, 2 * REQUEST_TIMEOUT_SECONDS / 0.1 + 3)
 
-    def test_request_declined_and_then_left_unanswered_times_out_with_an_unknown_outcome(self):
+    def test_timeout_reports_an_unknown_outcome_if_early_attempts_were_refused_but_one_got_no_reply(self):
         """The unanswered attempt may have taken effect."""
         self.decline(0.3, b"definite")
         self.harness.advance(0.2, alive=[A, B])
@@ -344,7 +344,7 @@ class TimeoutTests(SynchronousTestCase):
     def answers(self):
         return [refusal_of(reply) for _, reply in self.harness.answers]
 
-    def test_request_that_was_never_dispatched_times_out_as_definitely_failed(self):
+    def test_request_never_sent_to_a_server_times_out_with_an_error_that_guarantees_no_effect(self):
         self.harness.send_request()
         self.harness.advance(REQUEST_TIMEOUT_SECONDS - 0.1)
         self.assertEqual(self.harness.answers, [])
@@ -402,7 +402,7 @@ class HeartbeatTests(SynchronousTestCase):
         self.assertEqual(harness.counters.malformed, 30 * len(junk))
         self.assertFalse(harness.dispatcher.servers)
 
-    def test_broker_adopts_the_lamport_clock_of_a_long_running_cluster(self):
+    def test_broker_adopts_a_very_large_lamport_clock_from_a_servers_heartbeat(self):
         harness = DispatcherHarness()
         harness.send_from_server(A, wire.ServerHeartbeat("A", 1, True, 0, 2**40, 1.0))
         self.assertEqual(harness.messages[-1][1].clock, 2**40 + 1)

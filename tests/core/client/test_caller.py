@@ -81,7 +81,7 @@ class RequestIdTests(SynchronousTestCase):
         harness.answer()
         self.assertEqual(len(harness.finished), 2)
 
-    def test_id_that_the_session_will_allocate_later_is_refused(self):
+    def test_explicit_request_id_is_refused_if_the_client_would_later_generate_the_same_id(self):
         harness = Harness()
         for wrong in ("00ff:1", "00ff:4"):
             harness.call(id_=wrong)
@@ -116,7 +116,7 @@ class ReplyTests(SynchronousTestCase):
         harness.call()
         self.assertEqual(requests.read(harness.sent[-1][1]).clock, 42)
 
-    def test_clock_far_ahead_is_adopted_only_from_a_reply_to_a_pending_request(self):
+    def test_lamport_clock_makes_a_large_jump_only_for_a_reply_to_a_pending_request(self):
         """The board may be far ahead, for example after the client slept. An unsolicited reply cannot cause such a jump."""
         harness = Harness()
         harness.call()
@@ -130,8 +130,8 @@ class ReplyTests(SynchronousTestCase):
         harness.answer(clock=2**40)
         self.assertEqual(harness.caller.clock.value, 2**40)
 
-    def test_reply_clock_equal_to_the_maximum_is_not_adopted(self):
-        """Adopting the largest legal clock would get the next request refused."""
+    def test_client_does_not_adopt_the_largest_legal_lamport_clock_from_a_reply(self):
+        """The next request would carry a clock above the maximum, and be refused."""
         harness = Harness()
         harness.call()
         harness.answer(clock=CLOCK_MAX)
@@ -189,7 +189,7 @@ class TimeoutTests(SynchronousTestCase):
         harness.call()
         self.assertEqual(harness.brokers, [0, 1, 2, 2])
 
-    def test_resend_timeout_grows_with_each_round(self):
+    def test_wait_before_resending_an_unanswered_request_grows_with_each_resend(self):
         harness = Harness(timeout=100.0)
         harness.call()
         times = []
@@ -244,7 +244,7 @@ class TransientRefusalTests(SynchronousTestCase):
         harness.answer(broker=1)
         self.assertEqual(len(harness.finished), 1)
 
-    def test_caller_pauses_after_all_brokers_have_refused(self):
+    def test_client_waits_before_retrying_once_every_broker_has_refused_the_request(self):
         harness = Harness(2)
         harness.call()
         harness.answer(Refusal(Code.OVERLOADED))
@@ -256,7 +256,7 @@ class TransientRefusalTests(SynchronousTestCase):
         self.assertEqual(harness.brokers, [0, 1, 0])
         self.assertEqual(harness.finished, [])
 
-    def test_duplicated_refusals_do_not_multiply_retries(self):
+    def test_receiving_the_same_refusal_twice_causes_only_one_retry(self):
         """Otherwise each duplicate would cause a retry, each retry two more replies, and so on."""
         harness = Harness(brokers=2)
         harness.call()
@@ -272,7 +272,7 @@ class TransientRefusalTests(SynchronousTestCase):
             harness.advance(3.0, step=3.0)
         self.assertEqual(len(harness.sent), 2001)
 
-    def test_last_refusal_is_returned_when_no_retry_fits_before_the_deadline(self):
+    def test_call_ends_with_the_last_refusal_when_there_is_no_time_left_for_another_retry(self):
         harness = Harness()
         harness.call()
         for _ in range(20):
@@ -284,7 +284,7 @@ class TransientRefusalTests(SynchronousTestCase):
         self.assertLess(harness.now.monotonic, 10.0 + TIMEOUT_SECONDS + 1.1)
         self.assertEqual(len(harness.sent), 5)
 
-    def test_transient_refusal_is_indefinite_after_an_unknown_outcome(self):
+    def test_no_leader_error_says_the_request_may_have_run_if_an_earlier_attempt_timed_out(self):
         harness = Harness(timeout=2.0)
         harness.call()
         harness.answer(Refusal(Code.TIMED_OUT))
@@ -294,7 +294,7 @@ class TransientRefusalTests(SynchronousTestCase):
         (finished,) = harness.finished
         self.assertEqual((finished.outcome.code, finished.outcome.definite), (Code.NO_LEADER, False))
 
-    def test_transient_refusal_is_indefinite_while_an_attempt_is_unanswered(self):
+    def test_no_servers_error_says_the_request_may_have_run_if_another_attempt_is_unanswered(self):
         harness = Harness(2)
         harness.call()
         harness.advance(RESEND_TIMEOUT_SECONDS + 0.1)
@@ -304,7 +304,7 @@ class TransientRefusalTests(SynchronousTestCase):
         (finished,) = harness.finished
         self.assertEqual((finished.outcome.code, finished.outcome.definite), (Code.NO_SERVERS, False))
 
-    def test_refusal_is_definite_if_every_attempt_was_definitely_refused(self):
+    def test_final_error_guarantees_no_effect_if_the_refusal_of_every_attempt_guaranteed_it(self):
         harness = Harness(2, timeout=0.5)
         harness.call()
         harness.answer(Refusal(Code.NO_SERVERS))

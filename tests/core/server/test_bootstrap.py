@@ -98,8 +98,8 @@ class BootstrapTests(SynchronousTestCase):
         self.answer(request, HeartbeatReply(False, None))
         self.assertIsNone(self.bootstrap.tick(self.now))
 
-    def test_server_registers_again_periodically_while_a_copy_of_it_claims_its_id(self) -> None:
-        """Otherwise its peers would keep connecting to the copy's address."""
+    def test_server_keeps_reregistering_while_the_reference_lists_its_id_at_another_address(self) -> None:
+        """A server running on a copy of the data directory causes this. Peers would keep connecting to the copy."""
         self.make(document(ME, OTHER))
 
         def listed(endpoint: str) -> HeartbeatReply:
@@ -141,14 +141,14 @@ class BootstrapTests(SynchronousTestCase):
         self.assertIsNone(self.bootstrap.pop_document())
         self.assertEqual(self.bootstrap.document, expected)
 
-    def test_server_accepts_a_bootstrap_document_that_does_not_name_it(self) -> None:
+    def test_server_accepts_an_initial_cluster_configuration_that_does_not_list_it_as_a_member(self) -> None:
         self.bootstrap = Bootstrap("s9", ENDPOINT, ME, 3, None, self.notices)
         for _ in range(3):
             self.answer(self.next_request(), RankReply(1, document(OTHER).encode()))
         self.assertEqual(self.bootstrap.pop_document(), document(OTHER))
         self.assertEqual(self.notices.drain(), ())
 
-    def test_empty_server_with_the_name_of_a_voter_joins_and_warns_the_operator(self) -> None:
+    def test_server_without_data_joins_but_logs_a_warning_if_a_voter_already_has_its_name(self) -> None:
         self.answer(self.next_request(), RankReply(1, document(OTHER).encode()))
         self.assertEqual(self.bootstrap.pop_document(), document(OTHER))
         self.assertEqual([notice.urgent for notice in self.notices.drain()], [True])
@@ -180,7 +180,9 @@ class BootstrapTests(SynchronousTestCase):
         self.answer(self.next_request(), HeartbeatReply(known=True, document=None))
         self.assertIsNone(self.bootstrap.refusal)
 
-    def test_server_keeps_registering_after_a_refusal_or_an_unrelated_reply(self) -> None:
+    def test_server_retries_registration_if_the_reference_refuses_it_or_sends_the_wrong_reply_type(
+        self,
+    ) -> None:
         self.answer(self.next_request(), Refusal(Code.INVALID_FIELD, "user"))
         self.assertIn("campo_invalido", self.notices.drain()[0].text)
         self.assertEqual(self.bootstrap.refusal, REFUSED)
@@ -189,7 +191,7 @@ class BootstrapTests(SynchronousTestCase):
         assert request is not None
         self.assertIsInstance(request.body, RankRequest)
 
-    def test_server_with_data_sends_its_bootstrap_document_and_rejects_another_boards_document(self) -> None:
+    def test_server_with_data_registers_with_its_own_boards_configuration_and_rejects_any_other(self) -> None:
         expected = document(ME, OTHER)
         self.make(expected)
         request = self.next_request()

@@ -13,7 +13,7 @@ class ChannelTests(AttachmentTestCase):
     def set(self, setting, value, **fields):
         self.done("set", user="ana", channel="turma", setting=setting, value=value, token=self.ana, **fields)
 
-    def test_channel_title_is_listed_and_cannot_collide_with_a_channel_name(self):
+    def test_channel_title_appears_in_the_channel_list_and_cannot_equal_another_channels_name(self):
         self.set("titulo", "Turma de 2027")
         self.assertEqual(self.done("channels")["titulos"], {"turma": "Turma de 2027"})
         refusal = self.ask("publish", user="bia", channel="Turma de 2027", message="oi")
@@ -54,8 +54,8 @@ class ChannelTests(AttachmentTestCase):
         )
         self.assertEqual(self.post(channel="turma", user="bia", token=self.token("bia")), 2)
 
-    def test_retried_edit_of_an_expired_post_gets_an_indefinite_refusal(self):
-        """The refusal must not claim that the edit had no effect."""
+    def test_edit_retried_after_retention_removed_the_post_is_refused_with_an_unknown_outcome(self):
+        """The first attempt succeeded, so the refusal must not claim that the edit had no effect."""
         self.post(channel="turma", token=self.ana)
         edit = {"user": "ana", "channel": "turma", "seq": 1, "message": "vejam", "token": self.ana}
         self.done("edit", **edit, id="1")
@@ -66,7 +66,7 @@ class ChannelTests(AttachmentTestCase):
         found = [(answer["erro"], answer["definitivo"]) for answer in answers]
         self.assertEqual(found, [("mensagem_inexistente", False), ("mensagem_inexistente", True)])
 
-    def test_retried_edit_in_a_deleted_channel_gets_an_indefinite_refusal(self):
+    def test_edit_retried_after_its_channel_was_deleted_is_refused_with_an_unknown_outcome(self):
         self.post(channel="turma", token=self.ana)
         edit = {"user": "ana", "channel": "turma", "seq": 1, "message": "vejam", "token": self.ana}
         self.done("edit", **edit, id="1")
@@ -80,7 +80,7 @@ class ChannelTests(AttachmentTestCase):
         self.assertNotIn("parecido", self.ask("history", channel="Turma"))
         self.done("channel", user="bia", channel="Turma", conferir=True)
 
-    def test_retention_scan_tolerates_a_deleted_channel(self):
+    def test_periodic_removal_of_old_posts_does_not_fail_on_a_deleted_channel(self):
         self.set("guardar_posts", 1)
         self.cluster.run(2 * retention.SCAN_INTERVAL_SECONDS)
         self.set("removido", True)

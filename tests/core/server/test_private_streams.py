@@ -54,7 +54,7 @@ class PrivacyTests(AccountsTestCase):
         self.refused("sem_permissao", "history", channel="chefia", token=bia)
         self.refused("sem_permissao", "edit", user="bia", channel="chefia", seq=1, message="x", token=bia)
 
-    def test_channels_created_after_a_user_and_their_private_channels_are_listed_as_new_until_read(self):
+    def test_unread_channel_is_listed_as_new_if_it_is_newer_than_the_user_or_they_are_a_private_member(self):
         ana, bia = self.token("ana"), self.token("bia")
         for channel, member in (("chefia", "bia"), ("turma", "caio")):
             self.done("channel", user="ana", channel=channel, token=ana)

@@ -50,7 +50,7 @@ class RequestsTests(SynchronousTestCase):
         assert isinstance(step, Propose), step
         return decode(step.command)
 
-    def test_each_plain_write_becomes_one_command(self) -> None:
+    def test_login_channel_creation_post_and_private_message_each_become_one_log_command(self) -> None:
         logged_in = self.command("login", user="ana")
         self.assertEqual(
             (logged_in.kind, logged_in.user, logged_in.target, logged_in.message),
@@ -67,13 +67,15 @@ class RequestsTests(SynchronousTestCase):
         private = self.command("message", src="ana", dst="bia", message="psst")
         self.assertEqual((private.kind, private.user, private.target), (CommandKind.SEND, "ana", "bia"))
 
-    def test_queries_become_read_steps(self) -> None:
+    def test_users_and_history_requests_are_handled_as_reads_of_the_matching_query_type(self) -> None:
         for service, data, kind in (("users", {}, ListUsers), ("history", {"canal": "geral"}, History)):
             step = self.first(service, **data)
             assert isinstance(step, Read)
             self.assertIsInstance(step.query, kind)
 
-    def test_first_password_login_returns_a_token_after_a_key_derivation_and_a_proposal(self) -> None:
+    def test_first_password_login_hashes_the_password_then_proposes_a_command_then_returns_a_token(
+        self,
+    ) -> None:
         request = self.open("login", user="ana", password="segredo")
         derive = self.requests.begin(request, NOW)
         assert isinstance(derive, Derive)
@@ -86,7 +88,9 @@ class RequestsTests(SynchronousTestCase):
         assert isinstance(result, LoggedIn)
         self.assertTrue(result.token)
 
-    def test_operation_id_is_the_clients_id_scoped_to_the_user_or_else_the_brokers_request_id(self) -> None:
+    def test_write_is_identified_by_user_and_request_id_or_by_the_brokers_id_if_the_client_sent_none(
+        self,
+    ) -> None:
         own = self.command("publish", user="ana", canal="geral", message="oi", id="x")
         self.assertEqual(own.operation, OperationId(IdScope.USER, "ana", "x"))
         other = self.command("publish", user="ana", canal="geral", message="oi")
@@ -98,7 +102,7 @@ class RequestsTests(SynchronousTestCase):
         second = self.command("publish", user="ana", canal="geral", message="oi", clock=None)
         self.assertEqual(second.clock, 202)
 
-    def test_salts_are_never_used_twice(self) -> None:
+    def test_every_proposed_command_gets_a_different_salt(self) -> None:
         salts = {self.command("login", user="ana").salt for _ in range(3 * SALTS_PER_BATCH)}
         self.assertEqual(len(salts), 3 * SALTS_PER_BATCH)
 
@@ -117,12 +121,14 @@ class RequestsTests(SynchronousTestCase):
         self.assertEqual(refused.code, Code.INVALID_CLOCK)
         self.assertEqual(self.lamport.value, 100)
 
-    def test_deadline_is_the_earlier_of_the_server_timeout_and_the_broker_deadline(self) -> None:
+    def test_request_expires_at_the_servers_own_timeout_or_the_brokers_deadline_whichever_is_first(
+        self,
+    ) -> None:
         self.assertEqual(self.open("users", left=4400).deadline, NOW.monotonic + REQUEST_TIMEOUT_SECONDS)
         self.assertAlmostEqual(self.open("users", left=1100).deadline, NOW.monotonic + 1.0)
         self.assertLessEqual(self.open("users", left=0).deadline, NOW.monotonic)
 
-    def test_refusal_of_a_write_is_definite_only_on_the_first_attempt(self) -> None:
+    def test_no_leader_error_can_guarantee_that_a_write_had_no_effect_only_on_its_first_attempt(self) -> None:
         first, second = self.open("login", user="ana"), self.open("login", attempt=2, user="ana")
         self.assertTrue(first.refusal(Code.NO_LEADER).definite)
         self.assertFalse(first.refusal(Code.NO_LEADER, had_no_effect=False).definite)

@@ -57,7 +57,7 @@ class RetentionTests(AccountsTestCase):
         self.cluster.run(2 * retention.SCAN_INTERVAL_SECONDS)
         self.assertEqual([self.texts(channel=name) for name in names], [["dois"]] * len(names))
 
-    def test_leader_whose_clock_is_a_year_ahead_removes_no_posts(self):
+    def test_recent_posts_do_not_expire_when_the_leaders_clock_is_a_year_ahead(self):
         self.patch(
             self.cluster.leader.core,
             "_now",

@@ -58,12 +58,12 @@ class FirstTimestampTests(SynchronousTestCase):
         ):
             self.assertIsNone(parse_timestamp(outside), outside)
 
-    def test_first_valid_timestamp_is_used(self):
+    def test_parse_first_timestamp_skips_invalid_arguments_and_returns_the_first_valid_one(self):
         self.assertEqual(parse_first_timestamp(None, "agora", 1.5, 2.5), (1.5, None))
         self.assertEqual(parse_first_timestamp(), (None, None))
         self.assertEqual(parse_first_timestamp(None, "agora", True), (None, None))
 
-    def test_original_value_is_returned_too_unless_it_is_a_float_of_seconds(self):
+    def test_integer_millisecond_and_iso_timestamps_are_returned_both_parsed_and_as_given(self):
         for value in (1_700_000_000, 1_700_000_000_250, 1_700_000_000_250.0, "2024-01-01T12:00:00Z"):
             self.assertEqual(parse_first_timestamp(value), (parse_timestamp(value), value))
             self.assertIs(parse_first_timestamp(value)[1], value)

@@ -19,7 +19,7 @@ class RememberTests(WebTestCase):
         self.assertEqual(self.request("/remember").status, 405)
         self.assertEqual(self.remember(cookie, Origin="https://example.org").status, 403)
 
-    def test_request_to_set_anything_but_a_valid_read_positions_cookie_is_refused(self):
+    def test_cookie_endpoint_refuses_other_cookie_names_injected_attributes_and_oversized_values(self):
         for cookie in (
             "bulletin-5e884898da28047151d0e56f=bib_x",
             "bulletin-read=x; Domain=example.org",

@@ -43,7 +43,7 @@ class FullTests(SynchronousTestCase):
         self.server.ready, self.server.status_text = False, FULL
         return fault
 
-    def test_server_is_restarted_on_its_full_disk_only_if_the_fault_chose_to_restart_it(self):
+    def test_full_disk_fault_restarts_the_server_only_if_its_restarts_flag_is_set(self):
         for restarts in (False, True):
             server, fault = self.server, self.inject(restarts=restarts)
             server.start = lambda server=server: setattr(server, "alive", True)
@@ -51,20 +51,20 @@ class FullTests(SynchronousTestCase):
             self.assertEqual((self.control_file.read_text(), self.context.violations), ("ok", []))
             self.assertEqual(len(self.waited), restarts)
 
-    def test_server_that_becomes_ready_on_a_full_disk_is_a_violation(self):
+    def test_full_disk_fault_records_a_violation_if_the_restarted_server_claims_to_be_ready(self):
         self.inject(restarts=True).end()  # a role is ready once it is started
         self.assertEqual(
             self.context.violations, ["server1 started on a full disk but does not report it: 200 Ready."]
         )
 
-    def test_server_that_has_not_noticed_its_full_disk_is_not_restarted(self):
+    def test_full_disk_fault_does_not_restart_a_server_that_has_not_yet_reported_the_full_disk(self):
         fault = self.inject(restarts=True)
         self.server.ready = True
         self.assertFalse(reports_full_disk(self.server))
         fault.end()
         self.assertEqual((self.server.starts, self.context.violations), (0, []))
 
-    def test_full_majority_fault_fakes_full_disks_even_if_real_ones_could_be_filled(self):
+    def test_fault_that_fills_a_majority_of_disks_injects_enospc_instead_of_really_filling_them(self):
         """On a really full file system, a server may keep writing inside its existing files."""
         self.context.capabilities.mounts = None
         fault = disks.FullMajority(self.context, Random(1), (self.server,))
@@ -73,7 +73,7 @@ class FullTests(SynchronousTestCase):
         fault.end()
         self.assertEqual(self.control_file.read_text(), "ok")
 
-    def test_full_fault_sometimes_restarts_its_server_but_full_majority_fault_never_does(self):
+    def test_filling_one_disk_sometimes_restarts_its_server_but_filling_a_majority_never_does(self):
         drawn = {Full(self.context, Random(seed), (self.server,))._restarts for seed in range(20)}
         self.assertEqual(drawn, {False, True})
         majority = {disks.FullMajority(self.context, Random(seed), ())._restarts for seed in range(20)}
@@ -115,7 +115,7 @@ class SyncFailsTests(SynchronousTestCase):
             self.violations_after_recovery(), ["server1 kept running although its fsync calls failed"]
         )
 
-    def test_idle_server_that_keeps_running_while_fsync_fails_is_no_violation(self):
+    def test_fsync_fault_records_no_violation_if_the_server_keeps_running_but_writes_nothing(self):
         self.assertEqual(self.violations_after_recovery(), [])
 
     def test_writes_by_a_server_that_restarted_after_a_failed_fsync_are_no_violation(self):
