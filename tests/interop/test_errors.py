@@ -173,7 +173,7 @@ class ErrorTests(BoardTestCase):
             huge = client.call("history", {"canal": channel, "desde": 2**62})
             self.assertEqual((huge["status"], huge["messages"]), ("sucesso", []))
 
-    def test_reserved_or_taken_new_names_and_unknown_users_or_channels_are_refused(self):
+    def test_requests_with_an_unusable_user_or_channel_name_are_refused(self):
         for client in self.clients():
             channel, user = self.channel(client), self.user(client)
             wire_format = client.wire_format

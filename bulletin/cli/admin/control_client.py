@@ -14,7 +14,7 @@ from bulletin.cli.output import describe_refusal
 from bulletin.client.suggestions import closest_match
 from bulletin.core.errors import N_, Code, Refusal
 from bulletin.core.limits import FRAME_BYTES_MAX
-from bulletin.core.server.membership import VoteOutcome
+from bulletin.core.server.membership import VoterChangeOutcome
 from bulletin.core.wire.envelope import Encoding
 from bulletin.core.wire.replies import Result, SettingsShown, UserNames, read
 from bulletin.core.wire.requests import ListUsers, Query, ReadLevel, ShowSettings, Write, write
@@ -93,13 +93,13 @@ async def fetch_local_states(admin: Admin) -> list[ServerState]:
     )
 
 
-async def set_vote(admin: Admin, member: str, *, votes: bool) -> VoteOutcome:
+async def set_vote(admin: Admin, member: str, *, votes: bool) -> VoterChangeOutcome:
     """Ask the leader to make a member a voter (``votes``) or a non-voting learner, and return the outcome.
 
     If the outcome says that the change is still in progress, call this again.
     """
     request = f"POST /vote?member={member}&votes={'yes' if votes else 'no'}"
-    return VoteOutcome(json.loads(await anext(_local_replies(admin, request)))["outcome"])
+    return VoterChangeOutcome(json.loads(await anext(_local_replies(admin, request)))["outcome"])
 
 
 async def send_request(admin: Admin, request: Write | Query) -> Result:

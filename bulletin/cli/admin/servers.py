@@ -20,7 +20,7 @@ from bulletin.cli.admin.command_runner import Admin, UnavailableError, command
 from bulletin.cli.admin.control_client import set_vote
 from bulletin.cli.parser import Argument
 from bulletin.core.errors import N_
-from bulletin.core.server.membership import VoteOutcome
+from bulletin.core.server.membership import VoterChangeOutcome
 from bulletin.i18n import UserError
 from bulletin.transport.endpoints import TCP
 
@@ -81,15 +81,15 @@ def _state_label(server: ServerRow) -> str:
 POLL_INTERVAL_SECONDS: Final = 0.25
 
 _REFUSAL_MESSAGES: Final = {
-    VoteOutcome.NO_VOTES: N_(
+    VoterChangeOutcome.NO_VOTES: N_(
         "This board keeps its log in etcd, so it has no voters to manage. Servers join and leave "
         "automatically when you start and stop them."
     ),
-    VoteOutcome.SILENT: N_("{server} does not answer, so it cannot become a voter. Start it first."),
-    VoteOutcome.MAJORITY: N_(
+    VoterChangeOutcome.SILENT: N_("{server} does not answer, so it cannot become a voter. Start it first."),
+    VoterChangeOutcome.MAJORITY: N_(
         "Refused: the remaining servers would not form a quorum. Start the missing ones first, or replace them."
     ),
-    VoteOutcome.UNKNOWN: N_("{server} has left the board. It rejoins if it is started again."),
+    VoterChangeOutcome.UNKNOWN: N_("{server} has left the board. It rejoins if it is started again."),
 }
 
 
@@ -199,17 +199,17 @@ async def _change_vote(admin: Admin, server: ServerRow, *, votes: bool) -> None:
     :raises UnavailableError: the board has no leader.
     """
     leader_seen_at, reported_catch_up = admin.now().monotonic, False
-    while (outcome := await set_vote(admin, server.member, votes=votes)) is not VoteOutcome.DONE:
+    while (outcome := await set_vote(admin, server.member, votes=votes)) is not VoterChangeOutcome.DONE:
         now = admin.now().monotonic
         if outcome in _REFUSAL_MESSAGES:
             raise UserError(_REFUSAL_MESSAGES[outcome], server=server.name)
-        if outcome is not VoteOutcome.NO_LEADER:
+        if outcome is not VoterChangeOutcome.NO_LEADER:
             leader_seen_at = now
         elif now - leader_seen_at >= admin.options["timeout"]:
             raise UnavailableError(
                 N_("The board has no leader, so its membership cannot be changed. Start the missing servers.")
             )
-        if outcome is VoteOutcome.BEHIND and not reported_catch_up:
+        if outcome is VoterChangeOutcome.BEHIND and not reported_catch_up:
             reported_catch_up = True
             template = N_("{server} is still catching up. You can wait, or run the command again later.")
             admin.show.notice(template, server=server.name)

@@ -158,11 +158,12 @@ class EtcdKeys:
         return {"success": [self._put("read"), self._range("head"), self._range("board")]}
 
     def page(self, last: int, revision: int) -> Json:
-        """Build an etcd transaction that reads where the log starts, and the next page of command batches.
+        """Build an etcd transaction that fetches the log's start position and the next page of command batches.
 
-        :param last: the index of the last log entry that this server has. Each batch's key contains the last
-            index that its sender knew. Keys below ``last - LATE_AFTER_ENTRIES`` are skipped, since those
-            batches are either already read or too late to be applied.
+        A batch's key contains the last log index that its proposer knew. A batch takes effect only if it
+        arrives within :data:`LATE_AFTER_ENTRIES` entries of that index, so lower keys can be skipped.
+
+        :param last: the index of this server's last log entry.
         :param revision: the etcd revision (global write counter) of the first batch to read.
         """
         batches = self._range(

@@ -44,8 +44,8 @@ class ListServers:
 
 
 @value
-class SetVote:
-    """A request to promote or demote a server. Repeat it until the outcome is :attr:`VoteOutcome.DONE`."""
+class ChangeVoter:
+    """A request to promote or demote a server. Repeat it until the outcome is :attr:`VoterChangeOutcome.DONE`."""
 
     member: Annotated[bytes, _MEMBER]
     votes: Annotated[bool, Field("vota", FLAG)]
@@ -76,8 +76,8 @@ class ServerList:
     rows: Annotated[tuple[ServerRow, ...], object_list_field("servidores", ServerRow, MEMBERS_MAX)]
 
 
-class VoteOutcome(StrEnum):
-    """The result of a :class:`SetVote`."""
+class VoterChangeOutcome(StrEnum):
+    """The result of a :class:`ChangeVoter`."""
 
     DONE = "done"
     WAIT = "wait"
@@ -97,17 +97,24 @@ class VoteOutcome(StrEnum):
 
 
 @value
-class VoteReply:
-    """The answer to a :class:`SetVote`. It also answers :class:`ListServers` if there is no leader."""
+class VoterChangeReply:
+    """The result of promoting or demoting a voter.
 
-    outcome: Annotated[VoteOutcome, Field("resultado", OneOf(VoteOutcome))]
+    It also replaces the answer to :class:`ListServers` if there is no leader to ask.
+    """
+
+    outcome: Annotated[VoterChangeOutcome, Field("resultado", OneOf(VoterChangeOutcome))]
 
 
-Question = ListServers | SetVote
-Answer = ServerList | VoteReply
+Question = ListServers | ChangeVoter
+Answer = ServerList | VoterChangeReply
 
-QUESTIONS: Final = MessageCodec[Question]({"list": ListServers, "vote": SetVote}, bytes_max=MESSAGE_BYTES_MAX)
-ANSWERS: Final = MessageCodec[Answer]({"list": ServerList, "vote": VoteReply}, bytes_max=MESSAGE_BYTES_MAX)
+QUESTIONS: Final = MessageCodec[Question](
+    {"list": ListServers, "vote": ChangeVoter}, bytes_max=MESSAGE_BYTES_MAX
+)
+ANSWERS: Final = MessageCodec[Answer](
+    {"list": ServerList, "vote": VoterChangeReply}, bytes_max=MESSAGE_BYTES_MAX
+)
 
 
 if TYPE_CHECKING:
@@ -208,7 +215,11 @@ class MembershipManager:
         else:
 
             def on_answer(answer: bytes | None) -> None:
-                done(VoteReply(VoteOutcome.NO_LEADER) if answer is None else ANSWERS.decode(answer))
+                done(
+                    VoterChangeReply(VoterChangeOutcome.NO_LEADER)
+                    if answer is None
+                    else ANSWERS.decode(answer)
+                )
 
             self.forward_to_leader(MembershipRequest, QUESTIONS.encode(question), on_answer, now)
 
@@ -239,10 +250,10 @@ class MembershipManager:
 
     def _answer(self, question: Question, now: Instant) -> Answer:
         if not self._log.is_leader:
-            return VoteReply(VoteOutcome.NO_LEADER)
+            return VoterChangeReply(VoterChangeOutcome.NO_LEADER)
         if isinstance(question, ListServers):
             return self._servers(now)
-        return VoteReply(self._set_vote(question.member, votes=question.votes, now=now))
+        return VoterChangeReply(self._set_vote(question.member, votes=question.votes, now=now))
 
     def _servers(self, now: Instant) -> ServerList:
         followers = {follower.member: follower for follower in self._log.followers()}
@@ -276,16 +287,16 @@ class MembershipManager:
         self._last_requested_at = now.monotonic
         return now.monotonic - self._first_requested_at
 
-    def _set_vote(self, member: bytes, *, votes: bool, now: Instant) -> VoteOutcome:
+    def _set_vote(self, member: bytes, *, votes: bool, now: Instant) -> VoterChangeOutcome:
         """Try to promote or demote a server. The administrator repeats the request until the change is committed."""
         membership = self._log.membership
         target = membership.find(member)
         if not membership.voters:
-            return VoteOutcome.NO_VOTES
+            return VoterChangeOutcome.NO_VOTES
         if target is None and votes:
-            return VoteOutcome.UNKNOWN
+            return VoterChangeOutcome.UNKNOWN
         if target is None or membership.is_voter(member) is votes:  # A non-member has no vote to remove.
-            return VoteOutcome.DONE if self._log.is_membership_committed else VoteOutcome.WAIT
+            return VoterChangeOutcome.DONE if self._log.is_membership_committed else VoterChangeOutcome.WAIT
         waited = self._track_request(member, votes=votes, now=now)
         followers = {follower.member: follower for follower in self._log.followers()}
         since = now.monotonic - waited + MESSAGE_DELAY_MAX_SECONDS
@@ -298,18 +309,20 @@ class MembershipManager:
             follower = followers.get(member)
             if follower is None:
                 return (
-                    VoteOutcome.WAIT
+                    VoterChangeOutcome.WAIT
                 )  # It is this server, which was demoted and is transferring leadership.
             timeout = RESPONSE_TIMEOUT_SECONDS if follower.has_data else SNAPSHOT_RESPONSE_TIMEOUT_SECONDS
             if min(waited, now.monotonic - follower.heard_at) >= timeout:
-                return VoteOutcome.SILENT
+                return VoterChangeOutcome.SILENT
             if member not in responsive or follower.behind > PROMOTION_LAG_MAX_ENTRIES:
-                return VoteOutcome.BEHIND if follower.heard_at > since else VoteOutcome.WAIT
+                return VoterChangeOutcome.BEHIND if follower.heard_at > since else VoterChangeOutcome.WAIT
         desired = membership.with_member(target, as_voter=votes)
         if sum(desired.is_voter(voter) for voter in responsive | {self._member}) <= len(desired.voters) // 2:
-            return VoteOutcome.WAIT if waited < RESPONSE_TIMEOUT_SECONDS else VoteOutcome.MAJORITY
+            return (
+                VoterChangeOutcome.WAIT if waited < RESPONSE_TIMEOUT_SECONDS else VoterChangeOutcome.MAJORITY
+            )
         self._log.change_membership(desired)
-        return VoteOutcome.WAIT
+        return VoterChangeOutcome.WAIT
 
 
 def describe_changes(before: Membership, after: Membership, admin_command: str) -> list[str]:

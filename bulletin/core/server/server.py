@@ -33,7 +33,7 @@ from bulletin.core.server.context import ServerContext
 from bulletin.core.server.counters import ServerCounters
 from bulletin.core.server.disk_space import DiskSpace
 from bulletin.core.server.interfaces import OperatorLog, ServerTransport
-from bulletin.core.server.membership import Answer, Question, VoteOutcome, VoteReply
+from bulletin.core.server.membership import Answer, Question, VoterChangeOutcome, VoterChangeReply
 from bulletin.core.server.notices import Notices
 from bulletin.core.server.passwords import DeriveKey, derive_at_once
 from bulletin.core.server.proposals import Proposals
@@ -305,7 +305,7 @@ class ServerCore:
 
     def _on_membership_question(self, question: Question, done: Callable[[Answer], object]) -> None:
         if self.replica is None:
-            done(VoteReply(VoteOutcome.NO_LEADER))
+            done(VoterChangeReply(VoterChangeOutcome.NO_LEADER))
         else:
             self.replica.membership_manager.ask(question, done, self.now)
 

@@ -498,6 +498,6 @@ def _inner_map(envelope: Envelope) -> dict[str, Any]:
 
 
 def _inner_or_outer(envelope: Envelope, name: str) -> Any:
-    """Return a field from the inner map, falling back to the outer map."""
+    """Return a field from a message's ``dados`` or ``data`` map, or else from the message's top level."""
     value = None if envelope.inner is None else envelope.inner.get(name)
     return envelope.outer.get(name) if value is None else value

@@ -23,7 +23,7 @@ from twisted.logger import Logger
 from twisted.web.resource import Resource
 from twisted.web.server import NOT_DONE_YET
 
-from bulletin.core.server.membership import Answer, ListServers, ServerList, ServerRow, SetVote
+from bulletin.core.server.membership import Answer, ChangeVoter, ListServers, ServerList, ServerRow
 from bulletin.monitoring.control_socket import CONTROL_SOCKET_NAME, ControlSocketPath
 from bulletin.monitoring.site import make_bounded_site
 from bulletin.roles.server.service import ServerRole
@@ -103,7 +103,7 @@ class _ControlResource(Resource):
                 def voted(answer: Any) -> None:
                     respond(_json({"outcome": answer.outcome.value}))
 
-                server.administer(SetVote(bytes.fromhex(member), votes == "yes"), voted)
+                server.administer(ChangeVoter(bytes.fromhex(member), votes == "yes"), voted)
             case _:
                 request.setResponseCode(404)
                 return b""

@@ -19,7 +19,7 @@ from bulletin.core.limits import MIB
 from bulletin.core.raft.node import TICK_SECONDS
 from bulletin.core.server import server as core
 from bulletin.core.server.identity import check_identity
-from bulletin.core.server.membership import Answer, Question, VoteOutcome, VoteReply
+from bulletin.core.server.membership import Answer, Question, VoterChangeOutcome, VoterChangeReply
 from bulletin.core.server.server import INTERNAL_ERROR
 from bulletin.core.server.settings import ServerSettings
 from bulletin.core.store.errors import StoreError, StoreFull
@@ -104,7 +104,7 @@ class ServerRole(Role):
 
     def administer(self, request: Question, done: Callable[[Answer], object]) -> None:
         if self.core is None:
-            done(VoteReply(VoteOutcome.NO_LEADER))
+            done(VoterChangeReply(VoterChangeOutcome.NO_LEADER))
         else:
             self.core.administer(request, done)
 

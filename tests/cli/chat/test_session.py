@@ -264,7 +264,7 @@ class ConversationTests(SessionTestCase):
         self.assertIn("ana   bia   caio", self.lines)
         self.assertIn("geral", self.lines)
 
-    def test_inbox_shows_both_sides_of_a_conversation_and_accepts_an_at_sign(self):
+    def test_inbox_command_with_at_name_shows_both_sides_of_that_conversation(self):
         self.board.users += ["bob", "bia"]
         self.board.post(ANA, "bob", "psst", "b:1")
         self.board.post(ANA, "bia", "oi", "b:2")

@@ -2,10 +2,10 @@
 
 from bulletin.core.server.membership import (
     LEARNER_REMOVAL_SECONDS,
+    ChangeVoter,
     ListServers,
     ServerList,
-    SetVote,
-    VoteOutcome,
+    VoterChangeOutcome,
 )
 from tests.core.server.case import BoardTestCase
 from tests.support.memory_cluster import MemoryServer
@@ -22,13 +22,13 @@ class MembershipChangeTests(BoardTestCase):
         self.board.until(lambda: bool(answers))
         return answers[0]
 
-    def set_vote(self, by: MemoryServer, member: bytes, votes: bool) -> VoteOutcome:
+    def set_vote(self, by: MemoryServer, member: bytes, votes: bool) -> VoterChangeOutcome:
         """Repeat a vote change until it is done or permanently refused, and return the outcome."""
-        outcome = VoteOutcome.WAIT
+        outcome = VoterChangeOutcome.WAIT
         until = self.board.now.monotonic + 60
-        while outcome in {VoteOutcome.WAIT, VoteOutcome.BEHIND, VoteOutcome.NO_LEADER}:
+        while outcome in {VoterChangeOutcome.WAIT, VoterChangeOutcome.BEHIND, VoterChangeOutcome.NO_LEADER}:
             self.assertLess(self.board.now.monotonic, until, outcome)
-            outcome = self.ask(by, SetVote(member, votes)).outcome
+            outcome = self.ask(by, ChangeVoter(member, votes)).outcome
             self.board.run(0.05)
         return outcome
 
@@ -54,7 +54,7 @@ class MembershipChangeTests(BoardTestCase):
 
     def test_new_server_does_not_log_old_membership_changes(self) -> None:
         fourth = self.join()
-        self.assertEqual(self.set_vote(fourth, fourth.disk.member, True), VoteOutcome.DONE)
+        self.assertEqual(self.set_vote(fourth, fourth.disk.member, True), VoterChangeOutcome.DONE)
         fifth = self.join()
         self.board.run(1)
         self.assertEqual([event for event in fifth.events if fourth.name in event], [])
@@ -78,16 +78,16 @@ class MembershipChangeTests(BoardTestCase):
         leader = self.board.leader
         assert leader is not None
         self.board.until(lambda: leader.replica.membership.find(member) is not None)
-        self.assertEqual(self.set_vote(leader, member, True), VoteOutcome.SILENT)
+        self.assertEqual(self.set_vote(leader, member, True), VoterChangeOutcome.SILENT)
         self.board.blocked.clear()
         self.board.until(lambda: not self.board.unready())
-        self.assertEqual(self.set_vote(leader, member, True), VoteOutcome.DONE)
+        self.assertEqual(self.set_vote(leader, member, True), VoterChangeOutcome.DONE)
 
     def test_two_promoted_learners_let_the_board_survive_two_failures(self) -> None:
         """The promotion is requested through a server that is not the leader."""
         fourth, fifth = self.join(), self.join()
         for server in (fourth, fifth):
-            self.assertEqual(self.set_vote(fourth, server.disk.member, True), VoteOutcome.DONE)
+            self.assertEqual(self.set_vote(fourth, server.disk.member, True), VoterChangeOutcome.DONE)
         self.assertEqual(self.voters(), {"s1", "s2", "s3", "s4", "s5"})
         for server in self.board.servers[:2]:
             server.kill()
@@ -99,8 +99,8 @@ class MembershipChangeTests(BoardTestCase):
         for number in range(3):
             old = self.board.servers[number]
             new = self.join()
-            self.assertEqual(self.set_vote(old, new.disk.member, True), VoteOutcome.DONE)
-            self.assertEqual(self.set_vote(new, old.disk.member, False), VoteOutcome.DONE)
+            self.assertEqual(self.set_vote(old, new.disk.member, True), VoterChangeOutcome.DONE)
+            self.assertEqual(self.set_vote(new, old.disk.member, False), VoterChangeOutcome.DONE)
             old.kill()
             self.board.until(lambda: not self.board.unready())
             self.publish(self.board, 2, f"{number}")
@@ -124,11 +124,11 @@ class MembershipChangeTests(BoardTestCase):
         )
         for _ in range(5):  # The next server then receives the log in several messages.
             self.board.ask("publish", channel="geral", user="ana", message="a" * 60_000)
-        self.assertEqual(self.set_vote(new, new.disk.member, True), VoteOutcome.DONE)
+        self.assertEqual(self.set_vote(new, new.disk.member, True), VoterChangeOutcome.DONE)
         self.board.run(LEARNER_REMOVAL_SECONDS)
-        self.ask(new, SetVote(lost.disk.member, False))
+        self.ask(new, ChangeVoter(lost.disk.member, False))
         self.board.run(0.5)  # The demoted server is removed before the administrator retries.
-        self.assertEqual(self.set_vote(new, lost.disk.member, False), VoteOutcome.DONE)
+        self.assertEqual(self.set_vote(new, lost.disk.member, False), VoterChangeOutcome.DONE)
         later = self.join()
         self.assertFalse(
             [text for text in later.events if text.endswith(" s2")], "s2 has its vote back by now"
@@ -142,12 +142,12 @@ class MembershipChangeTests(BoardTestCase):
         one, two, three = self.board.servers
         two.kill()
         self.board.run(3)
-        self.assertEqual(self.set_vote(one, three.disk.member, False), VoteOutcome.MAJORITY)
-        self.assertEqual(self.set_vote(one, b"x" * 16, True), VoteOutcome.UNKNOWN)
+        self.assertEqual(self.set_vote(one, three.disk.member, False), VoterChangeOutcome.MAJORITY)
+        self.assertEqual(self.set_vote(one, b"x" * 16, True), VoterChangeOutcome.UNKNOWN)
         fourth = self.join()
         fourth.kill()
         self.board.run(3)
-        self.assertEqual(self.set_vote(one, fourth.disk.member, True), VoteOutcome.SILENT)
+        self.assertEqual(self.set_vote(one, fourth.disk.member, True), VoterChangeOutcome.SILENT)
 
     def test_server_with_a_stale_data_directory_does_not_count_towards_the_quorum(self) -> None:
         """It answers, but its acknowledgements don't count, so the change would never commit."""
@@ -163,7 +163,7 @@ class MembershipChangeTests(BoardTestCase):
         two.start()
         self.board.run(5)
         self.assertEqual(len(self.board.unready()), 1)
-        self.assertEqual(self.set_vote(three, one.disk.member, False), VoteOutcome.MAJORITY)
+        self.assertEqual(self.set_vote(three, one.disk.member, False), VoterChangeOutcome.MAJORITY)
 
     def rows(self) -> list[tuple[str, bool]]:
         """Return the name of each member and whether it is a voter."""
@@ -217,5 +217,5 @@ class MembershipChangeTests(BoardTestCase):
         leader = self.board.leader
         fourth.kill()
         next(server for server in self.board.alive if server is not leader).kill()
-        self.assertEqual(self.set_vote(leader, fourth.disk.member, True), VoteOutcome.SILENT)
+        self.assertEqual(self.set_vote(leader, fourth.disk.member, True), VoterChangeOutcome.SILENT)
         self.publish(self.board, 1, "a")

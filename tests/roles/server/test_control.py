@@ -17,12 +17,12 @@ from bulletin.core.clocks import Instant
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.log.membership import Member, Membership
 from bulletin.core.server.membership import (
+    ChangeVoter,
     ListServers,
     ServerList,
     ServerRow,
-    SetVote,
-    VoteOutcome,
-    VoteReply,
+    VoterChangeOutcome,
+    VoterChangeReply,
 )
 from bulletin.core.wire.replies import Noted, refuse, write
 from bulletin.core.wire.requests import SetSetting, read
@@ -51,10 +51,16 @@ def fake_server(name, *, has_leader=True, refusal=None):
         match request:
             case ListServers() if has_leader:
                 done(rows)
-            case SetVote(member, votes) if has_leader:
-                done(VoteReply(VoteOutcome.DONE if member == b"m" * 16 and votes else VoteOutcome.UNKNOWN))
+            case ChangeVoter(member, votes) if has_leader:
+                done(
+                    VoterChangeReply(
+                        VoterChangeOutcome.DONE
+                        if member == b"m" * 16 and votes
+                        else VoterChangeOutcome.UNKNOWN
+                    )
+                )
             case _:
-                done(VoteReply(VoteOutcome.NO_LEADER))
+                done(VoterChangeReply(VoterChangeOutcome.NO_LEADER))
 
     def handle_request(body, done):
         heading = read(body).header
@@ -111,8 +117,8 @@ class ControlTests(TestCase):
     async def test_promoting_or_demoting_a_member_returns_the_outcome(self):
         admin = SimpleNamespace(reactor=reactor, options={"data": self.data, "timeout": 30.0})
         self.listen(self.data, fake_server("alfa"))
-        self.assertIs(await set_vote(admin, (b"m" * 16).hex(), votes=True), VoteOutcome.DONE)
-        self.assertIs(await set_vote(admin, (b"m" * 16).hex(), votes=False), VoteOutcome.UNKNOWN)
+        self.assertIs(await set_vote(admin, (b"m" * 16).hex(), votes=True), VoterChangeOutcome.DONE)
+        self.assertIs(await set_vote(admin, (b"m" * 16).hex(), votes=False), VoterChangeOutcome.UNKNOWN)
 
     async def test_admin_request_is_retried_on_the_next_server_only_after_a_temporary_error(self):
         admin = SimpleNamespace(
