@@ -86,7 +86,11 @@ async def clocks(client: CommandRunner, reference: str | None, *, once: bool, wa
     message = N_("The reference service did not answer within {seconds:g} s ({endpoint}).")
     show.notice(message, seconds=timeout, endpoint=endpoint)
     if connection.has_wrong_key:
-        show.notice(N_("The encryption keys do not match. Pass the key file that it uses: --keys FILE"))
+        show.notice(
+            N_(
+                "The reference service uses a different encryption key. Pass the board's key file: --keys FILE"
+            )
+        )
     else:
         show.notice(N_("Check that bulletin-reference is running, or pass its address: --reference ADDRESS"))
     return EXIT_NO_ANSWER

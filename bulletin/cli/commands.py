@@ -58,7 +58,9 @@ EMOJI: Final = Argument("EMOJI", "emoji", OptionType(_parse_emoji))
 SINCE: Final = Option("since", integer(0, CLOCK_MAX), N_("show the posts after this number"))
 BEFORE: Final = Option("before", integer(0, CLOCK_MAX), N_("show the last posts before this number"))
 LOCAL: Final = Option("local", FLAG, N_("read from one server, without a quorum; may miss the newest posts"))
-ID: Final = Option("id", TEXT, N_("idempotency key: a retry with the same id never posts twice"))
+ID: Final = Option(
+    "id", TEXT, N_("any unique text that identifies this post; a retry with the same id never posts twice")
+)
 RECEIPT: Final = Option(
     "receipt", FLAG, N_("also print a receipt, which can later prove that the post is unchanged")
 )
@@ -351,9 +353,7 @@ def _show_event(show: Printer, event: Event, *, several: bool) -> None:
     Argument(N_("WORD"), "words", many=True),
     options=(
         Option("channel", TEXT, N_("search only this channel")),
-        attrs.evolve(
-            BEFORE, doc=N_("continue with older results, from the cursor that the previous search printed")
-        ),
+        attrs.evolve(BEFORE, doc=N_("show older results; use the value that the previous search printed")),
         limit_option(20),
         LOCAL,
     ),
@@ -574,7 +574,12 @@ class Options(CommandParser):
         if command is INTERACTIVE:
             if self["json"]:
                 name = self.name_of(command)
-                raise UsageError(N_("{command} does not take --json. Use tail or history"), command=name)
+                raise UsageError(
+                    N_(
+                        "{command} does not take --json. For JSON output, use the 'tail' or 'history' command"
+                    ),
+                    command=name,
+                )
             if sys.stdin is None:
                 raise stdin_closed_error()
             needs_user = not (is_terminal(sys.stdin) and is_terminal(sys.stdout))

@@ -277,7 +277,7 @@ async def logout(host: CommandContext, device: str | None) -> None:
     ]
     if len(matches) != 1:
         message = (
-            N_("{device} matches several devices. Use the number from your device list instead.")
+            N_("{device} matches several devices. Use the number that the 'devices' command shows instead.")
             if matches
             else N_("You are not logged in on {device}. Use a name or number from your device list.")
         )

@@ -198,4 +198,6 @@ async def report_mute_expiry(board: Board, show: Printer, channel: str, now: flo
             muted = (await board.settings(scope)).get(MUTED, {})
             until = max(until, muted.get(board.user, 0.0))
     if 0 < until < now + BAN_SECONDS / 2:
-        show.notice(N_("You can write there again after {time}."), time=format_time(until))
+        show.notice(
+            N_("You are muted until {time}. After that, you can post again."), time=format_time(until)
+        )

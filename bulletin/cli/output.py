@@ -248,7 +248,9 @@ def crash_message(language: Language, program: str = invocation.CLIENT) -> str:
     return language.translate(N_("The command failed. To see why, run: {command}"), command=rerun)
 
 
-BOARD_RESET_NOTICE: Final = N_("This is a new board, so its posts are shown from the beginning.")
+BOARD_RESET_NOTICE: Final = N_(
+    "The board was reset or restored from a backup, so its posts are shown from the beginning."
+)
 
 
 def unknown_outcome_advice(language: Language, again: str | None) -> str:

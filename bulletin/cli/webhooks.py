@@ -33,7 +33,10 @@ async def _create(client: "CommandRunner", channel: str, name: str, *, confirmed
     board = client.board
     if not (await board.settings()).get(PAGE_URL):
         raise UserError(
-            N_("The URL of the web UI is not set. An administrator can set it with the 'page' command.")
+            N_(
+                "A webhook needs the URL of the web UI, which is not set. An administrator can set it "
+                "with the 'page' command."
+            )
         )
     if not confirmed and name in await board.users():  # the webhook would lock out a user without a password
         await client.confirm(

@@ -27,7 +27,10 @@ def decode_argument(word: str) -> str:
     try:
         return text_input.decode(os.fsencode(word))
     except (UnicodeDecodeError, UnicodeEncodeError) as error:
-        raise UsageError(N_("an argument is not valid {encoding}"), encoding=error.encoding.upper()) from None
+        raise UsageError(
+            N_("an argument is not valid {encoding} text. Check your terminal's character encoding"),
+            encoding=error.encoding.upper(),
+        ) from None
 
 
 TEXT: Final = OptionType(decode_argument)
@@ -48,7 +51,7 @@ CONNECTION_OPTIONS: Final = (
     ),
     BOARD_KEY,
     Option("user", TEXT, N_("your name")),
-    Option("token", TEXT, N_("the token printed by login --password; safer in BULLETIN_TOKEN")),
+    Option("token", TEXT, N_("the access token from login --password; safer to set BULLETIN_TOKEN")),
     Option("timeout", real(0.1, 3600), N_("request timeout, in seconds"), "5"),
 )
 

@@ -152,7 +152,7 @@ class Bot(Role):
             try:
                 self._journal = options["journal"].open("ab", buffering=0)
             except OSError as error:
-                raise StartError(f"cannot write the journal: {error}") from None
+                raise StartError(f"cannot open the --journal file: {error}") from None
         self.board.link.open(on_event=self.board.heard)
         self._start_task(self._run())
         self.every(1.0, self._report)
@@ -329,7 +329,11 @@ class Bot(Role):
                 self._journal.write(line.encode() + b"\n")
             except OSError as error:
                 self._journal = None
-                shutdown.fail(self.reactor, f"bot: cannot write the journal: {error}.")
+                shutdown.fail(
+                    self.reactor,
+                    f"bot: cannot write to the --journal file: {error}. Free some disk space, or choose "
+                    "another file.",
+                )
 
 
 def makeService(options: Options) -> Process:

@@ -127,7 +127,11 @@ class Broker(Role):
         ready = sum(server.accepts for server in self._dispatcher.servers.values())
         if not ready:
             return Health(
-                ready=False, reason=N_("No server is ready. If servers are running, check their --broker.")
+                ready=False,
+                reason=N_(
+                    "No server is ready for this broker. Start the servers. If they are running, check that "
+                    "their --broker points to this broker's --servers address."
+                ),
             )
         return Health(ready=True, reason=f"Ready. Servers ready: {ready}.")
 

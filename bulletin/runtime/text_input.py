@@ -119,10 +119,13 @@ def read_standard_input() -> str:
             encoding=error.encoding.upper(),
         ) from None
     if len(data) == STDIN_BYTES_MAX or len(text.encode()) > MESSAGE_BYTES_MAX + 1:
-        raise UsageError(N_("standard input is longer than {most} KiB"), most=MESSAGE_BYTES_MAX // KIB)
+        raise UsageError(
+            N_("the text on standard input is longer than the limit of {most} KiB. Shorten it"),
+            most=MESSAGE_BYTES_MAX // KIB,
+        )
     return text.removesuffix("\n")
 
 
 def stdin_closed_error() -> UsageError:
     """Return the error to raise when standard input is closed."""
-    return UsageError(N_("standard input is closed"))
+    return UsageError(N_("standard input is closed, so there is no text to read"))

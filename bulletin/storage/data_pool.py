@@ -87,7 +87,10 @@ def claim_slot(pool: Path) -> PoolSlot:
         finally:
             os.close(pool_lock)
     except OSError as error:
-        raise StoreError(f"{pool} cannot be used for data: {error.strerror}.") from error
+        raise StoreError(
+            f"{pool} cannot be used for data: {error.strerror}. Check its permissions, or choose "
+            "another --data-pool."
+        ) from error
 
 
 def _choose(pool: Path) -> PoolSlot:

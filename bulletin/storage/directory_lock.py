@@ -82,7 +82,9 @@ def lock_file(path: Path, *, wait: bool = False) -> int:
     try:
         descriptor = os.open(path, os.O_RDWR | os.O_CREAT | os.O_CLOEXEC, 0o600)
     except OSError as error:
-        raise StoreError(f"Cannot keep data in {path.parent}: {error.strerror}.") from error
+        raise StoreError(
+            f"Cannot keep data in {path.parent}: {error.strerror}. Check the permissions and the disk."
+        ) from error
     try:
         fcntl.flock(descriptor, fcntl.LOCK_EX | (0 if wait else fcntl.LOCK_NB))
     except OSError as error:
@@ -133,7 +135,10 @@ class DirectoryLock:
             descriptor = lock_file(path)
         except OSError as error:
             self._remove_created()
-            raise StoreError(f"Cannot keep data in {self._directory}: {error.strerror}.") from error
+            raise StoreError(
+                f"Cannot keep data in {self._directory}: {error.strerror}. Check the permissions and the "
+                "disk, or choose another --data."
+            ) from error
         except StoreError:
             self._remove_created()
             raise

@@ -74,7 +74,10 @@ class ReferenceStore:
         except FileNotFoundError:
             return ReferenceRecord()
         except OSError as error:
-            raise StoreError(f"{self._path} cannot be read: {error.strerror}.") from error
+            raise StoreError(
+                f"{self._path} cannot be read: {error.strerror}. Check its permissions and the disk, then "
+                "start bulletin-reference again."
+            ) from error
         if (
             data.startswith(_MAGIC_PREFIX)
             and not data.startswith(_MAGIC)

@@ -240,8 +240,9 @@ class SqliteStore:
             log = read_log(self._directory.path)
             if log.last > applied_state.applied:
                 raise StoreError(
-                    "The latest posts are only in this server's own log. To move the board to etcd, make a backup, restore it on one server,"
-                    " and start that one with --log."
+                    "This server cannot switch to etcd (--log), because its latest posts would be lost. To "
+                    "move the board to etcd, make a backup, restore it on one server, and start that one with"
+                    " --log."
                 )
 
     def _open_journal(self, connection: apsw.Connection, files: ClosingLogFiles) -> Journal:

@@ -465,6 +465,7 @@ class ZapAuthenticator(Connection):
         self._send(version, request, b"400", b"", b"", b"")
         self._log.warn(
             "not a role",
-            "A client at {address} tried to connect to an internal port of this board. Correct its --broker",
+            "A client at {address} tried to connect to a port that is only for the board's own "
+            "services. Set that client's --broker to the port for clients (5555 by default)",
             address=address.decode(),
         )

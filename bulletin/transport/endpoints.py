@@ -45,7 +45,7 @@ def parse_endpoints(text: str, *, listen: bool) -> tuple[str, ...]:
     """
     endpoints = tuple(_parse(part.strip(), listen=listen) for part in text.split(","))
     if len(endpoints) > ENDPOINTS_MAX:
-        raise EndpointError(N_("there are more than {most} endpoints"), most=ENDPOINTS_MAX)
+        raise EndpointError(N_("too many addresses; the limit is {most}"), most=ENDPOINTS_MAX)
     for number, endpoint in enumerate(endpoints):
         if endpoint in endpoints[:number] and not endpoint.endswith(":0"):
             raise EndpointError(N_("{endpoint} is given twice"), endpoint=quote_input(endpoint))
@@ -121,9 +121,11 @@ def parse_host_port(text: str, *, listen: bool) -> tuple[str, int]:
 
 def _parse(text: str, *, listen: bool) -> str:
     if not text:
-        raise EndpointError(N_("an endpoint is empty"))
+        raise EndpointError(N_("an address is empty. Check for a missing value or an extra comma"))
     if len(text.encode("utf-8", "surrogatepass")) > ENDPOINT_BYTES_MAX:
-        raise EndpointError(N_("an endpoint is longer than {most} bytes"), most=ENDPOINT_BYTES_MAX)
+        raise EndpointError(
+            N_("an address is longer than the limit of {most} bytes"), most=ENDPOINT_BYTES_MAX
+        )
     if text.startswith(TCP):
         host, port = _parse_host_port(text[len(TCP) :], text, listen=listen)
         return f"{TCP}{host}:{port}"
@@ -144,7 +146,9 @@ def _parse_host_port(text: str, full_text: str, *, listen: bool) -> tuple[str, i
 def _parse_ipc(text: str) -> str:
     path = text[len(IPC) :]
     if path in {"", "*", "@"} or path.endswith("/"):
-        raise EndpointError(N_("{given} must name a file"), given=quote_input(text))
+        raise EndpointError(
+            N_("{given} must name a socket file, such as ipc:///run/board.sock"), given=quote_input(text)
+        )
     if not path.isprintable():
         raise EndpointError(N_("{given} has control characters in its path"), given=quote_input(text))
     if len(path.encode()) > IPC_PATH_BYTES_MAX:
@@ -172,7 +176,10 @@ def _check_host(host: str, text: str, *, listen: bool) -> None:
     if _is_wildcard(host):
         if not listen:
             raise EndpointError(
-                N_("{given} is a wildcard address; specify the host to connect to"),
+                N_(
+                    "{given} is a wildcard address, which only works for listening; specify the host to "
+                    "connect to, such as 127.0.0.1"
+                ),
                 given=quote_input(text),
             )
         return

@@ -158,8 +158,9 @@ class ReconnectingConnection(Connection):
         if target not in self._connected_endpoints and not self._has_handshake_failed:
             self._log.warn(
                 "wrong port",
-                "{endpoint} is the wrong kind of port, or violated the protocol; reconnecting "
-                "({socket}). If this repeats, correct the option that specifies this address",
+                "The program at {endpoint} did not answer like the expected service; reconnecting "
+                "({socket}). If this repeats, the port is probably wrong: correct it in --broker, --proxy"
+                " or --reference, or in the other server's --advertise, whichever has this address",
                 socket=type(self).__name__,
                 endpoint=target,
             )

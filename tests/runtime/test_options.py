@@ -144,7 +144,7 @@ class UsageErrorTests(SynchronousTestCase):
             ("clients", "tcp://127.0.0.1:99999", "is not a number from 0 to 65535"),
             ("clients", "http://127.0.0.1:5555", "tcp://"),
             ("clients", "127.0.0.1:", "is not a number from 0 to 65535"),
-            ("clients", "", "an endpoint is empty"),
+            ("clients", "", "an address is empty"),
             ("reference", "tcp://*:5560", "tcp://*:5560"),
             ("reference", "tcp://a:1,tcp://b:1", "tcp://a:1,tcp://b:1"),
             ("base-port", "65001", "is not a whole number from 1 to 65000"),

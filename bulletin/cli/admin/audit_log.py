@@ -53,7 +53,7 @@ _TEMPLATES: Final[dict[tuple[str, Any], str]] = {
     (_MUTED_EVERYWHERE, False): N_("{by} unmuted {whom}"),
     (settings.WEBHOOK, True): N_("{by} created the webhook {whom} in {channel}"),
     (settings.WEBHOOK, False): N_("{by} revoked the webhook {whom} in {channel}"),
-    (_LEGACY_WEBHOOK, False): N_("{by} revoked a legacy webhook of {whom}"),
+    (_LEGACY_WEBHOOK, False): N_("{by} revoked a webhook that posted as {whom}"),
     (settings.EDITED, True): N_("{by} edited message {value} by {whom} in {channel}"),
     (settings.DELETED, True): N_("{by} deleted message {value} by {whom} in {channel}"),
 }

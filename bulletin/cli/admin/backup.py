@@ -36,7 +36,10 @@ _FILE: Final = Argument(N_("FILE"), "file")
 _SERVER_NAME: Final = Option(
     "name",
     NAME,
-    N_("the name for the restored server; omit it to restore a single-machine board (bulletin-board)"),
+    N_(
+        "the name of the restored server, if you start each server yourself; omit it if you use "
+        "bulletin-board"
+    ),
 )
 
 
@@ -63,9 +66,10 @@ async def backup(admin: Admin, file: str) -> None:
     "restore",
     N_("create a new board from a backup"),
     N_(
-        "Restores the backup as a single-server board in --data, which must be a new directory. Start "
-        "the server with the same --data and --name. Then start the other servers with empty data "
-        "directories."
+        "Creates a board with one server from the backup FILE, in the new directory --data, and "
+        "prints how to start it. If you use bulletin-board, omit --name. If you start each server"
+        " yourself, start the first with the same --data and --name as here, then the others with"
+        " empty data directories."
     ),
     _FILE,
     options=(_SERVER_NAME,),
@@ -79,18 +83,25 @@ async def restore(admin: Admin, file: str, name: str | None) -> None:
         show.say(N_("Start it:"))
         show.line("  " + invocation.command(invocation.BOARD, data=data))
     else:
-        show.say(N_("Start the server {name}, then the others."), name=server_name)
+        show.say(
+            N_(
+                "Start the server {name} with the restored data, then the other servers with empty data "
+                "directories."
+            ),
+            name=server_name,
+        )
     _print_next_steps(admin, is_single_server=directory == data)
     show.record(directory=str(directory), name=server_name, **_json_fields(contents))
 
 
 @command(
     "rescue",
-    N_("recover from a permanent loss of quorum"),
+    N_("recover a board that has lost most of its servers"),
     N_(
-        "Compares the server data in --data and in each DIRECTORY, such as the disk of a failed "
-        "machine. After confirmation, creates a single-server board in --data from the most recent "
-        "data. Stop the whole board first."
+        "Use this if most servers are permanently lost. Stop the whole board first. The command "
+        "compares the server data in --data and in each DIRECTORY (such as the disk of a failed "
+        "machine). After confirmation, it creates a single-server board in --data from the most "
+        "recent data."
     ),
     Argument(N_("DIRECTORY"), "others", optional=True, many=True),
     options=(_SERVER_NAME, YES),
@@ -150,7 +161,11 @@ def _print_comparison(admin: Admin, disks: list[SurvivingData], best: SurvivingD
         )
         if lost_entries:
             admin.print_item(
-                N_("The end of its log is damaged: at least {number} entries are lost."), number=lost_entries
+                N_(
+                    "The newest data in this directory is damaged: at least {number} changes (such as posts) "
+                    "are missing from it."
+                ),
+                number=lost_entries,
             )
         fields = _json_fields(contents)
         admin.show.record(directory=directory, best=disk is best, lacks_entries=lost_entries, **fields)
@@ -164,8 +179,9 @@ def _print_comparison(admin: Admin, disks: list[SurvivingData], best: SurvivingD
     )
     if not members:
         template = N_(
-            "This board kept its log in etcd. If etcd still has it, start the servers instead, and "
-            "nothing is lost. A rescue may lose the most recent posts if only other servers had them."
+            "This board used etcd. If etcd still has the board's data, you need no rescue: start the "
+            "servers, and nothing is lost. A rescue may lose the most recent posts if only other "
+            "servers had them."
         )
     elif available > members // 2:
         template = N_(
@@ -229,13 +245,14 @@ def _print_next_steps(admin: Admin, *, is_single_server: bool, has_voters: bool 
     if is_single_server:
         show.say(
             N_(
-                "Restart the reference service (bulletin-reference) with an empty data directory. "
-                "Otherwise it rejects the new board."
+                "Restart the reference service (bulletin-reference) with an empty directory as its "
+                "--data. Otherwise it still remembers the old board, and rejects the new one."
             )
         )
     if not has_voters:
         template = N_(
-            "The old log may still be in etcd. Start all servers with a new name in --log: etcd://HOST/NAME"
+            "etcd may still hold the old board's data. To keep the new board apart from it, start all"
+            " servers with an unused NAME in this option: --log etcd://HOST/NAME"
         )
         show.say(template)
         return

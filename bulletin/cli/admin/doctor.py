@@ -202,8 +202,8 @@ def _check_silent_server(cluster: ClusterView, server: ServerRow) -> Iterator[Fi
         template = N_("{server}, a learner, does not answer. Start it, unless you removed it on purpose.")
     elif any(each.answers for each in namesakes):
         template = N_(
-            "{server} is running with a new data directory, but its vote still belongs to the old one. To "
-            "transfer the vote, run: {command}"
+            "{server} was restarted with a new data directory, so it no longer counts towards the "
+            "quorum. To make it a voter again, run: {command}"
         )
     else:
         template = N_(

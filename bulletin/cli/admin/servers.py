@@ -82,7 +82,7 @@ POLL_INTERVAL_SECONDS: Final = 0.25
 
 _REFUSAL_MESSAGES: Final = {
     VoterChangeOutcome.NO_VOTES: N_(
-        "This board keeps its log in etcd, so it has no voters to manage. Servers join and leave "
+        "This board uses etcd, so it has no voters to manage. Servers join and leave "
         "automatically when you start and stop them."
     ),
     VoterChangeOutcome.SILENT: N_("{server} does not answer, so it cannot become a voter. Start it first."),
@@ -159,7 +159,10 @@ async def replace(admin: Admin, old: str, new: str | None) -> None:
         template = N_("There is no new server to replace {server}. Start one: it joins automatically.")
         raise UserError(template, server=leaving.name)
     if len(candidates) > 1:
-        template = N_("Specify which server should replace {server}: {servers}")
+        template = N_(
+            "Several servers could replace {server}: {servers}. Run the command again, and add the "
+            "name of the one you want."
+        )
         raise UserError(template, server=leaving.name, servers=", ".join(each.name for each in candidates))
     if candidates[0].votes and sum(server.votes for server in cluster.servers) % 2:
         # An even number of voters may mean an unfinished replacement, which only needs to demote the old

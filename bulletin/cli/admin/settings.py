@@ -56,9 +56,9 @@ def _parse_size(text: str) -> int:
 
 
 _LIMITS: Final = {
-    "file-max": (FILE_SIZE_LIMIT, N_("a single file")),
-    "account-space": (USER_QUOTA, N_("all files of one user with a password")),
-    "open-space": (SHARED_QUOTA, N_("all files of users without a password, combined")),
+    "file-max": (FILE_SIZE_LIMIT, N_("maximum size of one attachment")),
+    "account-space": (USER_QUOTA, N_("attachment quota of each user with a password")),
+    "open-space": (SHARED_QUOTA, N_("attachment quota shared by all users without a password")),
 }
 """The setting and the description of each option of ``limits``."""
 
@@ -84,5 +84,5 @@ async def limits(admin: Admin, **sizes: int | None) -> None:
     rows = [
         (say(description), f"{current[setting] / MIB:g} MiB") for setting, description in _LIMITS.values()
     ]
-    admin.print_table((N_("limit for"), N_("size")), rows)
+    admin.print_table((N_("limit"), N_("size")), rows)
     admin.show.record(**{name.replace("-", "_"): current[setting] for name, (setting, _) in _LIMITS.items()})

@@ -120,7 +120,13 @@ class Outbox:
                 self.discard(entries)
                 for entry in entries:
                     self._report_unsent(
-                        entry.request, self._renderer.translate(N_("It was written for another board."))
+                        entry.request,
+                        self._renderer.translate(
+                            N_(
+                                "You wrote it before the board at this address was reset or restored from a backup. Send "
+                                "it again if you still want to."
+                            )
+                        ),
                     )
 
     def start(self) -> None:

@@ -102,7 +102,8 @@ async def run_interactive(client: CommandRunner) -> int:
                 session.report_refusal(refused)
             else:
                 template = N_(
-                    "There is a user {similar}. If that is you, type {similar}. If not, type {user} again."
+                    "The name {user} is almost the same as that of the existing user {similar}, so it may be "
+                    "a typo. Type {similar} if that is you, or {user} again to register as a new user."
                 )
                 renderer.notice(template, similar=similar, user=name)
             refused_name, name = name, await from_asyncio(ask_name())

@@ -207,7 +207,10 @@ class Session:
         try:
             self.subscriptions.save_state(self.outbox.channel)
         except OSError as error:
-            _log.warn("Cannot save the read positions: {why}", why=error)
+            _log.warn(
+                "Cannot save which posts you have read, so the next session may show them again: {why}",
+                why=error,
+            )
 
     async def close(self, seconds: float) -> None:
         """End the session after executing queued input, flushing the outbox and saving the read markers.
@@ -218,7 +221,7 @@ class Session:
             await self.board.wait_at_most(seconds, self._draining)
         await self.outbox.flush(seconds)
         for text in self._input_queue:
-            self.show.report_unsent(text, N_("You quit before this line was processed:"))
+            self.show.report_unsent(text, N_("You quit before this line could be sent or run:"))
         self.subscriptions.mark_read()
         if not self.board.is_unreachable:
             await self.board.wait_at_most(seconds, self.board.start(self.subscriptions.save_markers()))

@@ -443,7 +443,9 @@ async def discard(session: Session) -> None:
         return
     for entry in entries:
         session.show.say(N_("Deleted: {line}"), line=session.show.summary(entry.request))
-    session.show.say(N_("The first of these messages may have been posted before you deleted it."))
+    session.show.say(
+        N_("The first of the deleted messages may already have reached the board. If so, it stays posted.")
+    )
 
 
 # Users

@@ -73,8 +73,8 @@ class UnknownCommandError(Exception):
 
     def __init__(self, position: int, reason: str) -> None:
         super().__init__(
-            f"This version cannot read entry {index_of(position)} of the log ({reason}). Start the version that the other servers"
-            " run."
+            f"This version cannot read entry {index_of(position)} of the replicated log ({reason}). "
+            "Start the version that the other servers run."
         )
         self.position = position
 

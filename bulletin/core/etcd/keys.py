@@ -47,9 +47,7 @@ BATCH_FORMAT: Final = 2
 A server stops when it reads a batch with a higher version. In version 1, each command was preceded by a key.
 """
 
-NEWER_VERSION_MESSAGE: Final = (
-    "A server of a newer version has written to the log in etcd. Upgrade this server."
-)
+NEWER_VERSION_MESSAGE: Final = "A server of a newer version has written to etcd. Upgrade this server."
 
 _KINDS: Final = frozenset(EntryKind)
 

@@ -71,13 +71,13 @@ DISK_STALL_SECONDS: Final = 20.0
 """This server's disk counts as stalled if its database has not been synced to disk for this long."""
 
 OTHER_VOTERS_MESSAGE: Final = (
-    "This board has several voters, so its log cannot be moved to etcd directly. Make a backup, restore "
-    "it on one server, and start that server with --log."
+    "This board has several voters, so it cannot be moved to etcd directly. Make a backup, "
+    "restore it on one server, and start that server with --log."
 )
 
 OTHER_BOARD_MESSAGE: Final = (
-    "The log in etcd belongs to another board. Check --log and --data. For a second or restored board "
-    "in the same etcd, add a name to --log, such as etcd://HOST:2379/NAME."
+    "The data in etcd belongs to another board. Check --log and --data. For a second or "
+    "restored board in the same etcd, add a name to --log, such as etcd://HOST:2379/NAME."
 )
 
 
@@ -93,8 +93,9 @@ def outdated_etcd_message(admin_command: str) -> str:
 def missing_log_message(admin_command: str) -> str:
     """Return the error message for an etcd that does not have the log."""
     return (
-        "The log of this board is not in etcd. Check --log. If the log was deleted, stop all servers, "
-        f"and create a new board from their data with '{admin_command} rescue'."
+        "The data of this board is not in etcd. Check the address and the name in --log. If the "
+        "data was deleted from etcd, stop all servers, and create a new board from their data "
+        f"directories with '{admin_command} rescue'."
     )
 
 

@@ -16,7 +16,7 @@ def check_identity(opened: OpenedStore, name: str, *, etcd: bool = False) -> str
         return None
     membership = Membership.from_stored(opened.document, opened.board.applied_state.membership)
     if not membership.voters and not etcd:
-        return "The log of this board is in etcd. Start it with --log, as before."
+        return "This board uses etcd, but --log is missing. Start the server with --log etcd://…, as before."
     own = membership.find(opened.member)
     if own is not None and own.name != name:
         return f"The data directory belongs to server {own.name!r}. Use that as --name, or choose another --data."

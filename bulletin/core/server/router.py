@@ -116,7 +116,8 @@ class RequestRouter:
             if operation.code is Code.REPLICATED_FORBIDDEN:
                 self._context.notices.add_rate_limited(
                     "replicado",
-                    "Refused a request with the field 'replicado': clients must not send it.",
+                    "Refused a request with the field 'replicado', which is reserved for servers. Remove the "
+                    "field from the client that sent it.",
                     now,
                 )
         elif replica is None or (request.is_from_broker and not self._brokers.is_accepting):

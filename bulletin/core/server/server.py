@@ -362,8 +362,9 @@ class ServerCore:
             function(*arguments)
         except Diverged as error:
             self.fail(
-                f"The logs of two servers contradict each other: {error}. Copies of data directories may have been mixed, or a disk"
-                " lost data. Keep all directories as they are, and restore the board from a backup."
+                f"The replicated logs of two servers contradict each other: {error}. Copies of data "
+                "directories may have been mixed, or a disk lost data. Keep all directories as they are, "
+                "and restore the board from a backup."
             )
         except JournalDamaged as error:
             self._store.mark_damaged(str(error))
@@ -445,9 +446,7 @@ class ServerCore:
         if problem is not None:
             self.notices.add_rate_limited("etcd", problem, self.now, urgent=True)
         elif self._status.etcd_problem is not None:
-            self.notices.add_rate_limited(
-                "etcd again", "This server can use the log in etcd again.", self.now
-            )
+            self.notices.add_rate_limited("etcd again", "etcd is working again for this server.", self.now)
         self._status.etcd_problem = problem
         advice = etcd.pop_advice()
         if advice is not None:
@@ -502,7 +501,7 @@ class ServerCore:
         if initial.is_voter(self.member):
             self.notices.add(f"The board was created. Its servers are {names}.")
         else:
-            self.notices.add(f"This server joins the board that was created by {names}.")
+            self.notices.add(f"This server is joining an existing board, whose first servers were {names}.")
 
     def _install_snapshot(self) -> None:
         """Replace this server's data with the snapshot that it has received.
@@ -522,7 +521,8 @@ class ServerCore:
         self._status.is_installing_snapshot = False
         self.counters.events["snapshots_installed"] += 1
         self.notices.add(
-            f"This server was too far behind, and has installed a snapshot up to entry {replica.applied}."
+            "This server was too far behind, and has installed a snapshot (a full copy of the data, "
+            f"up to entry {replica.applied}). No action is needed."
         )
 
     # Status

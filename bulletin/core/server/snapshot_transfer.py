@@ -24,11 +24,13 @@ CHUNK_TIMEOUT_SECONDS: Final = 3.0
 """The timeout of a request for a chunk. The sender may have to create the snapshot first."""
 
 WAITING: Final = N_(
-    "The server is too far behind, and is waiting for a snapshot. If this takes long, check the leader's log."
+    "The server is too far behind, and is waiting for a snapshot (a full copy of the data). "
+    "If this takes long, check the leader's log file."
 )
 RECEIVING: Final = N_("The server is receiving a snapshot of the data. Wait until it is complete.")
 NO_ROOM: Final = N_(
-    "The server needs a snapshot, but its disk is too full. Free the amount of disk space shown."
+    "The server's disk is too full to receive a snapshot (a full copy of the data). "
+    "Free space on that disk, at least the number of MiB that follows."
 )
 INSTALLING: Final = N_("The server is installing a snapshot of the data. Wait a moment.")
 

@@ -15,12 +15,16 @@ from bulletin.core.wire import reference as reference_wire
 
 CATCHING_UP: Final = N_("The server is catching up with the others.")
 
-DISK_TOO_SLOW: Final = N_("The disk is too slow for the write load. Check it.")
+DISK_TOO_SLOW: Final = N_(
+    "The server's disk is too slow to keep up with new posts. Check whether it is failing, or"
+    " busy with other programs."
+)
 
 STALE_DATA_DIRECTORY: Final = N_(
-    "The data directory is stale: it lacks entries that this server had acknowledged, so the server is "
-    "quarantined. Stop it, and put the newest directory back. If that is lost, start the server with an "
-    "empty directory, then use the 'replace' command."
+    "The data directory is stale, perhaps an old copy: it lacks changes that this server had "
+    "already saved, so the server is quarantined and takes no requests. Stop it, and put the "
+    "newest directory back. If that is lost, start the server with an empty directory, then "
+    "use the 'replace' command."
 )
 
 

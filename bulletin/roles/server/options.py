@@ -67,11 +67,12 @@ def _parse_etcd_address(text: str) -> EtcdAddress:
     files = {key: Path(path).expanduser() for key, path in parse_qsl((match and match["files"]) or "")}
     if not match or set(files) - ({"ca", "cert", "key"} if match["tls"] else set()):
         raise UsageError(  # do not echo the text: it may contain a password
-            f"it must have the form etcd://HOST:{ETCD_PORT},HOST:{ETCD_PORT}/NAME or"
-            f" etcds://USER:PASSWORD@HOST:{ETCD_PORT}/NAME?ca=FILE&cert=FILE&key=FILE, with %40 for @, %2F for / and %3A for :"
+            f"the etcd address must have the form etcd://HOST:{ETCD_PORT},HOST:{ETCD_PORT}/NAME or "
+            f"etcds://USER:PASSWORD@HOST:{ETCD_PORT}/NAME?ca=FILE&cert=FILE&key=FILE. In USER and "
+            "PASSWORD, write %40 for @, %2F for / and %3A for :"
         )
     if ("cert" in files) != ("key" in files):
-        raise UsageError("use cert and key together")
+        raise UsageError("the etcds:// address needs both cert=FILE and key=FILE, or neither")
     members = []
     for host in match["hosts"].split(","):
         host_port = f"{host}:{ETCD_PORT}" if host.endswith("]") or ":" not in host else host

@@ -118,7 +118,10 @@ class Options(ProgramOptions):
             raise UsageError(f"--encrypted-only needs keys; create them with: {create}")
         for number in {**(self["clock-offset"] or {}), **(self["clock-drift"] or {})}:
             if number > self["servers"]:
-                raise UsageError(f"there is no server {number}; this board has {self['servers']}")
+                raise UsageError(
+                    f"--clock-offset or --clock-drift names server {number}, but this board's servers are "
+                    f"numbered 1 to {self['servers']}"
+                )
         if not is_new:
             self._wait_for_old_roles()
         self._reserve_ports(is_new=is_new)

@@ -254,7 +254,10 @@ class EventHub:
                 self._reader.follow(stream, since=0)  # keep trying until the user exists
                 self.refresh_channels()
             case WasReset() | Failed(_, Refusal(code=Code.NO_SUCH_CHANNEL)):
-                _log.info("A channel was deleted or the board was replaced, so browsers will reconnect")
+                _log.info(
+                    "A channel was deleted, or the board was reset or restored from a backup. Open browser "
+                    "tabs reconnect automatically"
+                )
                 self.close()
 
     def publication_received(self, topic: bytes, body: bytes) -> None:
