@@ -15,7 +15,7 @@ from bulletin.core.board.rows import StreamRow, WriteBatch
 from bulletin.core.board.search import SearchQuery, is_in_search_scope, parse_phrases, text_matches
 from bulletin.core.limits import DEDUP_WINDOW_OPERATIONS
 from bulletin.core.log.membership import BootstrapDocument
-from bulletin.core.raft.write_ahead_log import Journal
+from bulletin.core.raft.write_ahead_log import Journal, JournalDamaged
 from bulletin.core.store.errors import StoreError
 from bulletin.core.store.interface import OpenedStore
 from bulletin.core.store.snapshots import CHUNK_BYTES, ID_BYTES, SnapshotAssembler, SnapshotChunk
@@ -74,6 +74,8 @@ class SimulatedStore:
     ) -> None:
         self.disk: Final = disk
         self.distrusted: str | None = None
+        self.failed: Callable[[StoreError], object] | None = None
+        """Told if the store fails after it was opened. Without it, such a failure is raised."""
         self.backlog = 0
         self._call: Final = call_from_thread
         self._has_journal: Final = has_journal
@@ -120,7 +122,19 @@ class SimulatedStore:
 
     def _reopen(self, done: Callable[[OpenedStore], object]) -> None:
         self.disk.sync()
-        self._call(lambda: done(self.open()))
+        self._call(self._open_or_fail, done)
+
+    def _open_or_fail(self, done: Callable[[OpenedStore], object]) -> None:
+        """Open the store again. Like the real store, report a failure if the log was corrupted meanwhile."""
+        try:
+            opened = self.open()
+        except JournalDamaged as error:
+            if self.failed is None:
+                raise
+            self.mark_damaged(str(error))
+            self.failed(StoreError(str(error)))
+        else:
+            done(opened)
 
     def write(self, applied: WriteBatch, term: int, done: Callable[[], object]) -> None:
         for row in applied.rows:

@@ -4,6 +4,7 @@ import errno
 
 from twisted.trial.unittest import SynchronousTestCase
 
+from bulletin.core.store.errors import StoreDamaged
 from tests.storage.harness import SqliteHarness
 
 
@@ -69,6 +70,16 @@ class InstallTests(SynchronousTestCase):
         self.assertIsNone(self.disk.call(self.disk.store.install_snapshot))
         self.disk.stop()
         self.assertEqual(self.disk.start().board.applied_state.applied, self.receiver_core.last_index)
+
+    def test_log_corruption_found_during_a_snapshot_installation_is_reported_as_damage(self):
+        self.receive()
+        self.disk.journal.sync_now()
+        with (self.disk.directory / "log.1").open("r+b") as log:
+            log.seek(60)
+            log.write(b"garbage")
+        self.assertIsNone(self.disk.call(self.disk.store.install_snapshot))
+        self.assertEqual([type(failure) for failure in self.disk.failures], [StoreDamaged])
+        self.assertTrue((self.disk.directory / "damage").exists())
 
     def test_search_index_reflects_an_installed_snapshot(self):
         self.assertEqual(len(self.disk.search("banana").posts), 1)

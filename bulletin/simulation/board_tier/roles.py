@@ -175,6 +175,7 @@ class SimulatedServer(ServerMachine):
             operator_log=self,
             transport=self,
         )
+        store.failed = self.core.disk_failed
         self._notify_peers(cluster.servers, is_up=True)
         self._tick()
 
