@@ -37,7 +37,7 @@ const ENGLISH = {
   scale: '1 square = {count} entries, each with one or more posts',
   // what happened
   events: 'What happened',
-  quiet: 'Nothing yet. Stop a server with kill -STOP and its process ID, and watch.',
+  quiet: 'Nothing since this page was opened. Elections, and servers that stop or come back, appear here.',
   nowLeads: '{name} is the leader (term {term}).',
   fellSilent: '{name} is silent.',
   isBack: '{name} is back after {seconds} s.',
@@ -89,7 +89,7 @@ const PORTUGUESE = {
   scaleOne: '1 quadrado = 1 entrada, com uma ou mais mensagens',
   scale: '1 quadrado = {count} entradas, cada uma com uma ou mais mensagens',
   events: 'O que aconteceu',
-  quiet: 'Nada ainda. Pare um servidor com kill -STOP e o número do processo, e observe.',
+  quiet: 'Nada desde que esta página foi aberta. Eleições, e servidores que param ou voltam, aparecem aqui.',
   nowLeads: '{name} é o líder (mandato {term}).',
   fellSilent: '{name} está em silêncio.',
   isBack: '{name} voltou depois de {seconds} s.',
