@@ -1,0 +1,25 @@
+// @ts-check
+// A user's avatar: initials on a colour.
+
+import { hue } from '../text.js';
+import { displayName } from './directory.js';
+import { initials } from './initials.js';
+
+/**
+ * Draws a user's avatar into an element of the class `face`. The colour depends on the user name, so it survives a new display name.
+ * @param {HTMLElement} face
+ * @param {string} user
+ */
+export function paintAvatar(face, user) {
+  face.textContent = initials(displayName(user));
+  face.style.setProperty('--hue', `${hue(user)}`);
+}
+
+/** @param {string} user */
+export function avatar(user) {
+  const face = document.createElement('span');
+  face.className = 'face';
+  face.setAttribute('aria-hidden', 'true');
+  paintAvatar(face, user);
+  return face;
+}
