@@ -16,7 +16,7 @@ export function setDisplayNames(names) {
 export const displayName = (user) => displayNames.get(user) ?? user;
 
 /**
- * Returns the user name, followed by the display name if there is one. Both work after an @.
+ * Returns the user name, followed by the display name if there is one. A mention may use either.
  * @param {string} user
  */
 export const namesOf = (user) => [...new Set([user, displayName(user)])];
