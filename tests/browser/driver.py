@@ -145,6 +145,12 @@ class Person:
             self.find("#login-yes").click()
             self.find("#side")
 
+    def menu_entry(self, selector):
+        """Open the menu on the avatar, and return one of its entries."""
+        if self.find("#me").get_attribute("aria-expanded") == "false":
+            self.find("#me").click()
+        return self.find(selector)
+
     def send_posts(self, *texts):
         field = self.find("#text")
         for text in texts:

@@ -68,7 +68,7 @@ export class Sidebar {
     find('conversation').inert = covers;
     find('curtain').hidden = !covers;
     find('menu').setAttribute('aria-expanded', covers);
-    if (covers) (find('side').querySelector('[aria-current]') ?? find('leave')).focus();
+    if (covers) (find('side').querySelector('[aria-current]') ?? find('me')).focus();
     else if (covered) find('menu').focus();
     return covered;
   }
