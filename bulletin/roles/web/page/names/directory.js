@@ -4,9 +4,20 @@
 /** @type {Map<string, string>} */
 let displayNames = new Map();
 
+/** @type {(() => void)[]} */
+const listeners = [];
+
+/** @param {() => void} listener Called after any display name has changed. */
+export function onNamesChanged(listener) {
+  listeners.push(listener);
+}
+
 /** @param {Record<string, string>} names The display name of every user who has one. */
 export function setDisplayNames(names) {
-  displayNames = new Map(Object.entries(names));
+  const entries = Object.entries(names);
+  if (entries.length === displayNames.size && entries.every(([user, name]) => displayNames.get(user) === name)) return;
+  displayNames = new Map(entries);
+  for (const listener of listeners) listener();
 }
 
 /**
