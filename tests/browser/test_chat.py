@@ -106,7 +106,7 @@ class WalkthroughTests(BrowserCase):
         field.clear()
 
     def check_shortcuts_and_drawer(self, bia):
-        bia.find("#keys-open").click()
+        bia.menu_entry("#keys-open").click()
         self.assert_accessible(bia, "shortcuts")
         bia.find("#keys button").click()
         bia.set_viewport(360, 740)
@@ -204,8 +204,8 @@ class WalkthroughTests(BrowserCase):
 
     def check_password_login(self, bia):
         """Once a user has a password, logging in requires it. The page's scripts never see the token."""
-        before = bia.find("#leave").text
-        bia.find("#password").click()
+        before = bia.menu_entry("#leave").text
+        bia.menu_entry("#password").click()
         self.assert_accessible(bia, "a dialog")
         password_field, confirmation_field = bia.find_all("#question input[type=password]")
         password_field.send_keys("segredos")
@@ -213,13 +213,13 @@ class WalkthroughTests(BrowserCase):
         bia.wait_until(lambda: bia.find("#question .error").text, "told that the passwords differ")
         confirmation_field.send_keys(Keys.BACKSPACE, "s", Keys.ENTER)
         bia.wait_until_gone("#question")
-        bia.wait_until(lambda: bia.find("#leave").text != before, "a way to log out")
+        bia.wait_until(lambda: bia.menu_entry("#leave").text != before, "a way to log out")
         bia.send_posts("Sou eu")
         bia.wait_for_posts(["Sou eu"])
         self.assertNotIn(
             "bib_", bia.run("return document.cookie + JSON.stringify({...localStorage, ...sessionStorage})")
         )
-        bia.find("#leave").click()
+        bia.menu_entry("#leave").click()
         bia.find("#login-name").send_keys("BIA", Keys.ENTER)
         bia.find("#login-yes").click()
         bia.find("#login-password").send_keys("errada", Keys.ENTER)
@@ -303,7 +303,7 @@ class WalkthroughTests(BrowserCase):
     def check_channel_administration(self, bia):
         """Members see the owner's changes immediately, even with the page's polling turned off."""
         ana, clube = self.ana, "#channels [href='#clube']"
-        ana.find("#password").click()
+        ana.menu_entry("#password").click()
         for field in ana.find_all("#question input[type=password]"):
             field.send_keys("segredos")
         ana.find("#question footer button:last-child").click()
@@ -409,7 +409,7 @@ class WalkthroughTests(BrowserCase):
         self.assertEqual(phone.find("#channels [href='#novidades'] .count").text, "1")
         phone.driver.switch_to.active_element.send_keys(Keys.ESCAPE)
 
-        bia.find("#password").click()  # revoke the phone's login
+        bia.menu_entry("#password").click()  # revoke the phone's login
         bia.find("#question li button")
         self.assert_accessible(bia, "devices")
         before = len(bia.find_all("#question li"))
@@ -418,7 +418,7 @@ class WalkthroughTests(BrowserCase):
         bia.find("#question footer button").click()
         phone.send_posts("Achei um telefone")
         phone.find("#login-password")
-        bia.find("#leave").click()
+        bia.menu_entry("#leave").click()
         bia.find("#login-name").send_keys("caio", Keys.ENTER)
         bia.find("#side")
 
@@ -426,7 +426,7 @@ class WalkthroughTests(BrowserCase):
         """The page asks for confirmation if a name is in use, or differs from one only in case."""
         self.page.write("login", user="Zeca")
         for typed, name in (("zeca", "Zeca"), ("مريم", "مريم")):
-            bia.find("#leave").click()
+            bia.menu_entry("#leave").click()
             bia.find("#login-name").send_keys(typed, Keys.ENTER)
             bia.find("#login-yes").click()
             bia.wait_until(lambda name=name: bia.find("#me bdi").text == name, "the existing name")
@@ -451,7 +451,7 @@ class WalkthroughTests(BrowserCase):
 
     def check_accounts_policy(self, bia):
         """A new user is asked to choose a password, and an existing user to enter theirs."""
-        bia.find("#leave").click()
+        bia.menu_entry("#leave").click()
         bia.find("#login-name")
         self.run_admin("policy", "accounts")  # after logout: an open conversation would reload the page
         prompts = []

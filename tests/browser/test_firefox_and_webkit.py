@@ -107,5 +107,5 @@ class EngineTests(BrowserCase):
                 ),
                 "the open menu",
             )
-            person.find("#leave").click()
+            person.menu_entry("#leave").click()
             person.find("#login-name")

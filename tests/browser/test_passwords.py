@@ -33,7 +33,7 @@ class PasswordTests(BrowserCase):
         ana = self.person("ana")
         ana.driver.execute_cdp_cmd("Page.addScriptToEvaluateOnNewDocument", {"source": OVERLOADED})
         ana.log_in()
-        ana.find("#password").click()
+        ana.menu_entry("#password").click()
         self.submit_passwords(ana, unicodedata.normalize("NFD", "coração"), decomposed)
         ana.wait_until(lambda: ana.find("#question .error").text, "told that it is too short")
         self.submit_passwords(ana, composed, decomposed)
@@ -47,7 +47,7 @@ class PasswordTests(BrowserCase):
         phone.find("#nothing")
 
         run("bulletin-admin", "--data", self.board.folder, "policy", "accounts").check_returncode()
-        phone.find("#leave").click()
+        phone.menu_entry("#leave").click()
         phone.find("#login-name").send_keys("bia", Keys.ENTER)
         phone.find("#login-password")
         prompt = phone.find("#login-problem").text
@@ -57,10 +57,10 @@ class PasswordTests(BrowserCase):
         phone.find("#nothing")
 
         self.page.write("login", user="inês", password="curta")
-        phone.find("#leave").click()
+        phone.menu_entry("#leave").click()
         phone.find("#login-name").send_keys(unicodedata.normalize("NFD", "inês"), Keys.ENTER)
         phone.find("#login-password").send_keys("curta", Keys.ENTER)
-        phone.find("#password").click()
+        phone.menu_entry("#password").click()
         self.submit_passwords(phone, "curta", "curtas", "curtas")
         phone.wait_until(lambda: phone.find("#question .error").text, "told that it is too short")
         self.submit_passwords(phone, "curta", "compridas", "compridas")

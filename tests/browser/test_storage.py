@@ -161,7 +161,7 @@ class WritingTests(BrowserCase):
         bia.log_in("/#geral")
         bia.send_posts("Sem memória")
         bia.wait_for_posts(["Sem memória"])
-        bia.find("#password").click()
+        bia.menu_entry("#password").click()
         for field in bia.find_all("#question input[type=password]"):
             field.send_keys("um segredo")
         bia.find("#question footer button:last-child").click()
@@ -203,12 +203,12 @@ class LogoutTests(BrowserCase):
         self.board.broker.kill()
         ana.send_posts("Adivinha")
         ana.find("#text").send_keys("Um segredo pela met")
-        ana.find("#leave").click()
+        ana.menu_entry("#leave").click()
         ana.find("#question")
         ana.find("#question .plain").click()  # stay
         ana.wait_until_gone("#question")
         self.assertEqual(ana.find("#text").get_property("value"), "Um segredo pela met")
-        ana.find("#leave").click()
+        ana.menu_entry("#leave").click()
         ana.find("#question footer button:last-child").click()
         for tab in (first, second):
             ana.driver.switch_to.window(tab)
@@ -325,7 +325,7 @@ class TwoBoardsTests(SynchronousTestCase):
 
         for tab, password in ((first, "segredo A"), (second, "segredo B")):
             ana.driver.switch_to.window(tab)
-            ana.find("#password").click()
+            ana.menu_entry("#password").click()
             for field in ana.find_all("#question input[type=password]"):
                 field.send_keys(password)
             ana.find("#question footer button:last-child").click()
@@ -335,7 +335,7 @@ class TwoBoardsTests(SynchronousTestCase):
             ana.driver.refresh()
             ana.send_posts("Ainda aqui")
             ana.wait_for_posts(["Ainda aqui"])
-        ana.find("#leave").click()
+        ana.menu_entry("#leave").click()
         ana.find("#login-name")
         ana.driver.switch_to.window(first)
         ana.driver.refresh()

@@ -6,6 +6,7 @@ import { isKnown, welcome } from './board.js';
 import { Chat } from './chat.js';
 import { element, find } from './dom.js';
 import { login } from './login.js';
+import { startMenu } from './menu/menu.js';
 import { question } from './question.js';
 import { say, translate } from './sentences.js';
 import { forget, local, onChange, session } from './storage.js';
@@ -70,6 +71,7 @@ async function start() {
   name.textContent = user;
   face.textContent = initial(user);
   face.style.setProperty('--hue', hue(user));
+  startMenu();
   find('chat').hidden = false;
   const chat = new Chat(user);
 
