@@ -204,7 +204,7 @@ FORMAT_WITH_PAYLOAD: Final = 2
 FORMAT_WITH_REVISION: Final = 3
 """The format numbers of an encoded command. Format 2 adds a payload, and format 3 also a ``REVISION``."""
 
-REVISION: Final = 1
+REVISION: Final = 2
 """The current version of the rules by which commands are applied.
 
 Each command records its revision and is applied under those rules, so replaying an old log entry gives the

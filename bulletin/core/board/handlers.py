@@ -1,4 +1,4 @@
-"""Handlers for the commands that change passwords, settings, webhooks, files and reactions.
+"""Handlers for the commands that change passwords, settings, webhooks and reactions.
 
 Each handler validates first, and raises its refusal before it changes anything. All changes go through
 :meth:`SettingsStore.set`, which also records the rows to write. The handlers also maintain the audit log.
@@ -6,19 +6,15 @@ Each handler validates first, and raises its refusal before it changes anything.
 
 from collections import Counter
 from collections.abc import Mapping
-from typing import Any, Final, NamedTuple
+from typing import Any, Final
 
-import attrs
-
-from bulletin.core.board.attachments import StoredFile, file_stream_name, piece_count
+from bulletin.core.board.actor import Actor
 from bulletin.core.board.commands import (
     AuthMethod,
     CommandKind,
     NewToken,
-    PostExtras,
     Reaction,
     SettingChange,
-    UploadPiece,
     WebhookChange,
 )
 from bulletin.core.board.model import StreamHead, StreamKind
@@ -30,14 +26,12 @@ from bulletin.core.board.permissions import (
     role_of,
 )
 from bulletin.core.board.reactions import EMOJIS_MAX, emoji_key, emoji_of, reactions_subject
-from bulletin.core.board.rows import PurgeRow, Row
+from bulletin.core.board.rows import Row
 from bulletin.core.board.settings import (
     ADMINISTRATOR,
     ARCHIVED,
     AUDIT_LOG,
-    DEFAULT_FILE_LIMITS,
     FILE,
-    FILE_SIZE_LIMIT,
     INVITE,
     INVITE_ONLY,
     KEEP_DAYS,
@@ -54,17 +48,16 @@ from bulletin.core.board.settings import (
     ROLE,
     RULES,
     SETTINGS_MAX,
-    SHARED_QUOTA,
     TITLE,
     TOKEN,
     TOPIC,
-    USER_QUOTA,
     VALUES_PER_SETTING_MAX,
     WEBHOOK,
     SettingScope,
 )
 from bulletin.core.board.settings_store import SettingsStore
 from bulletin.core.board.streams import StreamIndex
+from bulletin.core.board.uploads import UploadHandlers
 from bulletin.core.errors import Code, Refusal
 
 TOKENS_MAX: Final = 32
@@ -76,42 +69,10 @@ AUDIT_LOG_ENTRIES_MAX: Final = 1000
 WEBHOOKS_MAX: Final = 100
 """Maximum number of webhooks per channel."""
 
-UPLOAD_IDLE_SECONDS: Final = 30.0
-"""How long an unfinished upload must be idle before it may be deleted to make room for a new one.
-
-Changing this value requires incrementing ``commands.REVISION``, because old log entries must keep their
-results when they are replayed.
-"""
-
-DRAFT_IDLE_SECONDS: Final = 600.0
-"""How long a fully uploaded file that no post uses is kept before a new upload may evict it.
-
-This is long because the uploader may still be typing the post that will attach the file.
-"""
-
 _CHANNEL_SETTINGS: Final = (TOPIC, PRIVATE, ROLE, MUTED, KEEP_DAYS, KEEP_POSTS, TITLE, ARCHIVED, WEBHOOK)
 _UNAUDITED_SETTINGS: Final = (READ_MARKER, TOKEN)
 _REDACTED_SETTINGS: Final = (INVITE, PASSWORD, TOPIC)
 """Settings whose values the audit log omits. It only records whether they are set."""
-
-
-class Actor(NamedTuple):
-    """The user who issued a command, how that user was authenticated, and the command's context.
-
-    :param clock: the command's Lamport clock.
-    :param revision: the version of the rules under which the command is applied.
-    """
-
-    user: str
-    auth: AuthMethod
-    time: float
-    clock: int
-    revision: int = 0
-
-    @property
-    def owner(self) -> str:
-        """The owner recorded for this user's uploads: the user name, or "" if the user is unauthenticated."""
-        return "" if self.auth is AuthMethod.UNAUTHENTICATED else self.user
 
 
 class CommandHandlers:
@@ -124,6 +85,7 @@ class CommandHandlers:
         self._streams = streams
         self._settings = settings
         self._rows = rows
+        self.uploads: Final = UploadHandlers(streams, settings, rows)
 
     # Passwords
 
@@ -180,7 +142,7 @@ class CommandHandlers:
             self.purge_posts(stream, value)
         elif setting == FILE:
             if subject in self._settings.files.unattached:
-                self._drop_file(subject)
+                self.uploads.drop_file(subject)
         else:
             row_count = len(self._rows)
             stored_value = self._store_value(actor, change)
@@ -332,120 +294,19 @@ class CommandHandlers:
             settings.set(TOKEN, name, id_, None)
         return name
 
-    # Files
-
-    def accept_piece(self, actor: Actor, file: str, piece: UploadPiece, position: int) -> StreamHead:
-        """Validate a piece of an upload, and return the file's stream. The first piece creates the stream."""
-        settings, name = self._settings, file_stream_name(file)
-        stream = self._streams.by_name.get(name)
-        if stream is not None:
-            stored = settings.file(file)
-            if (
-                stored is None
-                or (stored.owner, stored.size) != (actor.owner, piece.size)
-                or piece.number > stream.seq + 1
-            ):
-                raise Refusal(Code.NO_SUCH_FILE, "arquivo")
-            return stream
-        if piece.number > 1:
-            raise Refusal(Code.NO_SUCH_FILE, "arquivo")
-        if piece.size > self._limit(FILE_SIZE_LIMIT):
-            raise Refusal(Code.TOO_LARGE, "tamanho")
-        space = self._limit(USER_QUOTA if actor.owner else SHARED_QUOTA)
-        shortfall = settings.files.bytes_used[actor.owner] + piece.size - space
-        evicted = self._choose_evictions(actor, shortfall) if shortfall > 0 and actor.revision >= 1 else []
-        if shortfall > 0 and not evicted:
-            raise Refusal(Code.NO_SPACE, "tamanho")
-        if self._streams.is_full(StreamKind.FILE) or settings.size >= SETTINGS_MAX:
-            raise Refusal(Code.FULL, "arquivo")
-        for id_ in evicted:
-            self._drop_file(id_)
-        self._rows.append(self._streams.create(StreamKind.FILE, name, position))
-        settings.set(FILE, file, "", StoredFile(actor.owner, piece.size, actor.time).pack())
-        return self._streams.by_name[name]
-
-    def _choose_evictions(self, actor: Actor, shortfall: int) -> list[str]:
-        """Return the ids of the user's idle uploads that should be deleted to free ``shortfall`` bytes.
-
-        Unfinished uploads are chosen before complete ones, and within each group the longest idle first. The
-        list is empty if deleting all idle uploads would not free enough.
-        """
-        idle = []
-        for id_ in self._settings.files.evictable.get(actor.owner, ()):
-            stored, pieces = self._settings.file(id_), self._streams.by_name[file_stream_name(id_)]
-            assert stored is not None
-            is_complete = pieces.seq >= piece_count(stored.size)
-            idle_at = pieces.received + (DRAFT_IDLE_SECONDS if is_complete else UPLOAD_IDLE_SECONDS)
-            if idle_at <= actor.time:
-                idle.append((is_complete, pieces.received, id_, stored.size))
-        chosen = []
-        for _, _, id_, size in sorted(idle):
-            chosen.append(id_)
-            shortfall -= size
-            if shortfall <= 0:
-                return chosen
-        return []
-
-    def cancel_upload(self, actor: Actor, file: str) -> None:
-        """Remove a file that is not attached to a post. Do nothing if the file doesn't exist."""
-        stored = self._settings.file(file)
-        if stored is None:
-            return
-        if stored.stream or stored.owner != actor.owner:
-            raise Refusal(Code.NO_SUCH_FILE, "arquivo")
-        self._drop_file(file)
-
-    def _limit(self, setting: str) -> int:
-        return self._settings.get(setting) or DEFAULT_FILE_LIMITS[setting]
-
-    def check_extras(self, actor: Actor, stream: StreamHead, extras: PostExtras) -> None:
-        """Refuse a post that replies to a missing post, or attaches an unusable file.
-
-        A file is unusable if it is missing, incomplete, already attached, or owned by another user.
-        """
-        if stream.kind is StreamKind.CHANNEL and extras.reply > stream.seq:
-            raise Refusal(Code.NO_SUCH_POST, "responde")
-        for id_, *_ in extras.files:
-            stored = self._settings.file(id_)
-            if (
-                stored is None
-                or stored.stream
-                or stored.owner != actor.owner
-                or self._streams.by_name[file_stream_name(id_)].seq < piece_count(stored.size)
-            ):
-                raise Refusal(Code.NO_SUCH_FILE, "arquivos")
-
-    def attach(self, stream: str, seq: int, extras: PostExtras) -> None:
-        for place, (id_, name, type_, width, height) in enumerate(extras.files):
-            stored = self._settings.file(id_)
-            assert stored is not None
-            attached = attrs.evolve(
-                stored, stream=stream, seq=seq, name=name, type=type_, width=width, height=height, index=place
-            )
-            self._settings.set(FILE, id_, "", attached.pack())
-
-    def _drop_file(self, id_: str) -> None:
-        self._settings.set(FILE, id_, "", None)
-        pieces = self._streams.by_name[file_stream_name(id_)]
-        self._mark_purged(pieces, pieces.seq)
-
     # Purging posts
-
-    def _mark_purged(self, stream: StreamHead, last: int) -> None:
-        self._settings.set(PURGED, stream.name, "", [stream.number, last])
-        self._rows.append(PurgeRow(stream.number, last))
 
     def purge_posts(self, stream: StreamHead, last: int) -> None:
         """Purge a channel's posts up to the number ``last``, with their files and reactions."""
         purged_seq = self._settings.purged_seq(stream.name)
-        self._mark_purged(stream, last)
+        self._settings.mark_purged(stream, last)
         self.remove_files_and_reactions(stream.name, purged_seq, last)
 
     def remove_files_and_reactions(self, stream: str, after: int, last: int) -> None:
         """Remove the files and reactions of the posts with ``after < seq <= last``."""
         settings = self._settings
         for id_ in settings.files.between(stream, after, last):
-            self._drop_file(id_)
+            self.uploads.drop_file(id_)
         reactions, seqs = settings.by_subject(REACTION), range(after + 1, last + 1)
         if len(seqs) <= len(reactions):  # scanning all reactions of a large board is slow
             places = [reactions_subject(stream, seq) for seq in seqs]

@@ -8,9 +8,9 @@ import attrs
 
 from bulletin.core.board.attachments import FileIndex, StoredFile
 from bulletin.core.board.commands import secret_hash
-from bulletin.core.board.model import File, Post
+from bulletin.core.board.model import File, Post, StreamHead
 from bulletin.core.board.reactions import group_reactions, reactions_subject
-from bulletin.core.board.rows import Row, SettingRow
+from bulletin.core.board.rows import PurgeRow, Row, SettingRow
 from bulletin.core.board.settings import (
     ADMINISTRATOR,
     ARCHIVED,
@@ -67,6 +67,11 @@ class SettingsStore:
         row = SettingRow(setting, subject, which, value)
         self._put(row)
         self._rows.append(row)
+
+    def mark_purged(self, stream: StreamHead, last: int) -> None:
+        """Record that a stream's posts up to the number ``last`` are gone, and have the database remove them."""
+        self.set(PURGED, stream.name, "", [stream.number, last])
+        self._rows.append(PurgeRow(stream.number, last))
 
     def _put(self, row: SettingRow) -> None:
         places = self._values.setdefault(row.setting, {})

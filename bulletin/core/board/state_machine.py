@@ -23,6 +23,7 @@ from typing import Final, Self
 import attrs
 import msgpack
 
+from bulletin.core.board.actor import Actor
 from bulletin.core.board.commands import (
     AuthMethod,
     Command,
@@ -47,7 +48,7 @@ from bulletin.core.board.dedup import (
     operation_record,
     parse_session_id,
 )
-from bulletin.core.board.handlers import Actor, CommandHandlers
+from bulletin.core.board.handlers import CommandHandlers
 from bulletin.core.board.hash_chain import chain_post, chain_start, text_hash
 from bulletin.core.board.model import Post, StreamHead, StreamKind
 from bulletin.core.board.outcome import Answer, ChangedPost, Outcome
@@ -311,7 +312,7 @@ class StateMachine:
         self._check_permission(command, auth)
         actor = Actor(command.user, auth, command.time, self._clock, command.revision)
         if isinstance(payload, UploadPiece):
-            stream = self._handlers.accept_piece(actor, command.target, payload, position)
+            stream = self._handlers.uploads.accept_piece(actor, command.target, payload, position)
             if payload.number <= stream.seq:  # the piece is already stored
                 return None, None, False, stream.seq
             return self._append(command, auth, stream, position), None, False, 0
@@ -320,7 +321,7 @@ class StateMachine:
         elif isinstance(payload, WebhookChange):
             self._handlers.change_webhook(actor, command.target, payload)
         elif kind is CommandKind.CANCEL_UPLOAD:
-            self._handlers.cancel_upload(actor, command.target)
+            self._handlers.uploads.cancel_upload(actor, command.target)
         else:
             assert isinstance(payload, PostEdit | Reaction)
             changed = self._change_post(actor, command, payload)
@@ -404,7 +405,7 @@ class StateMachine:
         if auth or self.settings.has_restrictions:  # without restrictions, everybody may do everything
             self._check_permission(command, auth)
         if isinstance(extras, PostExtras):
-            self._handlers.check_extras(Actor(user, auth, command.time, self._clock), stream, extras)
+            self._handlers.uploads.check_extras(Actor(user, auth, command.time, self._clock), stream, extras)
         if user not in self._streams.by_name:
             self._rows.append(self._streams.create(_INBOX, user, position))
         return self._append(
@@ -459,7 +460,7 @@ class StateMachine:
         self._rows.append(PostRow(stream.number, post))
         if extras is None or not extras.files:
             return post
-        self._handlers.attach(stream.name, seq, extras)
+        self._handlers.uploads.attach(stream.name, seq, extras)
         return self.settings.with_files_and_reactions(post)
 
     def _edit(self, actor: Actor, stream: StreamHead, edit: PostEdit, message: str) -> None:

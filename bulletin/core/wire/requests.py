@@ -27,8 +27,6 @@ from bulletin.core.errors import CODE_BY_WIRE_NAME, Code, Reason, Refusal
 from bulletin.core.limits import (
     CLOCK_MAX,
     FILES_PER_POST,
-    PAGE_POSTS_DEFAULT,
-    PAGE_POSTS_MAX,
     PIECE_BYTES,
     TOKEN_DAYS_DEFAULT,
     TOKEN_DAYS_MAX,
@@ -78,7 +76,22 @@ from bulletin.core.wire.replies import (
     WebhookCreated,
     WebhookList,
 )
-from bulletin.core.wire.texts import locate_invalid_character, normalize_line_breaks, to_single_line
+from bulletin.core.wire.request_fields import (
+    BEFORE,
+    CAREFUL,
+    CHANNEL,
+    LIMIT,
+    OPTIONAL_CHANNEL,
+    OPTIONAL_USER,
+    SEQ,
+    SINCE,
+    USER,
+    WHICH,
+    is_true,
+    multiline,
+    number_field,
+)
+from bulletin.core.wire.texts import locate_invalid_character, to_single_line
 from bulletin.core.wire.timestamps import parse_first_timestamp
 
 PRESENCE_INTERVAL_SECONDS: Final = 20.0
@@ -105,34 +118,6 @@ class ReadLevel(StrEnum):
 
 
 # Field validators.
-
-
-def _multiline(rule: Callable[[object, str], str]) -> Callable[[object, str], str]:
-    """Return a validator for multi-line text, which normalises line breaks before it applies ``rule``."""
-    return lambda raw, field: rule(
-        normalize_line_breaks(raw) if isinstance(raw, str) and not raw.isprintable() else raw, field
-    )
-
-
-def _is_true(raw: object, _field: str) -> bool:
-    return raw is True
-
-
-def _number(
-    names: str, minimum: int, maximum: int, default: int | None = None, *, required: bool = False
-) -> Field:
-    """Return an integer field that refuses values below ``minimum`` and clamps those above ``maximum``."""
-
-    def check(raw: object, field: str) -> int:
-        if type(raw) is float and raw.is_integer():
-            raw = int(raw)  # some languages have only floats
-        if type(raw) is not int:
-            raise Refusal(Code.INVALID_FIELD, field, Reason.WRONG_TYPE)
-        if raw < minimum:
-            raise Refusal(Code.INVALID_FIELD, field, Reason.OUT_OF_RANGE)
-        return min(raw, maximum)
-
-    return Field(names, check, number=True) if required else Field(names, check, default, number=True)
 
 
 def _file(raw: object, field: str) -> str:
@@ -184,29 +169,19 @@ def _setting(raw: object, field: str) -> str:
 
 
 _LEVEL: Final = Field("leitura", OneOf(ReadLevel), ReadLevel.LINEARIZABLE)
-_CAREFUL: Final = Field("conferir", _is_true, default=False)
-_USER: Final = Field("user", validation.writable_name)
-_OPTIONAL_USER: Final = Field("user", validation.name, "")
 _SENDER: Final = Field("user src from", validation.writable_name)
 _EDITING_USER: Final = Field("user src from", validation.name)
-_CHANNEL: Final = Field("canal channel name", validation.writable_name)
-_OPTIONAL_CHANNEL: Final = Field("canal channel name", validation.name, "")
 _RECEIVER: Final = Field("receptor dst to", validation.writable_name)
 _OPTIONAL_RECEIVER: Final = Field("receptor dst to", validation.name, "")
 _PARTNER: Final = Field("com with", validation.name, None)
-_MESSAGE: Final = Field("message content", _multiline(validation.new_message))
+_MESSAGE: Final = Field("message content", multiline(validation.new_message))
 # The cursor of a list of names. Other clients use this field for something else, so non-strings are ignored.
 _AFTER: Final = Field(
     "desde since",
     lambda raw, field: validation.name(raw, field) if isinstance(raw, str) else None,
     None,
 )
-_SINCE: Final = _number("desde since", 0, CLOCK_MAX)
-_BEFORE: Final = _number("antes before", 0, CLOCK_MAX)
-_LIMIT: Final = _number("limite limit", 1, PAGE_POSTS_MAX, PAGE_POSTS_DEFAULT)
-_SEQ: Final = _number("seq", 1, CLOCK_MAX, required=True)
 _SETTING: Final = Field("ajuste setting", _setting)
-_WHICH: Final = Field("qual which", validation.name, "")
 _VALUE: Final = Field("valor value", lambda raw, field: (raw, field), None)
 
 
@@ -217,8 +192,8 @@ class Attachment:
     id: Annotated[str, Field("id", _file)]
     name: Annotated[str, Field("nome name", validation.file_name)]
     type: Annotated[str, Field("tipo type", _media_type, UNKNOWN_TYPE)]
-    width: Annotated[int, _number("largura width", 0, PIXELS_MAX, 0)] = 0
-    height: Annotated[int, _number("altura height", 0, PIXELS_MAX, 0)] = 0
+    width: Annotated[int, number_field("largura width", 0, PIXELS_MAX, 0)] = 0
+    height: Annotated[int, number_field("altura height", 0, PIXELS_MAX, 0)] = 0
 
 
 _REPLY: Final = Field(
@@ -328,13 +303,15 @@ class PasswordLogin(Write):
     :param device: a label, chosen by the user, for the device that gets the token.
     """
 
-    user: Annotated[str, _USER]
+    user: Annotated[str, USER]
     password: Annotated[str | None, Field("senha password", validation.secret, None)]
     new: Annotated[str | None, Field("nova new_password", validation.secret, None)] = None
     invite: Annotated[str | None, Field("convite invite", validation.secret, None)] = None
     device: Annotated[str, Field("aparelho device", validation.name, "")] = ""
-    days: Annotated[int, _number("dias days", 1, TOKEN_DAYS_MAX, TOKEN_DAYS_DEFAULT)] = TOKEN_DAYS_DEFAULT
-    careful: Annotated[bool, _CAREFUL] = False
+    days: Annotated[int, number_field("dias days", 1, TOKEN_DAYS_MAX, TOKEN_DAYS_DEFAULT)] = (
+        TOKEN_DAYS_DEFAULT
+    )
+    careful: Annotated[bool, CAREFUL] = False
 
 
 def _read_login(fields: Fields) -> Write:
@@ -358,8 +335,8 @@ class Login(Write):
         have the same flag.
     """
 
-    user: Annotated[str, _USER]
-    careful: Annotated[bool, _CAREFUL] = False
+    user: Annotated[str, USER]
+    careful: Annotated[bool, CAREFUL] = False
 
 
 PasswordLogin.operation = Login.operation
@@ -378,9 +355,9 @@ class ListUsers(Query):
 class CreateChannel(Write):
     """A request to create a channel. ``user`` is empty if the request names none."""
 
-    user: Annotated[str, _OPTIONAL_USER]
-    channel: Annotated[str, _CHANNEL]
-    careful: Annotated[bool, _CAREFUL] = False
+    user: Annotated[str, OPTIONAL_USER]
+    channel: Annotated[str, CHANNEL]
+    careful: Annotated[bool, CAREFUL] = False
 
 
 @operation("listar canais", "channels", "listarCanal", "list_channels", result=ChannelNames)
@@ -396,10 +373,10 @@ class ListChannels(Query):
 class Publish(Write):
     """A request to post to a channel."""
 
-    user: Annotated[str, _USER]
-    channel: Annotated[str, _CHANNEL]
+    user: Annotated[str, USER]
+    channel: Annotated[str, CHANNEL]
     message: Annotated[str, _MESSAGE]
-    careful: Annotated[bool, _CAREFUL] = False
+    careful: Annotated[bool, CAREFUL] = False
     reply: Annotated[int, _REPLY] = 0
     files: Annotated[tuple[Attachment, ...], _FILES] = ()
     secret: Annotated[str, _SECRET] = ""
@@ -413,7 +390,7 @@ class Send(Write):
     user: Annotated[str, _SENDER]
     receiver: Annotated[str, _RECEIVER]
     message: Annotated[str, _MESSAGE]
-    careful: Annotated[bool, _CAREFUL] = False
+    careful: Annotated[bool, CAREFUL] = False
     reply: Annotated[int, _REPLY] = 0
     files: Annotated[tuple[Attachment, ...], _FILES] = ()
     secret: Annotated[str, _SECRET] = ""
@@ -443,10 +420,10 @@ class Upload(Write):
     :param number: the piece's number, starting at 1.
     """
 
-    user: Annotated[str, _USER]
+    user: Annotated[str, USER]
     file: Annotated[str, _FILE]
-    size: Annotated[int, _number("tamanho size", 0, CLOCK_MAX, required=True)]
-    number: Annotated[int, _number("parte part", 1, CLOCK_MAX, required=True)]
+    size: Annotated[int, number_field("tamanho size", 0, CLOCK_MAX, required=True)]
+    number: Annotated[int, number_field("parte part", 1, CLOCK_MAX, required=True)]
     data: Annotated[str, Field("dados data", string, "")] = ""
 
 
@@ -455,7 +432,7 @@ class Upload(Write):
 class CancelUpload(Write):
     """A request to remove a file that is not attached to a post, and free its space."""
 
-    user: Annotated[str, _USER]
+    user: Annotated[str, USER]
     file: Annotated[str, _FILE]
 
 
@@ -464,12 +441,12 @@ class CancelUpload(Write):
 class Download(Query):
     """A request for the next pieces of a file, after the piece number ``since``."""
 
-    user: Annotated[str, _OPTIONAL_USER]
+    user: Annotated[str, OPTIONAL_USER]
     file: Annotated[str, _FILE]
-    since: Annotated[int | None, _SINCE] = None
+    since: Annotated[int | None, SINCE] = None
 
 
-_PAGE: Final = (("partner", _PARTNER), ("since", _SINCE), ("before", _BEFORE), ("limit", _LIMIT))
+_PAGE: Final = (("partner", _PARTNER), ("since", SINCE), ("before", BEFORE), ("limit", LIMIT))
 
 
 def _read_history(fields: Fields) -> "History":
@@ -478,9 +455,9 @@ def _read_history(fields: Fields) -> "History":
     If both ``desde`` (after) and ``antes`` (before) are given, the page holds the oldest posts between them.
     """
     kind, partner = StreamKind.CHANNEL, None
-    stream = _OPTIONAL_CHANNEL.read(fields)
+    stream = OPTIONAL_CHANNEL.read(fields)
     if not stream:
-        kind, stream = StreamKind.INBOX, _OPTIONAL_USER.read(fields) or _CHANNEL.refuse_missing(fields)
+        kind, stream = StreamKind.INBOX, OPTIONAL_USER.read(fields) or CHANNEL.refuse_missing(fields)
         partner = _PARTNER.read(fields)
     since, before, limit = (field.read(fields) for _, field in _PAGE[1:])
     return History(_LEVEL.read(fields), PageQuery(kind, stream, partner, since, before, limit))
@@ -512,20 +489,20 @@ class Search(Query):
     :param before: select only posts with a Lamport clock below this; or None.
     """
 
-    user: Annotated[str, _OPTIONAL_USER]
-    text: Annotated[str, Field("texto text", _multiline(validation.message))]
+    user: Annotated[str, OPTIONAL_USER]
+    text: Annotated[str, Field("texto text", multiline(validation.message))]
     channel: Annotated[str | None, Field("canal channel name", validation.name, None)]
-    before: Annotated[int | None, _BEFORE]
-    limit: Annotated[int, _LIMIT]
+    before: Annotated[int | None, BEFORE]
+    limit: Annotated[int, LIMIT]
 
 
 def _read_edit(message: Field | None, fields: Fields) -> "EditPost":
     text = "" if message is None else message.read(fields)
     user = _EDITING_USER.read(fields)
-    stream, receiver = _OPTIONAL_CHANNEL.read(fields), ""
+    stream, receiver = OPTIONAL_CHANNEL.read(fields), ""
     if not stream:
-        receiver = _OPTIONAL_RECEIVER.read(fields) or _CHANNEL.refuse_missing(fields)
-    return EditPost(user, not stream, stream or receiver, _SEQ.read(fields), text, _SECRET.read(fields))
+        receiver = _OPTIONAL_RECEIVER.read(fields) or CHANNEL.refuse_missing(fields)
+    return EditPost(user, not stream, stream or receiver, SEQ.read(fields), text, _SECRET.read(fields))
 
 
 @operation("apagar", "delete", result=Amended, read=partial(_read_edit, None))
@@ -542,14 +519,14 @@ class EditPost(Write):
     user: Annotated[str, _EDITING_USER]
     inbox: bool
     stream: str
-    seq: Annotated[int, _SEQ]
-    message: Annotated[str, Field("message", _multiline(validation.new_message), "")]
+    seq: Annotated[int, SEQ]
+    message: Annotated[str, Field("message", multiline(validation.new_message), "")]
     secret: Annotated[str, _SECRET] = ""
 
 
 def _read_reaction(fields: Fields) -> "React":
-    stream = _OPTIONAL_CHANNEL.read(fields)
-    receiver = stream or _OPTIONAL_RECEIVER.read(fields) or _CHANNEL.refuse_missing(fields)
+    stream = OPTIONAL_CHANNEL.read(fields)
+    receiver = stream or _OPTIONAL_RECEIVER.read(fields) or CHANNEL.refuse_missing(fields)
     user, seq, emoji, removes = (field.read(fields) for _, field in fields_of(React))
     return React(user, not stream, receiver, seq, emoji, removes)
 
@@ -565,9 +542,9 @@ class React(Write):
     user: Annotated[str, _EDITING_USER]
     inbox: bool
     stream: str
-    seq: Annotated[int, _SEQ]
+    seq: Annotated[int, SEQ]
     emoji: Annotated[str, Field("emoji", _emoji)]
-    removes: Annotated[bool, Field("remover remove", _is_true, default=False)] = False
+    removes: Annotated[bool, Field("remover remove", is_true, default=False)] = False
 
 
 def _read_set(fields: Fields) -> "SetSetting":
@@ -586,12 +563,12 @@ def _read_set(fields: Fields) -> "SetSetting":
         raise Refusal(Code.INVALID_FIELD, field, Reason.UNKNOWN_VALUE)
     channel = which = ""
     if rule.scope in (SettingScope.CHANNEL, SettingScope.CHANNEL_OR_BOARD):
-        channel = _OPTIONAL_CHANNEL.read(fields)
+        channel = OPTIONAL_CHANNEL.read(fields)
         if not channel and rule.scope is SettingScope.CHANNEL:
-            _CHANNEL.refuse_missing(fields)
+            CHANNEL.refuse_missing(fields)
     if rule.is_per_user or rule.scope is SettingScope.USER or what in (READ_MARKER, TOKEN):
-        which = _WHICH.read(fields) or _WHICH.refuse_missing(fields)
-    return SetSetting(_OPTIONAL_USER.read(fields), what, channel, which, raw)
+        which = WHICH.read(fields) or WHICH.refuse_missing(fields)
+    return SetSetting(OPTIONAL_USER.read(fields), what, channel, which, raw)
 
 
 @operation("ajustar", "set", result=Noted, read=_read_set)
@@ -603,10 +580,10 @@ class SetSetting(Write):
     :param value: the new value, or None to remove the setting.
     """
 
-    user: Annotated[str, _OPTIONAL_USER]
+    user: Annotated[str, OPTIONAL_USER]
     what: Annotated[str, _SETTING]
-    channel: Annotated[str, _OPTIONAL_CHANNEL]
-    which: Annotated[str, _WHICH]
+    channel: Annotated[str, OPTIONAL_CHANNEL]
+    which: Annotated[str, WHICH]
     value: Annotated[Value, _VALUE]
 
 
@@ -618,9 +595,9 @@ class ShowSettings(Query):
     :param audit_log: whether to return only the audit log, which is for administrators.
     """
 
-    user: Annotated[str, _OPTIONAL_USER]
-    channel: Annotated[str, _OPTIONAL_CHANNEL]
-    audit_log: Annotated[bool, Field("registro log", _is_true, default=False)] = False
+    user: Annotated[str, OPTIONAL_USER]
+    channel: Annotated[str, OPTIONAL_CHANNEL]
+    audit_log: Annotated[bool, Field("registro log", is_true, default=False)] = False
 
 
 @operation("presente", "present", result=Noted, safe=False)
@@ -628,7 +605,7 @@ class ShowSettings(Query):
 class Present(Query):
     """A request to show a user as online. It is not stored, so clients repeat it every :data:`PRESENCE_INTERVAL_SECONDS`."""
 
-    user: Annotated[str, _USER]
+    user: Annotated[str, USER]
     level: ReadLevel = ReadLevel.LOCAL
 
 
@@ -641,7 +618,7 @@ class CreateWebhook(Write):
     :param key: the webhook's secret. The client chooses it, so that a retry creates no second webhook.
     """
 
-    user: Annotated[str, _OPTIONAL_USER]
+    user: Annotated[str, OPTIONAL_USER]
     channel: Annotated[str, Field("canal channel", validation.name)]
     name: Annotated[str, Field("nome name", lambda raw, _: validation.writable_name(raw, "nome"))]
     key: Annotated[str, Field("chave key", _webhook_key)]
@@ -652,8 +629,8 @@ class CreateWebhook(Write):
 class ListWebhooks(Query):
     """A request for a channel's webhooks, or for all webhooks and legacy tokens if ``channel`` is empty."""
 
-    user: Annotated[str, _OPTIONAL_USER]
-    channel: Annotated[str, _OPTIONAL_CHANNEL]
+    user: Annotated[str, OPTIONAL_USER]
+    channel: Annotated[str, OPTIONAL_CHANNEL]
 
 
 @operation("revogar gancho", "revoke_webhook", result=Noted)
@@ -661,8 +638,8 @@ class ListWebhooks(Query):
 class RevokeWebhook(Write):
     """A request to revoke a channel's webhook by its id, or a legacy token if ``channel`` is empty."""
 
-    user: Annotated[str, _OPTIONAL_USER]
-    channel: Annotated[str, _OPTIONAL_CHANNEL]
+    user: Annotated[str, OPTIONAL_USER]
+    channel: Annotated[str, OPTIONAL_CHANNEL]
     webhook: Annotated[str, Field("gancho webhook", validation.name)]
 
 
@@ -675,8 +652,8 @@ class PublishByWebhook(Write):
     other operation accepts these two kinds of token.
     """
 
-    user: Annotated[str, _USER]
-    channel: Annotated[str, _CHANNEL]
+    user: Annotated[str, USER]
+    channel: Annotated[str, CHANNEL]
     message: Annotated[str, _MESSAGE]
 
 

@@ -2,9 +2,10 @@
 
 from twisted.trial.unittest import SynchronousTestCase
 
+from bulletin.core.board.actor import Actor
 from bulletin.core.board.attachments import StoredFile, file_stream_name
 from bulletin.core.board.commands import AuthMethod, SettingChange
-from bulletin.core.board.handlers import AUDIT_LOG_ENTRIES_MAX, Actor, CommandHandlers
+from bulletin.core.board.handlers import AUDIT_LOG_ENTRIES_MAX, CommandHandlers
 from bulletin.core.board.model import StreamKind
 from bulletin.core.board.reactions import reactions_subject
 from bulletin.core.board.settings import AUDIT_LOG, FILE, MUTED, REACTION, VALUES_PER_SETTING_MAX

@@ -1,6 +1,6 @@
 """Tests that cancelled and abandoned uploads release their quota, on an in-memory board."""
 
-from bulletin.core.board import handlers
+from bulletin.core.board import uploads
 from tests.core.server.case import BYTES, AttachmentTestCase
 
 FIRST, SECOND, THIRD, NEW = (digit * 32 for digit in "cba0")
@@ -12,8 +12,8 @@ class UploadTests(AttachmentTestCase):
 
     def setUp(self):
         super().setUp()
-        self.patch(handlers, "UPLOAD_IDLE_SECONDS", IDLE)
-        self.patch(handlers, "DRAFT_IDLE_SECONDS", 3 * IDLE)
+        self.patch(uploads, "UPLOAD_IDLE_SECONDS", IDLE)
+        self.patch(uploads, "DRAFT_IDLE_SECONDS", 3 * IDLE)
         for space in ("espaco_aberto", "espaco_conta"):
             self.administer("set", setting=space, value=3 * len(BYTES))
 

@@ -1,0 +1,26 @@
+"""The user on whose behalf a command is applied."""
+
+from typing import NamedTuple
+
+from bulletin.core.board.commands import (
+    AuthMethod,
+)
+
+
+class Actor(NamedTuple):
+    """The user who issued a command, how that user was authenticated, and the command's context.
+
+    :param clock: the command's Lamport clock.
+    :param revision: the version of the rules under which the command is applied.
+    """
+
+    user: str
+    auth: AuthMethod
+    time: float
+    clock: int
+    revision: int = 0
+
+    @property
+    def owner(self) -> str:
+        """The owner recorded for this user's uploads: the user name, or "" if the user is unauthenticated."""
+        return "" if self.auth is AuthMethod.UNAUTHENTICATED else self.user
