@@ -7,5 +7,5 @@
     login, moderation, webhooks, clocks    the larger commands
     command_runner, foreground_job         run one command, and set the exit status
     output, outage_notice                  print results, and report outages
-    chat, admin                            the chat session; the administration commands
+    chat, admin, export                    the chat session; the administration commands; ``export``
 """

@@ -457,6 +457,23 @@ async def download(host: CommandContext, channel: str, seq: int, to: Path | None
         raise UserError(N_("This post has no attachments."))
 
 
+@command(
+    "export",
+    N_("save conversations as web pages"),
+    N_(
+        "Saves everything that you may read, or only these channels, as HTML pages and JSON Lines, with the "
+        "attachments. For a private conversation, replace CHANNEL with the other user's name. Exporting to "
+        "the same directory again updates it."
+    ),
+    Argument(N_("CHANNEL"), "names", optional=True, many=True),
+    options=(Option("to", DIRECTORY, N_("the directory to write to"), "bulletin-export"),),
+)
+async def export(host: CommandContext, names: tuple[str, ...], to: Path) -> None:
+    from bulletin.cli.export import exporter  # noqa: PLC0415 - lazy, for a faster start
+
+    await exporter.export(host, names, to)
+
+
 command(
     "webhook",
     N_("let another program post in a channel"),

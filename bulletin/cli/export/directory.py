@@ -1,0 +1,156 @@
+"""The layout of an export directory, and the manifest that lets a later export update it.
+
+::
+
+    index.html, export.json                   the list of conversations; the manifest
+    channels/geral.html, geral.jsonl          a channel
+    channels/geral.files/12-1/plano.pdf       the first attachment of post 12
+    private/bia.html, bia.jsonl, bia.files    the private conversation with bia
+"""
+
+import json
+import re
+from collections.abc import Iterator
+from contextlib import contextmanager
+from hashlib import sha256
+from pathlib import Path, PurePosixPath
+from typing import IO, Final
+
+import attrs
+
+from bulletin.client.downloads import EXTENSION_BYTES_MAX, safe_name
+from bulletin.core.errors import N_
+from bulletin.core.wire.publications import Published
+from bulletin.i18n import UserError
+
+INDEX: Final = "index.html"
+MANIFEST: Final = "export.json"
+CHANNELS: Final = "channels"
+PRIVATE: Final = "private"
+
+FILE_NAME_BYTES_MAX: Final = 140
+"""Longer attachment names are truncated. Encrypted home directories allow only 143 bytes."""
+
+_WINDOWS_DEVICE: Final = re.compile(r"(con|prn|aux|nul|com[0-9]|lpt[0-9])(\.|$)", re.IGNORECASE)
+
+
+def file_stem(name: str) -> str:
+    """Return the file name, without an extension, for a channel or user name.
+
+    A name that is not plain lower-case ASCII gets a hash appended. So names never share a file, even where
+    file names ignore case or Unicode normalization, and a name has the same file in every export.
+    """
+    if re.fullmatch(r"[a-z0-9][a-z0-9_-]*", name) and not _WINDOWS_DEVICE.match(name):
+        return name
+    readable = re.sub(r"\W+", "-", name).strip("-") or "_"
+    return f"{readable}~{sha256(name.encode()).hexdigest()[:12]}"
+
+
+def portable_name(name: str) -> str:
+    """Return a safe version of an attachment's name that Windows and memory sticks accept too."""
+    name = re.sub(r'[<>:"|?*]', "_", safe_name(name))
+    extension = PurePosixPath(name).suffix
+    if len(extension.encode()) > EXTENSION_BYTES_MAX:
+        extension = ""
+    stem = name.removesuffix(extension).encode()[: FILE_NAME_BYTES_MAX - len(extension.encode())]
+    name = (stem.decode(errors="ignore") + extension).rstrip(". ")
+    return f"_{name}" if _WINDOWS_DEVICE.match(name) else name
+
+
+@attrs.define
+class Conversation:
+    """A channel or a private conversation, with the totals of its export.
+
+    :param name: the name of the channel or of the other user.
+    :param title: the channel's title or the other user's display name, or empty.
+    :param last: the Unix time of the newest post, or 0.
+    """
+
+    name: str
+    private: bool
+    title: str = ""
+    topic: str = ""
+    posts: int = 0
+    files: int = 0
+    last: float = 0.0
+
+    @property
+    def label(self) -> str:
+        return f"{'@' if self.private else '#'}{self.name}"
+
+    def path(self, extension: str) -> PurePosixPath:
+        """Return the path of one of its files, relative to the export directory."""
+        return PurePosixPath(PRIVATE if self.private else CHANNELS, file_stem(self.name) + extension)
+
+    def cursor(self, post: Published) -> int:
+        """Return the number by which pages and replies refer to a post of this conversation."""
+        return post.clock if self.private else post.seq
+
+    def attachment_folder(self, post: Published, number: int) -> PurePosixPath:
+        """Return the folder for one attachment of a post. The first has the number 1."""
+        return self.path(".files") / f"{self.cursor(post)}-{number}"
+
+
+class ExportDirectory:
+    """A directory that holds the export of one user from one board.
+
+    :raises UserError: exporting there would overwrite other files, or another export.
+    """
+
+    def __init__(self, root: Path, board: str, user: str) -> None:
+        self.root = root
+        self._source = {"board": board, "user": user}
+        self._conversations: dict[tuple[bool, str], Conversation] = {}
+        if (root / MANIFEST).exists():
+            self._load_manifest()
+        elif taken := [name for name in (INDEX, CHANNELS, PRIVATE) if (root / name).exists()]:
+            raise self._foreign_file_error(taken[0])
+        root.mkdir(mode=0o700, parents=True, exist_ok=True)
+        self.save_manifest()
+
+    @property
+    def conversations(self) -> list[Conversation]:
+        """The conversations of this export and of earlier ones, in alphabetical order."""
+        return sorted(self._conversations.values(), key=lambda each: (each.name.casefold(), each.name))
+
+    def add(self, conversation: Conversation) -> None:
+        self._conversations[conversation.private, conversation.name] = conversation
+
+    def save_manifest(self) -> None:
+        manifest = {**self._source, "conversations": list(map(attrs.asdict, self.conversations))}
+        with self.replace(PurePosixPath(MANIFEST)) as file:
+            file.write(json.dumps(manifest, indent=1).encode() + b"\n")
+
+    @contextmanager
+    def replace(self, relative: PurePosixPath) -> Iterator[IO[bytes]]:
+        """Open a temporary file that takes the place of ``relative`` once it is complete."""
+        path = self.root / relative
+        for folder in reversed(relative.parents):
+            (self.root / folder).mkdir(mode=0o700, exist_ok=True)
+        partial = path.with_name(f".{path.suffix[:8]}.part")
+        try:
+            with partial.open("wb") as file:
+                yield file
+            partial.replace(path)
+        finally:
+            partial.unlink(missing_ok=True)
+
+    def _load_manifest(self) -> None:
+        try:
+            manifest = json.loads((self.root / MANIFEST).read_bytes())
+            source = {key: manifest[key] for key in self._source}
+            for fields in manifest["conversations"]:
+                self.add(Conversation(**fields))
+        except (ValueError, KeyError, TypeError):
+            raise self._foreign_file_error(MANIFEST) from None
+        if source != self._source:
+            raise UserError(
+                N_("{directory} holds an export of another user or board. Choose another directory."),
+                directory=str(self.root),
+            )
+
+    def _foreign_file_error(self, name: str) -> UserError:
+        return UserError(
+            N_("{file} exists and is not part of an export. Choose another directory."),
+            file=str(self.root / name),
+        )

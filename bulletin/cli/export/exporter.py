@@ -1,0 +1,244 @@
+"""Finds the conversations that a user may read, and writes them one page of history at a time."""
+
+import json
+import math
+import shutil
+from collections.abc import AsyncIterator, Iterator, Sequence
+from functools import partial
+from itertools import count, takewhile
+from pathlib import Path, PurePosixPath
+from typing import Final
+
+import wcwidth
+
+from bulletin.cli.export.directory import INDEX, Conversation, ExportDirectory, portable_name
+from bulletin.cli.export.pages import ConversationPage, describe_totals, render_index
+from bulletin.cli.output import CommandContext
+from bulletin.client.connection import Refused
+from bulletin.client.suggestions import KnownNames
+from bulletin.core.board.model import File
+from bulletin.core.board.settings import TITLE, TOPIC
+from bulletin.core.errors import N_, Code, Refusal
+from bulletin.core.limits import PAGE_POSTS_MAX
+from bulletin.core.wire.publications import Published, read_flat, to_flat_fields
+from bulletin.i18n import UserError
+from bulletin.runtime.escape import escape_controls
+
+PROGRESS_INTERVAL_SECONDS: Final = 0.1
+PROGRESS_COLUMNS_MAX: Final = 79
+
+_CLEAR_LINE: Final = "\r\x1b[K"
+
+_GONE_CODES: Final = (Code.NO_SUCH_CHANNEL, Code.FORBIDDEN)
+"""The refusals for a channel that was deleted or made private after it was listed."""
+
+
+async def export(host: CommandContext, names: Sequence[str], to: Path) -> None:
+    """Export the named channels and private conversations, or all that the user may read."""
+    progress = Progress(host)
+    try:
+        conversations = await (_find_named(host, names) if names else _find_all(host, progress))
+        directory = ExportDirectory(to, ",".join(sorted(host.board.link.settings.brokers)), host.board.user)
+        await Exporter(host, directory, progress).write_all(conversations)
+    except OSError as error:
+        file = str(error.filename or to)
+        raise UserError(N_("Cannot write {file}: {why}"), file=file, why=error.strerror) from None
+    finally:
+        progress.clear()
+    host.show.say(N_("Done. Open {file} in a browser."), file=str(to / INDEX))
+
+
+class Progress:
+    """A status line that is shown on standard error if that is a terminal."""
+
+    def __init__(self, host: CommandContext) -> None:
+        self._console = host.show.console
+        self._now = host.now
+        self._shown_at = -math.inf
+
+    def update(self, text: str) -> None:
+        now = self._now().monotonic
+        if now - self._shown_at >= PROGRESS_INTERVAL_SECONDS and self._console.err.isatty():
+            self._shown_at = now
+            line = wcwidth.clip(escape_controls(text), 0, PROGRESS_COLUMNS_MAX)
+            self._console.print_error(_CLEAR_LINE + line, end="")
+
+    def clear(self) -> None:
+        if self._shown_at > -math.inf:
+            self._shown_at = -math.inf
+            self._console.print_error(_CLEAR_LINE, end="")
+
+
+async def _find_all(host: CommandContext, progress: Progress) -> list[Conversation]:
+    board = host.board
+    found = [Conversation(name, False) for name, seq in (await board.channels()).items() if seq is not None]
+    if not board.user:
+        host.show.notice(N_("You are not logged in, so only the public channels are exported."))
+        return found
+    await board.inbox(
+        limit=1
+    )  # without the user's token, fail instead of exporting half of each conversation
+    # The inbox would not reveal the users who never answered.
+    users = await board.users()
+    for number, user in enumerate(users):
+        progress.update(f"{host.show.translate(N_('Private conversations'))} {number / len(users):.0%}")
+        if (await board.inbox(user, limit=1)).posts:
+            found.append(Conversation(user, True))
+    return found
+
+
+async def _find_named(host: CommandContext, names: Sequence[str]) -> list[Conversation]:
+    """Return the conversations with these channel or user names.
+
+    :raises Refused: one of them does not exist, or the user may not read it.
+    """
+    board, known = host.board, KnownNames()
+    channels = await board.channels()
+    known.add_page([*channels, *(await board.users() if board.user else ())])
+    found = []
+    for name in dict.fromkeys(known.resolve(typed) or typed for typed in names):
+        private = name in known and name not in channels
+        await (board.inbox(limit=1) if private else board.history(name, limit=1))
+        found.append(Conversation(name, private))
+    return found
+
+
+class Exporter:
+    """Writes conversations into an export directory."""
+
+    def __init__(self, host: CommandContext, directory: ExportDirectory, progress: Progress) -> None:
+        self._host = host
+        self._directory = directory
+        self._progress = progress
+        self._position = ""
+        self._display_names: dict[str, str] = {}
+
+    async def write_all(self, conversations: Sequence[Conversation]) -> None:
+        """Write the conversations, and an index of those that are complete, even after a failure."""
+        show, directory = self._host.show, self._directory
+        try:
+            for number, conversation in enumerate(conversations, 1):
+                self._position = f"[{number}/{len(conversations)}] {escape_controls(conversation.label)}"
+                try:
+                    await self._write(conversation)
+                except Refused as refused:
+                    if refused.refusal.code not in _GONE_CODES:
+                        raise
+                    self._progress.clear()
+                    show.notice(
+                        N_("Skipped {channel}: you can no longer read it."), channel=conversation.label
+                    )
+                else:
+                    directory.add(conversation)
+                    self._report(conversation)
+        finally:
+            directory.save_manifest()
+            title = show.translate(N_("All conversations"))
+            with directory.replace(PurePosixPath(INDEX)) as index:
+                index.write(
+                    render_index(show, title, directory.conversations, self._host.now().wall).encode()
+                )
+
+    def _status(self, conversation: Conversation) -> str:
+        return f"{self._position}: {describe_totals(self._host.show.language, conversation)}"
+
+    def _report(self, conversation: Conversation) -> None:
+        self._progress.clear()
+        self._host.show.result(
+            [self._status(conversation)],
+            **{"user" if conversation.private else "channel": conversation.name},
+            posts=conversation.posts,
+            files=conversation.files,
+            html=str(self._directory.root / conversation.path(".html")),
+            jsonl=str(self._directory.root / conversation.path(".jsonl")),
+        )
+
+    async def _write(self, conversation: Conversation) -> None:
+        if conversation.private:
+            conversation.title = self._display_names.get(conversation.name, "")
+        else:
+            settings = await self._host.board.settings(conversation.name)
+            conversation.title, conversation.topic = settings.get(TITLE) or "", settings[TOPIC]
+        page = ConversationPage(self._host.show, conversation, self._display_names)
+        with (
+            self._directory.replace(conversation.path(".html")) as html,
+            self._directory.replace(conversation.path(".jsonl")) as jsonl,
+        ):
+            html.write(page.begin().encode())
+            async for post in self._posts(conversation):
+                paths = await self._save_attachments(conversation, post)
+                html.write(page.post(post, paths).encode())
+                jsonl.write(_json_line(post, paths))
+                conversation.posts += 1
+                conversation.files += len(paths) - paths.count(None)
+                conversation.last = post.received
+            html.write(page.end(self._host.now().wall).encode())
+
+    async def _posts(self, conversation: Conversation) -> AsyncIterator[Published]:
+        """Yield all posts, oldest first, including those that have expired since an earlier export."""
+        board = self._host.board
+        read = partial(board.inbox if conversation.private else board.history, conversation.name)
+        page = await read(since=0, limit=PAGE_POSTS_MAX)
+        for post in self._exported_posts(conversation, page.gone):
+            yield post
+        while True:
+            self._progress.update(self._status(conversation))
+            for post in page.posts:
+                yield post
+            if not (page.more and page.posts):
+                return
+            page = await read(since=conversation.cursor(page.posts[-1]), limit=PAGE_POSTS_MAX)
+
+    def _exported_posts(self, conversation: Conversation, last_seq: int) -> Iterator[Published]:
+        """Yield the posts of an earlier export, up to the one numbered ``last_seq``."""
+        path = self._directory.root / conversation.path(".jsonl")
+        if not last_seq or not path.exists():
+            return
+        with path.open("rb") as lines:
+            posts = (read_flat(json.loads(line)) for line in lines if line.strip())
+            try:
+                yield from takewhile(lambda post: post.seq <= last_seq, posts)
+            except (ValueError, Refusal):
+                message = N_("{file} is damaged. Move it away, or choose another directory.")
+                raise UserError(message, file=str(path)) from None
+
+    async def _save_attachments(
+        self, conversation: Conversation, post: Published
+    ) -> list[PurePosixPath | None]:
+        """Save a post's attachments, and return their paths. Those of a deleted post are removed instead."""
+        folders = (conversation.attachment_folder(post, number) for number in count(1))
+        if post.deleted:
+            for folder in takewhile(Path.exists, (self._directory.root / each for each in folders)):
+                shutil.rmtree(folder)
+            return []
+        return [
+            await self._save(conversation, file, folder / portable_name(file.name))
+            for file, folder in zip(post.files, folders, strict=False)
+        ]
+
+    async def _save(
+        self, conversation: Conversation, file: File, path: PurePosixPath
+    ) -> PurePosixPath | None:
+        """Download an attachment unless it is already saved. Return its path, or None if it was deleted."""
+        saved = self._directory.root / path
+        if saved.exists() and saved.stat().st_size == file.size:
+            return path
+        try:
+            with self._directory.replace(path) as target:
+                async for piece in self._host.board._download_pieces(file.id):  # noqa: SLF001
+                    target.write(piece)
+                    fraction = target.tell() / max(file.size, 1)
+                    self._progress.update(f"{self._status(conversation)}, {fraction:.0%} {file.name}")
+        except Refused as refused:
+            if refused.refusal.code is not Code.NO_SUCH_FILE:  # its post was deleted or has expired meanwhile
+                raise
+            return None
+        return path
+
+
+def _json_line(post: Published, paths: Sequence[PurePosixPath | None]) -> bytes:
+    """Return a post as ``--json`` prints it, with the ``path`` of each attachment in the export directory."""
+    fields = to_flat_fields(post)
+    for attachment, path in zip(fields.get("arquivos", ()), paths, strict=False):
+        attachment["path"] = path and str(path)
+    return json.dumps(fields, allow_nan=False).encode() + b"\n"

@@ -1,0 +1,193 @@
+"""Tests the ``export`` command against the real server logic."""
+
+import json
+import unicodedata
+from html.parser import HTMLParser
+from pathlib import Path
+from urllib.parse import unquote
+
+from twisted.trial.unittest import SynchronousTestCase
+
+from bulletin.cli.export import exporter
+from bulletin.cli.export.directory import file_stem, portable_name
+from bulletin.cli.export.markup import format_text
+from bulletin.core.errors import Code, Refusal
+from bulletin.core.wire.requests import Download, History
+from tests.support.command_test_case import CommandTestCase
+from tests.support.core_backed_board import CoreBoard
+
+MARKUP = "<script>x()</script><img src=x onerror=y>\"'&"
+
+
+class Page(HTMLParser):
+    """The text, tag names, attribute names and relative links of an HTML file."""
+
+    def __init__(self, path):
+        super().__init__()
+        self.text, self.names, self.links = "", set(), []
+        self._folder = path.parent
+        self.feed(path.read_text())
+
+    def handle_starttag(self, tag, attrs):
+        self.names |= {tag, *dict(attrs)}
+        for name, value in attrs:
+            if name in {"href", "src"} and not value.startswith(("#", "http")):
+                self.links.append(self._folder / unquote(value))
+
+    def handle_data(self, data):
+        self.text += data
+
+
+class ExportTests(CommandTestCase):
+    def setUp(self):
+        super().setUp()
+        self.board = self.sockets.board = CoreBoard().with_page()
+        self.token = self.environment["BULLETIN_TOKEN"] = self.board.account("ana")
+        self.folder = Path(self.mktemp()).absolute()
+        self.folder.mkdir()
+        self.to = self.folder / "export"
+        self.run_command("create", "geral")
+
+    def export(self, *names, status=0):
+        """Export, and return the JSON results by the conversation's name."""
+        lines = self.run_command("--json", "export", "--to", str(self.to), *names, status=status)
+        return {each.get("channel") or each.get("user"): each for each in map(json.loads, lines)}
+
+    def posts(self, result):
+        return [json.loads(line) for line in Path(result["jsonl"]).read_text().splitlines()]
+
+    def texts(self, result):
+        return [post["message"] for post in self.posts(result)]
+
+    def attach(self, *names, to=("publish", "geral")):
+        options = []
+        for name in names:
+            (self.folder / name).write_text(name)
+            options += ["--file", str(self.folder / name)]
+        self.run_command(to[0], *options, to[1], "see")
+
+    def test_everything_readable_is_exported_in_order_and_nothing_else(self):
+        self.patch(exporter, "PAGE_POSTS_MAX", 2)
+        bia = {"user": "bia", "token": self.board.account("bia")}
+        self.board.account("caio")
+        self.board.do("channel", channel="secret", **bia)
+        self.board.do("set", channel="secret", ajuste="privado", valor=True, **bia)
+        self.board.do("message", dst="caio", message="not for ana", **bia)
+        for text in "123":
+            self.run_command("publish", "geral", text)
+            self.board.do("message", dst="ana", message=f"question {text}", **bia)
+            self.run_command("send", "bia", f"answer {text}")
+        self.attach("grades.txt", to=("send", "caio"))  # caio never answers
+        results = self.export()
+        self.assertEqual(list(results), ["geral", "bia", "caio"])
+        self.assertEqual(self.texts(results["geral"]), ["1", "2", "3"])
+        self.assertEqual(
+            self.texts(results["bia"]), [f"{kind} {n}" for n in "123" for kind in ("question", "answer")]
+        )
+        (sent,) = self.posts(results["caio"])
+        self.assertEqual((self.to / sent["arquivos"][0]["path"]).read_text(), "grades.txt")
+        self.assertEqual(self.to.stat().st_mode & 0o077, 0)
+        self.assertEqual(list(self.export("GERAL", "@bia", "geral")), ["geral", "bia"])
+        self.export("secret", status=1)
+
+    def test_any_name_or_text_stays_text_inside_the_directory(self):
+        names = ["a/b", "..", ".", "Geral", "index", "con", "x" * 64, "é" * 32, "a?b#c%20", MARKUP]
+        for name in names:
+            self.run_command("--exact", "create", name)
+            self.run_command("--exact", "publish", name, f"{name} {MARKUP} https://example.org/{MARKUP}")
+        self.run_command("channel", "geral", "topic", MARKUP)
+        self.attach('<img src=x onerror=y>".png', "a.txt", "A.txt", "%2e%2e#.txt")
+        self.run_command("publish", "--reply", "1", "geral", f"`{MARKUP}` *a{MARKUP}* ```{MARKUP}```")
+        before = set(self.folder.iterdir())
+        results = self.export()
+        self.assertEqual(set(self.folder.iterdir()) - before, {self.to})
+        self.assertEqual(len({each["html"].casefold() for each in results.values()}), len(names) + 1)
+        for name in names:
+            self.assertIn(f"{name} {MARKUP}", Page(Path(results[name]["html"])).text)
+        for page in map(Page, self.to.rglob("*.html")):
+            self.assertEqual(page.names & {"script", "onerror"}, set())
+            self.assertEqual([link for link in page.links if not link.is_file()], [])
+        for file in self.posts(results["geral"])[0]["arquivos"]:
+            self.assertEqual((self.to / file["path"]).read_text(), file["nome"])
+
+    def test_second_export_applies_changes_and_keeps_expired_posts_and_other_conversations(self):
+        self.run_command("create", "other")
+        for name in ("expires.txt", "stays.txt", "regret.txt"):
+            self.attach(name)
+        self.export()
+        self.run_command("delete", "geral", "3")
+        self.run_command("edit", "geral", "2", "edited")
+        self.run_command("channel", "geral", "keep-posts", "2")
+        self.board.until(lambda: self.board.posts()[0]["seq"] == 2)
+        self.board.seen.clear()
+        posts = self.posts(self.export("geral")["geral"])
+        self.assertEqual([post["message"].split()[0] for post in posts[:2]], ["see", "edited"])
+        self.assertTrue(posts[2]["deleted"])
+        self.assertEqual({path.name for path in self.to.rglob("*.txt")}, {"expires.txt", "stays.txt"})
+        self.assertFalse(any(isinstance(each.request, Download) for each in self.board.seen))
+        self.assertEqual(len(Page(self.to / "index.html").links), 2)
+
+    def test_failed_export_leaves_the_earlier_one_whole(self):
+        self.run_command("publish", "geral", "first")
+        self.export()
+        before = {path: path.read_bytes() for path in self.to.rglob("*") if path.is_file()}
+        self.attach("plan.txt")
+        self.board.refuses = lambda request: isinstance(request, Download) and Refusal(Code.INVALID_FIELD)
+        self.export(status=1)
+        self.assertEqual({path: path.read_bytes() for path in self.to.rglob("*") if path.is_file()}, before)
+
+    def test_channel_deleted_during_the_export_is_skipped(self):
+        self.run_command("create", "other")
+        self.board.refuses = lambda request: (
+            isinstance(request, History) and request.query.stream == "geral" and Refusal(Code.NO_SUCH_CHANNEL)
+        )
+        self.assertEqual(list(self.export()), ["other"])
+        self.assertIn("geral", self.screen.stderr_lines[0])
+
+    def test_foreign_files_and_exports_of_other_users_are_not_overwritten(self):
+        self.to.mkdir()
+        for name in ("index.html", "export.json"):
+            (self.to / name).write_text("mine")
+            self.export(status=1)
+            self.assertEqual([path.read_text() for path in self.to.iterdir()], ["mine"])
+            (self.to / name).unlink()
+        self.export()
+        self.environment |= {"BULLETIN_USER": "bia", "BULLETIN_TOKEN": self.board.account("bia")}
+        self.export(status=1)
+
+    def test_nothing_is_written_for_an_unknown_channel_or_without_the_users_token(self):
+        self.export("geral", "gerl", status=1)
+        del self.environment["BULLETIN_TOKEN"]
+        self.export(status=1)
+        self.assertFalse(self.to.exists())
+
+
+class NameTests(SynchronousTestCase):
+    def test_names_keep_separate_files_where_case_and_normalization_are_ignored(self):
+        names = ["a-b", "a/b", "a b", "A-B", "caf\xe9", "cafe\u0301", file_stem("a/b")]
+        stems = {unicodedata.normalize("NFC", file_stem(name)).casefold() for name in names}
+        self.assertEqual(len(stems), len(names))
+
+    def test_attachment_names_are_portable(self):
+        for name, expected in (
+            ("../../x", "_.._.._x"),
+            ("..", "_"),
+            ("a:b?.txt", "a_b_.txt"),
+            ("NUL.txt", "_NUL.txt"),
+            ("é" * 200 + ".pdf", "é" * 68 + ".pdf"),
+        ):
+            self.assertEqual(portable_name(name), expected)
+
+
+class FormatTests(SynchronousTestCase):
+    def test_code_links_and_emphasis_are_formatted(self):
+        link = '<a href="{0}" rel="noreferrer" dir="ltr">{0}</a>'.format
+        for text, expected in (
+            ("*a* **b**, _c_ ~~d~~", "<strong>a</strong> <strong>b</strong>, <em>c</em> <s>d</s>"),
+            ("2*3*4 snake_case_name *.log", "2*3*4 snake_case_name *.log"),
+            ("`*a*` ```py\n<b>\n```", "<code>*a*</code> <pre>&lt;b&gt;</pre>"),
+            ("(https://a.example/x_(y)).", f"({link('https://a.example/x_(y)')})."),
+            ("[bank](https://a.example)", f"bank ({link('https://a.example')})"),
+            ("[x](javascript:y)", "[x](javascript:y)"),
+        ):
+            self.assertEqual("".join(format_text(text)), expected)
