@@ -50,6 +50,12 @@ web = ServiceMaker(
     "Serves the board to browsers, and to scripts over HTTP.",
     "bulletin-web",
 )
+push = ServiceMaker(
+    "BulletInBoard push relay",
+    "bulletin.roles.push_relay",
+    "Lets servers without internet access reach the push services.",
+    "bulletin-push",
+)
 admin = ServiceMaker(
     "BulletInBoard administration",
     "bulletin.cli.admin",

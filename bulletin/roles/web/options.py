@@ -3,10 +3,12 @@
 import re
 from typing import Any, ClassVar, Final
 
+from bulletin.core.server.push.services import split_url
 from bulletin.runtime.errors import UsageError
 from bulletin.runtime.key_options import KEYS
 from bulletin.runtime.option_types import FILE, HOST_PORT, Option, OptionType, endpoint
 from bulletin.runtime.options import BROKER, HTTP, PROXY, ProgramOptions
+from bulletin.runtime.web_options import ADDRESS
 from bulletin.transport.endpoints import default_proxy_endpoints, quote_input
 
 _ORIGIN: Final = re.compile(r"https?://([\w.-]+|\[[\da-f:]+\])(:\d+)?")
@@ -36,8 +38,8 @@ def _parse_origins(text: str) -> tuple[str, ...]:
 HOSTNAMES: Final = Option(
     "hostnames",
     OptionType(_parse_hostnames),
-    "the host names by which browsers reach the web UI, such as board.example.org. Not needed for IP "
-    "addresses, localhost, and this machine's own name",
+    "the host names by which browsers reach the web UI, such as board.example.org. Not needed for the host "
+    "of --address, IP addresses, localhost, and this machine's own name",
 )
 ORIGINS: Final = Option(
     "origins",
@@ -65,6 +67,7 @@ class Options(ProgramOptions):
             "the address of the reference service, for the cluster status page",
             "tcp://127.0.0.1:5560",
         ),
+        ADDRESS,
         HOSTNAMES,
         ORIGINS,
         Option("certificate", FILE, "a file with the certificate for HTTPS, in PEM format"),
@@ -85,6 +88,9 @@ class Options(ProgramOptions):
         # another site.
         own = (f"{scheme}://{name}" for name in self["hostnames"] for scheme in ("http", "https"))
         self["origins"] = (*(self["origins"] or ()), *own)
+        if self["address"] is not None and (parts := split_url(self["address"])):
+            self["hostnames"] += (parts[0].host,)
+            self["origins"] += (str(parts[0]),)
         if (self["certificate"] is None) != (self["key"] is None):
             raise UsageError("use --certificate and --key together")
         if self["certificate"] is not None:

@@ -1,0 +1,70 @@
+"""Builds the JSON of a push in the Declarative Web Push format.
+
+Safari shows that format by itself. In other browsers, the page's service worker does.
+"""
+
+import json
+from typing import Any, Final
+from urllib.parse import quote
+
+from bulletin.core.board.model import Post, StreamKind
+from bulletin.core.board.settings import TITLE
+from bulletin.core.board.settings_store import SettingsStore
+
+PAYLOAD_BYTES_MAX: Final = 1900
+"""Keeps the encrypted message below 2 KiB. RFC 8030 promises 4 KiB, but Firefox on Android refuses about 3."""
+
+BODY_LENGTH_MAX: Final = 200
+
+_TEST_BODY_ENGLISH: Final = "Notifications work on this device."
+_TEST_BODY_PORTUGUESE: Final = "As notificações funcionam neste aparelho."
+
+
+def conversation_of(post: Post) -> str:
+    """Return the page's name for the conversation in which the recipient sees a post: ``#geral`` or ``@bia``."""
+    return f"#{post.stream}" if post.kind is StreamKind.CHANNEL else f"@{post.user}"
+
+
+def post_payload(settings: SettingsStore, post: Post, user: str, page: str) -> bytes:
+    """Return the push that tells a user of a post.
+
+    :param page: the URL of the web page.
+    """
+    title = settings.display_name(post.user) or post.user
+    if post.kind is StreamKind.CHANNEL:
+        # The isolates keep a right-to-left name from reordering the title.
+        title = f"\u2068{title}\u2069 · \u2068#{settings.get(TITLE, post.stream) or post.stream}\u2069"
+        place = f"{quote(post.stream, safe='')}/{post.seq}"
+    else:
+        place = f"@{quote(post.user, safe='')}/{post.clock}"
+    data = {"user": user, "seq": post.seq, "clock": post.clock, "time": round(post.received)}
+    return _encode(title, _preview(post), conversation_of(post), f"{_with_slash(page)}#{place}", data)
+
+
+def trial_payload(page: str, language: str) -> bytes:
+    """Return the push that "Send a test" shows."""
+    body = _TEST_BODY_PORTUGUESE if language.lower().startswith("pt") else _TEST_BODY_ENGLISH
+    return _encode("BulletInBoard", body, "test", _with_slash(page), {})
+
+
+def _with_slash(page: str) -> str:
+    return f"{page.rstrip('/')}/"
+
+
+def _preview(post: Post) -> str:
+    """Return a post's text, without the links that it has for clients that can't show attachments."""
+    links = [f"/api/file/{file.id}/" for file in post.files]
+    lines = [line for line in post.message.split("\n") if not any(link in line for link in links)]
+    return "\n".join(lines).strip() or ", ".join(file.name for file in post.files)
+
+
+def _encode(title: str, text: str, tag: str, url: str, data: dict[str, Any]) -> bytes:
+    length = BODY_LENGTH_MAX
+    while True:
+        body = text if len(text) <= length else f"{text[:length]}…"
+        notification = {"title": title, "body": body, "tag": tag, "navigate": url, "data": data}
+        document = {"web_push": 8030, "notification": notification}
+        payload = json.dumps(document, ensure_ascii=False, separators=(",", ":")).encode()
+        if len(payload) <= PAYLOAD_BYTES_MAX or not length:
+            return payload
+        length //= 2

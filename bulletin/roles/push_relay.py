@@ -1,0 +1,170 @@
+"""``bulletin-push``: lets servers that are kept off the internet reach the push services, and nothing else.
+
+It is an HTTP proxy that supports only ``CONNECT``. TLS runs from the server to the service, so the relay sees
+neither endpoints nor messages.
+"""
+
+import re
+from collections import Counter
+from collections.abc import Iterable, Iterator, Mapping
+from typing import Any, ClassVar, Final
+
+from twisted.internet.defer import Deferred, maybeDeferred
+from twisted.internet.endpoints import HostnameEndpoint, connectProtocol
+from twisted.internet.protocol import Factory, Protocol
+from twisted.protocols.policies import TimeoutMixin
+from twisted.python.failure import Failure
+
+from bulletin.core.server.push.services import Origin, PushServices, split_url
+from bulletin.monitoring.health import Health
+from bulletin.monitoring.metrics import Sample
+from bulletin.runtime.option_types import HOST_PORT, Option
+from bulletin.runtime.options import HTTP, ProgramOptions
+from bulletin.runtime.process import Process, make_process_service
+from bulletin.runtime.service import Role
+from bulletin.runtime.web_options import PUSH_ORIGINS
+
+HEAD_BYTES_MAX: Final = 4096
+CONNECT_TIMEOUT_SECONDS: Final = 8.0
+"""Shorter than a server's timeout, so that the server learns the reason."""
+
+IDLE_TIMEOUT_SECONDS: Final = 60.0
+TUNNELS_MAX: Final = 400
+
+_CONNECT: Final = re.compile(rb"CONNECT ([!-.0-~]+) HTTP/1\.[01]\r\n")
+
+
+class Options(ProgramOptions):
+    """The options of ``bulletin-push``."""
+
+    table = (
+        Option("listen", HOST_PORT, "HOST:PORT that the servers name in --push-relay", "127.0.0.1:5554"),
+        PUSH_ORIGINS,
+        HTTP,
+    )
+
+
+class _End(Protocol):
+    """One of the two connections of a tunnel. It copies its input to the other one."""
+
+    transport: Any
+    other: "_End | None" = None
+
+    def join(self, other: "_End") -> None:
+        self.other = other
+        other.transport.registerProducer(self.transport, True)
+
+    def dataReceived(self, data: bytes) -> None:
+        if self.other is not None:
+            self.other.transport.write(data)
+
+    def connectionLost(self, reason: Failure | None = None) -> None:  # noqa: ARG002 - Twisted's signature
+        if self.other is not None:
+            self.other.transport.unregisterProducer()
+            self.other.transport.loseConnection()
+
+
+class _ServerEnd(_End, TimeoutMixin):
+    """A server's connection, which begins with a ``CONNECT`` request."""
+
+    def __init__(self, relay: "PushRelay") -> None:
+        self._relay = relay
+        self._head: bytes | None = b""
+        """The request so far, or None once it is complete."""
+        self.callLater = relay.reactor.callLater  # type: ignore[method-assign]
+
+    def connectionMade(self) -> None:
+        self._relay.connections.add(self)
+        self.setTimeout(IDLE_TIMEOUT_SECONDS)
+
+    def dataReceived(self, data: bytes) -> None:
+        self.resetTimeout()
+        if self._head is None:
+            super().dataReceived(data)
+            return
+        self._head += data
+        if b"\r\n\r\n" in self._head or len(self._head) > HEAD_BYTES_MAX:
+            match, self._head = _CONNECT.match(self._head), None
+            parts = match and split_url(f"https://{match[1].decode()}")
+            if parts and self._relay.services.name_of(parts[0]):
+                self._connect(parts[0])
+            else:
+                self._answer("refused", "403 The relay's --push-origins lacks this push service")
+
+    def timeoutConnection(self) -> None:
+        self.transport.abortConnection()
+
+    def connectionLost(self, reason: Failure | None = None) -> None:
+        self.setTimeout(None)
+        self._relay.connections.discard(self)
+        super().connectionLost(reason)
+
+    def _connect(self, origin: Origin) -> None:
+        endpoint = HostnameEndpoint(self._relay.reactor, origin.host, origin.port, CONNECT_TIMEOUT_SECONDS)
+        connectProtocol(endpoint, _End()).addCallbacks(self._on_connected, self._on_failed)
+
+    def _on_connected(self, service: _End) -> None:
+        if self not in self._relay.connections:
+            service.transport.loseConnection()
+            return
+        self.join(service)
+        service.join(self)
+        self._answer("opened", "200 OK")
+
+    def _on_failed(self, failure: Failure) -> None:
+        self._answer(
+            "failed", f"502 The relay cannot reach the push service ({type(failure.value).__name__})"
+        )
+
+    def _answer(self, result: str, status: str) -> None:
+        self._relay.counts[result] += 1
+        self.transport.write(f"HTTP/1.1 {status}\r\n\r\n".encode())
+        if self.other is None:
+            self.transport.loseConnection()
+
+
+class PushRelay(Role):
+    """Tunnels the servers' connections to the allowed push services."""
+
+    label: ClassVar[str] = "push relay"
+
+    def __init__(self, options: Mapping[str, Any], **arguments: Any) -> None:
+        super().__init__(http=options["http"], **arguments)
+        self._listen = options["listen"]
+        self._port: Any = None
+        self.services: Final = PushServices(options["push-origins"] or ())
+        self.connections: Final[set[_ServerEnd]] = set()
+        self.counts: Final = Counter(opened=0, refused=0, failed=0)
+
+    def open(self) -> None:
+        factory = Factory()
+        factory.noisy = False
+        factory.buildProtocol = self._accept  # type: ignore[method-assign, assignment]
+        self._port = self.reactor.listenTCP(self._listen.port, factory, interface=self._listen.interface)
+
+    def _accept(self, _address: object) -> _ServerEnd | None:
+        return _ServerEnd(self) if len(self.connections) < TUNNELS_MAX else None
+
+    def endpoints(self) -> Iterator[tuple[str, str]]:
+        yield from super().endpoints()
+        if self._port is not None:
+            yield "listen", f"{self._listen.host}:{self._port.getHost().port}"
+
+    def close(self) -> Deferred[Any] | None:
+        port, self._port = self._port, None
+        for connection in list(self.connections):
+            connection.transport.abortConnection()
+        return None if port is None else maybeDeferred(port.stopListening)
+
+    def health(self) -> Health:
+        return Health(True, "Ready.") if self.running else Health(False, "The push relay is stopping.")
+
+    def samples(self) -> Iterable[Sample]:
+        for result, count in self.counts.items():
+            help_ = "Connections that the servers asked for, by result."
+            yield Sample("push_relay_tunnels_total", help_, count, "counter", {"result": result})
+
+
+def makeService(options: Options) -> Process:
+    """Create the twistd service for ``bulletin-push``."""
+    return make_process_service(PushRelay(options), options)
