@@ -1,0 +1,32 @@
+"""The machine agent: the role that lets a board made by ``bulletin start`` span several machines.
+
+Every machine runs all roles under its own supervisor, and keeps a copy of the *roster*, the list of machines.
+The agents gossip the roster, so it needs no quorum and no machine is special. The other roles only read the
+local copy: servers connect to every broker and proxy in it, brokers announce it to clients, references choose
+the active one among them, and the supervisor runs the servers that it assigns to this machine.
+
+- ``roster.py`` defines the roster and how copies merge, and ``roster_file.py`` stores it.
+- ``invitations.py`` creates and redeems the one-time secrets with which a machine joins.
+- ``spreading.py`` decides how a new machine gets a vote.
+- ``service.py`` is the agent, which does the I/O for all of these, and ``options.py`` has its options.
+
+Only the supervisor starts this role, so it has no ``twistd`` command.
+"""
+
+from typing import TYPE_CHECKING
+
+from bulletin.roles.machine.options import Options
+
+if TYPE_CHECKING:
+    from bulletin.runtime.process import Process
+
+__all__ = ["Options", "makeService"]
+
+
+def makeService(options: Options) -> "Process":
+    """Create the agent's service."""
+    # Commands import this package for the roster alone, and shouldn't wait for the service's imports.
+    from bulletin.roles.machine.service import Agent  # noqa: PLC0415
+    from bulletin.runtime.process import make_process_service  # noqa: PLC0415
+
+    return make_process_service(Agent(options), options)

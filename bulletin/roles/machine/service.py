@@ -1,0 +1,190 @@
+"""The machine agent: it gossips the roster, admits new machines, and gets its own machine a vote."""
+
+import json
+from collections.abc import Callable, Mapping
+from contextlib import suppress
+from pathlib import Path
+from typing import TYPE_CHECKING, Any, Final
+
+import attrs
+from twisted.internet.defer import Deferred, TimeoutError as DeferredTimeoutError
+from twisted.internet.error import ConnectError, ConnectionClosed
+from twisted.logger import Logger
+
+from bulletin.core.errors import Refusal
+from bulletin.core.limits import FRAME_BYTES_MAX
+from bulletin.core.log.membership import ID_BYTES
+from bulletin.core.server.membership import RESPONSE_TIMEOUT_SECONDS, VoterChangeOutcome
+from bulletin.core.store.errors import StoreError
+from bulletin.i18n import UserError
+from bulletin.monitoring import http_client
+from bulletin.monitoring.health import Health
+from bulletin.roles.machine import invitations, spreading
+from bulletin.roles.machine.invitations import JOIN_REPLIES, JOIN_REQUESTS, Rejected, Rejection
+from bulletin.roles.machine.roster import Port, Roster, Stage
+from bulletin.roles.machine.roster_file import load_roster, update_roster, watch_roster
+from bulletin.roles.machine.spreading import Member, SetVote
+from bulletin.runtime.service import Role, StartError
+from bulletin.transport.bounds import CLIENT_PORT_BOUNDS, INTERNAL_BOUNDS, QueueFull
+
+if TYPE_CHECKING:
+    from bulletin.transport.sockets import Dealer, Router
+
+GOSSIP_INTERVAL_SECONDS: Final = 1.0
+"""The roster is sent to every other machine this often, and also whenever it changes."""
+
+STEP_INTERVAL_SECONDS: Final = 0.25
+REQUEST_TIMEOUT_SECONDS: Final = 2.0
+
+_JOINING_BOUNDS: Final = attrs.evolve(
+    CLIENT_PORT_BOUNDS, frame_bytes=invitations.REQUEST_BYTES_MAX, receive_high_water_mark=1
+)
+
+_log = Logger()
+
+
+class Agent(Role):
+    """Connects the roster's file to the other machines' agents and to this machine's server."""
+
+    label = "machine agent"
+
+    def __init__(self, options: Mapping[str, Any], **arguments: Any) -> None:
+        super().__init__(http=options["http"], keys=options["keys"], **arguments)
+        self._options = options
+        self._directory: Path = options["machines"].parent
+        self._peers: dict[str, Dealer] = {}
+        self._step: Deferred[None] | None = None
+        self._problem: str | None = None
+        """Why the last change of the roster could not be stored, or None if it was."""
+
+    def open(self) -> None:
+        options, sockets = self._options, self.sockets
+        roster = load_roster(self._directory)
+        if roster is None:
+            raise StartError(f"{options['machines']} is missing")
+        self._roster = roster
+        gossip = sockets.Router(
+            self.transport, listen=options["gossip"], received=self._on_gossip, bounds=INTERNAL_BOUNDS
+        )
+        self._gossip: Router = self.watch("gossip", gossip)
+        joining = sockets.Router(self.transport, received=self._on_join_request, bounds=_JOINING_BOUNDS)
+        joining.listen_encrypted(options["joining"])
+        self._joining: Router = self.watch("joining", joining)
+        watch_roster(self, options["machines"], self._roster_changed)
+        self.every(GOSSIP_INTERVAL_SECONDS, self._send_roster)
+        self.every(STEP_INTERVAL_SECONDS, self._begin_step)
+
+    def drain(self) -> None:
+        """Pass on the latest roster: a command may just have removed this very machine."""
+        self._update(lambda roster: roster)
+        self._send_roster()
+
+    def health(self) -> Health:
+        return Health(self._problem is None, self._problem or "Ready.")
+
+    # The roster
+
+    def _update(self, change: Callable[[Roster], Roster]) -> None:
+        try:
+            roster = update_roster(self._directory, change)
+        except (UserError, StoreError) as error:
+            self._problem = str(error)
+            self.rate_limited_log.warn("roster", "{problem}", problem=self._problem)
+            return
+        self._problem = None
+        if roster != self._roster:
+            self._roster_changed(roster)
+
+    def _roster_changed(self, roster: Roster) -> None:
+        self._roster = roster
+        wanted = {machine.endpoint(Port.GOSSIP) for machine in roster.peers}
+        for endpoint in self._peers.keys() - wanted:
+            self._peers.pop(endpoint).close()
+        for endpoint in wanted - self._peers.keys():
+            self._peers[endpoint] = self.sockets.Dealer(
+                self.transport, connect=[endpoint], received=self._merge, max_backlog=1
+            )
+        self._send_roster()
+
+    def _send_roster(self) -> None:
+        data = self._roster.encode()
+        for peer in self._peers.values():
+            with suppress(QueueFull):  # the machine is down, and gets a later copy
+                peer.send(data)
+
+    def _on_gossip(self, envelope: tuple[bytes, ...], body: list[bytes]) -> None:
+        # The reply is how a removed machine learns of its removal: nobody connects to it any more.
+        if self._merge(body):
+            self._gossip.send_to(envelope, self._roster.encode())
+
+    def _merge(self, body: list[bytes]) -> bool:
+        """Merge another machine's roster, and return whether it is a valid roster of this board."""
+        try:
+            other = Roster.decode(b"".join(body))
+        except Refusal:
+            other = None
+        if other is None or other.board != self._roster.board:
+            message = "Ignored a list of machines from another board or version. Give each board its own keys."
+            self.rate_limited_log.warn("foreign roster", message)
+            return False
+        if self._roster.merge(other) != self._roster:
+            self._update(lambda roster: spreading.without_retired_servers(roster.merge(other)))
+        return True
+
+    # Admitting machines
+
+    def _on_join_request(self, envelope: tuple[bytes, ...], body: list[bytes]) -> None:
+        assert self.keys is not None
+        try:
+            request = JOIN_REQUESTS.decode(b"".join(body))
+            reply = invitations.admit(self._directory, request, self.keys, self.now().wall)
+        except Refusal:
+            reply = Rejected(Rejection.WRONG)
+        except (UserError, StoreError) as error:
+            self.rate_limited_log.warn("admit", "{problem}", problem=str(error))
+            reply = Rejected(Rejection.FAILED)
+        if isinstance(reply, Rejected):
+            self.rate_limited_log.warn("rejected", "A machine may not join: {why}.", why=reply.reason.value)
+        else:
+            _log.info("The machine {address} was admitted.", address=reply.roster.own.address)
+            self._update(lambda roster: roster)
+        self._joining.send_to(envelope, JOIN_REPLIES.encode(reply))
+
+    # Getting a vote
+
+    def _begin_step(self) -> None:
+        if self._step is None and self._roster.own.stage is not Stage.SETTLED:
+            self._step = Deferred.fromCoroutine(self._take_step())
+            self._step.addErrback(lambda failure: _log.failure("Internal error; please report it", failure))
+            self._step.addBoth(lambda _: setattr(self, "_step", None))
+
+    async def _take_step(self) -> None:
+        # The leader lists a membership before it is committed, and a donor must not retire on one that may be
+        # undone. Demoting a non-member changes nothing, and is done only once the membership is committed.
+        barrier = await self._ask_server(f"POST /vote?member={bytes(ID_BYTES).hex()}&votes=no")
+        if barrier is None or barrier["outcome"] != VoterChangeOutcome.DONE:
+            return
+        state = await self._ask_server("GET /state")
+        if state is None or not state["ready"] or not any(row["leads"] for row in state["servers"]):
+            return
+        members = [
+            Member(row["member"], row["name"], row["votes"], row["silent"] < RESPONSE_TIMEOUT_SECONDS)
+            for row in state["servers"]
+        ]
+        step = spreading.next_step(self._roster, members)
+        if isinstance(step, SetVote):
+            # The next step repeats the request until the membership shows its effect.
+            await self._ask_server(f"POST /vote?member={step.member.id}&votes={'yes' if step.votes else 'no'}")
+        elif step != self._roster:
+            self._update(lambda roster: roster.merge(step))
+
+    async def _ask_server(self, request: str) -> Any:
+        """Send a request to the control socket of this machine's server. Return None if it doesn't answer."""
+        directory = self._directory / self._roster.own.server_names[0]
+        try:
+            response = await http_client.send_request(
+                self.reactor, directory, request, REQUEST_TIMEOUT_SECONDS, bytes_max=FRAME_BYTES_MAX
+            )
+        except (OSError, ConnectError, ConnectionClosed, DeferredTimeoutError):
+            return None
+        return json.loads(response.body) if self.running else None
