@@ -216,6 +216,11 @@ class CorrectedClock:
         """Return how far this clock is ahead of the machine's wall clock."""
         return self.read(now) - now.wall
 
+    def disturb(self, now: Instant, ahead: float, drift_ppm: float) -> None:
+        """Set the clock ahead and change its drift, for experiments. A pending correction continues."""
+        self._time, self._remaining = self.read(now) + ahead, self.remaining_correction(now)
+        self._anchor, self._speed = now.monotonic, max(1e-3, 1.0 + drift_ppm * 1e-6)
+
     def mark_in_use(self) -> None:
         """Mark the clock as in use, so that it never steps back from now on."""
         self._in_use = True

@@ -19,6 +19,9 @@ CONNECTIONS_MAX: Final = 64
 IDLE_TIMEOUT_SECONDS: Final = 60
 """A connection that is idle, or stalls in the middle of a request, is closed after this time."""
 
+LaboratoryHandler = Callable[[bytes], bytes | None]
+"""Returns the answer to the body of ``POST /laboratory``, or None to refuse it."""
+
 
 class BoundedRequest(Request):
     """A request whose body is truncated if it exceeds `REQUEST_BYTES_MAX`."""
@@ -43,17 +46,28 @@ class BoundedRequest(Request):
 
 
 class _MonitoringResource(Resource):
-    def __init__(self, health: Callable[[], Health], samples: Callable[[], Iterable[Sample]]) -> None:
+    def __init__(
+        self,
+        health: Callable[[], Health],
+        samples: Callable[[], Iterable[Sample]],
+        laboratory: LaboratoryHandler | None,
+    ) -> None:
         super().__init__()  # type: ignore[no-untyped-call]  # Twisted is untyped
         self.isLeaf = True
         self._health = health
         self._samples = samples
+        self._laboratory = laboratory
 
     def render(self, request: Any) -> bytes:
         request.setHeader(b"content-type", b"text/plain; version=0.0.4; charset=utf-8")
         request.setHeader(b"cache-control", b"no-store")
         status, text = 404, "Not found. See /healthz, /readyz and /metrics."
-        if request.method not in {b"GET", b"HEAD"}:
+        if self._laboratory is not None and (request.method, request.path) == (b"POST", b"/laboratory"):
+            answer = self._laboratory(request.content.read())
+            if answer is not None:
+                return answer
+            status, text = 403, "The secret is wrong, or the request is invalid."
+        elif request.method not in {b"GET", b"HEAD"}:
             request.setHeader(b"allow", b"GET, HEAD")
             status, text = 405, "Use GET."
         elif request.path == b"/healthz":
@@ -87,13 +101,17 @@ class _ConnectionLimiter(WrappingFactory):
 
 
 def make_monitoring_site(
-    health: Callable[[], Health], samples: Callable[[], Iterable[Sample]], reactor: IReactorTime
+    health: Callable[[], Health],
+    samples: Callable[[], Iterable[Sample]],
+    reactor: IReactorTime,
+    laboratory: LaboratoryHandler | None = None,
 ) -> WrappingFactory:
     """Return a protocol factory that serves a role's ``/healthz``, ``/readyz`` and ``/metrics``.
 
     :param samples: called at each scrape, so it should be cheap.
+    :param laboratory: given only with ``--laboratory``.
     """
-    return make_bounded_site(_MonitoringResource(health, samples), reactor)
+    return make_bounded_site(_MonitoringResource(health, samples, laboratory), reactor)
 
 
 def make_bounded_site(

@@ -1,7 +1,7 @@
 """The base class of all roles. It manages sockets, timers, health endpoints and graceful shutdown."""
 
 from collections.abc import Callable, Iterable, Iterator
-from typing import TYPE_CHECKING, Any, ClassVar, Final, TypeVar
+from typing import TYPE_CHECKING, Any, ClassVar, Final, Protocol, TypeVar
 
 from twisted.application.service import Service
 from twisted.internet.defer import (
@@ -57,6 +57,16 @@ class StartError(Exception):
     """The role cannot start. The message says why, in one line."""
 
 
+class Probe(Protocol):
+    """Records a role's messages for the laboratory."""
+
+    def attach(self, name: str, connection: "Connection") -> None:
+        """Start to record one of the role's sockets."""
+
+    def answer(self, body: bytes) -> bytes | None:
+        """Answer ``POST /laboratory`` on the role's HTTP port, or return None to refuse it."""
+
+
 class Role(Service):
     """The base class of the board's services. Subclasses create their sockets in `open`.
 
@@ -71,6 +81,9 @@ class Role(Service):
     """
 
     label: ClassVar[str] = "role"
+
+    probe: Probe | None = None
+    """Set before the role starts, and only with ``--laboratory``."""
 
     def __init__(
         self,
@@ -114,6 +127,8 @@ class Role(Service):
     def watch(self, name: str, connection: "AnyConnection") -> "AnyConnection":
         """Register a socket, so that its counters appear in the metrics, and return it."""
         self._watched[name] = connection
+        if self.probe is not None:
+            self.probe.attach(name, connection)
         return connection
 
     def every(self, seconds: float, function: Callable[[], object]) -> LoopingCall:
@@ -150,7 +165,8 @@ class Role(Service):
             if self.http is not None:
                 from bulletin.monitoring.site import make_monitoring_site  # noqa: PLC0415 - load twisted.web only with --http
 
-                site = make_monitoring_site(self.health, self._samples, self.reactor)
+                laboratory = None if self.probe is None else self.probe.answer
+                site = make_monitoring_site(self.health, self._samples, self.reactor, laboratory)
                 self._http_listener = self.reactor.listenTCP(
                     self.http.port, site, interface=self.http.interface
                 )
