@@ -150,6 +150,15 @@ class RootResource(Resource):
         }
         """Routes that match every path with the given prefix."""
 
+    def set_laboratory(self, routes: dict[str, Route] | None) -> None:
+        """Add the laboratory's routes, or remove its page if the board has no laboratory."""
+        if routes is None:
+            self._routes = {
+                path: to for path, to in self._routes.items() if not path.startswith("/laboratory")
+            }
+        else:
+            self._routes |= routes
+
     def render(self, request: StreamingRequest) -> int:
         Deferred.fromCoroutine(self._respond(request))
         return NOT_DONE_YET

@@ -17,7 +17,7 @@ from bulletin.monitoring.site import make_bounded_site
 from bulletin.roles.web.events import EventHub, encode_event
 from bulletin.roles.web.http_channel import StreamingChannel, StreamingRequest
 from bulletin.roles.web.origins import OriginCheck
-from bulletin.roles.web.routes import RootResource
+from bulletin.roles.web.routes import RootResource, Route
 from bulletin.runtime.option_types import HostPort
 from bulletin.runtime.service import Role
 
@@ -57,6 +57,9 @@ class Web(Role):
 
     label: ClassVar[str] = "web service"
 
+    laboratory_routes: dict[str, Route] | None = None
+    """Set before the role starts, and only with ``--laboratory``."""
+
     def __init__(
         self,
         reach: ConnectionSettings,
@@ -87,6 +90,7 @@ class Web(Role):
         root = RootResource(
             self._origin_check, self.link, self.events, cluster, PAGE_DIRECTORY, now=lambda: self.now().wall
         )
+        root.set_laboratory(self.laboratory_routes)
         factory = make_bounded_site(
             root,
             self.reactor,
