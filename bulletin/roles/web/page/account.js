@@ -3,11 +3,13 @@
 import { Refused, Unavailable, insist, read, write } from './ask.js';
 import { devices } from './devices.js';
 import { enter, objection } from './passwords.js';
+import { showBoardName } from './profile/board-name.js';
 import { question } from './question.js';
 import { say } from './sentences.js';
 import { keepsCookies, local, remember } from './storage.js';
 
-const SAVE = 10000; // ms between two times that the board is told what was read
+const SAVE = 2000; // ms between two times that the board is told what was read: it must know before it sends a push notification
+const REMEMBER = 10000; // the same for a name without a password, whose read markers go into a cookie
 
 /** What the person's list of devices calls this browser. */
 export const device = () => `${say('browser')} ${navigator.userAgentData?.platform ?? navigator.platform}`.trim().slice(0, 60);
@@ -39,8 +41,16 @@ export class Account {
     this.administers = false;
     this.muted = {}; // on the whole board: who, and until when
     this.asked = null; // the latest question for all this
-    setInterval(() => this.#save(), SAVE);
+    this.loaded = false;
+    this.listeners = [];
+    setInterval(() => this.proven && this.#save(), SAVE);
+    setInterval(() => this.proven || this.#save(), REMEMBER);
     document.addEventListener('visibilitychange', () => document.hidden && this.#save());
+  }
+
+  /** listener() is called whenever the account was loaded, which follows every change of the board's people or settings. */
+  onChange(listener) {
+    this.listeners.push(listener);
   }
 
   /** `channels` and the private ones of this person, with the numbers of their last posts; and what was read on other devices. */
@@ -51,6 +61,11 @@ export class Account {
     this.proven = 'canais' in settings;
     this.administers = settings.administrador;
     this.muted = settings.silenciado;
+    this.policy = settings.politica;
+    this.pageUrl = settings.pagina;
+    this.loaded = true;
+    showBoardName(settings.nome);
+    for (const listener of this.listeners) listener();
     const all = { ...channels, ...settings.canais };
     this.board.secret = new Set(settings.privados);
     for (const name of this.board.secret) {
@@ -109,6 +124,7 @@ export class Account {
         await enter({ user, ...passwords, device: device() });
         this.proven = true;
         if (!had) this.board.seen = new Map(Object.entries(this.board.read).filter(([, seq]) => seq)); // other devices are to know it, too
+        for (const listener of this.listeners) listener();
         changed();
       },
     });

@@ -1,6 +1,6 @@
 // Choosing a password, and logging in with it.
 
-import { pause, write } from './ask.js';
+import { Refused, Unavailable, pause, read, write } from './ask.js';
 import { say } from './sentences.js';
 
 const CHARACTERS = 8; // at least; scripts may set shorter passwords
@@ -10,6 +10,16 @@ export function objection(password, repeated = password) {
   const letters = password.normalize().replace(/[\p{M}\p{Cf}]/gu, '');
   if ([...letters].length < CHARACTERS) return say('passwordShort', { count: CHARACTERS });
   return password.normalize() === repeated.normalize() ? '' : say('passwordsDiffer');
+}
+
+/** Whether the name has a password; undefined if the board doesn't say: one for the invited says nothing before the login. */
+export async function hasPassword(user) {
+  try {
+    return (await read('settings', { user })).settings.senha;
+  } catch (error) {
+    if (!(error instanceof Refused || error instanceof Unavailable)) throw error;
+    return undefined;
+  }
 }
 
 /** Logs in. If many people do so at the same moment, this waits for its turn. */

@@ -1,0 +1,111 @@
+// @ts-check
+// What an administrator can do about one person.
+
+import { read } from '../ask.js';
+import { element, icon } from '../dom.js';
+import { avatar, paintAvatar } from '../names/avatar.js';
+import { askForDisplayName } from '../profile/profile.js';
+import { question } from '../question.js';
+import { say as sayCommon } from '../sentences.js';
+import { badges, isMuted, muteLabel, shownName } from './people.js';
+import { say } from './sentences.js';
+import { createLink, shareBox } from './share.js';
+import { PERMANENT } from './times.js';
+
+const MUTE_SECONDS = { minutes10: 600, hour1: 3600, day1: 86400, week1: 604800, forGood: PERMANENT };
+
+/**
+ * A row with a title, an explanation and a button. Its elements stay when its texts change, so the button keeps the focus.
+ * @param {string} id
+ * @param {string} title
+ * @param {() => unknown} onclick
+ * @param {...HTMLElement} controls Shown before the button.
+ */
+function actionRow(id, title, onclick, ...controls) {
+  const help = element('small', { id: `${id}-help`, className: 'muted', 'aria-live': 'polite' });
+  const button = element('button', { type: 'button', id, className: 'outlined', 'aria-describedby': help.id, onclick });
+  const row = element('li', {}, element('div', {}, element('h4', {}, title), help), element('div', { className: 'controls' }, ...controls, button));
+  /** @param {{label: string, explanation: string, hidden?: boolean, disabled?: boolean}} state */
+  const update = ({ label, explanation, hidden = false, disabled = false }) => {
+    if (help.textContent !== explanation) help.textContent = explanation;
+    if (button.textContent !== label) button.textContent = label;
+    button.disabled = disabled;
+    row.hidden = hidden;
+  };
+  return { row, button, update };
+}
+
+/**
+ * @param {import('./dialog.js').AdminDialog} admin
+ * @param {import('./people.js').Person} person As last loaded.
+ * @param {() => void} back Returns to the list.
+ * @returns {import('./dialog.js').View}
+ */
+export function personView(admin, person, back) {
+  const { name } = person;
+  const isMe = name === admin.user;
+  const set = (/** @type {string} */ setting, /** @type {number | true | null} */ value) => admin.attempt(() => admin.set(setting, value, name));
+  /** Asks first, since the administrator may lose access, or somebody else gains or loses all of it. */
+  const confirmAndSet = (/** @type {'appoint' | 'resign' | 'remove'} */ act, /** @type {string} */ setting, /** @type {true | null} */ value) => {
+    const values = { name: shownName(person) };
+    const send = () => admin.set(setting, value, name).then(() => admin.reload());
+    question({ title: say(`${act}Question`, values), help: say(`${act}Consequence`, values), user: '', button: say(act), send });
+  };
+
+  const resetLink = element('div', { className: 'wide' });
+  const reset = actionRow('reset-link', say('password'), () => admin.attempt(async () => {
+    const { url } = await createLink(admin, { kind: 'reset', which: name });
+    resetLink.replaceChildren(await shareBox(admin, url, say('resetLink'), say('resetLinkHelp', { name: shownName(person) })));
+    resetLink.querySelector('button').focus();
+  }));
+  reset.row.append(resetLink);
+
+  const duration = element('select', { id: 'mute-duration', 'aria-label': sayCommon('howLong') },
+    ...Object.entries(MUTE_SECONDS).map(([label, value]) => element('option', { value, selected: label === 'hour1' }, sayCommon(label))));
+  const mute = actionRow('mute', say('posting'), () => set('silenciado', isMuted(person) ? null : Number(duration.value)), duration);
+
+  const rename = actionRow('rename', say('displayName'), () =>
+    askForDisplayName(admin.user, name, say('renameHelp', { name }), () => Promise.all([admin.reload(), admin.refresh()])));
+
+  const role = actionRow('appoint', say('role'), () => {
+    if (!person.administrator) confirmAndSet('appoint', 'administrador', true);
+    else if (isMe) confirmAndSet('resign', 'administrador', null);
+    else set('administrador', null);
+  });
+
+  const removal = actionRow('remove-person', say('access'), () => (person.removed ? set('banido', null) : confirmAndSet('remove', 'banido', true)));
+
+  const face = avatar(name);
+  const heading = element('h3', { tabIndex: -1, dir: 'auto' });
+  const labels = element('div', { className: 'badges' });
+  const show = () => {
+    const { removed, administrator, has_password: hasPassword } = person;
+    paintAvatar(face, name);
+    heading.textContent = shownName(person);
+    labels.replaceChildren(...badges(person));
+    duration.hidden = isMuted(person);
+    reset.update({ label: say('createResetLink'), explanation: say(hasPassword ? 'resetHelp' : 'resetHelpNoPassword'), hidden: removed || isMe });
+    mute.update({ label: sayCommon(isMuted(person) ? 'unmute' : 'mute'), explanation: isMuted(person) ? muteLabel(person) : say('muteHelp'), hidden: removed || isMe });
+    rename.update({ label: say('rename'), explanation: say('logsInAs', { name }), hidden: removed });
+    role.update({
+      label: say(!administrator ? 'appoint' : isMe ? 'resign' : 'demote'),
+      explanation: say(hasPassword ? 'administratorHelp' : 'administratorNeedsPassword'),
+      disabled: !hasPassword,
+      hidden: removed,
+    });
+    removal.update({ label: say(removed ? 'restore' : 'remove'), explanation: say(removed ? 'restoreHelp' : 'removeHelp'), hidden: isMe });
+    removal.button.classList.toggle('danger', !removed);
+  };
+  show();
+
+  return {
+    content: element('div', { id: 'person' },
+      element('button', { type: 'button', id: 'all-people', className: 'plain', onclick: back }, icon('m12 5-5 5 5 5'), say('allPeople')),
+      element('div', { className: 'identity' }, face, element('div', {}, heading, labels)),
+      element('ul', { className: 'action-rows' }, ...[reset, mute, rename, role, removal].map(({ row }) => row))),
+    async load() {
+      [person] = (await read('people', { which: name })).people;
+      show();
+    },
+  };
+}

@@ -1,0 +1,136 @@
+// @ts-check
+// The screens that a link opens in place of the login form: setup, a new password, and "this link no longer works".
+
+import { device, endLogins, requireCookies } from '../account.js';
+import { Refused, insist, random, read, write } from '../ask.js';
+import { element, find } from '../dom.js';
+import { hasPassword, objection } from '../passwords.js';
+import { boardName, showBoardName } from '../profile/board-name.js';
+import { reason } from '../question.js';
+import { say as sayCommon } from '../sentences.js';
+import { address } from '../sidebar.js';
+import { boardNameField, labelled, newPasswordField, policyChoice } from './fields.js';
+import { dropLink } from './links.js';
+import { say } from './sentences.js';
+
+/** @typedef {import('./links.js').Link} Link */
+
+/**
+ * Shows a form until `submit` succeeds, and returns its result. A refusal is shown in the form.
+ * @template Result
+ * @param {{id: string, title: string, help: string, fields?: HTMLElement[], action: string, mayCancel?: boolean, submit: (form: HTMLFormElement) => Promise<Result>}} screen
+ * @returns {Promise<Result>}
+ */
+function showScreen({ id, title, help, fields = [], action, mayCancel = false, submit }) {
+  const [main, loginForm] = /** @type {HTMLElement[]} */ (['login', 'login-form'].map(find));
+  const problem = element('p', { className: 'error', role: 'alert' });
+  const button = element('button', {}, action);
+  const form = element('form', { id, className: 'entry' },
+    element('img', { src: 'icon.svg', alt: '', width: 56, height: 56 }), element('h1', {}, title), element('p', { className: 'muted' }, help), ...fields, problem, button);
+  const cancel = () => {
+    dropLink();
+    location.reload();
+  };
+  if (mayCancel) form.append(element('button', { type: 'button', className: 'plain', onclick: cancel }, sayCommon('cancel')));
+  document.title = title;
+  loginForm.hidden = true;
+  main.hidden = false;
+  main.append(form);
+  form.querySelector('input:not([readonly]), button').focus();
+  return new Promise((resolve) => {
+    form.onsubmit = async (/** @type {Event} */ event) => {
+      event.preventDefault();
+      problem.textContent = '';
+      Object.assign(button, { disabled: true, textContent: sayCommon('entering') });
+      try {
+        resolve(await submit(form));
+        form.remove();
+        loginForm.hidden = false;
+        main.hidden = true;
+      } catch (error) {
+        problem.textContent = reason(error);
+        Object.assign(button, { disabled: false, textContent: action });
+      }
+    };
+  });
+}
+
+/**
+ * Returns a refusal to show, and moves the focus to the field that caused it.
+ * @param {HTMLInputElement} input
+ * @param {string} description
+ */
+function blame(input, description) {
+  input.focus();
+  input.select();
+  return new Refused({ description });
+}
+
+/**
+ * Uses up a link, which logs the user in.
+ * @param {string} operation
+ * @param {object} fields
+ */
+async function redeem(operation, fields) {
+  requireCookies(); // else the link would be spent on a login that this browser can't keep
+  await insist(endLogins);
+  const request = { ...fields, device: device(), id: random(16) };
+  await insist(() => write(operation, request));
+}
+
+/**
+ * Sets the board up, and returns the founder's name.
+ * @param {Link} link
+ * @param {string} knownUser Who is logged in in this browser, if anybody.
+ */
+export async function setUp({ key }, knownUser) {
+  const about = await insist(() => read('about'));
+  const board = Object.assign(boardNameField('setup-board', about.name), { required: true });
+  const name = element('input', { id: 'setup-name', value: knownUser, required: true, dir: 'auto', maxLength: 64, autocomplete: 'username', autocapitalize: 'off', spellcheck: false });
+  const [passwordField, password] = newPasswordField('setup-password', say('yourPassword'));
+  const policy = about.has_administrator || about.policy !== 'aberto' ? about.policy : 'convite'; // "aberto" is what a new board has, not a choice
+  /** @param {HTMLFormElement} form */
+  const submit = async (form) => {
+    const user = name.value === knownUser ? knownUser : name.value.trim().normalize();
+    const channel = sayCommon('firstChannel');
+    if (objection(password.value) && !(await hasPassword(user))) throw blame(password, objection(password.value));
+    try {
+      await redeem('setup', { key, user, password: password.value, board_name: board.value.trim(), policy: new FormData(form).get('policy'), channel, conferir: true });
+    } catch (error) {
+      if (error instanceof Refused && error.similar) throw blame(name, say('similarName', { name: error.similar }));
+      if (error instanceof Refused && error.code === 'senha_errada') throw blame(password, say('nameHasPassword', { name: user }));
+      throw error;
+    }
+    showBoardName(board.value.trim());
+    history.replaceState(null, '', address(`#${channel}`));
+    return user;
+  };
+  const fields = [labelled(say('boardName'), board), labelled(say('yourName'), name), passwordField, policyChoice(policy)];
+  return showScreen({ id: 'setup', title: say('setupTitle'), help: say('setupHelp'), fields, action: say('setUp'), mayCancel: Boolean(knownUser), submit });
+}
+
+/**
+ * Sets a new password, and returns the user's name.
+ * @param {Link} link
+ * @param {string} user
+ */
+export async function resetPassword({ key }, user) {
+  showBoardName((await insist(() => read('about'))).name);
+  const name = element('input', { id: 'reset-name', value: user, readOnly: true, dir: 'auto', autocomplete: 'username' });
+  const [passwordField, password] = newPasswordField('reset-password', say('newPassword'));
+  const submit = async () => {
+    if (objection(password.value)) throw blame(password, objection(password.value));
+    await redeem('reset_password', { key, user, password: password.value });
+    return user;
+  };
+  const help = say('resetHelp', { board: boardName(), name: user });
+  const fields = [labelled(say('yourName'), name), passwordField];
+  return showScreen({ id: 'reset', title: say('resetTitle'), help, fields, action: say('saveAndLogIn'), mayCancel: true, submit });
+}
+
+/**
+ * Says that a link doesn't work, and waits until the user continues without it.
+ * @param {Link} link
+ */
+export const explainDeadLink = ({ kind }) =>
+  showScreen({ id: 'dead-link', title: say('deadTitle'), help: say(`${kind}Dead`), action: say('proceed'), submit: async () => {} });
