@@ -36,6 +36,7 @@ from bulletin.roles.web.errors import (
 from bulletin.roles.web.events import EventHub, EventStream, Listener
 from bulletin.roles.web.http_channel import StreamingRequest
 from bulletin.roles.web.origins import OriginCheck
+from bulletin.roles.web.qr_codes import draw_qr_code
 from bulletin.roles.web.uploads import Uploads
 from bulletin.roles.web.webhooks import handle_webhook
 
@@ -136,6 +137,7 @@ class RootResource(Resource):
             # Not under /api/, because browsers scope the cookie to the request's path.
             "/remember": Route(WRITE_METHODS, self._store_read_positions),
             "/api/events": Route(("GET",), self._open_event_stream),
+            "/api/qr": Route(WRITE_METHODS, partial(draw_qr_code, link)),
             "/api/cluster": Route(READ_METHODS + WRITE_METHODS, self._cluster_state),
         }
         for name, row in OPERATIONS_BY_NAME.items():
