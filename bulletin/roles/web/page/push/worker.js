@@ -1,0 +1,100 @@
+// @ts-check
+// The service worker: it shows pushes, and opens the post when one is clicked. It has no fetch handler, so it never serves a stale page.
+
+/**
+ * @typedef {object} PushedPost
+ * @property {string} user The recipient.
+ * @property {number} seq
+ * @property {number} clock
+ * @property {number} time When it was posted, in seconds since the epoch.
+ *
+ * @typedef {{title: string, body: string, tag: string, navigate: string, data: PushedPost | {user?: undefined}}} Pushed
+ * @typedef {{url: string, focus: () => Promise<unknown>, postMessage: (message: object) => void}} Tab
+ *
+ * @typedef {object} WorkerScope TypeScript can't load its types for workers together with those for the DOM.
+ * @property {ServiceWorkerRegistration} registration
+ * @property {{matchAll: (options: object) => Promise<Tab[]>, openWindow: (url: string) => Promise<unknown>}} clients
+ * @property {() => Promise<void>} skipWaiting
+ * @property {(type: string, listener: (event: any) => void) => void} addEventListener
+ */
+
+const worker = /** @type {WorkerScope} */ (/** @type {unknown} */ (self));
+const PAGE = worker.registration.scope;
+
+const POSTS_REMEMBERED = 500;
+const LATE_SECONDS = 20; // the board has checked a younger push just before sending it
+const BOARD_TIMEOUT_MS = 3000;
+
+/**
+ * Records a post, and returns whether it had come before: the board retries a push whose answer was lost.
+ * @param {PushedPost} post
+ */
+async function isRepeated({ user, clock, time }) {
+  const seen = await caches.open(`pushed ${PAGE}`);
+  const key = `${PAGE}?${new URLSearchParams({ user, post: `${clock} ${time}` })}`;
+  if (await seen.match(key)) return true;
+  await seen.put(key, new Response());
+  for (const old of (await seen.keys()).slice(0, -POSTS_REMEMBERED)) await seen.delete(old);
+  return false;
+}
+
+/**
+ * Returns whether the user has read a post, or may no longer read it. A push can wait for a day while the device is offline.
+ * @param {string} conversation
+ * @param {PushedPost} post
+ */
+async function isOutdated(conversation, { user, seq, time }) {
+  if (Date.now() / 1000 - time < LATE_SECONDS) return false;
+  const response = await fetch(`${PAGE}api/settings?${new URLSearchParams({ user })}`, { signal: AbortSignal.timeout(BOARD_TIMEOUT_MS) });
+  if (!response.ok) return response.status === 401;
+  const { lido: markers, canais: ownPrivate, privados: allPrivate } = (await response.json()).settings;
+  if (!ownPrivate) return true; // this browser's login has ended
+  const name = conversation.slice(1);
+  return markers[name] >= seq || (conversation[0] === '#' && allPrivate.includes(name) && !Object.hasOwn(ownPrivate, name));
+}
+
+/** @param {Pushed} pushed */
+async function isUnwanted({ tag, data }) {
+  try {
+    return data.user !== undefined && ((await isRepeated(data)) || (await isOutdated(tag, data)));
+  } catch (error) {
+    console.warn('Showing a push without checking it', error); // the board is out of reach, or the storage is full
+    return false;
+  }
+}
+
+/** @param {Pushed} pushed */
+async function show(pushed) {
+  const unwanted = await isUnwanted(pushed);
+  // Safari ends a subscription after three pushes that show nothing.
+  if (unwanted && !(await worker.registration.pushManager.getSubscription())?.endpoint.includes('.push.apple.com/')) return;
+  const { title, body, tag, navigate } = pushed;
+  // Boards below different paths of one host share their notifications' tags.
+  const options = { body, tag: `${PAGE} ${tag}`, renotify: !unwanted, silent: unwanted || null, icon: `${PAGE}icon-192.png`, data: { hash: new URL(navigate, PAGE).hash } };
+  await worker.registration.showNotification(title, options);
+}
+
+/** @param {string} hash */
+async function openPost(hash) {
+  const tabs = await worker.clients.matchAll({ type: 'window', includeUncontrolled: true });
+  const tab = tabs.find(({ url }) => [PAGE, `${PAGE}index.html`].includes(url.split(/[?#]/)[0]));
+  if (!tab) return worker.clients.openWindow(PAGE + hash);
+  tab.postMessage({ hash });
+  return tab.focus();
+}
+
+/** @type {Promise<unknown>} Pushes are handled one by one, so that a repetition finds the record of its original. */
+let previousPush = Promise.resolve();
+
+worker.addEventListener('install', () => worker.skipWaiting());
+
+worker.addEventListener('push', (event) => {
+  const showThis = () => show(event.data.json().notification);
+  previousPush = previousPush.then(showThis, showThis);
+  event.waitUntil(previousPush);
+});
+
+worker.addEventListener('notificationclick', (event) => {
+  event.notification.close();
+  event.waitUntil(openPost(event.notification.data?.hash ?? ''));
+});
