@@ -139,7 +139,8 @@ class ConversationTests(BrowserCase):
         ana.press_action(ana.find(f"[data-key='post {seq}']"), "reply")
         self.assert_accessible(ana)
         ana.send_posts("Eu!")
-        ana.wait_for_posts(["@bia Eu!"])
+        ana.wait_for_posts(["Eu!"])
+        self.assertEqual(self.newest_post()["message"], "@bia Eu!")  # for clients that show no replies
         self.assertEqual(self.newest_post()["responde"], seq)
         self.assertIn("Quem vem?", ana.find(".quote").text)
         ana.find(".quote").click()

@@ -133,7 +133,7 @@ class RefreshTests(BrowserCase):
             self.write("set", channel=renamed, setting="titulo", value=f"Title {word}")
             self.write("delete", channel=renamed, seq=1)
             self.write("edit", channel=renamed, seq=2, message=f"{word} fixed")
-        self.wait_for_texts("#found .excerpt", [f"bia: {word} fixed"])
+        self.wait_for_texts("#found .excerpt", [f"{word} fixed"])
         self.wait_for_texts(f"#channels [href^='#{word}-'] bdi", [f"Title {word}"])
         if outage == self.lost_publications:  # posts out of view are read again every five minutes
             ana.run("for (let count = 0; count < 10; count += 1) halfAMinutePasses()")

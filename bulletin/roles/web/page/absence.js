@@ -1,6 +1,7 @@
 // What happened on the board while this page was not connected, and who is new there.
 
 import { Refused, ignoreRefusal, insist, read } from './ask.js';
+import { setDisplayNames } from './names/directory.js';
 import { coalesced } from './sync/refresher.js';
 
 const NEWS_CHANNELS = 20; // channels whose unread posts are read at a time
@@ -10,6 +11,7 @@ export class Absence {
   constructor(board) {
     this.board = board;
     this.lastUser = null; // the board lists people in the order in which they came
+    this.displayNames = new Map();
     this.searched = new Set(); // channels in which news() has looked since the connection was lost
     this.authors = new Set(); // unknown names for which the board was asked once
     this.listsAsked = this.listShown = 0; // request counters: an older answer must not replace a newer one
@@ -18,6 +20,12 @@ export class Absence {
 
   begin() {
     this.searched.clear();
+    this.expirePeople();
+  }
+
+  /** Has people() read everybody again: the event about a new display name can get lost. */
+  expirePeople() {
+    this.peopleExpired = true;
   }
 
   /** Has news() look again into the channels that it has not seen for the longest time, since a publication can get lost. */
@@ -97,12 +105,31 @@ export class Absence {
   }
 
   async #askPeople() {
-    for (let more = true; more; ) {
+    for (let more = true; more || this.peopleExpired; ) {
+      if (this.peopleExpired) this.lastUser = null;
+      this.peopleExpired = false;
       const page = await insist(() => read('users', this.lastUser === null ? {} : { desde: this.lastUser }));
-      for (const name of page.users) this.board.people.add(name);
+      this.#learn(page.users.map((name) => ({ name })));
       this.lastUser = page.users.at(-1) ?? this.lastUser;
       more = page.more;
     }
+  }
+
+  /** Somebody is new, has another display name, or was removed. */
+  async person(name) {
+    await this.asking; // an older answer must not come last
+    this.#learn((await insist(() => read('people', { which: name }))).people);
+  }
+
+  #learn(people) {
+    const { board, displayNames } = this;
+    for (const { name, display_name: shown, removed } of people) {
+      board.people.add(name);
+      board.removed[removed ? 'add' : 'delete'](name);
+      if (shown) displayNames.set(name, shown);
+      else displayNames.delete(name);
+    }
+    setDisplayNames(Object.fromEntries(displayNames));
   }
 
   /** Finds out which unread posts are news: some call this person, some are their own, and some are gone. */

@@ -2,20 +2,30 @@
 
 import { element, icon } from './dom.js';
 import { say } from './sentences.js';
+import { onLongPress } from './sheet/long-press.js';
 
-const DRAWINGS = {
+const PIN = 'M7 3h6M8 3v5l-2.5 3.5h9L12 8V3M10 11.5V17';
+
+export const DRAWINGS = {
   react: 'M10 17.2a7.2 7.2 0 1 1 0-14.4 7.2 7.2 0 0 1 0 14.4ZM7 11.8c1.5 2 4.5 2 6 0M7.6 7.8v.4M12.4 7.8v.4',
   reply: 'M8 4.5 3.5 9 8 13.5M3.5 9H12a4.5 4.5 0 0 1 4.5 4.5V15.5',
+  showChain: 'M3.5 4h13v9h-7L6 16v-3H3.5zM7 7.2h6M7 9.8h3.5',
+  copyLink: 'M8.5 11.5a3.2 3.2 0 0 0 4.6 0l2.7-2.7a3.25 3.25 0 0 0-4.6-4.6l-.9.9M11.5 8.5a3.2 3.2 0 0 0-4.6 0l-2.7 2.7a3.25 3.25 0 0 0 4.6 4.6l.9-.9',
+  copyText: 'M7.5 7.5h9v9h-9zM12.5 4.5v-1h-9v9h1',
+  pin: PIN,
+  unpin: `${PIN}M3.5 3.5l13 13`,
+  moreActions: 'M4.5 9.5v1M10 9.5v1M15.5 9.5v1',
   edit: 'M4 16l.8-3.5L13.5 3.8l2.7 2.7L7.5 15.2 4 16Z',
   delete: 'M4 5.5h12M8 5.5V3.5h4v2M5.5 5.5l.7 11h7.6l.7-11M8.5 8.5v5M11.5 8.5v5',
 };
 
 export class Actions {
   #bar = element('div', { className: 'actions' });
-  #offers = new WeakMap(); // the element of a post: a function that gives what can be done, {name: function}
+  #offers = new WeakMap(); // the element of a post: a function that gives what can be done, {name: function of the pressed element}
 
   constructor(list) {
     list.addEventListener('focusin', ({ target }) => this.#show(target));
+    onLongPress(list, (target) => this.openSheet(target));
     let last = '';
     list.addEventListener('mousemove', ({ target, clientX, clientY }) => {
       const here = `${clientX} ${clientY}`;
@@ -30,6 +40,12 @@ export class Actions {
     if (post === this.#bar.parentElement) this.#fill(post);
   }
 
+  /** Opens the sheet of the post that contains `target`. */
+  openSheet(target) {
+    const post = target.closest('.post');
+    this.#offers.get(post)?.().moreActions?.(post);
+  }
+
   #show(target) {
     const post = target.closest('.post');
     if (post === this.#bar.parentElement || !this.#offers.has(post)) return;
@@ -39,13 +55,15 @@ export class Actions {
 
   #fill(post) {
     const names = Object.keys(this.#offers.get(post)());
+    const focused = this.#bar.contains(document.activeElement);
     if (names.join() === [...this.#bar.children].map((button) => button.dataset.action).join()) return;
     const buttons = names.map((name) => {
-      const onclick = (event) => this.#offers.get(this.#bar.parentElement)()[name](event);
+      const onclick = () => this.#offers.get(this.#bar.parentElement)()[name](button);
       const button = element('button', { type: 'button', className: 'plain icon', title: say(name), 'aria-label': say(name), onclick }, icon(DRAWINGS[name]));
       button.dataset.action = name;
       return button;
     });
     this.#bar.replaceChildren(...buttons);
+    if (focused) post.focus({ preventScroll: true });
   }
 }

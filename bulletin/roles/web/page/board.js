@@ -2,7 +2,9 @@
 //
 // A conversation is named as in the page's address: '#geral' is a channel, '@bia' the private one with bia.
 
+import { channelLabels } from './links/channels.js';
 import { timesCalled } from './markup.js';
+import { displayName } from './names/directory.js';
 import { local } from './storage.js';
 
 /** The numbers of the last posts that were read, for all tabs. They are there, perhaps empty, until the person leaves this browser. */
@@ -40,7 +42,9 @@ export class Board {
     this.secret = new Set(); // private channels, those of others included
     this.titles = new Map(); // channel: what is shown in place of its name
     this.archived = new Set(); // channels in which nobody writes any more
+    this.announcements = new Set(); // channels in which only owners and moderators write
     this.people = new Set();
+    this.removed = new Set(); // people who were removed from the board
     this.here = new Set(); // people who look at the board just now
     this.seen = new Map(); // conversation: number of the last post that was read in this tab, until the account has told the board
     this.received = new Map(); // person: numbers in the own inbox of the posts that this person sent
@@ -111,7 +115,13 @@ export class Board {
   }
 
   /** What people see of a conversation's name. */
-  shown = (name) => (name[0] === '#' ? `#${this.titles.get(name.slice(1)) ?? name.slice(1)}` : name.slice(1));
+  shown = (name) => (name[0] === '#' ? `#${this.titles.get(name.slice(1)) ?? name.slice(1)}` : displayName(name.slice(1)));
+
+  /** What stands for a channel after a # in a text. */
+  labels = () => channelLabels(this.channels.keys(), this.titles);
+
+  /** The people to whom this person can write. */
+  others = () => [...this.people].filter((name) => name !== this.user && !this.removed.has(name));
 
   exists(name) {
     return name[0] === '#' ? this.channels.has(name.slice(1)) : this.people.has(name.slice(1));

@@ -7,24 +7,29 @@ import { notify, speak, title } from './attention.js';
 import { Board } from './board.js';
 import { Composer, notice } from './composer.js';
 import { Conversation } from './conversation.js';
-import { find } from './dom.js';
+import { copy, find } from './dom.js';
 import { chooseEmoji } from './emojis.js';
+import { toast } from './feedback/toast.js';
 import { inWords, withLines } from './files.js';
+import { excerpt } from './formatting/plain.js';
+import { address, parseAddress, postAddress } from './links/address.js';
 import { Log } from './log.js';
 import { timesCalled } from './markup.js';
 import { captionOf } from './media/caption.js';
+import { displayName, onNamesChanged } from './names/directory.js';
 import { Outbox } from './outbox.js';
 import { retryFiles } from './pictures.js';
 import { place } from './posts.js';
 import { question, reason } from './question.js';
+import { splitMention } from './replies/mention.js';
 import { Search, placeOf } from './search.js';
 import { say } from './sentences.js';
 import { FOR_GOOD, moment } from './settings.js';
-import { Sidebar, address, createChannel } from './sidebar.js';
+import { openSheet } from './sheet/sheet.js';
+import { Sidebar, createChannel } from './sidebar.js';
 import { local, onChange } from './storage.js';
 import { follow } from './stream.js';
 import { Refresher } from './sync/refresher.js';
-import { beginning } from './text.js';
 import { Topic } from './topic.js';
 
 const PATIENCE = 2500; // ms without a connection before the page mentions it
@@ -43,10 +48,9 @@ export class Chat {
     });
     this.absence = new Absence(this.board);
     this.account = new Account(this.board);
-    this.topic = new Topic(this.board, this.account, () => this.conversation?.show());
+    this.topic = new Topic(this.board, this.account, () => this.conversation?.show(), (post) => this.#look(post));
     this.search = new Search(this.board, () => this.conversation?.name, (post) => this.#look(post));
     this.fetching = Promise.resolve();
-    this.wanted = null; // the post at which the next conversation opens
     this.conversation = null;
     this.problem = '';
     this.offline = false;
@@ -55,7 +59,9 @@ export class Chat {
     this.sidebar = new Sidebar(this.board, this.account, { current: () => this.conversation?.name, go: (name) => this.go(name), ready: () => this.composer.focus() });
     this.composer = new Composer(user, {
       send: (name, text, more) => this.#write(name, text, more),
-      people: () => [...this.board.people].filter((name) => name !== user),
+      people: () => this.board.others(),
+      channels: () => [...this.board.channels.keys()].map((channel) => this.board.shown(`#${channel}`).slice(1)),
+      chainRoot: () => this.conversation?.chain?.root,
       editLast: () => this.#editLast(),
       latest: (post) => this.conversation?.answered(place(post)),
     });
@@ -68,6 +74,11 @@ export class Chat {
 
   #listen() {
     addEventListener('hashchange', () => this.route());
+    find('list').addEventListener('click', ({ target }) => target.closest('a')?.href === location.href && this.route()); // no hashchange follows
+    onNamesChanged(() => {
+      this.topic.show();
+      this.show();
+    });
     onChange((key) => {
       if (key === this.board.marks.key) this.board.reload();
       else if (!key.startsWith(this.outbox.prefix)) return;
@@ -114,7 +125,8 @@ export class Chat {
       find('scroller').scrollBy({ top: pages * 0.85 * this.log.height() });
     } else if (key === 'Escape') {
       if (!this.sidebar.drawer(false)) {
-        this.conversation?.toNewest();
+        if (this.conversation?.chain) find('chain-back').click();
+        else this.conversation?.toNewest();
         find('text').focus();
       }
     } else return;
@@ -138,7 +150,14 @@ export class Chat {
       if (!this.conversation) this.route();
     }
     else if (kind === 'settings') this.refresher.lists();
+    else if (kind === 'person') this.#person(data.user);
     if (kind !== 'alive') this.show();
+  }
+
+  async #person(name) {
+    if (name === this.user) this.refresher.lists();
+    await this.absence.person(name).catch(ignoreRefusal);
+    this.show();
   }
 
   #lost() {
@@ -194,7 +213,7 @@ export class Chat {
     this.#numbers({ ...Object.fromEntries(numbers.filter(([channel]) => !this.board.secret.has(channel))), ...channels });
     this.board.readElsewhere(elsewhere);
     this.topic.show(); // with the permissions that the account has now
-    const name = this.conversation?.name ?? named(location.hash);
+    const name = this.conversation?.name ?? this.#addressed()?.name;
     if (name && this.board.exists(name) !== Boolean(this.conversation)) this.route(); // this person is a member now, or no longer
     this.show();
   }
@@ -202,10 +221,11 @@ export class Chat {
   /** The open conversation, search results, and unread posts. `complete`: also those that are not in view. */
   async #refreshPosts(complete) {
     if (!this.board.ready) return;
-    const jobs = [this.conversation?.refresh(complete), this.search.refresh(), this.#lastPrivatePost()];
+    const jobs = [this.conversation?.refresh(complete), this.search.refresh(), this.#lastPrivatePost(), this.topic.pins.reload()];
     retryFiles(false, () => this.conversation?.show());
     if (complete) {
       this.absence.expireOldest();
+      this.absence.expirePeople();
       jobs.push(this.absence.news(), this.absence.unreadInbox());
     }
     await Promise.all(jobs.map((job) => job?.catch(ignoreRefusal)));
@@ -242,6 +262,7 @@ export class Chat {
   #changed(post) {
     this.board.changed(post);
     this.search.revised(post);
+    if (this.topic.pins.has(post)) this.topic.pins.reload();
     if (this.conversation?.name === placeOf(post, this.user)) this.conversation.revised(post);
   }
 
@@ -279,13 +300,13 @@ export class Chat {
     const isMentioned = () => name[0] === '#' && timesCalled(post.message, this.user, this.board.people) > 0;
     const mentioned = isMentioned();
     const calls = mentioned || name[0] === '@';
-    if ((here || calls) && !document.hidden) speak(`${author}${here ? '' : ` (${name})`}: ${inWords(post)}`);
+    if ((here || calls) && !document.hidden) speak(`${displayName(author)}${here ? '' : ` (${this.board.shown(name)})`}: ${inWords(post)}`);
     if (calls) {
       // Another tab, in which the person reads this just now, needs a moment to say so.
       setTimeout(async () => {
         if (mentioned) await this.absence.people(); // '@ana maria' is for somebody who may be new
         const unread = (this.board.read[name] ?? 0) < post.seq && isMentioned() === mentioned;
-        if (unread && document.hidden) notify(mentioned ? `\u2068${author}\u2069 · \u2068${this.board.shown(name)}\u2069` : author, inWords(post), post.id, () => this.go(name));
+        if (unread && document.hidden) notify(mentioned ? `\u2068${displayName(author)}\u2069 · \u2068${this.board.shown(name)}\u2069` : displayName(author), inWords(post), post.id, () => this.go(name));
       }, 500);
     }
   }
@@ -303,15 +324,41 @@ export class Chat {
     this.conversation.toNewest();
   }
 
-  /** The buttons of a post. */
+  /** The buttons of a post. Each gets the element that was pressed. */
   #actions(post) {
+    const { name, archived, chain } = this.conversation;
+    const { pins, onlyReads, moderates } = this.topic;
     const isMine = this.#isMine(post);
-    return {
-      ...((post.type === 'channel' || post.dst === this.user) && { react: (event) => chooseEmoji(event.currentTarget, (emoji) => this.#react(post, emoji, false)) }),
-      reply: () => this.composer.answer(post),
-      ...(isMine && { edit: () => this.#edit(post) }),
-      ...((isMine || (post.type === 'channel' && this.topic.moderates)) && { delete: () => this.#delete(post) }),
+    const inChannel = post.type === 'channel';
+    const writes = !archived && !onlyReads;
+    const pinned = pins.has(post);
+    const link = (more) => this.#postAddress({ name, post: place(post), ...more });
+    const offered = {
+      react: !archived && (inChannel || post.dst === this.user) && ((anchor) => chooseEmoji(anchor, (emoji) => this.#react(post, emoji, false))),
+      reply: writes && (() => this.composer.answer(post)),
+      showChain: inChannel && post.responde && !chain && (() => (location.hash = link({ chain: true }))),
+      copyLink: () => this.#copy(new URL(link(), location.origin + location.pathname).href, 'linkCopied'),
+      copyText: captionOf(post) && (() => this.#copy(captionOf(post), 'copied')),
+      [pinned ? 'unpin' : 'pin']: inChannel && pins.mayPin && (() => this.#report(pins.set(post, !pinned))),
+      edit: writes && isMine && (() => this.#edit(post)),
+      delete: !archived && (isMine || (inChannel && moderates)) && (() => this.#delete(post)),
     };
+    const actions = Object.fromEntries(Object.entries(offered).filter(([, act]) => act));
+    const react = (emoji, remove) => this.#report(this.#react(post, emoji, remove));
+    return { ...actions, moreActions: (anchor) => openSheet({ post, me: this.user, anchor, actions, react }) };
+  }
+
+  #copy(text, confirmation) {
+    copy(text);
+    toast(say(confirmation));
+  }
+
+  /** Says why, if the board refuses a request. */
+  #report(request) {
+    request.catch((error) => {
+      this.problem = reason(error);
+      this.show();
+    });
   }
 
   /** Whether this person may change a post: with a password always, else for some minutes from the browser that sent it. */
@@ -328,12 +375,14 @@ export class Chat {
     await conversation.readAgain(post);
   }
 
-  #edit(post, begin = captionOf(post)) {
+  #edit(post, refused) {
     const files = post.arquivos ?? [];
-    this.composer.edit(begin, async (text) => {
-      if (text === captionOf(post)) return;
+    const answered = post.type === 'channel' && post.responde ? this.conversation.answered(post.responde) : undefined;
+    const [mention, old] = splitMention(captionOf(post), answered?.user);
+    this.composer.edit(refused ?? old, async (text) => {
+      if (text === old) return;
       try {
-        await this.#amend('edit', post, { message: withLines(text, files) });
+        await this.#amend('edit', post, { message: withLines(mention + text, files) });
       } catch (error) {
         if (!(error instanceof Refused)) throw error;
         this.problem = error.message;
@@ -351,7 +400,7 @@ export class Chat {
   #delete(post) {
     question({
       title: say('deleteQuestion'),
-      help: beginning(inWords(post), 200),
+      help: excerpt(post, 200),
       button: say('delete'),
       send: () => this.#amend('delete', post, {}),
     });
@@ -387,7 +436,7 @@ export class Chat {
   #refused({ to, text, files = [], reply }, error) {
     const answered = reply && this.conversation?.name === to && this.conversation.answered(reply);
     const expired = error.code === 'arquivo_inexistente'; // after a day, or when the board needed the space
-    this.composer.giveBack(to, text, files, answered, expired);
+    this.composer.giveBack(to, splitMention(text, to[0] === '#' ? answered?.user : undefined)[1], files, answered, expired);
     const archived = error.code === 'sem_permissao' && this.#isArchived(to);
     this.problem = say('refused', { name: this.board.shown(to), reason: archived ? say('isArchived') : error.message });
     this.conversation?.show();
@@ -407,20 +456,20 @@ export class Chat {
 
   // What is open
 
-  go(name) {
-    if (location.hash === address(name)) this.route();
-    else location.hash = address(name);
+  /** `post`: the number of the post to show. */
+  go(name, post) {
+    const hash = post ? this.#postAddress({ name, post }) : address(name);
+    if (location.hash === hash) this.route();
+    else location.hash = hash;
   }
 
   /** Opens the conversation of a post, at this post. */
   #look(post) {
-    const name = placeOf(post, this.user);
-    if (this.conversation?.name === name) this.conversation.start(post);
-    else {
-      this.wanted = post;
-      this.go(name);
-    }
+    this.go(placeOf(post, this.user), place(post));
   }
+
+  #addressed = () => parseAddress(location.hash, (name) => this.board.exists(name));
+  #postAddress = (where) => postAddress(where, (name) => this.board.exists(name));
 
   #close() {
     if (this.conversation) this.conversation.open = false;
@@ -436,20 +485,29 @@ export class Chat {
     const { board } = this;
     const last = `last/${this.user}`;
     const exists = (name) => Boolean(name) && (!board.ready || board.exists(name));
-    let name = named(location.hash);
+    const addressed = this.#addressed();
+    if (addressed?.post && !(addressed.name[0] === '#' ? board.ready : this.inboxLoaded)) return; // a conversation may be called 'geral/12'
+    const chain = addressed?.chain && addressed.name[0] === '#' ? addressed.post : undefined;
+    let name = addressed?.name;
     if (!name) {
       const [first] = board.channels.keys();
       name = [local.get(last), first && `#${first}`].find(exists);
       if (name) history.replaceState(null, '', address(name));
     }
     const there = exists(name);
-    if (there && name === this.conversation?.name) return;
+    const same = there && name === this.conversation?.name;
+    if (same && chain === this.conversation.chain?.seq) {
+      if (addressed?.post && !chain) this.conversation.look(addressed.post);
+      return;
+    }
+    if (chain || this.conversation?.chain) this.composer.answers.delete(chain ? name : this.conversation.name); // that post may be out of sight now
     this.#close();
     this.problem = '';
     for (const id of ['scroller', 'composer']) find(id).hidden = !there;
     find('nothing').hidden = there || !board.ready;
     find('title').textContent = 'BulletInBoard';
-    this.topic.open(there ? name : '');
+    find('chain').hidden = !(there && chain);
+    if (!same) this.topic.open(there ? name : '');
     if (there) {
       local.set(last, name);
       this.conversation = new Conversation(name, {
@@ -459,15 +517,14 @@ export class Chat {
         changed: () => this.show(),
         replaced: () => this.#startAnew(),
         actions: (post) => this.#actions(post),
-        react: (post, emoji) => this.#react(post, emoji).catch((error) => {
-          this.problem = reason(error);
-          this.show();
-        }),
+        react: (post, emoji) => this.#report(this.#react(post, emoji)),
+        pins: this.topic.pins,
+        missing: () => toast(say('noPost')),
+        chain,
       });
       this.composer.open(name);
       this.#name(name);
-      this.#start(this.wanted);
-      this.wanted = null;
+      this.#start(addressed?.post);
     } else this.#nothing(name);
     this.show();
   }
@@ -478,7 +535,8 @@ export class Chat {
     if (find('title').textContent === shown) return;
     find('title').textContent = shown;
     find('scroller').setAttribute('aria-label', say('posts', { name: shown }));
-    this.composer.call(say('write', { name: shown }));
+    this.composer.call(say(this.conversation.chain ? 'writeReply' : 'write', { name: shown }));
+    find('chain-back').lastElementChild.textContent = say('backTo', { name: shown });
   }
 
   async #start(post) {
@@ -533,24 +591,16 @@ export class Chat {
         conversation.show();
       }
       find('conversation').classList.toggle('archived', archived);
+      find('conversation').classList.toggle('only-reads', this.topic.onlyReads && !archived);
       notice(this.problem || (offline ? say('offline') : archived ? say('isArchived') : ''), Boolean(this.problem));
       if (!conversation) return;
+      const { chain } = conversation;
+      if (chain) find('chain-back').href = this.#postAddress({ name: conversation.name, post: chain.seq });
       this.#name(conversation.name);
-      const below = this.board.unread(conversation.name);
+      const below = chain ? 0 : this.board.unread(conversation.name);
       const { atEnd, items } = conversation.posts;
       find('newest').hidden = !items.length || (atEnd && this.log.below() < this.log.height());
       find('newest').lastElementChild.textContent = below ? `${say('newPosts')}: ${below}` : say('newest');
     }, 50); // a busy board changes something all the time
-  }
-}
-
-function named(hash) {
-  const person = hash[1] === '@';
-  const name = hash.slice(person ? 2 : 1);
-  if (!name) return null;
-  try {
-    return (person ? '@' : '#') + decodeURIComponent(name);
-  } catch {
-    return (person ? '@' : '#') + name; // typed by hand, with a bare %
   }
 }

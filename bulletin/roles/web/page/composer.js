@@ -1,18 +1,23 @@
-// Where people write: drafts, sending, and names after an @.
+// Where people write: drafts, replies and sending.
 
 import { Attachments } from './attachments.js';
-import { element, find } from './dom.js';
+import { Completion } from './completion/list.js';
+import { find } from './dom.js';
 import { Drafts } from './drafts.js';
-import { inWords } from './files.js';
+import { excerpt } from './formatting/plain.js';
 import { isProgram } from './markup.js';
+import { displayName } from './names/directory.js';
 import { place } from './posts.js';
+import { withMention } from './replies/mention.js';
 import { say } from './sentences.js';
-import { beginning, complete } from './text.js';
 
 export class Composer {
-  /** editLast() is called for the person's last post. latest(post) gives a post of the open conversation as it is now, if that is known. */
-  constructor(user, { send, people, editLast, latest }) {
-    Object.assign(this, { user, send, people, editLast, latest });
+  /**
+   * editLast() is called for the person's last post. latest(post) gives a post of the open conversation as it is now, if that is known.
+   * chainRoot() is the first post of the open reply chain, if any. people() and channels() are offered for completion.
+   */
+  constructor(user, { send, people, channels, editLast, latest, chainRoot }) {
+    Object.assign(this, { user, send, editLast, latest, chainRoot });
     this.answers = new Map(); // conversation: the post that is answered there
     this.attachments = new Attachments(user, () => this.name, () => this.focus());
     this.drafts = new Drafts(user, () => this.name);
@@ -23,7 +28,7 @@ export class Composer {
     this.text.oninput = () => this.#changed();
     this.text.onpaste = (event) => this.#pasted(event.clipboardData.getData('text/plain').replace(/\r\n?/g, '\n'));
     this.text.onkeydown = (event) => this.#key(event);
-    this.text.onblur = () => this.#suggest([]);
+    this.completion = new Completion(this.text, find('names'), { people, channels }, () => this.#changed());
     find('composer').onsubmit = (event) => {
       event.preventDefault();
       this.#submit();
@@ -32,7 +37,6 @@ export class Composer {
     for (const id of ['send', 'names', 'block']) find(id).onpointerdown = (event) => event.preventDefault();
     find('editing-cancel').onclick = () => this.open(this.name);
     find('answering-cancel').onclick = () => this.answer(null);
-    find('names').onclick = (event) => event.target.closest('li') && this.#complete(event.target.closest('li'));
   }
 
   /** Another conversation, with its own draft. */
@@ -63,15 +67,11 @@ export class Composer {
     this.text.focus();
   }
 
-  /** Has a post answered, or none any more. The text calls its author: clients that know no answers show that. */
+  /** Has a post answered, or none any more. */
   answer(post) {
     if (this.save) this.open(this.name);
-    const call = (answered) => (answered?.type === 'channel' && answered.user !== this.user ? `@${answered.user} ` : '');
-    const before = call(this.answers.get(this.name));
     if (post) this.answers.set(this.name, { ...post });
     else this.answers.delete(this.name);
-    const { value } = this.text;
-    this.text.value = call(post) + (value.startsWith(before) ? value.slice(before.length) : value);
     this.showAnswered();
     this.#changed();
     this.text.focus();
@@ -82,8 +82,8 @@ export class Composer {
     if (post) Object.assign(post, this.latest(post));
     find('answering').hidden = !post;
     const [who, words] = find('answering').querySelectorAll('bdi, span');
-    who.textContent = post ? (post.src ?? post.user) : '';
-    words.textContent = !post ? '' : post.deleted ? say('deleted') : beginning(inWords(post), 150);
+    who.textContent = post ? displayName(post.src ?? post.user) : '';
+    words.textContent = !post ? '' : post.deleted ? say('deleted') : excerpt(post, 150);
   }
 
   /** A phone would cover half of the posts with its keyboard. */
@@ -109,13 +109,14 @@ export class Composer {
       return;
     }
     this.drafts.set(name, text); // an extension of the browser may have written it without an event
-    this.attachments.whenReady(name, (files) => this.#send(name, files));
+    const root = this.chainRoot();
+    this.attachments.whenReady(name, (files) => this.#send(name, files, root));
   }
 
   /** The person may have gone elsewhere while files were on their way. */
-  #send(name, files) {
-    const answered = this.answers.get(name);
-    this.send(name, this.drafts.get(name), { ...(files.length && { files }), ...(answered && { reply: place(answered) }) });
+  #send(name, files, root) {
+    const answered = this.answers.get(name) ?? root;
+    this.send(name, withMention(this.drafts.get(name), answered, this.user), { ...(files.length && { files }), ...(answered && { reply: place(answered) }) });
     this.drafts.set(name, '');
     this.answers.delete(name);
     if (this.save || name !== this.name) return;
@@ -148,17 +149,11 @@ export class Composer {
     if (!this.save) this.drafts.set(this.name, text.value); // else the draft is another text
     text.style.height = 'auto';
     text.style.height = `${text.scrollHeight + 2}px`;
-    const typed = this.#typed();
-    this.#suggest(typed === null ? [] : complete(this.people(), typed).slice(0, 6));
+    this.completion.update();
   }
 
   #key(event) {
-    const chosen = find('names').querySelector('[aria-selected=true]');
-    const whole = chosen?.textContent === this.#typed();
-    if (chosen && (event.key === 'Tab' || (event.key === 'Enter' && !whole))) this.#complete(chosen);
-    else if (chosen && event.key === 'ArrowDown') this.#select(chosen.nextElementSibling ?? chosen.parentElement.firstElementChild);
-    else if (chosen && event.key === 'ArrowUp') this.#select(chosen.previousElementSibling ?? chosen.parentElement.lastElementChild);
-    else if (chosen && event.key === 'Escape') this.#suggest([]);
+    if (this.completion.press(event.key)) event.preventDefault();
     else if (event.key === 'Enter' && (event.ctrlKey || event.metaKey || !(event.shiftKey || this.touch.matches))) this.#submit(); // a tablet may have a keyboard, too
     else if (event.key === 'Escape' && this.save) this.open(this.name);
     else if (event.key === 'Escape' && this.answers.has(this.name)) this.answer(null);
@@ -166,32 +161,6 @@ export class Composer {
     else return;
     event.preventDefault();
     event.stopPropagation();
-  }
-
-  /** What is written after the @ before the cursor, or null. */
-  #typed() {
-    const before = this.text.value.slice(0, this.text.selectionStart);
-    return before.match(/(?:^|[^\p{L}\p{N}])@([^\s@]{1,64})$/u)?.[1] ?? null;
-  }
-
-  #suggest(names) {
-    const list = find('names');
-    list.replaceChildren(...names.map((name, index) =>
-      element('li', { role: 'option', id: `name-${index}`, dir: 'auto' }, name)));
-    list.hidden = !names.length;
-    this.#select(list.firstElementChild);
-  }
-
-  #select(item) {
-    for (const each of find('names').children) each.setAttribute('aria-selected', each === item);
-    if (item) this.text.setAttribute('aria-activedescendant', item.id);
-    else this.text.removeAttribute('aria-activedescendant');
-  }
-
-  #complete(item) {
-    const end = this.text.selectionStart;
-    this.text.setRangeText(`${item.textContent} `, end - this.#typed().length, end, 'end');
-    this.#changed();
   }
 }
 

@@ -1,7 +1,10 @@
 // The open conversation: which posts are loaded, and when to load more.
 
 import { ignoreRefusal, insist, read } from './ask.js';
+import { postAddress } from './links/address.js';
 import { PAGE, Posts, place, rows } from './posts.js';
+import { Chain } from './replies/chain.js';
+import { ReplyCounts } from './replies/counts.js';
 
 const REREAD = 500; // posts in a page that is read again: the most that the board gives
 const DRAW = 100; // ms between two drawings of what others write: a busy channel must leave time for everything else
@@ -10,11 +13,14 @@ export class Conversation {
   /**
    * name: '#geral' or '@bia'. changed() is called when there is something else to see, replaced() when the board is another one.
    * actions(post) gives the buttons of a post, {name: function}; react(post, emoji) adds a reaction, or takes it back.
+   * missing() is called if the post to show doesn't exist. `chain`: the number of a post, if only its reply chain is shown.
    */
-  constructor(name, { board, log, outbox, changed, replaced, actions, react }) {
-    Object.assign(this, { name, board, log, outbox, changed, replaced, actions, react });
+  constructor(name, { board, log, outbox, changed, replaced, actions, react, pins, missing, chain }) {
+    Object.assign(this, { name, board, log, outbox, changed, replaced, actions, react, pins, missing });
     this.open = true; // false after the reader went elsewhere: answers that come later are dropped
     this.posts = new Posts();
+    this.chain = chain ? new Chain(name.slice(1), chain) : null;
+    this.counts = name[0] === '#' && !chain ? new ReplyCounts(name.slice(1), this.posts, { wanted: () => this.open, changed: () => this.#drawSoon() }) : null;
     this.others = new Map(); // posts by their numbers that are answered here, but not loaded
     this.sent = []; // entries of the outbox that are confirmed, while the post itself has not come yet
     this.readTo = null; // the line "new posts" is after this number
@@ -38,7 +44,7 @@ export class Conversation {
     this.loading += 1;
     const done = this.queue.then(async () => {
       const wanted = range();
-      const asked = wanted && this.#read(wanted);
+      const asked = wanted && (this.chain ? insist(() => this.chain.read(wanted), () => this.open) : this.#read(wanted));
       const page = await Promise.resolve(asked).finally(() => (this.loading -= 1));
       if (page?.apagado_ate) this.board.see(this.name, page.apagado_ate); // what is gone is no news
       if (page) add(page);
@@ -68,15 +74,21 @@ export class Conversation {
     else this.#open({ since: number - 1, limit: PAGE }, null, number);
   }
 
-  /** Opens at this post, or else at the first new one, or at the newest ones if the person was never here. */
-  start(post = null) {
+  /** Opens at the post with this number, or else at the first new one, or at the newest ones if the person was never here. */
+  start(number = null) {
     this.show(); // what is waiting to be sent, even without a connection
-    if (post) return this.#open({ since: place(post) - 1, limit: PAGE }, null, place(post));
+    if (this.chain) return this.#open({ limit: PAGE });
+    if (number) return this.#open({ since: number - 1, limit: PAGE }, null, number);
     return this.#open({ limit: PAGE }, this.board.readTo(this.name));
   }
 
   #open(range, readTo = null, number = null) {
     return this.#load(() => range, (page) => {
+      if (number && !page.messages.some((post) => place(post) === number)) {
+        this.missing();
+        if (!this.posts.items.length) this.#open({ limit: PAGE }).catch(ignoreRefusal);
+        return;
+      }
       if ('since' in range) this.posts.since(page);
       else this.posts.newest(page);
       if (readTo && this.name[0] === '#' && this.posts.first > Math.max(readTo, page.apagado_ate ?? 0) + 1) {
@@ -101,7 +113,7 @@ export class Conversation {
       return this.posts.atEnd ? { since: Math.max(0, this.posts.last - 1), limit: PAGE } : null;
     };
     this.#load(range, (page) => {
-      if (this.#isOther(page)) this.replaced();
+      if (!this.chain && this.#isOther(page)) this.replaced();
       const { following } = this.log;
       this.posts.newer(page);
       this.show();
@@ -117,6 +129,11 @@ export class Conversation {
   }
 
   live(post) {
+    if (post.responde) this.counts?.expire();
+    if (this.chain) {
+      if (post.responde) this.catchUp();
+      return;
+    }
     if (document.hidden && !this.away) {
       this.away = true;
       this.readTo = this.board.readTo(this.name);
@@ -127,6 +144,7 @@ export class Conversation {
 
   /** A post was edited or deleted. A page that is on its way may have it as it was before. */
   revised(post) {
+    if (post.deleted) this.counts?.expire();
     this.queue.then(() => {
       const quoted = this.others.has(place(post));
       if (quoted) this.others.set(place(post), post);
@@ -141,8 +159,9 @@ export class Conversation {
 
   /** Reads the posts in view again, and those that they quote. `complete`: all that are loaded. */
   async refresh(complete) {
-    if (complete || this.name[0] === '@') this.catchUp(complete); // nobody announces what this person writes on another device
+    if (complete || this.chain || this.name[0] === '@') this.catchUp(complete); // nobody announces what this person writes on another device
     await this.queue;
+    this.counts?.expire();
     const inView = this.log.inView();
     const posts = this.posts.items.filter((post) => complete || inView.has(`post ${place(post)}`));
     if (!posts.length) return;
@@ -184,7 +203,7 @@ export class Conversation {
   /** The board has an entry of the outbox. Its post usually comes as an event, but not to a private sender. */
   confirmed(entry, seq) {
     this.sent.push(entry);
-    if (this.name[0] === '@') this.catchUp();
+    if (this.chain || this.name[0] === '@') this.catchUp();
     else setTimeout(() => this.open && this.posts.last < seq && this.catchUp(), 1000);
   }
 
@@ -218,9 +237,9 @@ export class Conversation {
     requestAnimationFrame(() => this.open && this.moved());
   }
 
-  /** What was on the screen counts as read. */
+  /** What was on the screen counts as read. A reply chain leaves out posts, so it marks none. */
   see() {
-    if (document.hidden) return;
+    if (document.hidden || this.chain) return;
     this.away = false;
     const seen = this.posts.numberAt(this.log.lastSeen(), this.board.user);
     if (seen) this.board.see(this.name, seen);
@@ -236,10 +255,20 @@ export class Conversation {
     this.drawn = performance.now();
     const there = new Set(this.posts.items.map((post) => post.id));
     this.sent = this.sent.filter((entry) => !there.has(entry.id));
-    const waiting = [...this.sent, ...this.outbox.entries()].filter((entry) => entry.to === this.name);
-    const { user: me, people } = this.board;
-    const { name, actions, react, archived } = this;
-    const context = { me, people, name: this.board.shown(name), isChannel: name[0] === '#', archived, actions, react, answered: (number) => this.answered(number), look: (number) => this.look(number) };
-    this.log.show(rows(this.posts, { me, readTo: this.readTo, waiting }), context);
+    const belongs = (entry) => entry.to === this.name && (!this.chain || entry.reply === this.chain.root?.seq || this.posts.items.some((post) => post.seq === entry.reply));
+    const waiting = [...this.sent, ...this.outbox.entries()].filter(belongs);
+    const { name, board, actions, react, archived } = this;
+    const { user: me, people } = board;
+    this.counts?.update();
+    const context = {
+      me, people, channels: board.labels(), name: board.shown(name), isChannel: name[0] === '#', archived, actions, react,
+      answered: (number) => this.answered(number),
+      look: (number) => this.look(number),
+      isPinned: (post) => this.pins.has(post),
+      repliesTo: (post) => this.counts?.of(post),
+      chainAddress: (post) => postAddress({ name, post: post.seq, chain: true }, (each) => board.exists(each)),
+      chainRoot: this.chain?.root?.seq,
+    };
+    this.log.show(rows(this.posts, { me, readTo: this.readTo, waiting, isChain: Boolean(this.chain) }), context);
   }
 }

@@ -1,10 +1,14 @@
 // Has somebody choose an emoji, beside the button that asks for it.
 
+import { EMOJI } from './completion/emoji.js';
 import { element } from './dom.js';
 import { reason } from './question.js';
 import { say } from './sentences.js';
 
-const COMMON = ['👍', '❤️', '😂', '🎉', '😮', '😢', '🙏', '✅'];
+export const COMMON = ['👍', '❤️', '😂', '🎉', '😮', '😢', '🙏', '✅'];
+
+/** Without U+FE0F, a sign such as the heart is drawn as a black glyph. */
+export const inColor = (emoji) => emoji.replace(/^\P{Emoji_Presentation}$/u, '$&\ufe0f');
 
 /** send(emoji) may be refused: then the dialog says so, and stays. */
 export function chooseEmoji(button, send) {
@@ -22,7 +26,8 @@ export function chooseEmoji(button, send) {
   const form = element('form', {}, other);
   form.onsubmit = (event) => {
     event.preventDefault();
-    if (other.value.trim()) choose(other.value.trim());
+    const typed = other.value.trim();
+    if (typed) choose(EMOJI.get(typed.replace(/^:|:$/g, '')) ?? typed);
   };
   const common = COMMON.map((emoji) => element('button', { type: 'button', className: 'plain', onclick: () => choose(emoji) }, emoji));
   const dialog = element('dialog', { className: 'emojis', 'aria-label': say('react') }, element('div', {}, ...common), form, problem);

@@ -1,14 +1,19 @@
 // The posts on the screen: keeps the reader's place while rows come and go above and below.
 
-import { Actions } from './actions.js';
+import { Actions, DRAWINGS } from './actions.js';
 import { speak } from './attention.js';
-import { arrange, copy, element, find } from './dom.js';
-import { inWords } from './files.js';
+import { arrange, copy, element, find, icon } from './dom.js';
+import { inColor } from './emojis.js';
+import { excerpt } from './formatting/plain.js';
+import { linkChannels } from './links/channels.js';
 import { blocks, parts, timesCalled } from './markup.js';
 import { captionOf } from './media/caption.js';
+import { avatar, botTag } from './names/avatar.js';
+import { displayName } from './names/directory.js';
 import { filesOf } from './pictures.js';
+import { splitMention } from './replies/mention.js';
 import { language, say, wanted } from './sentences.js';
-import { beginning, hue, initial } from './text.js';
+import { beginning, hue } from './text.js';
 
 const LONG = 3000; // characters after which a text is folded
 const EXCERPT = 150; // characters of a post above its answer
@@ -43,6 +48,14 @@ export class Log {
       posts[at + step]?.focus();
     };
     this.actions = new Actions(list);
+    // A finger can't hover over a reaction to see who it is from: a tap shows that, instead of adding one's own.
+    let touched = false;
+    list.addEventListener('pointerdown', ({ pointerType }) => (touched = pointerType === 'touch'));
+    list.addEventListener('click', (event) => {
+      if (!touched || !event.detail || !event.target.closest('.reactions button')) return;
+      event.stopPropagation();
+      this.actions.openSheet(event.target);
+    }, true);
     addEventListener('beforeprint', () => list.querySelectorAll('.text > button').forEach((all) => all.click()));
     // Safari's keyboard covers the page, and moves it up, instead of making it smaller.
     const seen = window.visualViewport;
@@ -131,13 +144,16 @@ function update(child, row, context) {
   if (row.kind === 'day') child.textContent = dayName(row.time); // yesterday was called today
   if (row.kind === 'beginning') child.textContent = say(context.isChannel ? 'beginChannel' : 'beginPerson', { name: context.name });
   if (!('first' in row)) return;
-  child.classList.toggle('first', row.first);
   const { post } = row;
+  const marks = post && [context.isPinned(post), context.repliesTo(post)];
+  child.classList.toggle('first', row.first || Boolean(marks?.[0]));
   const text = post ? post.message : row.entry.text;
   const called = text && timesCalled(text, context.me, context.people); // other names may become known
   const number = post ? post.responde : row.entry.reply;
   const answered = number && context.answered(number);
-  const version = JSON.stringify([post?.editada, post?.deleted, called, post?.reacoes, context.archived, answered && [answered.editada, answered.deleted]]);
+  const names = [row.author, answered?.src ?? answered?.user, ...Object.values(post?.reacoes ?? {}).flat()].map(displayName);
+  const channels = text?.includes('#') && context.channels.size;
+  const version = JSON.stringify([post?.editada, post?.deleted, called, post?.reacoes, context.archived, answered && [answered.editada, answered.deleted], marks, names, channels]);
   if (child.dataset.version === version) return;
   child.dataset.version = version;
   const focused = child.contains(document.activeElement) && document.activeElement.dataset.action;
@@ -156,7 +172,7 @@ function setChildren(parent, children) {
 function showUnformatted(child, { author, post, entry }) {
   child.classList.add('first');
   const text = element('div', { className: 'text', dir: 'auto' }, post?.message ?? entry?.text ?? '');
-  child.replaceChildren(element('header', {}, element('bdi', { className: 'who' }, author)), text);
+  child.replaceChildren(element('header', {}, element('bdi', { className: 'who' }, displayName(author))), text);
 }
 
 function create(row) {
@@ -171,48 +187,63 @@ function create(row) {
 /** `shown`: the post's files, if they are there. */
 function content(row, context, shown) {
   const { post } = row;
-  const text = post ? captionOf(post) : row.entry.text;
   const files = (post ? post.arquivos : row.entry.files) ?? [];
   const number = post ? post.responde : row.entry.reply;
+  const typed = post ? captionOf(post) : row.entry.text;
+  const answered = number && context.isChannel ? context.answered(number) : undefined;
+  const [, rest] = splitMention(typed, answered?.user);
+  const text = rest.trim() || files.length ? rest : typed;
   const time = new Date(row.time * 1000);
+  const name = displayName(row.author);
   return [
-    element('span', { className: 'face', 'aria-hidden': 'true' }, initial(row.author)),
+    avatar(row.author),
     element('header', {},
-      element('a', { className: 'who', href: `#@${encodeURIComponent(row.author)}`, tabIndex: -1, dir: 'auto' }, row.author),
+      post?.bot ? element('bdi', { className: 'who' }, name) : element('a', { className: 'who', href: `#@${encodeURIComponent(row.author)}`, title: row.author, tabIndex: -1, dir: 'auto' }, name),
+      ...botTag(post),
       element('time', { dateTime: time.toISOString(), title: moment.format(time) }, hour.format(time)),
+      ...(post && context.isPinned(post) ? [element('span', { className: 'pin-mark' }, icon(DRAWINGS.pin), say('pinned'))] : []),
     ),
-    ...(number && !post?.deleted ? [quote(number, context)] : []),
+    ...(number && number !== context.chainRoot && !post?.deleted ? [quote(number, context)] : []),
     ...(post?.deleted ? [element('p', { className: 'text muted' }, say('deleted'))] : text || !files.length ? [body(text, context)] : []),
     ...(files.length ? [shown ?? filesOf(files, context.me, !post)] : []),
     ...(post?.edited ? [element('p', { className: 'muted edited' }, say('edited'))] : []),
     ...(post?.reacoes ? [reactions(post, context)] : []),
+    ...(post && context.repliesTo(post) ? [replies(post, context)] : []),
     ...(row.kind === 'waiting' ? [element('p', { className: 'state muted' }, say('waiting'))] : []),
   ];
 }
 
 /** One line of the post that this one answers. */
-function quote(number, { answered, look }) {
+function quote(number, { answered, look, me }) {
   const post = answered(number);
   const author = post?.src ?? post?.user ?? '';
-  const words = !post ? '…' : post.deleted ? say('deleted') : beginning(inWords(post), EXCERPT);
+  const words = !post ? '…' : post.deleted ? say('deleted') : excerpt(post, EXCERPT);
   const result = element('button', { type: 'button', className: 'plain quote', onclick: () => look(number) },
-    ...(author ? [element('b', {}, element('bdi', {}, author)), ' '] : []), element('span', { dir: 'auto' }, words));
+    ...(author ? [element('b', {}, element('bdi', {}, displayName(author))), ' '] : []), element('span', { dir: 'auto' }, words));
   result.style.setProperty('--hue', hue(author));
+  result.classList.toggle('mine', author === me);
   return result;
 }
 
-/** Without U+FE0F, a sign such as the heart is drawn as a black glyph. */
-const inColor = (emoji) => emoji.replace(/^\P{Emoji_Presentation}$/u, '$&\ufe0f');
+/** The link to a post's reply chain. */
+function replies(post, { repliesTo, chainAddress }) {
+  const count = repliesTo(post);
+  return element('a', { className: 'replies', href: chainAddress(post), 'data-action': 'replies' }, icon(DRAWINGS.showChain), say(count === 1 ? 'oneReply' : 'replies', { count }));
+}
 
 function reactions(post, { me, react, archived }) {
   const chips = Object.entries(post.reacoes).map(([emoji, names]) => {
-    const chip = element('button', { type: 'button', className: 'plain', title: names.join(', '), 'aria-pressed': names.includes(me), onclick: () => react(post, emoji) }, inColor(emoji), element('span', {}, names.length));
+    const who = names.map(displayName).join(', ');
+    const chip = element('button', { type: 'button', className: 'plain', title: who, 'aria-label': `${emoji} ${names.length}: ${who}`, 'aria-pressed': names.includes(me), onclick: () => react(post, emoji) }, inColor(emoji), element('span', {}, names.length));
     chip.dataset.action = emoji;
     chip.disabled = archived || (post.src === me && post.dst !== me);
     return chip;
   });
   return element('div', { className: 'reactions' }, ...chips);
 }
+
+/** A text that is no post, such as a topic, formatted like one. */
+export const renderText = (text, board) => body(text, { me: board.user, people: board.people, channels: board.labels() });
 
 /** A text that can't be formatted is shown as it was typed, and its post keeps its files and reactions. */
 function body(text, context) {
@@ -250,7 +281,8 @@ function shown(all, context) {
   const result = [];
   let list = null;
   for (const block of all) {
-    const inside = parts(block, context.me, context.people).flatMap(inline);
+    const isCode = block.kind === 'code' || block.kind === 'typed';
+    const inside = parts(block, context.me, context.people).flatMap((part) => (isCode ? part : linkChannels(part, context.channels))).flatMap(inline);
     if (block.kind !== 'item') list = null;
     if (block.kind === 'text') result.push(...inside);
     else if (block.kind === 'typed') result.push(element('div', { className: 'code', dir: 'auto' }, ...inside));
@@ -286,7 +318,9 @@ const STYLES = Object.entries({ mention: 'mark', code: 'code', bold: 'strong', i
 
 function inline(part) {
   let result = part.text;
-  if (part.href) result = element('a', { href: part.href, title: part.href, target: '_blank', rel: 'noopener noreferrer nofollow' }, result);
+  if (part.href?.[0] === '#') result = element('a', { href: part.href, className: 'channel' }, result);
+  else if (part.href?.startsWith(`${location.origin}${location.pathname}#`)) result = element('a', { href: part.href }, result); // a place on this board
+  else if (part.href) result = element('a', { href: part.href, title: part.href, target: '_blank', rel: 'noopener noreferrer nofollow' }, result);
   for (const [style, name] of STYLES) if (part[style]) result = element(name, {}, result);
   return part.host ? [result, ' ', element('bdi', { className: 'host muted', dir: 'ltr' }, `(${part.host})`)] : [result];
 }

@@ -3,6 +3,7 @@
 // Every step takes time in proportion to the text: one post with 64 KiB of stars must not hold up all who read it.
 
 import { isHonestLabel, labelStart } from './formatting/labels.js';
+import { namesOf } from './names/directory.js';
 
 /** Letters, digits and emoji, nearly. \p{L} would take some milliseconds before the first posts are on the screen. */
 const WORD = 'a-zA-Z\\d\\u00c0-\\u1fff\\u2070-\\u2fff\\u3040-\\ufeff';
@@ -114,13 +115,14 @@ const escaped = (name) => name.replace(/[\\^$.*+?()[\]{}|/]/g, '\\$&');
 /** {text, mention: true} where the reader is called. Names may have blanks: '@ana maria' calls ana only if there is no ana maria. */
 function mentions(text, me, people) {
   if (!text.includes('@')) return plainly(text);
-  const longer = [...people].filter((name) => name.length > me.length && folded(name).startsWith(folded(me)));
-  const names = [...longer.sort((a, b) => b.length - a.length), me].map(escaped).join('|');
+  const mine = namesOf(me).map(folded);
+  const longer = [...people].flatMap(namesOf).filter((name) => mine.some((own) => name.length > own.length && folded(name).startsWith(own)));
+  const names = [...longer, ...namesOf(me)].sort((a, b) => b.length - a.length).map(escaped).join('|');
   const result = [];
   let end = 0;
   // What is before the @ is a group of its own: older Safaris have no lookbehind.
   for (const { 0: all, 1: before, 2: name, index } of text.matchAll(new RegExp(`(^|[^\\p{L}\\p{N}])@(${names})(?![\\p{L}\\p{N}])`, 'giu'))) {
-    if (folded(name) !== folded(me)) continue;
+    if (!mine.includes(folded(name))) continue;
     result.push(...plainly(text.slice(end, index + before.length)), { text: `@${name}`, mention: true });
     end = index + all.length;
   }

@@ -17,7 +17,7 @@ const SHOWN = {
   audio: /^audio\//,
 };
 
-const kindOf = ({ tipo = '' }) => Object.keys(SHOWN).find((kind) => SHOWN[kind].test(tipo));
+export const kindOf = ({ tipo = '' }) => Object.keys(SHOWN).find((kind) => SHOWN[kind].test(tipo));
 
 /** `waiting`: the post is on its way, and the board doesn't give its files yet. */
 export function filesOf(files, user, waiting) {

@@ -98,7 +98,7 @@ const GROUP = 5 * 60; // seconds between posts of a person that are shown togeth
  * What to show, from top to bottom: {key, kind, …}. `kind` is beginning, day, new, post or waiting.
  * `readTo` is the number up to which the person had read (null: no line). `waiting` are entries of the outbox.
  */
-export function rows(posts, { me, readTo, waiting }) {
+export function rows(posts, { me, readTo, waiting, isChain }) {
   const result = [];
   let previous = null;
   let line = false;
@@ -109,11 +109,11 @@ export function rows(posts, { me, readTo, waiting }) {
     const begins = !line && kind === 'post' && isNew(rest.post, readTo, me);
     if (begins) result.push({ kind: 'new', key: 'new' });
     line ||= begins;
-    const first = begins || !sameDay || previous.author !== author || time - previous.time > GROUP;
+    const first = begins || !sameDay || previous.author !== author || previous.bot !== rest.post?.bot || time - previous.time > GROUP;
     result.push({ kind, key, author, time, first, ...rest });
-    previous = { author, time, day };
+    previous = { author, time, day, bot: rest.post?.bot };
   };
-  if (posts.atStart) result.push({ kind: 'beginning', key: 'beginning' });
+  if (posts.atStart && !isChain) result.push({ kind: 'beginning', key: 'beginning' });
   for (const post of posts.items) {
     add('post', `post ${place(post)}`, post.src ?? post.user, post.recebido, { post });
   }

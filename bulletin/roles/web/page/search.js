@@ -2,14 +2,13 @@
 
 import { Unavailable, read } from './ask.js';
 import { arrange, element, find } from './dom.js';
-import { inWords } from './files.js';
+import { searchTerms } from './preview/highlight.js';
+import { preview, previewKey } from './preview/preview.js';
 import { reason } from './question.js';
-import { say, wanted } from './sentences.js';
-import { beginning } from './text.js';
+import { say } from './sentences.js';
 
 const PAUSE = 300; // ms without a key after which the board is asked
 const PAGE = 20;
-const moment = new Intl.DateTimeFormat(wanted, { dateStyle: 'medium', timeStyle: 'short' });
 
 /** The conversation that a post belongs to. */
 export const placeOf = (post, me) => (post.type === 'user' ? `@${post.src === me ? post.dst : post.src}` : `#${post.channel}`);
@@ -28,7 +27,7 @@ export class Search {
     find('search-open').onclick = () => {
       const name = here() ?? '';
       only.parentElement.hidden = name[0] !== '#';
-      only.nextElementSibling.textContent = say('onlyIn', { name });
+      only.nextElementSibling.textContent = say('onlyIn', { name: name && board.shown(name) });
       if (only.checked) {
         only.checked = false; // it was meant for another channel
         this.#ask();
@@ -106,19 +105,17 @@ export class Search {
   /** Leaves out deleted posts, and those of channels that this person can't read any more. */
   show() {
     const readable = this.results.filter((post) => !post.deleted && (post.type === 'user' || this.board.channels.has(post.channel)));
+    const terms = searchTerms(this.query?.text ?? '');
     const rows = readable.map((post) => ({ post, place: this.board.shown(placeOf(post, this.user)) }));
-    arrange(find('found'), rows.map((row) => ({ ...row, key: JSON.stringify([row.post.clock, row.post.editada, row.place]) })), (row) => this.#item(row));
+    arrange(find('found'), rows.map((row) => ({ ...row, terms, key: previewKey(row.post, row.place, terms) })), (row) => this.#item(row));
+    find('search-tips').hidden = Boolean(this.query);
   }
 
-  #item({ post, place }) {
-    const button = element('button', { type: 'button', className: 'plain' },
-      element('span', { className: 'muted' }, element('bdi', {}, place), ` · ${moment.format(post.recebido * 1000)}`),
-      element('span', { className: 'excerpt' }, element('b', {}, element('bdi', {}, post.src ?? post.user), ': '), element('bdi', {}, beginning(inWords(post), 400))),
-    );
-    button.onclick = () => {
+  #item({ post, place, terms }) {
+    const open = () => {
       find('search').close();
       this.open(post);
     };
-    return element('li', {}, button);
+    return element('li', {}, preview(post, { me: this.user, open, place, terms }));
   }
 }

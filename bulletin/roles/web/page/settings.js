@@ -1,10 +1,13 @@
-// The settings of the open channel, in a dialog. Who may not change something sees it there.
+// The dialog "About this channel", and its forms. A form is shown only to those who can use it.
 
+import { About } from './about/about.js';
 import { write } from './ask.js';
 import { arrange, element, find, row } from './dom.js';
+import { avatar } from './names/avatar.js';
+import { displayName } from './names/directory.js';
 import { question, reason } from './question.js';
 import { say, wanted } from './sentences.js';
-import { complete } from './text.js';
+import { choose, fold } from './text.js';
 
 const ROLES = { membro: 'member', moderador: 'moderator', dono: 'owner' };
 export const FOR_GOOD = 1e10; // seconds: the most that the board takes
@@ -12,28 +15,38 @@ const TIMES = { minutes10: 600, hour1: 3600, day1: 86400, week1: 604800, forGood
 const OFFERED = 20; // names that are offered while one is typed
 export const moment = new Intl.DateTimeFormat(wanted, { dateStyle: 'short', timeStyle: 'short' });
 
+function personRow(user, detail, ...controls) {
+  const item = row(displayName(user), detail, ...controls);
+  item.prepend(element('span', { className: 'person' }, avatar(user), item.firstElementChild));
+  return item;
+}
+
 export class Settings {
   /** `topic` knows the channel, its settings, and what this person may change. */
   constructor(topic, board) {
     Object.assign(this, { topic, board });
     this.dialog = find('settings');
+    this.about = new About(this.dialog, board, topic.pins);
+    this.dialog.addEventListener('click', ({ target }) => target.closest('.text a:not([target])') && this.close());
     find('settings-open').onclick = () => this.#open();
     find('topic').onclick = () => {
       this.#open();
-      find('settings-topic').focus();
+      if (!topic.settings.topico) find('settings-topic').focus();
     };
     find('muted').querySelector('select').append(...Object.entries(TIMES).map(([name, value]) => element('option', { value }, say(name))));
     for (const field of this.dialog.querySelectorAll('[list]')) field.oninput = () => this.#offer(field.value);
     find('settings-delete').onclick = () => this.#delete();
     this.#onSubmit('settings-form', () => this.#save());
-    this.#onSubmit('members', (person) => this.#set({ setting: 'papel', which: person.value.trim(), value: 'membro' }));
-    this.#onSubmit('muted', (person, time) => this.#set({ setting: 'silenciado', which: person.value.trim(), value: Number(time.value) }));
+    this.#onSubmit('members', (person) => this.#set({ setting: 'papel', which: this.#userCalled(person.value), value: 'membro' }));
+    this.#onSubmit('muted', (person, time) => this.#set({ setting: 'silenciado', which: this.#userCalled(person.value), value: Number(time.value) }));
   }
 
   #open() {
     for (const form of this.dialog.querySelectorAll('form')) form.reset();
     for (const problem of this.dialog.querySelectorAll('.error')) problem.textContent = '';
     this.dialog.showModal();
+    this.dialog.scrollTop = 0;
+    this.about.open(this.topic.channel);
     this.show();
   }
 
@@ -49,7 +62,7 @@ export class Settings {
       const field = find(`settings-${name}`);
       if (field.value === field.defaultValue && field.value !== value) field.value = field.defaultValue = value;
     }
-    for (const [name, value] of [['archived', settings.arquivado], ['private', settings.privado]]) {
+    for (const [name, value] of [['archived', settings.arquivado], ['private', settings.privado], ['announcements', settings.anuncios]]) {
       const field = find(`settings-${name}`);
       if (field.checked === field.defaultChecked) field.checked = field.defaultChecked = Boolean(value);
     }
@@ -60,14 +73,12 @@ export class Settings {
     this.#fill();
     const { owns, moderates, describes, hasOwner, settings } = this.topic;
     find('settings-note').textContent = hasOwner || owns ? '' : say('noOwner');
-    find('settings-posts').textContent = settings.guardar_posts ? say('keepPosts', { count: settings.guardar_posts }) : '';
-    find('settings-topic').readOnly = !describes;
-    find('settings-name').readOnly = find('settings-days').readOnly = !owns;
-    find('settings-private').disabled = find('settings-archived').disabled = !owns;
-    find('settings-delete').hidden = !owns;
-    find('settings-form').querySelector('button:not([type])').hidden = !describes;
+    this.about.show(this.topic.channel, settings);
+    find('settings-form').hidden = !describes;
+    for (const each of this.dialog.querySelectorAll('.for-owners')) each.hidden = !owns;
     const now = Date.now() / 1000;
-    this.#list('members', owns, Object.entries(settings.papel), (...entry) => this.#member(...entry));
+    const rank = ([, role]) => Object.keys(ROLES).indexOf(role);
+    this.#list('members', owns, Object.entries(settings.papel).sort((a, b) => rank(b) - rank(a)), (...entry) => this.#member(...entry));
     this.#list('muted', moderates, Object.entries(settings.silenciado).filter(([, until]) => until > now), (...entry) => this.#muted(...entry));
   }
 
@@ -76,27 +87,27 @@ export class Settings {
     const form = find(id);
     form.hidden = !may && !entries.length;
     form.querySelector('.add').hidden = !may;
-    const rows = entries.map(([name, value]) => ({ key: JSON.stringify([name, value, may]), name, value }));
+    const rows = entries.map(([name, value]) => ({ key: JSON.stringify([name, displayName(name), value, may]), name, value }));
     arrange(form.querySelector('ul'), rows, ({ name, value }) => create(name, value, may));
   }
 
   #member(name, role, may) {
-    if (name === this.board.user) return row(name, say(ROLES[role]), this.#button('leaveChannel', 'leaveChannel', name, () => this.#leave()));
-    if (!may) return row(name, say(ROLES[role]));
+    if (name === this.board.user) return personRow(name, say(ROLES[role]), this.#button('leaveChannel', 'leaveChannel', name, () => this.#leave()));
+    if (!may) return personRow(name, say(ROLES[role]));
     const set = (value) => this.#do(find('members'), () => this.#set({ setting: 'papel', which: name, value }));
     const roles = Object.entries(ROLES).map(([value, label]) => element('option', { value, selected: value === role }, say(label)));
-    const select = element('select', { 'aria-label': say('roleOf', { name }), onchange: () => set(select.value) }, ...roles);
-    return row(name, '', select, this.#button('remove', 'removeWho', name, () => set(null)));
+    const select = element('select', { 'aria-label': say('roleOf', { name: displayName(name) }), onchange: () => set(select.value) }, ...roles);
+    return personRow(name, '', select, this.#button('remove', 'removeWho', name, () => set(null)));
   }
 
   #muted(name, until, may) {
     const time = until > Date.now() / 1000 + FOR_GOOD / 2 ? say('forGood') : say('until', { time: moment.format(until * 1000) });
     const end = () => this.#do(find('muted'), () => this.#set({ setting: 'silenciado', which: name, value: null }));
-    return row(name, time, ...(may ? [this.#button('unmute', 'unmuteWho', name, end)] : []));
+    return personRow(name, time, ...(may ? [this.#button('unmute', 'unmuteWho', name, end)] : []));
   }
 
   #button(label, explained, name, onclick) {
-    return element('button', { type: 'button', className: 'plain', 'aria-label': say(explained, { name }), onclick }, say(label));
+    return element('button', { type: 'button', className: 'plain', 'aria-label': say(explained, { name: displayName(name) }), onclick }, say(label));
   }
 
   #leave() {
@@ -123,18 +134,25 @@ export class Settings {
   }
 
   #offer(typed) {
-    const names = typed ? complete([...this.board.people], typed).slice(0, OFFERED) : [];
-    find('candidates').replaceChildren(...names.map((value) => element('option', { value })));
+    const { names } = choose(typed ? this.board.others() : [], typed, () => false, OFFERED, displayName);
+    find('candidates').replaceChildren(...names.map((name) => element('option', { value: displayName(name) })));
+  }
+
+  /** The user name for what was typed, which may be a display name. */
+  #userCalled(typed) {
+    const name = typed.trim();
+    return this.board.people.has(name) ? name : (this.board.others().find((user) => fold(displayName(user)) === fold(name)) ?? name);
   }
 
   /** Only what was changed here: somebody else may have changed the rest meanwhile. */
   async #save() {
-    const [title, topic, secret, archived, days] = ['name', 'topic', 'private', 'archived', 'days'].map((name) => find(`settings-${name}`));
+    const [title, topic, secret, announcements, archived, days] = ['name', 'topic', 'private', 'announcements', 'archived', 'days'].map((name) => find(`settings-${name}`));
     const named = title.value.trim();
     if (title.value !== title.defaultValue) await this.#set({ setting: 'titulo', value: named === this.topic.channel ? null : named || null });
     if (topic.value !== topic.defaultValue) await this.#set({ setting: 'topico', value: topic.value.trim() });
     if (days.value !== days.defaultValue) await this.#set({ setting: 'guardar_dias', value: Number(days.value) || null });
     if (secret.checked !== secret.defaultChecked) await this.#set({ setting: 'privado', value: secret.checked });
+    if (announcements.checked !== announcements.defaultChecked) await this.#set({ setting: 'anuncios', value: announcements.checked });
     if (archived.checked !== archived.defaultChecked) await this.#set({ setting: 'arquivado', value: archived.checked || null });
     this.close();
   }

@@ -1,18 +1,27 @@
 // Channels and people. On a narrow screen this is a drawer.
 
 import { Refused, insist, write } from './ask.js';
-import { arrange, element, find } from './dom.js';
+import { arrange, element, find, icon } from './dom.js';
+import { address } from './links/address.js';
+import { avatar, paintAvatar } from './names/avatar.js';
+import { displayName } from './names/directory.js';
 import { say } from './sentences.js';
-import { choose, hue, initial } from './text.js';
+import { unreadCue } from './sidebar/unread-cue.js';
+import { choose } from './text.js';
 
 const FEW = 10; // with fewer names, a filter only takes up room
 const MOST = 100; // names in each list: with more, the filter is quicker than scrolling
+const SIGNS = {
+  private: 'M5 9h10v7H5zM7 9V6.5a3 3 0 0 1 6 0V9',
+  announcements: 'M3 8v4h3.5l8 3.5v-11l-8 3.5zM6.5 12l1 4.5M17.2 8.5v3',
+};
 
 export class Sidebar {
   /** current() is the open conversation's name, go(name) opens one, ready() is called after the person chose one. */
   constructor(board, account, { current, go, ready }) {
     Object.assign(this, { board, account, current, ready });
     this.narrow = matchMedia('(max-width: 48rem)');
+    this.pointToUnread = unreadCue(find('lists'), find('unread-above'), find('unread-below'));
     const filter = find('filter');
     filter.oninput = () => this.show();
     filter.onblur = () => this.show();
@@ -40,7 +49,7 @@ export class Sidebar {
     find('channel-form').onsubmit = async (event) => {
       event.preventDefault();
       const name = find('channel-name').value.trim().replace(/^#(?=.)/, ''); // the page shows it, so people type it
-      const problem = await createChannel(name, board, find('channel-private').checked);
+      const problem = await createChannel(name, board, find('channel-private').checked, find('channel-announcements').checked);
       find('channel-problem').textContent = problem;
       if (problem) return;
       this.form(false);
@@ -56,6 +65,7 @@ export class Sidebar {
     find('channel-problem').textContent = '';
     find('channel-private').disabled = !this.account.proven; // else it would have no owner
     find('channel-private').nextElementSibling.textContent = say(this.account.proven ? 'onlyMembers' : 'privateNeedsPassword');
+    find('channel-announcements').parentElement.hidden = !this.account.proven;
     find(open ? 'channel-name' : 'new-channel').focus();
   }
 
@@ -98,8 +108,8 @@ export class Sidebar {
     const important = (mark) => (name) => board.unread(mark + name) > 0 || this.current() === mark + name;
     const channels = choose([...board.channels.keys()], filter, important('#'), MOST, (name) => board.shown(`#${name}`).slice(1));
     channels.names.sort((a, b) => board.archived.has(a) - board.archived.has(b));
-    const others = [...board.people].filter((name) => name !== board.user);
-    const people = choose(others, filter, (name) => board.recent(name) > 0 || board.here.has(name), MOST);
+    const others = [...board.people].filter((name) => name !== board.user && (!board.removed.has(name) || board.recent(name) > 0));
+    const people = choose(others, filter, (name) => board.recent(name) > 0 || board.here.has(name), MOST, displayName);
     if (!filter) people.names.sort((a, b) => board.recent(b) - board.recent(a) || board.here.has(b) - board.here.has(a));
 
     this.#list(find('channels'), '#', channels.names);
@@ -122,30 +132,34 @@ export class Sidebar {
     const elsewhere = [...people.names.map((name) => `@${name}`), ...channels.names.map((name) => `#${name}`)]
       .filter((name) => name !== here && board.calls(name)).length;
     count(find('elsewhere'), elsewhere, true);
+    this.pointToUnread();
   }
 
   #list(list, mark, names) {
     arrange(list, names.map((name) => ({ key: mark + name, name })), ({ key, name }) => {
-      const face = element('span', { className: mark === '#' ? 'hash' : 'face', 'aria-hidden': 'true' }, mark === '#' ? '#' : initial(name));
-      face.style.setProperty('--hue', hue(name));
+      const face = mark === '#' ? element('span', { className: 'hash', 'aria-hidden': 'true' }, '#') : avatar(name);
       const link = element('a', { href: address(key) }, face, element('bdi', { title: name }), element('span', { className: 'spoken' }), element('span', { className: 'count' }));
       return element('li', {}, link);
     }, (item, { key }) => {
       const link = item.firstElementChild;
-      const shown = this.board.shown(key).replace(/^#/, '');
+      const shown = this.board.shown(key).slice(key[0] === '#' ? 1 : 0);
       const label = link.querySelector('bdi');
-      if (label.textContent !== shown) label.textContent = shown;
+      if (label.textContent !== shown) {
+        label.textContent = shown;
+        if (key[0] === '@') paintAvatar(link.firstElementChild, key.slice(1));
+      }
       if (key === this.current()) link.setAttribute('aria-current', 'page');
       else link.removeAttribute('aria-current');
       const unread = this.board.unread(key);
       const here = key[0] === '@' && this.board.here.has(key.slice(1));
-      const secret = key[0] === '#' && this.board.secret.has(key.slice(1));
+      const kind = key[0] === '@' ? '' : this.board.secret.has(key.slice(1)) ? 'private' : this.board.announcements.has(key.slice(1)) ? 'announcements' : '';
       link.classList.toggle('here', here);
       const archived = key[0] === '#' && this.board.archived.has(key.slice(1));
       link.classList.toggle('archived', archived);
-      link.querySelector('.spoken').textContent = here ? say('here') : archived ? ` (${say('archived')})` : secret ? ` (${say('private')})` : '';
+      link.querySelector('.spoken').textContent = here ? say('here') : archived ? ` (${say('archived')})` : kind ? ` (${say(kind)})` : '';
       const sign = link.firstElementChild;
-      if (key[0] === '#' && secret !== Boolean(sign.firstElementChild)) sign.replaceChildren(secret ? find('private').firstElementChild.cloneNode(true) : '#');
+      if (kind !== (sign.dataset.kind ?? '')) sign.replaceChildren(kind ? icon(SIGNS[kind]) : '#');
+      sign.dataset.kind = kind;
       link.classList.toggle('unread', unread > 0);
       count(link.lastElementChild, unread, this.board.calls(key));
     });
@@ -160,19 +174,17 @@ function count(badge, number, calls) {
   badge.setAttribute('role', 'img'); // so that the label is read instead of the bare number
 }
 
-/** The page's address of a conversation: #geral, #@bia. encodeURIComponent keeps a channel "@x" apart from the person x. */
-export const address = (name) => `#${name[0] === '@' ? '@' : ''}${encodeURIComponent(name.slice(1))}`;
-
-/** A sentence if that failed. `secret`: only members are to read it. */
-export async function createChannel(name, board, secret = false) {
+/** A sentence if that failed. `secret`: only members are to read it. `announcements`: only owners and moderators are to post. */
+export async function createChannel(name, board, secret = false, announcements = false) {
   const { user } = board;
   try {
     const { existente: exists } = await write('channel', { channel: name, user, conferir: true }); // "Geral" beside "geral" is a mistake
-    if (secret && exists) return say('channelExists');
+    if ((secret || announcements) && exists) return say('channelExists');
     if (secret) {
       await insist(() => write('set', { user, channel: name, setting: 'privado', value: true }));
       board.secret.add(name);
     }
+    if (announcements) await insist(() => write('set', { user, channel: name, setting: 'anuncios', value: true }));
   } catch (error) {
     return error instanceof Refused ? error.message : say('noBoard');
   }

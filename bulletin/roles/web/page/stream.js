@@ -6,7 +6,7 @@
 
 import { tabs as connect } from './storage.js';
 
-const KINDS = ['heads', 'post', 'changed', 'fetch', 'channel', 'settings', 'present', 'alive'];
+const KINDS = ['heads', 'post', 'changed', 'fetch', 'channel', 'settings', 'person', 'board', 'present', 'alive'];
 const SILENCE = 25000; // the board sends `alive` every 10 s
 
 /** Calls receive(kind, data) for each event, and receive('lost') when the connection is gone. */

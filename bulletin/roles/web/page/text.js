@@ -4,7 +4,8 @@ import { wanted } from './sentences.js';
 
 const order = new Intl.Collator(wanted, { numeric: true });
 const characters = Intl.Segmenter && new Intl.Segmenter(); // it takes longer to make than to use; Firefox before 125 has none
-const plain = (name) => name.normalize('NFD').replace(/\p{M}/gu, '').toLowerCase();
+/** A text without case and accents. */
+export const fold = (name) => name.normalize('NFD').replace(/\p{M}/gu, '').toLowerCase();
 
 /** The beginning of a text, without half an emoji at its end. */
 export function beginning(text, length) {
@@ -27,15 +28,15 @@ export function hue(name) {
 }
 
 /** Names in which a word begins with what was typed after an @. */
-export const complete = (names, typed) => names.filter((name) => ` ${plain(name)}`.includes(` ${plain(typed)}`)).sort(order.compare);
+export const complete = (names, typed) => names.filter((name) => ` ${fold(name)}`.includes(` ${fold(typed)}`)).sort(order.compare);
 
 /**
  * The names to list: those that contain `filter`, in alphabetical order of what is shown(name) of them. If there are more than `most`, then those in
  * `important` come first, and `left` tells how many are missing.
  */
 export function choose(names, filter, important, most, shown = (name) => name) {
-  const part = plain(filter);
-  let found = part ? names.filter((name) => plain(`${name} ${shown(name)}`).includes(part)) : [...names];
+  const part = fold(filter);
+  let found = part ? names.filter((name) => fold(`${name} ${shown(name)}`).includes(part)) : [...names];
   const left = Math.max(0, found.length - most);
   if (left) found = [...found.filter(important), ...found.filter((name) => !important(name))].slice(0, most);
   return { names: found.sort((a, b) => order.compare(shown(a), shown(b))), left };

@@ -2,16 +2,18 @@
 
 import { Refused, insist, read } from './ask.js';
 import { find } from './dom.js';
+import { Pins } from './pins/pins.js';
 import { Settings } from './settings.js';
 import { say } from './sentences.js';
 
 export class Topic {
-  /** changed() is called when it is known who looks after the channel. */
-  constructor(board, account, changed) {
+  /** changed() is called when it is known who looks after the channel. look(post) shows a post. */
+  constructor(board, account, changed, look) {
     Object.assign(this, { user: board.user, account, changed });
     this.channel = '';
     this.settings = {};
     this.asked = this.shown = 0;
+    this.pins = new Pins(board.user, find('pinned'), { open: look, changed: () => this.load() });
     this.dialog = new Settings(this, board);
   }
 
@@ -54,13 +56,18 @@ export class Topic {
     return this.owns || this.#role === 'moderador';
   }
 
+  /** Whether this is an announcement channel in which this person can only read and react. */
+  get onlyReads() {
+    return Boolean(this.settings.anuncios) && !this.moderates;
+  }
+
   get hasOwner() {
     return Object.values(this.settings.papel ?? {}).includes('dono');
   }
 
   /** Whether this person may say what the channel is about. */
   get describes() {
-    return this.moderates || !(this.settings.privado || this.settings.arquivado || this.hasOwner);
+    return this.moderates || !(this.settings.privado || this.settings.arquivado || this.settings.anuncios || this.hasOwner);
   }
 
   show() {
@@ -70,6 +77,7 @@ export class Topic {
     find('topic').hidden = !find('topic').textContent;
     find('topic').classList.toggle('missing', !topic);
     find('settings-open').hidden = !roles;
+    this.pins.follow(this.channel, this.settings);
     this.dialog.show();
     this.changed();
   }

@@ -22,9 +22,24 @@ interface Post {
   recebido: number;
   editada?: number;
   deleted?: boolean;
+  bot?: boolean;
   responde?: number;
   arquivos?: Attachment[];
   reacoes?: Record<string, string[]>;
+}
+
+/** A channel's settings, and what the caller may do there. Empty until they are loaded. */
+interface ChannelSettings {
+  topico?: string;
+  privado?: boolean;
+  arquivado?: boolean;
+  anuncios?: boolean;
+  guardar_dias?: number;
+  guardar_posts?: number;
+  fixados?: number[];
+  pode_publicar?: boolean;
+  pode_fixar?: boolean;
+  pode_ganchos?: boolean;
 }
 
 /** A page of a history or of search results. */

@@ -1,6 +1,7 @@
 // @ts-check
 // A user's avatar: initials on a colour.
 
+import { say } from '../sentences.js';
 import { hue } from '../text.js';
 import { displayName } from './directory.js';
 import { initials } from './initials.js';
@@ -23,3 +24,9 @@ export function avatar(user) {
   paintAvatar(face, user);
   return face;
 }
+
+/**
+ * Returns the tag that follows a webhook's name, or nothing for a person.
+ * @param {Post | undefined} post
+ */
+export const botTag = (post) => (post?.bot ? [Object.assign(document.createElement('span'), { className: 'bot', textContent: say('bot') })] : []);

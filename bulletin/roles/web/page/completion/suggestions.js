@@ -1,0 +1,79 @@
+// @ts-check
+// What the composer offers for the word before the cursor: people after @, channels after #, and emoji after a colon.
+
+import { displayName, namesOf } from '../names/directory.js';
+import { complete, fold } from '../text.js';
+import { EMOJI } from './emoji.js';
+
+const MOST = 6;
+
+/**
+ * @typedef {object} Suggestion
+ * @property {string} text What replaces the typed word.
+ * @property {string} label
+ * @property {string} [user] Whose avatar is shown.
+ * @property {string} [sign] What is shown in place of an avatar.
+ * @property {string} [detail]
+ */
+
+/** @typedef {{people: () => string[], channels: () => string[]}} Sources `channels` are titles, or names where there is none. */
+
+/**
+ * Whether the end of a text is inside a code block or inline code, where short codes are meant literally.
+ * @param {string} text
+ */
+function endsInCode(text) {
+  const sections = text.split('```');
+  const line = sections[sections.length - 1].split('\n').pop() ?? '';
+  return sections.length % 2 === 0 || line.split('`').length % 2 === 0;
+}
+
+/** @type {Record<string, (typed: string, sources: Sources) => Suggestion[]>} */
+const SUGGESTERS = {
+  '@': (typed, { people }) => {
+    const users = new Map(people().flatMap((user) => namesOf(user).map((name) => [name, user])));
+    const found = new Set(complete([...users.keys()], typed).map((/** @type {string} */ name) => users.get(name)));
+    return [...found].map((user) => {
+      const label = displayName(user);
+      return { text: `@${label}`, label, user, detail: label === user ? '' : user };
+    });
+  },
+  '#': (typed, { channels }) => complete(channels(), typed).map((/** @type {string} */ label) => ({ text: `#${label}`, label, sign: '#' })),
+  ':': (typed) => {
+    const wanted = fold(typed);
+    const codes = [...EMOJI.keys()];
+    const ranked = [
+      ...codes.filter((code) => code === wanted),
+      ...codes.filter((code) => code.startsWith(wanted)),
+      ...codes.filter((code) => code.includes(`_${wanted}`)),
+    ];
+    const all = ranked.map((code) => ({ text: EMOJI.get(code) ?? '', label: `:${code}:`, sign: EMOJI.get(code) }));
+    return all.filter(({ text }, index) => all.findIndex((other) => other.text === text) === index);
+  },
+};
+
+// A colon needs two characters after it, so that :D and :p stay what they are.
+const TYPED = /(?:^|[^\p{L}\p{N}])(@[^\s@]{1,64})$|(?:^|[\s(])(#[^\s#]{1,64}|:[\p{L}\d_+-]{2,40})$/u;
+
+/**
+ * Returns the word that is being typed, with its sign, and what may replace it.
+ * @param {string} before The text before the cursor.
+ * @param {Sources} sources
+ * @returns {{typed: string, suggestions: Suggestion[]}}
+ */
+export function suggest(before, sources) {
+  const [, mention, other] = before.slice(-100).match(TYPED) ?? [];
+  const typed = mention ?? other;
+  if (!typed || (other && endsInCode(before))) return { typed: '', suggestions: [] };
+  return { typed, suggestions: SUGGESTERS[typed[0]](typed.slice(1), sources).slice(0, MOST) };
+}
+
+/**
+ * Returns the short code that was just closed, such as `:tada:`, and its emoji; or null.
+ * @param {string} before The text before the cursor.
+ */
+export function closedShortCode(before) {
+  const [, typed = '', code = ''] = before.slice(-100).match(/(?:^|[^\p{L}\p{N}:])(:([\p{L}\d_+-]{1,40}):)$/u) ?? [];
+  const emoji = EMOJI.get(fold(code));
+  return emoji && !endsInCode(before) ? { typed, emoji } : null;
+}

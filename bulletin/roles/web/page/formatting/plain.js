@@ -1,0 +1,27 @@
+// @ts-check
+// A post as plain text, for quotes, pins and search results.
+
+import { inWords } from '../files.js';
+import { blocks, parts } from '../markup.js';
+import { beginning } from '../text.js';
+
+/**
+ * Returns a text without its formatting marks.
+ * @param {string} text
+ */
+export function withoutMarks(text) {
+  const lines = blocks(text).map((/** @type {{kind: string, text: string, mark?: string}} */ block) => {
+    const words = parts(block, '').map((/** @type {{text: string}} */ part) => part.text).join('');
+    return (block.mark?.replace(/^- +/, '• ') ?? '') + words;
+  });
+  return lines.join('\n');
+}
+
+/**
+ * Returns the beginning of a post on one line, without formatting marks.
+ * @param {Post} post
+ * @param {number} length
+ */
+export function excerpt(post, length) {
+  return beginning(withoutMarks(inWords(post)).replace(/\s+/g, ' ').trim(), length);
+}

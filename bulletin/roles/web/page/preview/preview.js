@@ -1,0 +1,59 @@
+// @ts-check
+// A post in short, as a button that leads to it: for search results and pins.
+
+import { FILE, element, icon } from '../dom.js';
+import { path } from '../files.js';
+import { withoutMarks } from '../formatting/plain.js';
+import { captionOf } from '../media/caption.js';
+import { avatar, botTag } from '../names/avatar.js';
+import { displayName } from '../names/directory.js';
+import { kindOf } from '../pictures.js';
+import { wanted } from '../sentences.js';
+import { beginning } from '../text.js';
+import { fromFirstHit, highlighted } from './highlight.js';
+
+const LENGTH = 400; // characters
+const moment = new Intl.DateTimeFormat(wanted, { dateStyle: 'medium', timeStyle: 'short' });
+
+/**
+ * A small picture of an attachment, or a file symbol.
+ * @param {Attachment} file
+ * @param {string} me
+ */
+export function thumbnail(file, me) {
+  const symbol = element('span', { className: 'thumbnail' }, icon(FILE));
+  if (kindOf(file) !== 'picture') return symbol;
+  const image = element('img', { className: 'thumbnail', alt: '', loading: 'lazy', decoding: 'async', src: `${path(file)}?user=${encodeURIComponent(me)}` });
+  image.onerror = () => image.replaceWith(symbol);
+  return image;
+}
+
+/**
+ * @param {Post} post
+ * @param {object} options
+ * @param {string} options.me
+ * @param {() => void} options.open
+ * @param {string} [options.place] The conversation, if the list has several.
+ * @param {string[]} [options.terms] The words to highlight.
+ */
+export function preview(post, { me, open, place, terms = [] }) {
+  /** @param {string} text */
+  const marked = (text) => highlighted(text, terms).map((piece) => (piece.hit ? element('mark', {}, piece.text) : piece.text));
+  const author = post.src ?? post.user;
+  const text = beginning(fromFirstHit(withoutMarks(captionOf(post)).replace(/\s+/g, ' ').trim(), terms), LENGTH);
+  const files = (post.arquivos ?? []).map((file) => element('span', {}, thumbnail(file, me), element('bdi', {}, ...marked(file.nome))));
+  return element('button', { type: 'button', className: 'plain preview', onclick: open },
+    avatar(author),
+    element('span', { className: 'byline' },
+      element('b', {}, element('bdi', {}, displayName(author))), ...botTag(post), ' ',
+      element('span', { className: 'muted' }, ...(place ? [element('bdi', {}, place), ' · '] : []), moment.format(post.recebido * 1000))),
+    ...(text ? [element('span', { className: 'excerpt', dir: 'auto' }, ...marked(text))] : []),
+    ...(files.length ? [element('span', { className: 'attachments' }, ...files)] : []));
+}
+
+/**
+ * Identifies what a preview shows, so that a list can keep those that haven't changed.
+ * @param {Post} post
+ * @param {unknown[]} more
+ */
+export const previewKey = (post, ...more) => JSON.stringify([post.clock, post.editada, displayName(post.src ?? post.user), ...more]);

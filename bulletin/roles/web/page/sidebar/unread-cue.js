@@ -1,0 +1,31 @@
+// @ts-check
+// Points to mentions and private messages that are scrolled out of the sidebar's view.
+
+/**
+ * Returns a function that updates the two buttons, which must be called after the list has changed.
+ * @param {HTMLElement} list
+ * @param {HTMLElement} above
+ * @param {HTMLElement} below
+ */
+export function unreadCue(list, above, below) {
+  /**
+   * @param {HTMLElement} button
+   * @param {Element | undefined} badge
+   */
+  const point = (button, badge) => {
+    button.hidden = !badge;
+    button.onclick = () => {
+      badge?.scrollIntoView({ block: 'center' });
+      badge?.closest('a')?.focus({ preventScroll: true });
+    };
+  };
+  const update = () => {
+    const { top, bottom } = list.getBoundingClientRect();
+    const badges = [...list.querySelectorAll('.calls:not([hidden])')];
+    point(above, badges.filter((badge) => badge.getBoundingClientRect().bottom < top).at(-1));
+    point(below, badges.find((badge) => badge.getBoundingClientRect().top > bottom));
+  };
+  list.addEventListener('scroll', update, { passive: true });
+  new ResizeObserver(update).observe(list);
+  return update;
+}
