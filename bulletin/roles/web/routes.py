@@ -37,6 +37,7 @@ from bulletin.roles.web.events import EventHub, EventStream, Listener
 from bulletin.roles.web.http_channel import StreamingRequest
 from bulletin.roles.web.origins import OriginCheck
 from bulletin.roles.web.qr_codes import draw_qr_code
+from bulletin.roles.web.push import STATIC_HEADERS, handle_push
 from bulletin.roles.web.uploads import Uploads
 from bulletin.roles.web.webhooks import handle_webhook
 
@@ -95,7 +96,8 @@ def static_routes(directory: Path) -> dict[str, Route]:
         if content_type.startswith("text/") or path.suffix in {".js", ".svg"}:
             content_type += "; charset=utf-8"
         etag = f'"{hashlib.sha256(content).hexdigest()[:32]}"'.encode()
-        file = HttpResponse(200, content, content_type, {"Cache-Control": "no-cache"})
+        headers = {"Cache-Control": "no-cache", **STATIC_HEADERS.get(url_path, {})}
+        file = HttpResponse(200, content, content_type, headers)
         routes[url_path] = Route(READ_METHODS, partial(_serve_file, file, etag), public=True)
         if path.suffix == ".html":
             routes[url_path.removesuffix(".html")] = routes[url_path]
@@ -138,6 +140,7 @@ class RootResource(Resource):
             "/remember": Route(WRITE_METHODS, self._store_read_positions),
             "/api/events": Route(("GET",), self._open_event_stream),
             "/api/qr": Route(WRITE_METHODS, partial(draw_qr_code, link)),
+            "/api/push": Route(READ_METHODS + WRITE_METHODS, partial(handle_push, link)),
             "/api/cluster": Route(READ_METHODS + WRITE_METHODS, self._cluster_state),
         }
         for name, row in OPERATIONS_BY_NAME.items():
