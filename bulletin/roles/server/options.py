@@ -18,6 +18,7 @@ from bulletin.runtime.option_types import (
     CLOCK_DRIFT,
     CLOCK_OFFSET,
     DIRECTORY,
+    HOST_PORT,
     NAME,
     Option,
     OptionType,
@@ -28,6 +29,7 @@ from bulletin.runtime.option_types import (
     with_scheme_and_port,
 )
 from bulletin.runtime.options import HTTP, ProgramOptions, listening
+from bulletin.runtime.web_options import ADDRESS, PUSH_ORIGINS
 from bulletin.storage.data_pool import PoolSlot, claim_slot
 from bulletin.transport.endpoints import TCP, is_wildcard, parse_endpoint, parse_host_port
 
@@ -211,6 +213,11 @@ class Options(ProgramOptions):
             "log",
             LOG,
             "store the replicated log in etcd, such as etcd://HOST:2379; must be the same on all servers",
+        ),
+        attrs.evolve(ADDRESS, doc=f"{ADDRESS.doc}; links to attachments and webhooks begin with it"),
+        PUSH_ORIGINS,
+        Option(
+            "push-relay", HOST_PORT, "HOST:PORT of bulletin-push or another HTTP proxy, for the push services"
         ),
         Option("clock-offset", CLOCK_OFFSET, "for tests: the clock offset, in seconds", "0"),
         Option("clock-drift", CLOCK_DRIFT, "for tests: the clock drift, in microseconds per second", "0"),

@@ -30,6 +30,7 @@ from bulletin.monitoring.health import Health
 from bulletin.monitoring.metrics import RecentMaximum, Sample, gauge
 from bulletin.roles.server.metrics import disk_full_sample, server_samples
 from bulletin.roles.server.options import Options
+from bulletin.roles.server.page_address import PageAddress
 from bulletin.roles.server.sockets import ServerSockets
 from bulletin.runtime import shutdown
 from bulletin.runtime.escape import escape_controls
@@ -89,6 +90,7 @@ class ServerRole(Role):
         self._make_store = make_store or self._make_disk_store
         self._password_pool = ThreadPoolExecutor(2, "passwords")
         self._drained: Deferred[None] | None = None
+        self._page_address = PageAddress(options["address"])
         self._last_tick = 0.0
         self._tick_gap = RecentMaximum()
         self._store: Store | None = None
@@ -277,6 +279,7 @@ class ServerRole(Role):
         self._last_tick = now
         assert self.core is not None
         self.core.tick()
+        self._page_address.tick(self.core)
         if self._drained is not None and self.core.is_drained(self.now()):
             drained, self._drained = self._drained, None
             # The last replies are sent in this reactor turn and the next.
