@@ -53,7 +53,8 @@ async function ask(name, request) {
     throw new Unavailable(1);
   }
   if (response.ok) return answer;
-  if (response.status === 401 && name !== 'login') doubted();
+  const removed = answer.erro === 'usuario_removido' && answer.campo === 'user';
+  if ((response.status === 401 || removed) && name !== 'login') doubted();
   if (('tente_em' in answer && response.status !== 429) || [502, 503, 504].includes(response.status)) throw new Unavailable(answer.tente_em || 1, answer.erro);
   throw new Refused(answer);
 }

@@ -1,6 +1,9 @@
 // What reaches a person who looks elsewhere: the title, notifications, and what a screen reader says.
 
 import { element, find } from './dom.js';
+import { boardName } from './profile/board-name.js';
+import { isPushOn } from './push/subscription.js';
+import { session } from './storage.js';
 import { beginning } from './text.js';
 
 // Browsers allow notifications with HTTPS and on the own machine only.
@@ -27,7 +30,7 @@ export function offerNotifications() {
 }
 
 export function notify(title, body, id, clicked) {
-  if (!possible || Notification.permission !== 'granted') return;
+  if (!possible || Notification.permission !== 'granted' || isPushOn(session.get('name'))) return; // a push shows it
   // Several tabs with the same tag show one notification.
   const notification = create(title, { body: beginning(body, 200), tag: id, icon: 'icon.svg' });
   if (!notification) return;
@@ -41,7 +44,7 @@ export function notify(title, body, id, clicked) {
 /** A number: posts for this person. A dot: other unread posts. */
 export function title(place, calls, unread) {
   const mark = calls ? `(${calls}) ` : unread ? '• ' : '';
-  document.title = `${mark}${place ? `${place} · ` : ''}BulletInBoard`;
+  document.title = `${mark}${place ? `${place} · ` : ''}${boardName()}`;
 }
 
 export function speak(sentence) {

@@ -20,6 +20,8 @@ import { displayName, onNamesChanged } from './names/directory.js';
 import { Outbox } from './outbox.js';
 import { retryFiles } from './pictures.js';
 import { place } from './posts.js';
+import { boardName } from './profile/board-name.js';
+import { PrivacyNotice } from './profile/privacy.js';
 import { question, reason } from './question.js';
 import { splitMention } from './replies/mention.js';
 import { Search, placeOf } from './search.js';
@@ -49,6 +51,7 @@ export class Chat {
     this.absence = new Absence(this.board);
     this.account = new Account(this.board);
     this.topic = new Topic(this.board, this.account, () => this.conversation?.show(), (post) => this.#look(post));
+    this.privacy = new PrivacyNotice(this.account);
     this.search = new Search(this.board, () => this.conversation?.name, (post) => this.#look(post));
     this.fetching = Promise.resolve();
     this.conversation = null;
@@ -149,13 +152,13 @@ export class Chat {
       this.#numbers({ [data.channel]: data.seq });
       if (!this.conversation) this.route();
     }
-    else if (kind === 'settings') this.refresher.lists();
+    else if (kind === 'settings' || kind === 'board') this.refresher.lists();
     else if (kind === 'person') this.#person(data.user);
     if (kind !== 'alive') this.show();
   }
 
   async #person(name) {
-    if (name === this.user) this.refresher.lists();
+    if (name === this.user || this.account.administers || this.conversation?.name === `@${name}`) this.refresher.lists();
     await this.absence.person(name).catch(ignoreRefusal);
     this.show();
   }
@@ -505,9 +508,9 @@ export class Chat {
     this.problem = '';
     for (const id of ['scroller', 'composer']) find(id).hidden = !there;
     find('nothing').hidden = there || !board.ready;
-    find('title').textContent = 'BulletInBoard';
+    find('title').textContent = boardName();
     find('chain').hidden = !(there && chain);
-    if (!same) this.topic.open(there ? name : '');
+    if (!same) for (const part of [this.topic, this.privacy]) part.open(there ? name : '');
     if (there) {
       local.set(last, name);
       this.conversation = new Conversation(name, {

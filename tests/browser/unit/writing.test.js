@@ -1,0 +1,62 @@
+import assert from 'node:assert/strict';
+import test from 'node:test';
+
+import './navigator.js';
+import { closedShortCode, suggest } from '../../../bulletin/roles/web/page/completion/suggestions.js';
+import { excerpt } from '../../../bulletin/roles/web/page/formatting/plain.js';
+import { setDisplayNames } from '../../../bulletin/roles/web/page/names/directory.js';
+import { initials } from '../../../bulletin/roles/web/page/names/initials.js';
+import { fromFirstHit, highlighted, searchTerms } from '../../../bulletin/roles/web/page/preview/highlight.js';
+import { splitMention, withMention } from '../../../bulletin/roles/web/page/replies/mention.js';
+
+setDisplayNames({ jp: 'João Pedro' });
+const SOURCES = { people: () => ['ana', 'jp'], channels: () => ['geral', 'Turma A'] };
+const offered = (before) => suggest(before, SOURCES).suggestions.map(({ text }) => text);
+
+test('a person is found by either name, and mentioned by the display name', () => {
+  for (const typed of ['@jp', 'oi @joao', '(@Ped']) assert.deepEqual(offered(typed), ['@João Pedro']);
+  assert.deepEqual(offered('mail@ana'), []);
+});
+
+test('channels and emoji are completed', () => {
+  assert.deepEqual(offered('see #tur'), ['#Turma A']);
+  assert.deepEqual(offered('done :tad'), ['🎉']);
+  assert.deepEqual(offered(':thumbs'), ['👍', '👎']);
+  assert.deepEqual(closedShortCode('done :tada:'), { typed: ':tada:', emoji: '🎉' });
+});
+
+test('times, smileys, unknown codes and code are not taken for emoji', () => {
+  for (const text of ['at 10:100', 'nice :D', 'note:ta', '`a :ta', '```\n:ta']) assert.deepEqual(offered(text), [], text);
+  for (const text of ['1:100:', 'a::x:', ':our_logo:', ':constructor:', '`:tada:', '```\n:tada:']) assert.equal(closedShortCode(text), null, text);
+});
+
+test('a reply mentions the author once, and that mention can be hidden again', () => {
+  const post = { type: 'channel', user: 'jp' };
+  assert.equal(withMention('> sim', post, 'ana'), '@jp > sim');
+  assert.deepEqual(splitMention('@jp > sim', 'jp'), ['@jp ', '> sim']);
+  assert.equal(withMention('@João Pedro sim', post, 'ana'), '@João Pedro sim');
+  assert.equal(withMention('sim', post, 'jp'), 'sim');
+  assert.equal(withMention('sim', { type: 'user', user: 'jp' }, 'ana'), 'sim');
+  assert.deepEqual(splitMention('@jpx sim', 'jp'), ['', '@jpx sim']);
+});
+
+test('an excerpt has no formatting marks', () => {
+  const message = '*Prova* _amanhã_\n> cap. `3`\n- [lista](https://a.example/b)\n```py\nx = 2*3*4\n```';
+  assert.equal(excerpt({ message }, 100), 'Prova amanhã cap. 3 • lista x = 2*3*4');
+});
+
+test('avatars have two initials where two fit', () => {
+  const expected = { 'Ana da Silva': 'AS', ana: 'An', 'joão.pedro': 'JP', '(Érica)': 'Ér', x: 'X', 山田太郎: '山', '👩‍🔬 lab': '👩‍🔬', '???': '?' };
+  for (const [name, letters] of Object.entries(expected)) assert.equal(initials(name), letters);
+});
+
+test('search hits are word prefixes without regard to case and accents, and filters are no hits', () => {
+  const terms = searchTerms('from:"ana maria" LICAO in:geral "de mat"');
+  const pieces = highlighted('Ana: a lição de matemática, em geral, é automática', terms);
+  assert.deepEqual(pieces.filter(({ hit }) => hit).map(({ text }) => text), ['lição', 'de', 'matemática']);
+});
+
+test('a hit far into a long post is brought into view', () => {
+  const shown = fromFirstHit(`${'word '.repeat(500)}needle`, ['needle']);
+  assert.match(shown, /^… (word ){5,15}needle$/);
+});
