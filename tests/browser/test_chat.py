@@ -345,7 +345,7 @@ class WalkthroughTests(BrowserCase):
         ana.send_posts("Posso?")
         ana.find("#notice.problem")
         ana.find("#settings-open").click()
-        self.assertFalse(ana.find("#settings-private").is_enabled())
+        self.assertFalse(ana.find_all("#settings-form")[0].is_displayed())
         self.assertEqual(len(ana.find_all("#members li")), 2)
         self.assertEqual([each for each in ana.find_all("#settings .add") if each.is_displayed()], [])
         ana.find("#settings header button").click()

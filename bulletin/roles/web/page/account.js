@@ -68,6 +68,7 @@ export class Account {
     for (const listener of this.listeners) listener();
     const all = { ...channels, ...settings.canais };
     this.board.secret = new Set(settings.privados);
+    this.board.announcements = new Set(settings.anuncios);
     for (const name of this.board.secret) {
       if (this.proven && Object.hasOwn(settings.canais, name)) continue;
       delete all[name];
