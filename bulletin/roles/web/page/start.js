@@ -1,16 +1,21 @@
 // The start of the page: who is it?
 
+import { offerAdministration } from './admin/menu.js';
 import { Refused, askAs, insist, pause, write } from './ask.js';
 import { offerNotifications } from './attention.js';
 import { isKnown, welcome } from './board.js';
 import { Chat } from './chat.js';
 import { element, find } from './dom.js';
-import { login } from './login.js';
+import { identify } from './entry/entry.js';
+import { dropLink, restartOnLinks } from './entry/links.js';
 import { startMenu } from './menu/menu.js';
+import { showBoardName } from './profile/board-name.js';
+import { startProfile } from './profile/profile.js';
+import { offerPush } from './push/menu.js';
+import { unsubscribe } from './push/subscription.js';
 import { question } from './question.js';
 import { say, translate } from './sentences.js';
 import { forget, local, onChange, session } from './storage.js';
-import { hue, initial } from './text.js';
 
 const NAME = 'name';
 const AGAIN = 'again';
@@ -31,6 +36,7 @@ async function leave(user) {
   history.replaceState(null, '', location.pathname);
   find('chat').hidden = true;
   document.body.append(say('left')); // this is seen for as long as the page's server is away
+  await unsubscribe(user).catch(console.warn); // if that fails, the subscription still ends with the login
   while (!(await fetch(location.pathname).catch(() => null))?.ok) await pause(1);
   location.reload();
 }
@@ -41,13 +47,17 @@ addEventListener('keydown', (event) => {
 }, true);
 
 async function start() {
+  let chat = null;
   translate(document);
+  showBoardName();
+  restartOnLinks((channel) => Boolean(chat?.board.exists(`#${channel}`)));
   offerNotifications();
   setTimeout(() => document.head.append(element('link', { rel: 'manifest', href: 'manifest.json' })), LATER);
 
   // Each tab keeps its name, so that two people can try the board in one browser.
   const known = [session.get(NAME), local.get(NAME)].find((name) => name !== null && isKnown(name));
-  const user = known ?? (await login(session.get(AGAIN) ?? ''));
+  const { user, isChecked } = await identify(known, session.get(AGAIN) ?? '');
+  if (isChecked) dropLink();
   session.remove(AGAIN);
   session.set(NAME, user);
   local.set(NAME, user);
@@ -59,21 +69,22 @@ async function start() {
     checking = true;
     try {
       await insist(() => write('login', { user }));
+      dropLink();
     } catch (error) {
       if (!(error instanceof Refused)) throw error;
-      startAgain(user); // the name has a password now, or it is taken on a new board
+      startAgain(user); // the name has a password now, was removed, or is taken on a new board
     }
     checking = false;
   };
   askAs(user, check);
 
-  const [face, name] = find('me').children;
-  name.textContent = user;
-  face.textContent = initial(user);
-  face.style.setProperty('--hue', hue(user));
   startMenu();
   find('chat').hidden = false;
-  const chat = new Chat(user);
+  chat = new Chat(user);
+  const refresh = () => chat.refresher.lists();
+  startProfile(user, refresh);
+  offerAdministration(chat.account, refresh);
+  offerPush(user, chat.account);
 
   const button = find('leave');
   button.onclick = async () => {
@@ -92,7 +103,7 @@ async function start() {
   addEventListener('beforeunload', (event) => {
     if (local.risks('waiting/') || session.risks('draft/')) event.preventDefault();
   });
-  if (known) await check(); // the board may be a new one
+  if (!isChecked) await check(); // the board may be a new one
 }
 
 start();

@@ -1,8 +1,8 @@
 // @ts-check
 // Finds out who uses the page: by a setup or reset link, from an earlier visit, or by the login form.
 
+import { address } from '../links/address.js';
 import { login } from '../login.js';
-import { address } from '../sidebar.js';
 import { checkLink, dropLink, namesChannel, takeLink } from './links.js';
 
 /** @param {import('./links.js').Link} link */

@@ -4,11 +4,11 @@
 import { device, endLogins, requireCookies } from '../account.js';
 import { Refused, insist, random, read, write } from '../ask.js';
 import { element, find } from '../dom.js';
+import { address } from '../links/address.js';
 import { hasPassword, objection } from '../passwords.js';
 import { boardName, showBoardName } from '../profile/board-name.js';
 import { reason } from '../question.js';
 import { say as sayCommon } from '../sentences.js';
-import { address } from '../sidebar.js';
 import { boardNameField, labelled, newPasswordField, policyChoice } from './fields.js';
 import { dropLink } from './links.js';
 import { say } from './sentences.js';

@@ -1,0 +1,24 @@
+import assert from 'node:assert/strict';
+import test from 'node:test';
+
+globalThis.navigator ??= { language: 'en' }; // Node.js has it from version 21
+const { describeEntry } = await import('../../../bulletin/roles/web/page/admin/audit.js');
+
+const SHOWN = { user: (name) => `<${name}>`, channel: (name) => `#${name}` };
+const NOW = Date.now() / 1000;
+const describe = (fields) => describeEntry({ timestamp: NOW, user: 'ana', canal: '', qual: '', valor: true, ...fields }, SHOWN);
+
+test('every kind of mute reads differently, and names both people', () => {
+  const sentences = ['', 'geral'].flatMap((canal) => [NOW + 600, NOW + 1e10, null].map((valor) => describe({ ajuste: 'silenciado', canal, qual: 'bia', valor })));
+  assert.equal(new Set(sentences).size, 6);
+  for (const sentence of sentences) assert.match(sentence, /<ana>.*<bia>/);
+  assert.equal(sentences.filter((sentence) => sentence.includes('#geral')).length, 3);
+});
+
+test('an entry of an unknown kind names its setting', () => {
+  for (const ajuste of ['futuro', 'constructor']) assert.match(describe({ ajuste }), new RegExp(`<ana>.*${ajuste}`));
+});
+
+test('a value that looks like a variant or a placeholder is shown as it is', () => {
+  for (const valor of ['off', 'permanent', '{by}', '$&']) assert.ok(describe({ ajuste: 'nome', valor }).includes(`\u2068${valor}\u2069`), valor);
+});
