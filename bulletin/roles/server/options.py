@@ -12,6 +12,7 @@ from twisted.internet.error import VerifyError
 
 from bulletin.core.limits import BALLAST_BYTES, ENTRIES_RETAINED, LOG_RETENTION_SECONDS, MEMBERS_MAX, MIB
 from bulletin.core.store.errors import StoreError
+from bulletin.roles.machine.options import MACHINES
 from bulletin.runtime.errors import UsageError, write_execute_error_message
 from bulletin.runtime.key_options import KEYS
 from bulletin.runtime.option_types import (
@@ -221,6 +222,7 @@ class Options(ProgramOptions):
         ),
         Option("clock-offset", CLOCK_OFFSET, "for tests: the clock offset, in seconds", "0"),
         Option("clock-drift", CLOCK_DRIFT, "for tests: the clock drift, in microseconds per second", "0"),
+        MACHINES,
         KEYS,
         HTTP,
     )
