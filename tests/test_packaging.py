@@ -22,6 +22,7 @@ COMMANDS = {
     "bulletin-admin",
     "bulletin-client",
     "bulletin-proxy",
+    "bulletin-push",
     "bulletin-reference",
     "bulletin-server",
     "bulletin-web",

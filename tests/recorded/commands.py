@@ -68,7 +68,7 @@ twistd bulletin-admin replace
 """
 """Commands with help in two languages. The other ``bulletin`` commands are the same as the twistd ones."""
 
-ROLES = "board", "bot", "broker", "proxy", "reference", "server", "web"
+ROLES = "board", "bot", "broker", "proxy", "push", "reference", "server", "web"
 
 CASES = """
 twistd bulletin-client users
