@@ -1,5 +1,6 @@
 """The options that several roles share for the web page's public address and for Web Push."""
 
+from contextlib import suppress
 from typing import Final
 
 from bulletin.core.limits import SECRET_BYTES_MAX
@@ -11,9 +12,13 @@ from bulletin.transport.endpoints import quote_input
 
 def _parse_address(text: str) -> str:
     """Return a URL in the form in which browsers name it, without a final slash. The default scheme is https."""
-    url = text.strip()
-    parts = split_url(url if "://" in url else f"https://{url}")
-    if parts is None or "?" in url or len(url) > SECRET_BYTES_MAX - len("https://"):
+    scheme, _, rest = text.strip().rpartition("://")
+    host, slash, path = rest.partition("/")
+    with suppress(UnicodeError):  # refused below
+        host = host.encode("idna").decode()
+    url = f"{scheme or 'https'}://{host}{slash}{path}"
+    parts = split_url(url)
+    if parts is None or "?" in url or len(url) > SECRET_BYTES_MAX:
         raise UsageError(f"{quote_input(text)} is not an address such as https://board.example.org")
     origin, path = parts
     return f"{origin}{path.rstrip('/')}"

@@ -86,7 +86,10 @@ class PushHandler(BaseHTTPRequestHandler):
             return 400
         if len(body) > BODY_BYTES_MAX:
             return 413
-        fields = dict(part.strip().split("=") for part in self.headers["authorization"].removeprefix("vapid ").split(","))
+        fields = dict(
+            part.strip().split("=")
+            for part in self.headers["authorization"].removeprefix("vapid ").split(",")
+        )
         signed, _, signature = fields["t"].rpartition(".")
         claims, numbers = json.loads(decode(signed.split(".")[1])), decode(signature)
         der = encode_dss_signature(int.from_bytes(numbers[:32]), int.from_bytes(numbers[32:]))

@@ -1,0 +1,160 @@
+"""Tests of the push sender and the push relay over real sockets, with mock push services on loopback."""
+
+import json
+import shutil
+import socket
+import ssl
+import subprocess
+import time
+from email.utils import formatdate
+from http.client import HTTPSConnection
+from pathlib import Path
+
+from twisted.internet import reactor
+from twisted.internet.defer import Deferred
+from twisted.internet.task import deferLater
+from twisted.internet.threads import deferToThread
+from twisted.trial.unittest import TestCase
+
+from bulletin.core.server.push.gateway import NO_ANSWER, PushRequest
+from bulletin.core.server.push.services import PushServices
+from bulletin.roles import push_relay
+from bulletin.roles.server.push_crypto import generate_key
+from bulletin.roles.server.push_sender import PushSender, deliver
+from bulletin.runtime.web_options import PUSH_ORIGINS
+from tests.deployment import push_probe
+from tests.support.push_service import MockPushService, PushHandler
+
+NOTIFICATION = {"title": "bia", "body": "Olá 👋"}
+
+
+class PushCase(TestCase):
+    timeout = 60
+
+    def start_service(self, **options):
+        service = MockPushService(**options)
+        self.addCleanup(service.close)
+        self.private_key, service.board_key = generate_key()
+        return service
+
+    def request(self, service, device):
+        subscription = device.subscription
+        endpoint = PushServices(PUSH_ORIGINS.parse(service.origin)).resolve(subscription["endpoint"])
+        payload = json.dumps({"notification": NOTIFICATION}).encode()
+        keys = subscription["keys"]
+        return PushRequest(
+            endpoint, keys["p256dh"], keys["auth"], payload, self.private_key, "https://board.test"
+        )
+
+    def make_certificate(self):
+        folder = Path(self.mktemp()).absolute()
+        folder.mkdir()
+        subprocess.run(["sh", "-c", push_probe.MAKE_CERTIFICATE], cwd=folder, check=True, capture_output=True)
+        return folder / "push.pem", folder / "push.key"
+
+
+class HangingUpHandler(PushHandler):
+    """Closes each connection after its response, without announcing that."""
+
+    def do_POST(self):
+        super().do_POST()
+        self.close_connection = True
+        self.connection.shutdown(socket.SHUT_WR)
+        self.server.hung_up = True
+
+
+class SenderTests(PushCase):
+    def setUp(self):
+        self.sender = PushSender(reactor, 2)
+        self.addCleanup(self.sender.close)
+
+    def send(self, service, device):
+        answered = Deferred()
+        self.sender.send(self.request(service, device), answered.callback)
+        return answered
+
+    async def test_device_can_decrypt_what_a_strict_service_accepts(self):
+        service = self.start_service()
+        for device in (service.new_device(), service.new_device()):
+            self.assertEqual((await self.send(service, device)).status, 201)
+            self.assertEqual(device.notifications.get_nowait(), NOTIFICATION)
+
+    async def test_redirect_is_not_followed(self):
+        elsewhere, service = self.start_service(), self.start_service()
+        device = service.new_device()
+        for status in (301, 302, 303, 307, 308):
+            device.answers.append((status, {"Location": f"{elsewhere.origin}/push"}))
+            self.assertEqual((await self.send(service, device)).status, status)
+        self.assertEqual(elsewhere.requests, [])
+
+    async def test_retry_after_is_read_as_seconds_or_as_a_date(self):
+        service = self.start_service()
+        device = service.new_device()
+        for text, seconds in (
+            ("7", 7),
+            (formatdate(time.time() + 600, usegmt=True), 600),
+            ("soon", 0),
+            ("-1", 0),
+        ):
+            device.answers.append((429, {"Retry-After": text}))
+            self.assertApproximates((await self.send(service, device)).retry_after, seconds, seconds / 10)
+
+    async def test_connection_that_the_service_has_closed_is_replaced(self):
+        service = self.start_service(handler=HangingUpHandler)
+        device = service.new_device()
+        await self.send(service, device)
+        while not hasattr(service, "hung_up"):
+            await deferLater(reactor, 0.01)
+        self.assertEqual((await self.send(service, device)).status, 201)
+
+    async def test_untrusted_certificate_gets_no_push(self):
+        service = self.start_service(certificate=self.make_certificate())
+        response = await self.send(service, service.new_device())
+        self.assertEqual((response.status, service.requests), (NO_ANSWER, []))
+        self.assertIn("CERTIFICATE_VERIFY_FAILED", response.detail)
+
+    if not shutil.which("openssl"):
+        test_untrusted_certificate_gets_no_push.skip = "openssl is not installed"
+
+
+class RelayTests(PushCase):
+    skip = None if shutil.which("openssl") else "openssl is not installed"
+
+    def setUp(self):
+        self.certificate = self.make_certificate()
+        self.service = self.start_service(certificate=self.certificate)
+        options = push_relay.Options({})
+        options.parseOptions(["--listen", "127.0.0.1:0", "--push-origins", self.service.origin])
+        self.relay = push_relay.PushRelay(options)
+        self.relay.startService()
+        self.addCleanup(self.stop_relay)
+
+    async def stop_relay(self):
+        while self.relay.connections:
+            await deferLater(reactor, 0.01)
+        await self.relay.stopService()
+
+    def send_through_relay(self, service, device):
+        context = ssl.create_default_context(cafile=self.certificate[0])
+        context.check_hostname = False  # the certificate names no loopback address
+        connection = HTTPSConnection(dict(self.relay.endpoints())["listen"], timeout=30, context=context)
+        connection.set_tunnel("127.0.0.1", service.server_port)
+        return deferToThread(deliver, connection, self.request(service, device)).addBoth(
+            lambda result: connection.close() or result
+        )
+
+    async def test_push_passes_through_to_an_allowed_service(self):
+        device = self.service.new_device()
+        self.assertEqual((await self.send_through_relay(self.service, device)).status, 201)
+        self.assertEqual(device.notifications.get_nowait(), NOTIFICATION)
+
+    async def test_other_destinations_are_refused(self):
+        other = self.start_service(certificate=self.certificate)
+        response = await self.send_through_relay(other, other.new_device())
+        self.assertEqual((response.status, other.requests), (NO_ANSWER, []))
+        self.assertIn("403", response.detail)
+
+    async def test_dead_service_is_reported(self):
+        self.service.close()
+        response = await self.send_through_relay(self.service, self.service.new_device())
+        self.assertIn("502", response.detail)
