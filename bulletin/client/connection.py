@@ -4,12 +4,16 @@ import os
 from collections.abc import Awaitable, Callable, Mapping, Sequence
 from contextlib import suppress
 from functools import partial
+from pathlib import Path
 from typing import TYPE_CHECKING, Any, Final, TypeVar
 
 import attrs
 from twisted.internet.defer import Deferred, DeferredList
 from twisted.internet.task import LoopingCall, deferLater
 
+from bulletin.client.broker_pool import BrokerPool
+from bulletin.client.config import state_folder
+from bulletin.client.known_machines import KnownMachinesFile
 from bulletin.core.client.caller import TICK_SECONDS, Caller, FinishedCall, Unreachable
 from bulletin.core.client.reader import Event, Reader
 from bulletin.core.client.streams import Stream
@@ -23,17 +27,13 @@ from bulletin.core.wire.publications import (
 )
 from bulletin.core.wire.replies import Result
 from bulletin.core.wire.requests import Query, Write, with_invalid_character
-from bulletin.transport.bounds import QueueFull
 from bulletin.transport.curve import encrypted_endpoint
 
 if TYPE_CHECKING:
     from bulletin.runtime.service import Role
-    from bulletin.transport.sockets import Dealer, Subscriber
+    from bulletin.transport.sockets import Subscriber
 
 SESSION_BYTES: Final = 8
-
-BACKLOG_REQUESTS_MAX: Final = 256
-"""Maximum requests queued for a disconnected broker. Any more are dropped, and retried later."""
 
 IDLE_TICK_SECONDS: Final = 1.0
 """The timer's interval while no request is pending and no stream is followed."""
@@ -88,12 +88,14 @@ class ConnectionSettings:
     :param proxies: the endpoints at which the proxies accept subscribers.
     :param timeout: the request timeout, in seconds.
     :param token: the token from a login with a password, or None.
+    :param state: the folder in which to remember the addresses of the board's other machines, or None.
     """
 
     brokers: tuple[str, ...]
     proxies: tuple[str, ...]
     timeout: float
     token: str | None = None
+    state: Path | None = None
 
 
 def connection_settings(options: Mapping[str, Any], timeout: float) -> ConnectionSettings:
@@ -101,7 +103,9 @@ def connection_settings(options: Mapping[str, Any], timeout: float) -> Connectio
     brokers, proxies = options["broker"], options["proxy"]
     if options["board-key"] is not None:
         brokers, proxies = tuple(map(encrypted_endpoint, brokers)), tuple(map(encrypted_endpoint, proxies))
-    return ConnectionSettings(brokers, proxies, timeout, options.get("token"))
+    # Only a user's programs have a state folder. Services learn the machines anew at each start.
+    state = state_folder(getattr(options, "environment", os.environ)) if "user" in options else None
+    return ConnectionSettings(brokers, proxies, timeout, options.get("token"), state)
 
 
 class BoardConnection:
@@ -126,12 +130,18 @@ class BoardConnection:
         """Called with each event of the followed streams; see :class:`~bulletin.core.client.reader.Reader`."""
         self.on_link_change: Callable[[int | None, bool], object] | None = None
         """Called on connect and disconnect, with the broker's index (None for the proxies) and the new state."""
+        self.on_change_notice: Callable[[publications.ChangeNotice], object] | None = None
+        """Called with each change notice, while a stream is followed. Notices may be lost."""
         self.wait: Callable[[Deferred[Any]], Awaitable[Any]] = lambda deferred: deferred
         """The function that makes a Deferred awaitable by the application, e.g. as an asyncio future."""
         self._role = role
         self._on_presence: Callable[[str], object] | None = None
-        self._dealers: list[Dealer] = []
-        self._subscriber: Subscriber | None = None
+        self._pool: BrokerPool | None = None
+        self._topics: dict[bytes, None] = {}
+        self._learned_proxies: tuple[str, ...] = ()
+        self._subscribers: dict[tuple[str, ...], Subscriber] = {}
+        """One socket for the configured proxies and one for each learned proxy, by their endpoints."""
+        self._connected_subscribers: set[tuple[str, ...]] = set()
         self._timer: LoopingCall | None = None
 
     @property
@@ -147,16 +157,9 @@ class BoardConnection:
     ) -> None:
         """Connect to the brokers, and set the callbacks :attr:`on_event` and :attr:`on_link_change`."""
         self.on_event, self.on_link_change = on_event, on_link_change
-        role = self._role
-        for number, endpoint in enumerate(self.settings.brokers):
-            dealer = role.sockets.Dealer(
-                role.transport,
-                connect=(endpoint,),
-                received=partial(self.caller.receive, number),
-                max_backlog=BACKLOG_REQUESTS_MAX,
-                linked=partial(self._on_link_changed, number),
-            )
-            self._dealers.append(role.watch(f"broker {number}", dealer))
+        role, brokers, state = self._role, self.settings.brokers, self.settings.state
+        memory = None if state is None else KnownMachinesFile(state, brokers)
+        self._pool = BrokerPool(role, self.caller, brokers, memory, self._on_link_changed, self._use_proxies)
         self._timer = role.every(IDLE_TICK_SECONDS, self._tick)
 
     def close(self) -> None:
@@ -166,12 +169,12 @@ class BoardConnection:
     @property
     def has_wrong_key(self) -> bool:
         """Whether the handshake with a broker failed because the keys differ or only one side has a key."""
-        return any(dealer.locked_out for dealer in self._dealers)
+        return self._pool is not None and self._pool.has_wrong_key
 
     @property
     def has_sent(self) -> bool:
         """Whether any request has been sent to a connected broker."""
-        return any(dealer.counters.sent for dealer in self._dealers)
+        return self._pool is not None and self._pool.has_sent
 
     async def ask(
         self,
@@ -229,41 +232,69 @@ class BoardConnection:
         :param since: start after the post with this sequence number.
         :param last: without ``since``, start with this many of the latest posts.
         """
-        role = self._role
-        if self._subscriber is None:
-            subscriber = role.sockets.Subscriber(
-                role.transport,
-                connect=self.settings.proxies,
-                received=self._on_publication,
-                linked=partial(self._on_link_changed, None),
-            )
-            self._subscriber = role.watch("publications", subscriber)
-            self._subscriber.subscribe(HEADS_TOPIC)
-            self._subscriber.subscribe(CHANGES_TOPIC)
-        self._subscriber.subscribe(topic_of(stream.name))
+        self._subscribe(HEADS_TOPIC, CHANGES_TOPIC, topic_of(stream.name))
         self.reader.follow(stream, since=since, last=last)
 
     def unfollow(self, stream: Stream) -> None:
-        assert self._subscriber is not None
-        self._subscriber.unsubscribe(topic_of(stream.name))
+        topic = topic_of(stream.name)
+        self._topics.pop(topic, None)
+        for subscriber in self._subscribers.values():
+            subscriber.unsubscribe(topic)
         self.reader.leave(stream)
 
     def subscribe_to_presence(self, seen: Callable[[str], object]) -> None:
         """Call ``seen`` with the user's name for each presence heartbeat. Call `follow` before this."""
-        assert self._subscriber is not None
         self._on_presence = seen
-        self._subscriber.subscribe(PRESENCE_TOPIC)
+        self._subscribe(PRESENCE_TOPIC)
+
+    def _subscribe(self, *topics: bytes) -> None:
+        self._topics |= dict.fromkeys(topics)
+        for subscriber in self._subscribers.values():
+            for topic in topics:
+                subscriber.subscribe(topic)
+        self._use_proxies(self._learned_proxies)
+
+    def _use_proxies(self, learned: tuple[str, ...]) -> None:
+        """Subscribe at the configured proxies and at these others, as soon as there is anything to follow."""
+        role, self._learned_proxies = self._role, learned
+        wanted = [self.settings.proxies, *((endpoint,) for endpoint in learned)] if self._topics else []
+        for endpoints in self._subscribers.keys() - wanted:
+            self._subscribers.pop(endpoints).close()
+            self._on_subscriber_linked(endpoints, up=False)
+        for endpoints in wanted:
+            if endpoints not in self._subscribers:
+                subscriber = role.sockets.Subscriber(
+                    role.transport,
+                    connect=endpoints,
+                    received=self._on_publication,
+                    linked=partial(self._on_subscriber_linked, endpoints),
+                )
+                name = (
+                    "publications" if endpoints == self.settings.proxies else f"publications {endpoints[0]}"
+                )
+                self._subscribers[endpoints] = role.watch(name, subscriber)
+                for topic in self._topics:
+                    subscriber.subscribe(topic)
+
+    def _on_subscriber_linked(self, endpoints: tuple[str, ...], up: bool) -> None:
+        (self._connected_subscribers.add if up else self._connected_subscribers.discard)(endpoints)
+        self._on_link_changed(None, bool(self._connected_subscribers))
 
     def _on_publication(self, topic: bytes, body: bytes) -> None:
         if topic != PRESENCE_TOPIC:
             self.reader.receive(topic, body)
-            return
+            if topic != CHANGES_TOPIC or self.on_change_notice is None:
+                return
         with suppress(Refusal):  # ignore a malformed publication, as the reader does
             publication = publications.read(topic, body)
             if self._on_presence is not None and isinstance(publication, publications.Presence):
                 self._on_presence(publication.user)
+            elif self.on_change_notice is not None and isinstance(publication, publications.ChangeNotice):
+                self.on_change_notice(publication)
 
     def _tick(self) -> None:
+        assert self._pool is not None
+        self._pool.tick()
         self.caller.tick()
         self.reader.tick()
         if self._timer is not None and not self.caller and not self.reader.streams:
@@ -281,15 +312,8 @@ class BoardConnection:
         if self._timer is not None and self._timer.interval == IDLE_TICK_SECONDS:
             self._timer.interval = TICK_SECONDS
             self._timer.reset()
-        try:
-            self._dealers[broker].send(body)
-        except QueueFull:
-            # The dealer counts the dropped request, and the caller retries it.
-            self._role.rate_limited_log.info(
-                "broker full",
-                "A broker is not accepting requests at the moment. They are retried automatically. If "
-                "this persists, check that broker and the network to it.",
-            )
+        assert self._pool is not None, "the connection is not open"
+        self._pool.send(broker, body)
 
 
 def unreachable_message(link: BoardConnection) -> str:

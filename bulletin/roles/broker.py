@@ -10,8 +10,12 @@ from twisted.internet.defer import Deferred
 from bulletin.core.broker import REFUSED_BY_SERVER, Dispatcher, QueueLimits
 from bulletin.core.errors import N_, Code
 from bulletin.core.limits import MIB
+from bulletin.core.wire.machines import MACHINES_REQUEST, MachineList, write_machines
 from bulletin.monitoring.health import Health
 from bulletin.monitoring.metrics import Sample, counter, counters, gauge
+from bulletin.roles.machine.options import MACHINES
+from bulletin.roles.machine.roster import Port, Roster
+from bulletin.roles.machine.roster_file import watch_roster
 from bulletin.runtime.key_options import ENCRYPTED_ONLY, KEYS, ServingOptions
 from bulletin.runtime.option_types import Option, integer
 from bulletin.runtime.options import HTTP, listening
@@ -76,6 +80,7 @@ class Options(ServingOptions):
             "the maximum size of pending requests, in MiB; one client may use a quarter",
             "64",
         ),
+        MACHINES,
         KEYS,
         ENCRYPTED_ONLY,
         HTTP,
@@ -94,6 +99,7 @@ class Broker(Role):
         self._turn_time: Instant | None = None
         """The arrival time shared by all messages of the current reactor turn."""
         self._undelivered = 0
+        self._machines_reply = write_machines(MachineList())
         self._last_warned_counts: dict[str, int] = {}
 
     def open(self) -> None:
@@ -110,6 +116,7 @@ class Broker(Role):
         self._clients: Router = self.watch("clients", clients)
         if options["encrypted"]:
             clients.listen_encrypted(options["encrypted"])
+        watch_roster(self, options["machines"], self._roster_changed)
         self.every(TICK_SECONDS, self._tick)
 
     def drain(self) -> Deferred[None] | None:
@@ -158,7 +165,14 @@ class Broker(Role):
         yield counter("broker_undelivered_total", undelivered, self._undelivered)
         yield counter("broker_crowded_total", "Always 0. Earlier versions limited the number of servers.", 0)
 
+    def _roster_changed(self, roster: Roster) -> None:
+        own, *others = (machine.endpoint(Port.CLIENTS) for machine in (roster.own, *roster.peers))
+        self._machines_reply = write_machines(MachineList(roster.board, own, tuple(sorted((own, *others)))))
+
     def _from_client(self, envelope: tuple[bytes, ...], body: list[bytes]) -> None:
+        if body == [MACHINES_REQUEST]:
+            self._to_client(envelope, self._machines_reply)
+            return
         self._turn_time = self._turn_time or self.now()
         self._dispatcher.receive_from_client(envelope, body, self._turn_time)
 

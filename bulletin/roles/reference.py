@@ -11,6 +11,9 @@ from bulletin.core.reference.coordinator import Coordinator
 from bulletin.core.store.errors import StoreError
 from bulletin.monitoring.health import Health
 from bulletin.monitoring.metrics import Sample, counter, counters, gauge
+from bulletin.roles.machine.options import MACHINES
+from bulletin.roles.machine.roster_file import watch_roster
+from bulletin.roles.reference_relay import ReferenceRelay
 from bulletin.runtime import shutdown
 from bulletin.runtime.escape import escape_controls
 from bulletin.runtime.key_options import KEYS
@@ -50,6 +53,7 @@ class Options(ProgramOptions):
     table: ClassVar = (
         listening("listen", "servers", 5560),
         Option("data", DIRECTORY, "the data directory", "bulletin-reference-data"),
+        MACHINES,
         KEYS,
         HTTP,
     )
@@ -63,6 +67,7 @@ class Reference(Role):
     def __init__(self, options: Mapping[str, Any], **arguments: Any) -> None:
         super().__init__(http=options["http"], keys=options["keys"], **arguments)
         self._listen = options["listen"]
+        self._roster_file = options["machines"]
         self._store = ReferenceStore(options["data"])
         self._event_log = RateLimitedLog(
             _log, lambda: self.now().monotonic, burst=LOG_LINES_PER_MINUTE, period=60.0
@@ -71,10 +76,10 @@ class Reference(Role):
 
     def open(self) -> None:
         try:
-            record = self._store.open()
+            self._record = self._store.open()
         except StoreError as error:
             raise StartError(str(error)) from None
-        self._coordinator = Coordinator(record, LamportClock(), SystemRandom(), self.now())
+        self._reset_coordinator()
         try:
             router = self.sockets.Router(
                 self.transport,
@@ -87,7 +92,13 @@ class Reference(Role):
             self._store.close()
             raise
         self._router = self.watch("requests", router)
+        # A reference on standby forgets the servers and its clock, which would be stale when it takes over.
+        self._relay = ReferenceRelay(self, router.send_to, stand_by=self._reset_coordinator)
+        watch_roster(self, self._roster_file, self._relay.roster_changed)
         self.every(TICK_SECONDS, self._tick)
+
+    def _reset_coordinator(self) -> None:
+        self._coordinator = Coordinator(self._record, LamportClock(), SystemRandom(), self.now())
 
     def close(self) -> None:
         self._router = None
@@ -96,6 +107,8 @@ class Reference(Role):
     def health(self) -> Health:
         if self._router is None:
             return Health(ready=False, reason="The reference service is not running.")
+        if self._relay.active is not None:
+            return Health(ready=True, reason=f"Ready. On standby for {self._relay.active}.")
         status = self._coordinator.status()
         if status.cluster is None or status.waiting is not None:
             return Health(ready=True, reason=f"Ready. {status.waiting or 'There is no cluster yet.'}")
@@ -138,9 +151,11 @@ class Reference(Role):
             )
 
     def _received(self, envelope: tuple[bytes, ...], body: list[bytes]) -> None:
-        self._coordinator.receive(envelope, body, self.now())
+        if not self._relay.forward(envelope, body):
+            self._coordinator.receive(envelope, body, self.now())
 
     def _tick(self) -> None:
+        self._relay.tick()
         self._coordinator.tick(self.now())
         self._flush()
 
@@ -155,6 +170,7 @@ class Reference(Role):
         for message in ready.log_messages:
             self._event_log.info("told", "{what}", what=escape_controls(message))
         if ready.record is not None:
+            self._record = ready.record
             try:
                 self._store.write(ready.record)
             except StoreError as error:

@@ -42,8 +42,17 @@ def create_key_file(file: Path) -> CurveKeys:
     public, secret = zmq.curve_keypair()
     while not _SHELL_SAFE_KEY.fullmatch(public):
         public, secret = zmq.curve_keypair()
-    replace_durably(file, _KEY_FILE_TEMPLATE.format(public=public.decode(), secret=secret.decode()).encode())
-    return CurveKeys(public, secret, file)
+    keys = CurveKeys(public, secret, file)
+    write_key_file(keys)
+    return keys
+
+
+def write_key_file(keys: CurveKeys) -> None:
+    """Write a key pair to its file, which only its owner can read."""
+    assert keys.file is not None
+    assert keys.secret is not None
+    text = _KEY_FILE_TEMPLATE.format(public=keys.public.decode(), secret=keys.secret.decode())
+    replace_durably(keys.file, text.encode())
 
 
 def read_key_file(file: Path) -> CurveKeys:

@@ -13,7 +13,11 @@ from bulletin.core.clocks import LamportClock
 from bulletin.core.errors import N_
 from bulletin.core.wire.reference import HEARTBEAT_TIMEOUT_SECONDS, ClocksReply, MemberRow
 from bulletin.i18n import Language, UserError
+from bulletin.roles.machine.roster import Roster
+from bulletin.roles.machine.roster_file import load_roster
+from bulletin.roles.supervisor.layout import HOST, LAYOUT_FILE
 from bulletin.runtime import key_options
+from bulletin.transport.endpoints import host_of
 
 WRONG_KEYS: Final = N_(
     "{server} and the {role} service at {address} use different keys. Start all services with the same "
@@ -62,12 +66,24 @@ class ClusterView:
     :param local_servers: the states of the servers on this machine, best informed first.
     :param reference: the reference's endpoint.
     :param clocks: the reference's clock report, or None if it does not answer.
+    :param directory: the data directory of ``bulletin-board``, if that runs the servers.
+    :param roster: the board's machines, or None if none was ever added.
     """
 
     local_servers: list[ServerState]
     reference: str
     clocks: ClocksReply | None
     servers: list[ServerRow]
+    directory: Path = Path()
+    roster: Roster | None = None
+
+    def machine_name(self, server: ServerRow) -> str:
+        """Return the address of a server's machine. Without a roster, servers on one host share a machine."""
+        machine = None if self.roster is None else self.roster.machine_of(server.name)
+        if machine is not None:
+            return machine.address
+        host = host_of(server.address) or HOST
+        return HOST if host in {"localhost", "[::1]"} or host.startswith("127.") else host
 
     @property
     def leader(self) -> str | None:
@@ -95,9 +111,14 @@ async def inspect_cluster(admin: Admin) -> ClusterView:
     clocks, members = await ClusterStatus(admin, reference, LamportClock(), wait_for_connection=True).fetch()
     rows = () if members is None else members.members
     servers = [_server_row(entry, local_servers, rows) for entry in state["servers"]]
-    return ClusterView(
-        local_servers, reference, clocks, sorted(servers, key=lambda each: (each.name, not each.votes))
-    )
+    data: Path = admin.options["data"]
+    directory = data.parent if (data.parent / LAYOUT_FILE).exists() and data.name == name else data
+    roster = load_roster(directory)
+    # The leader lists a stopped learner for another minute.
+    retired = frozenset() if roster is None else roster.retired_servers
+    servers = [server for server in servers if server.votes or server.name not in retired]
+    servers.sort(key=lambda server: (server.name, not server.votes))
+    return ClusterView(local_servers, reference, clocks, servers, directory, roster)
 
 
 def _server_row(

@@ -15,12 +15,15 @@ from bulletin.cli.admin.cluster_view import (
 )
 from bulletin.cli.admin.command_runner import Admin, command
 from bulletin.cli.admin.health_check import HealthReport, check_roles
+from bulletin.cli.admin.tolerance import say_tolerance
 from bulletin.cli.parser import EXIT_OK, EXIT_REFUSED
 from bulletin.client.connection import NO_ANSWER_MESSAGE
 from bulletin.core.clocks import RoundResult, SyncState
 from bulletin.core.errors import N_
 from bulletin.core.limits import MIB, UPLOAD_FREE_BYTES_MIN
 from bulletin.core.wire.reference import NO_BROKER
+from bulletin.roles.machine.roster import Machine, Port, Stage
+from bulletin.roles.machine.spreading import FAULT_TOLERANT_VOTERS
 from bulletin.runtime.escape import escape_controls
 from bulletin.runtime.option_types import HostPort, Option, OptionType
 from bulletin.transport.endpoints import parse_host_port
@@ -28,13 +31,17 @@ from bulletin.transport.endpoints import parse_host_port
 LAG_ENTRIES_MAX: Final = 10_000
 """The tolerated replication lag. The alert ``BulletinServerFallsBehind`` uses the same threshold."""
 
-FAULT_TOLERANT_VOTERS: Final = 3
-"""The smallest number of voters with which a board survives the loss of a server."""
-
 CLOCK_ERROR_SECONDS_MAX: Final = 0.5
 """The tolerated clock error. The alert ``BulletinClockUncertain`` uses the same threshold."""
 
-_CODES_BY_SEVERITY: Final = ("wrong_key", "no_leader", "server_silent", "server_not_ready", "no_vote")
+_CODES_BY_SEVERITY: Final = (
+    "wrong_key",
+    "no_leader",
+    "machine_silent",
+    "server_silent",
+    "server_not_ready",
+    "no_vote",
+)
 """The sort order of the doctor's findings, most severe first. Findings with other codes follow these."""
 
 _NO_CONNECTION: Final = {
@@ -86,12 +93,14 @@ async def doctor(admin: Admin, http: tuple[HostPort, ...] | None) -> int:
         show.record(code=finding.code, about=about, description=description)
         show.line(f"- {description}")
     if findings:
+        say_tolerance(admin, cluster)
         return EXIT_REFUSED
     servers = sum(server.answers is not False for server in cluster.servers)
     template = N_("All is well. {leader} is the leader of {servers} servers.")
     if servers == 1:
         template = N_("All is well, but {leader} is the only server. Add more servers for fault tolerance.")
     show.say(template, leader=escape_controls(cluster.leader or ""), servers=servers)
+    say_tolerance(admin, cluster)
     return EXIT_OK
 
 
@@ -117,6 +126,7 @@ def diagnose(cluster: ClusterView, reports: Sequence[HealthReport]) -> list[Find
     """Return all findings, most severe first."""
     findings = [
         *_check_leader(cluster),
+        *_check_machines(cluster),
         *_check_roles(cluster, reports),
         *_check_local_servers(cluster),
         *(finding for server in cluster.servers for finding in _check_server(cluster, server)),
@@ -155,8 +165,37 @@ def _check_leader(cluster: ClusterView) -> Iterator[Finding]:
     yield Finding("no_leader", "board", template, values, ("rescue", "--help"))
 
 
+def _silent_machines(cluster: ClusterView) -> list[Machine]:
+    """Return the other machines of which neither a server nor the broker answers."""
+    if cluster.roster is None:
+        return []
+    alive = {server.name for server in cluster.servers if server.answers}
+    connected = {
+        role["address"] for state in cluster.local_servers for role in state["roles"] if role["connected"]
+    }
+    return [
+        machine
+        for machine in cluster.roster.peers
+        if alive.isdisjoint(machine.server_names) and machine.endpoint(Port.SERVERS) not in connected
+    ]
+
+
+def _check_machines(cluster: ClusterView) -> Iterator[Finding]:
+    template = N_(
+        "The machine {server} does not answer. Run 'bulletin start' there, or check the network. If it is "
+        "permanently lost, add a new machine, and run: {command}"
+    )
+    for machine in _silent_machines(cluster):
+        yield Finding(
+            "machine_silent", machine.address, template, command=("remove-machine", machine.address)
+        )
+
+
 def _check_server(cluster: ClusterView, server: ServerRow) -> Iterator[Finding]:
     name = server.name
+    machine = None if cluster.roster is None else cluster.roster.machine_of(name)
+    if machine in _silent_machines(cluster):
+        return
     if server.problem is not None:
         yield Finding("server_not_ready", name, N_("{server}: {problem}"), {"problem": server.problem})
     elif server.answers is False:
@@ -167,6 +206,7 @@ def _check_server(cluster: ClusterView, server: ServerRow) -> Iterator[Finding]:
     if (
         server.answers
         and not server.votes
+        and (machine is None or machine.stage is Stage.SETTLED)  # a joining machine promotes its own server
         and 0 < sum(each.votes for each in cluster.servers) < FAULT_TOLERANT_VOTERS
     ):
         template = N_(
@@ -231,6 +271,9 @@ def _check_roles(cluster: ClusterView, reports: Iterable[HealthReport]) -> Itera
 
 def _check_local_servers(cluster: ClusterView) -> Iterator[Finding]:
     known = {server.name for server in cluster.servers}
+    reported = {
+        each.endpoint(port) for each in _silent_machines(cluster) for port in (Port.SERVERS, Port.PUBLISHERS)
+    }
     for state in cluster.local_servers:
         name = state["name"]
         if name not in known and not state["ready"]:
@@ -238,7 +281,7 @@ def _check_local_servers(cluster: ClusterView) -> Iterator[Finding]:
         for role in state["roles"]:
             if role["wrong_key"]:
                 yield Finding("wrong_key", name, WRONG_KEYS, role)
-            if role["role"] in _NO_CONNECTION and not role["connected"]:
+            if role["role"] in _NO_CONNECTION and not role["connected"] and role["address"] not in reported:
                 values = {"server": name, "address": role["address"]}
                 yield Finding("role_silent", role["role"], _NO_CONNECTION[role["role"]], values)
 

@@ -1,10 +1,12 @@
 """The ``keys`` command, which creates a board's encryption keys and prints the public one."""
 
-from bulletin.cli.admin.backup import parse_path
+from pathlib import Path
+
 from bulletin.cli.admin.command_runner import Admin, command
 from bulletin.cli.parser import Argument
 from bulletin.core.errors import N_
 from bulletin.i18n import UserError
+from bulletin.roles.machine.roster_file import give_to_owner
 from bulletin.roles.supervisor.layout import KEYS_FILE
 from bulletin.runtime import key_options as board_keys
 
@@ -21,11 +23,12 @@ from bulletin.runtime import key_options as board_keys
 )
 async def keys(admin: Admin, file: str | None) -> None:
     show, data = admin.show, admin.options["data"]
-    path = data / KEYS_FILE if file is None else parse_path(file)
+    path = data / KEYS_FILE if file is None else _expand(file)
     try:
-        if file is None:
-            data.mkdir(mode=0o700, parents=True, exist_ok=True)
+        path.parent.mkdir(mode=0o700, parents=True, exist_ok=True)
         key_pair = board_keys.read_key_file(path) if path.exists() else board_keys.create_key_file(path)
+        if file is None:
+            give_to_owner(path)
     except OSError as error:
         raise UserError(N_("Cannot write {file}: {why}"), file=path, why=error.strerror) from None
     template = N_("The keys are in {file}. Keep this file secret. bulletin-board uses it at its next start.")
@@ -37,3 +40,12 @@ async def keys(admin: Admin, file: str | None) -> None:
     show.say(template, file=path)
     show.say(N_("Clients need the public key: --board-key {key}"), key=key_pair.public.decode())
     show.record(file=str(path), public_key=key_pair.public.decode())
+
+
+def _expand(text: str) -> Path:
+    try:
+        if text:
+            return Path(text).expanduser().absolute()
+    except RuntimeError:  # "~unknown_user"
+        pass
+    raise UserError(N_("{file} is not a valid file name."), file=text or "''")

@@ -18,10 +18,12 @@ from bulletin.cli.admin.cluster_view import (
 )
 from bulletin.cli.admin.command_runner import Admin, UnavailableError, command
 from bulletin.cli.admin.control_client import set_vote
+from bulletin.cli.admin.tolerance import say_tolerance
 from bulletin.cli.parser import Argument
 from bulletin.core.errors import N_
 from bulletin.core.server.membership import VoterChangeOutcome
 from bulletin.i18n import UserError
+from bulletin.roles.machine.roster_file import update_roster
 from bulletin.transport.endpoints import TCP
 
 
@@ -64,6 +66,7 @@ async def servers(admin: Admin) -> None:
         if server.problem is not None:
             problem = translate_problem(server.problem, admin.show.language)
             admin.print_item(N_("{server}: {problem}"), server=server.name, problem=problem)
+    say_tolerance(admin, cluster)
     if cluster.clocks is None:
         admin.show.notice(NO_REFERENCE, address=cluster.reference)
 
@@ -106,7 +109,10 @@ _SERVER: Final = Argument(N_("SERVER"), "server")
     _SERVER,
 )
 async def add(admin: Admin, server: str) -> None:
-    await _change_vote(admin, _servers_named(await inspect_cluster(admin), server)[0], votes=True)
+    cluster = await inspect_cluster(admin)
+    learner = _servers_named(cluster, server)[0]
+    await change_vote(admin, learner, votes=True)
+    _pin(cluster, learner.name)
     await _print_voters(admin)
 
 
@@ -125,7 +131,8 @@ async def remove(admin: Admin, server: str) -> None:
     if [each for each in cluster.servers if each.votes] == [leaving]:
         template = N_("{server} is the only voter. Add another voter first.")
         raise UserError(template, server=leaving.name)
-    await _change_vote(admin, leaving, votes=False)
+    await change_vote(admin, leaving, votes=False)
+    _pin(cluster, leaving.name)
     await _print_voters(admin)
 
 
@@ -173,9 +180,17 @@ async def replace(admin: Admin, old: str, new: str | None) -> None:
         )
         command_ = admin.command("remove", leaving.name)
         raise UserError(template, new=candidates[0].name, old=leaving.name, command=command_)
-    await _change_vote(admin, candidates[0], votes=True)
-    await _change_vote(admin, leaving, votes=False)
+    await change_vote(admin, candidates[0], votes=True)
+    await change_vote(admin, leaving, votes=False)
+    if candidates[0].name != leaving.name:  # replacing a lost disk moves no vote
+        _pin(cluster, candidates[0].name, leaving.name)
     await _print_voters(admin)
+
+
+def _pin(cluster: ClusterView, *servers: str) -> None:
+    """Record that an administrator has set these servers' votes, so that no joining machine changes them."""
+    if cluster.roster is not None:
+        update_roster(cluster.directory, lambda roster: roster.with_pinned(servers))
 
 
 def _servers_named(cluster: ClusterView, name: str) -> list[ServerRow]:
@@ -195,7 +210,7 @@ def _servers_named(cluster: ClusterView, name: str) -> list[ServerRow]:
     return sorted(exact or named, key=lambda server: (server.votes, server.silent or 0.0))
 
 
-async def _change_vote(admin: Admin, server: ServerRow, *, votes: bool) -> None:
+async def change_vote(admin: Admin, server: ServerRow, *, votes: bool) -> None:
     """Promote or demote a server, and wait until the change is complete.
 
     :raises UserError: the leader refuses the change.

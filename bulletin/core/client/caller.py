@@ -59,7 +59,7 @@ class _Call:
     """A request in flight.
 
     :param deadline: when the request times out, in monotonic seconds.
-    :param broker: the broker for the next attempt.
+    :param broker: the broker of the latest attempt.
     :param due: when the next attempt is due, in monotonic seconds.
     :param unanswered: the number of attempts without a reply.
     :param in_doubt: whether a reply said that the outcome is unknown.
@@ -86,7 +86,7 @@ class Caller:
 
     :param session: 1 to 32 hexadecimal digits that are unique to this client; the prefix of each request's
         id.
-    :param brokers: the number of brokers.
+    :param brokers: the initial number of brokers, which are numbered from 0.
     :param timeout: the seconds after which a request is given up.
     :param now: returns the current time.
     :param send: sends a body to the broker with the given index. It may drop the body, which is then resent.
@@ -108,11 +108,12 @@ class Caller:
         """The total number of retries."""
         self.closed = False
         self._session = session
-        self._brokers = brokers
+        self._brokers = tuple(range(brokers))
         self._timeout = timeout
         self._now = now
         self._send = send
-        self._broker = 0
+        self.broker = 0
+        """The broker that gets new requests."""
         self._number = 0
         self._calls: dict[str, _Call] = {}
 
@@ -123,6 +124,17 @@ class Caller:
         """Drop all pending requests without calling their callbacks, and send no more."""
         self.closed = True
         self._calls.clear()
+
+    def use_brokers(self, brokers: tuple[int, ...]) -> None:
+        """Change the brokers to use. Requests that wait for any other broker are resent at the next tick."""
+        if brokers == self._brokers:
+            return
+        self._brokers = brokers
+        if self.broker not in brokers:
+            self.broker = brokers[0]
+        for call in self._calls.values():
+            if call.broker not in brokers:
+                call.due = 0.0
 
     def next_id(self) -> str:
         """Allocate a request id. A caller can save it, so that a later process can retry the request."""
@@ -159,7 +171,7 @@ class Caller:
             callback(FinishedCall(validated))
             return
         call = self._calls[id_] = _Call(
-            id_, request, body, callback, now.monotonic + self._timeout, self._broker
+            id_, request, body, callback, now.monotonic + self._timeout, self.broker
         )
         self._attempt(call, now)
 
@@ -183,12 +195,12 @@ class Caller:
         elif outcome.retry_after is not None:
             call.in_doubt |= not outcome.definite
             if call.unanswered:  # duplicated replies must not multiply the attempts
-                self._broker = broker
+                self._prefer(broker)
                 call.unanswered -= 1
                 call.refused = FinishedCall(outcome, reply.message)
                 self._retry(call, outcome.retry_after)
             return
-        self._broker = broker
+        self._prefer(broker)
         self._finish(call, FinishedCall(outcome, reply.message))
 
     def tick(self) -> None:
@@ -200,7 +212,7 @@ class Caller:
             elif call.due <= now.monotonic:
                 if call.unanswered:
                     # The previous broker is silent, so new requests should avoid it too.
-                    self._broker = call.broker
+                    self.broker = self._broker_after(call.broker)
                 self._attempt(call, now)
 
     def _check_id(self, id_: str) -> Refusal | None:
@@ -216,21 +228,30 @@ class Caller:
             return Refusal(Code.ID_REUSED)
         return None
 
+    def _prefer(self, broker: int) -> None:
+        if broker in self._brokers:
+            self.broker = broker
+
+    def _broker_after(self, broker: int) -> int:
+        brokers = self._brokers
+        return brokers[(brokers.index(broker) + 1) % len(brokers)] if broker in brokers else self.broker
+
     def _attempt(self, call: _Call, now: Instant) -> None:
         """Send a request to the next broker."""
-        rounds = min(call.attempts // self._brokers, 5)
+        rounds = min(call.attempts // len(self._brokers), 5)
         call.due = now.monotonic + RESEND_TIMEOUT_SECONDS * RESEND_BACKOFF_FACTOR**rounds
-        self.resent += call.attempts > 0
+        if call.attempts:
+            self.resent += 1
+            call.broker = self._broker_after(call.broker)
         call.attempts += 1
         call.unanswered += 1
-        broker, call.broker = call.broker, (call.broker + 1) % self._brokers
-        self._send(broker, call.body)
+        self._send(call.broker, call.body)
 
     def _retry(self, call: _Call, pause: float) -> None:
         """Retry at the next broker immediately, or after a pause once all brokers have refused."""
         now = self._now()
         call.refusals += 1
-        if call.refusals < self._brokers:
+        if call.refusals < len(self._brokers):
             self._attempt(call, now)
             return
         call.refusals = 0

@@ -42,6 +42,12 @@ class Brokers:
         self.term = 0
         """The current term if this server is the leader, and 0 otherwise."""
 
+    def add(self) -> int:
+        """Add a broker, and return its number."""
+        self._heard_at.append(float("-inf"))
+        self._replies.append([])
+        return len(self._replies) - 1
+
     def connected_count(self, now: Instant) -> int:
         """Return the number of brokers that have sent a heartbeat recently."""
         return sum(now.monotonic - heard < HEARTBEAT_TIMEOUT_SECONDS for heard in self._heard_at)

@@ -105,7 +105,8 @@ class Admitted:
     """Everything that a new machine needs: its copy of the roster, the shared options and the secret key."""
 
     roster: Annotated[
-        Roster, Field("roster", lambda raw, field: Roster.decode(of_type(bytes, raw, field)), pack=Roster.encode)
+        Roster,
+        Field("roster", lambda raw, field: Roster.decode(of_type(bytes, raw, field)), pack=Roster.encode),
     ]
     options: Annotated[dict[str, Any], Field("options", lambda raw, field: of_type(dict, raw, field))]
     secret_key: Annotated[bytes, Field("secret_key", Octets(40, 40))] = attrs.field(repr=False)
@@ -124,6 +125,8 @@ class Rejection(StrEnum):
 
 @attrs.frozen
 class Rejected:
+    """The reply to a machine that may not join."""
+
     reason: Annotated[Rejection, Field("reason", OneOf(Rejection))]
 
 

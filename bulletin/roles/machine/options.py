@@ -1,10 +1,39 @@
-"""The agent's options, and the option with which other roles find the roster."""
+"""The agent's options, and the options of other programs that concern machines."""
 
 from typing import ClassVar, Final
 
+from bulletin.core.errors import N_
+from bulletin.roles.machine.roster import BASE_PORT_MAX, DEFAULT_BASE_PORT
+from bulletin.runtime.errors import UsageError
 from bulletin.runtime.key_options import KEYS
-from bulletin.runtime.option_types import FILE, Option
+from bulletin.runtime.option_types import FILE, HostPort, Option, OptionType, with_scheme_and_port
 from bulletin.runtime.options import HTTP, ProgramOptions, listening
+from bulletin.transport.endpoints import TCP, parse_host_port, quote_input
+
+
+def _parse_address(text: str, default_port: int = DEFAULT_BASE_PORT) -> HostPort:
+    endpoint = with_scheme_and_port(text.strip().lower(), default_port)
+    address = HostPort(*parse_host_port(endpoint.removeprefix(TCP), listen=False))
+    if address.port > BASE_PORT_MAX:
+        raise UsageError(N_("the port in {given} is too high for a board"), given=quote_input(text))
+    return address
+
+
+def _parse_host(text: str) -> str:
+    address = _parse_address(text, 1)
+    if address.port != 1:
+        raise UsageError(N_("{given} must be an address without a port"), given=quote_input(text))
+    return address.host
+
+
+MACHINE_ADDRESS: Final = OptionType(_parse_address)
+"""Parses a machine's address: its host, and its base port unless that is the default."""
+
+ADVERTISE: Final = Option(
+    "advertise",
+    OptionType(_parse_host),
+    N_("the address at which the board's other machines reach this one, if it is not detected correctly"),
+)
 
 MACHINES: Final = Option(
     "machines", FILE, "the file that lists the board's machines; only bulletin-board sets this option"

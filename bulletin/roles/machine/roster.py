@@ -5,6 +5,7 @@ raises the record's version when it does. The sets of removed machines and of pi
 """
 
 import json
+from collections.abc import Iterable
 from enum import IntEnum, StrEnum
 from typing import Annotated, Any, Final, Self
 
@@ -77,6 +78,10 @@ def check_host(raw: object, field: str) -> str:
         raise Refusal(Code.INVALID_FIELD, field) from None
 
 
+def _names(raw: object, field: str) -> frozenset[str]:
+    return frozenset(list_of(_NAME)(raw, field))
+
+
 def decode_json(data: bytes) -> dict[str, Any]:
     """Decode a JSON object within the limits of the agents' files and messages.
 
@@ -131,12 +136,8 @@ class Roster:
     board: Annotated[str, Field("board", _NAME)]
     own_id: Annotated[str, Field("own", _NAME)]
     records: Annotated[tuple[Machine, ...], object_list_field("machines", Machine, RECORDS_MAX)]
-    removed: Annotated[frozenset[str], Field("removed", list_of(_NAME), pack=sorted)] = attrs.field(
-        default=frozenset(), converter=frozenset[str]
-    )
-    pinned: Annotated[frozenset[str], Field("pinned", list_of(_NAME), pack=sorted)] = attrs.field(
-        default=frozenset(), converter=frozenset[str]
-    )
+    removed: Annotated[frozenset[str], Field("removed", _names, pack=sorted)] = frozenset()
+    pinned: Annotated[frozenset[str], Field("pinned", _names, pack=sorted)] = frozenset()
 
     @property
     def own(self) -> Machine:
@@ -174,6 +175,9 @@ class Roster:
         if changed == self.own:
             return self
         return self.with_machine(attrs.evolve(changed, version=changed.version + 1))
+
+    def with_pinned(self, servers: Iterable[str]) -> Self:
+        return attrs.evolve(self, pinned=self.pinned.union(servers))
 
     def merge(self, other: "Roster") -> Self:
         """Return a copy that also has everything that another machine's copy knows."""

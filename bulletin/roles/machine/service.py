@@ -124,7 +124,9 @@ class Agent(Role):
         except Refusal:
             other = None
         if other is None or other.board != self._roster.board:
-            message = "Ignored a list of machines from another board or version. Give each board its own keys."
+            message = (
+                "Ignored a list of machines from another board or version. Give each board its own keys."
+            )
             self.rate_limited_log.warn("foreign roster", message)
             return False
         if self._roster.merge(other) != self._roster:
@@ -174,7 +176,9 @@ class Agent(Role):
         step = spreading.next_step(self._roster, members)
         if isinstance(step, SetVote):
             # The next step repeats the request until the membership shows its effect.
-            await self._ask_server(f"POST /vote?member={step.member.id}&votes={'yes' if step.votes else 'no'}")
+            await self._ask_server(
+                f"POST /vote?member={step.member.id}&votes={'yes' if step.votes else 'no'}"
+            )
         elif step != self._roster:
             self._update(lambda roster: roster.merge(step))
 

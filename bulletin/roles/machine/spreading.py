@@ -98,7 +98,9 @@ def _settle(roster: Roster, members: Sequence[Member]) -> Roster:
     voters = {each.name for each in members if each.votes}
     replaced = {each.id for each in _predecessors(roster) if voters.isdisjoint(each.server_names)}
     demoted = tuple(name for name in roster.own.donors if name not in voters)
-    return attrs.evolve(roster, removed=roster.removed | replaced).with_own(stage=Stage.SETTLED, donors=demoted)
+    return attrs.evolve(roster, removed=roster.removed | replaced).with_own(
+        stage=Stage.SETTLED, donors=demoted
+    )
 
 
 def without_retired_servers(roster: Roster) -> Roster:

@@ -14,6 +14,8 @@ from bulletin.core.wire import broker as broker_wire, peers as peer_wire, refere
 from bulletin.core.wire.broker import Replies, ToBroker
 from bulletin.core.wire.peers import Frame
 from bulletin.core.wire.reference import ReferenceMessage
+from bulletin.roles.machine.roster import Port, Roster
+from bulletin.roles.machine.roster_file import watch_roster
 from bulletin.transport.bounds import INTERNAL_BOUNDS, SERVER_TO_BROKERS_BOUNDS, QueueFull
 from bulletin.transport.endpoints import EndpointError, parse_endpoint
 
@@ -42,31 +44,63 @@ class ServerSockets:
             bounds=INTERNAL_BOUNDS,
         )
         self.router: Router = watch("peers", router)
-        self._brokers: list[Dealer] = []
+        self._brokers: dict[int, tuple[str, Dealer]] = {}
+        """The endpoint and the socket of each broker, by its number in the server's core."""
         for number, endpoint in enumerate(options["broker"]):
-            dealer = sockets.Dealer(
-                transport,
-                connect=[endpoint],
-                received=partial(server.from_broker, number),
-                bounds=SERVER_TO_BROKERS_BOUNDS,
-                max_backlog=256,
-            )
-            self._brokers.append(watch(f"broker{number}", dealer))
+            self._connect_broker(number, endpoint)
         reference = sockets.Dealer(
             transport, connect=[options["reference"]], received=server.from_reference, max_backlog=0
         )
         self._reference: Dealer = watch("reference", reference)
-        self._subscribed(False)
-        publisher = sockets.Publisher(transport, connect=options["proxy"], subscribed=self._subscribed)
-        self._publisher: Publisher = watch("publications", publisher)
+        self._publishers: dict[tuple[str, ...], Publisher] = {}
+        """One socket for the configured proxies and one for each other machine's proxy, by their endpoints."""
+        self._subscribed_proxies: set[tuple[str, ...]] = set()
+        self._connect_proxies("publications", options["proxy"])
+        watch_roster(role, options["machines"], self._roster_changed)
+
+    def _connect_broker(self, number: int, endpoint: str) -> None:
+        dealer = self._role.sockets.Dealer(
+            self._role.transport,
+            connect=[endpoint],
+            received=partial(self._server.from_broker, number),
+            bounds=SERVER_TO_BROKERS_BOUNDS,
+            max_backlog=256,
+        )
+        self._brokers[number] = endpoint, self._role.watch(f"broker{number}", dealer)
+
+    def _connect_proxies(self, name: str, endpoints: tuple[str, ...]) -> None:
+        subscribed = partial(self._subscribed, endpoints)
+        subscribed(wanted=False)
+        publisher = self._role.sockets.Publisher(
+            self._role.transport, connect=endpoints, subscribed=subscribed
+        )
+        self._publishers[endpoints] = self._role.watch(name, publisher)
+
+    def _roster_changed(self, roster: Roster) -> None:
+        """Connect to the broker and the proxy of each new machine, and disconnect from those of removed ones."""
+        brokers = {*self._options["broker"], *(machine.endpoint(Port.SERVERS) for machine in roster.peers)}
+        for number, (endpoint, dealer) in [*self._brokers.items()]:
+            if endpoint not in brokers:
+                del self._brokers[number]
+                dealer.close()
+        for endpoint in brokers - {endpoint for endpoint, _ in self._brokers.values()}:
+            self._connect_broker(self._server.brokers.add(), endpoint)
+        proxies = {
+            self._options["proxy"],
+            *((machine.endpoint(Port.PUBLISHERS),) for machine in roster.peers),
+        }
+        for endpoints in self._publishers.keys() - proxies:
+            self._publishers.pop(endpoints).close()
+            self._subscribed(endpoints, wanted=False)
+        for endpoints in proxies - self._publishers.keys():
+            self._connect_proxies(f"publications {endpoints[0]}", endpoints)
 
     def connections(self) -> list[dict[str, Any]]:
         """Describe the connections to brokers, proxies and the reference, for the control socket's ``/state``."""
-        options = self._options
         rows: list[tuple[str, str, Dealer | Publisher]] = [
-            *(("broker", *pair) for pair in zip(options["broker"], self._brokers, strict=True)),
-            ("proxy", ",".join(options["proxy"]), self._publisher),
-            ("reference", options["reference"], self._reference),
+            *(("broker", *pair) for pair in self._brokers.values()),
+            *(("proxy", ",".join(endpoints), socket) for endpoints, socket in self._publishers.items()),
+            ("reference", self._options["reference"], self._reference),
         ]
         return [
             {
@@ -115,7 +149,9 @@ class ServerSockets:
     def to_brokers(self, messages: Iterable[tuple[int, ToBroker]]) -> None:
         """Send messages to brokers. Heartbeats are dropped rather than queued behind a backlog."""
         for number, message in messages:
-            dealer = self._brokers[number]
+            if number not in self._brokers:  # its machine was removed
+                continue
+            _, dealer = self._brokers[number]
             if isinstance(message, Replies) or not dealer.counters.backlog:
                 _send(dealer, broker_wire.TO_BROKER.encode(message))
 
@@ -125,11 +161,13 @@ class ServerSockets:
 
     def publish(self, publications: Iterable[tuple[bytes, bytes]]) -> None:
         for topic, body in publications:
-            self._publisher.publish(topic, body)
+            for publisher in self._publishers.values():
+                publisher.publish(topic, body)
 
-    def _subscribed(self, wanted: bool) -> None:
+    def _subscribed(self, proxies: tuple[str, ...], wanted: bool) -> None:
         """Record whether any client is subscribed. The server publishes posts only while one is."""
-        self._server.publisher.has_subscribers = wanted
+        (self._subscribed_proxies.add if wanted else self._subscribed_proxies.discard)(proxies)
+        self._server.publisher.has_subscribers = bool(self._subscribed_proxies)
 
 
 def _send(dealer: "Dealer", frame: bytes) -> None:

@@ -15,7 +15,8 @@ from select import select
 from typing import Any, Final
 
 from bulletin import invocation
-from bulletin.roles.supervisor.layout import DEFAULT_BASE_PORT, HOST
+from bulletin.roles.machine.roster import DEFAULT_BASE_PORT
+from bulletin.roles.supervisor.layout import HOST
 
 QR_BORDER: Final = 2
 """The width of the QR code's quiet zone, in modules. The standard asks for four, but scanners need fewer."""

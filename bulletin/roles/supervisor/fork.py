@@ -37,13 +37,21 @@ def import_all() -> None:
     gc.freeze()  # a collection writes to every object, which would defeat copy-on-write
 
 
-def run_role(release: Callable[[], object], reactor: Any, name: str, argv: Sequence[str], log: Path) -> None:
+def run_role(
+    release: Callable[[], object],
+    reactor: Any,
+    name: str,
+    argv: Sequence[str],
+    log: Path,
+    instrument: Callable[[str, Any], object] | None = None,
+) -> None:
     """Run a role in a freshly forked child process, the way twistd would.
 
     :param release: closes the locks and sockets that only the supervisor may hold.
     :param reactor: the reactor inherited from the supervisor.
     :param name: the process name to show in ps and top.
     :param argv: the role's command followed by its options.
+    :param instrument: called with the role's name and service before it starts, with ``--laboratory``.
     """
     os.setpgid(0, 0)  # only the supervisor gets Ctrl-C, and then stops the roles
     signal.signal(signal.SIGTERM, signal.SIG_DFL)  # until the role installs its own handler
@@ -70,5 +78,8 @@ def run_role(release: Callable[[], object], reactor: Any, name: str, argv: Seque
     role = import_module(command.replace("bulletin-", "bulletin.roles."))
     options = role.Options(called=f"twistd {command}")
     options.parseOptions(arguments)
-    startApplication(role.makeService(options), save=False)
+    service = role.makeService(options)
+    if instrument is not None:
+        instrument(name, service)
+    startApplication(service, save=False)
     reactor.run()

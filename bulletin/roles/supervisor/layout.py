@@ -10,16 +10,18 @@ from typing import Any, Final
 
 import attrs
 
+from bulletin.core.limits import MEMBERS_MAX
+from bulletin.roles.machine.roster import DEFAULT_BASE_PORT, Machine, Port, server_name
+from bulletin.roles.machine.roster_file import ROSTER_FILE
 from bulletin.runtime.errors import UsageError
 from bulletin.storage.filesystem import replace_durably
 from bulletin.transport.curve import ENCRYPTED_PORT_OFFSET, encrypted_endpoint
 
 HOST: Final = "127.0.0.1"
-DEFAULT_BASE_PORT: Final = 5555
 DEFAULT_SERVERS: Final = 3
 SERVERS_MAX: Final = 15
 
-WEB_PORT_OFFSET: Final = 4
+WEB_PORT_OFFSET: Final = int(Port.WEB)
 """The offset of the web page's default port from the broker's port."""
 
 LAYOUT_FILE: Final = "board.json"
@@ -27,7 +29,14 @@ KEYS_FILE: Final = "keys"
 HEALTH_PORTS_FILE: Final = "pages.json"
 """The file in the data directory that lists each role's health port, for ``bulletin-admin``."""
 
-_INTERNAL_ENDPOINT_OPTIONS: Final = frozenset({"servers", "publishers"})
+_SERVER_OPTIONS: Final = ("retain-seconds", "address", "push-origins")
+_WEB_OPTIONS: Final = ("address", "hostnames", "origins")
+"""The options of ``bulletin-board`` that it passes on unchanged, to its servers and to its web role."""
+
+SHARED_OPTIONS: Final = frozenset({"open", "encrypted-only", *_SERVER_OPTIONS, *_WEB_OPTIONS})
+"""The options that a board on several machines remembers, and that a new machine inherits when it joins."""
+
+_INTERNAL_ENDPOINT_OPTIONS: Final = frozenset({"servers", "publishers", "joining", "gossip"})
 _CLIENT_ENDPOINT_OPTIONS: Final = frozenset({"clients", "subscribers"})
 """The names of the options that hold the endpoints to which clients connect."""
 
@@ -72,39 +81,73 @@ def required_ports(servers: int, base_port: int, *, with_keys: bool = False) -> 
     return (*plain, *encrypted) if with_keys else plain
 
 
-def plan_roles(options: Mapping[str, Any]) -> list[RoleSpec]:
-    """Return the roles of a board, in the order in which their health ports are assigned.
+def agent_ports(base_port: int) -> tuple[int, ...]:
+    """Return the further ports that a machine needs once its board spans several."""
+    return base_port + Port.JOINING, base_port + Port.GOSSIP
+
+
+def plan_roles(options: Mapping[str, Any], machine: Machine | None = None) -> list[RoleSpec]:
+    """Return the roles of this machine, in the order in which their health ports are assigned.
 
     :param options: the parsed options of ``bulletin-board``.
+    :param machine: this machine's record in the roster, or None if the board has never had a second machine.
     """
     base, data = options["base-port"], options["data"]
     public_host = "*" if options["open"] else HOST
-    broker, servers, publishers, proxy, _, reference = (f"tcp://{HOST}:{base + n}" for n in range(6))
+    internal_host = HOST if machine is None or machine.host == HOST else "*"
+
+    def at(host: str, port: int) -> str:
+        return f"tcp://{host}:{base + port}"
+
+    def passed_on(*names: str) -> dict[str, str]:
+        values = {name: options[name] for name in names if options.get(name)}
+        return {
+            name: ",".join(map(str, value)) if isinstance(value, tuple) else str(value)
+            for name, value in values.items()
+        }
+
     log = {} if options["log"] is None else {"log": options["log"].url}
     keys = {} if options["keys"] is None else {"keys": str(options["keys"].file)}
-    serving = {**keys, "encrypted-only": ""} if options["encrypted-only"] else keys
+    common = keys if machine is None else keys | {"machines": str(data / ROSTER_FILE)}
+    serving = {"encrypted-only": ""} if options["encrypted-only"] else {}
+    reference = {"reference": at(HOST, Port.REFERENCE)}
 
     def server(number: int) -> RoleSpec:
-        name = f"server{number}"
-        own = {"name": name, "listen": f"tcp://{HOST}:{base + 5 + number}", "data": str(data / name)}
-        others = {"broker": servers, "proxy": publishers, "reference": reference}
+        name, port = server_name(number), Port.FIRST_SERVER + number - (machine.number if machine else 1)
+        own = {"name": name, "listen": at(internal_host, port), "data": str(data / name)}
+        others = {"broker": at(HOST, Port.SERVERS), "proxy": at(HOST, Port.PUBLISHERS), **reference}
+        cluster = {"expect": str(options["servers"])}
+        if machine is not None:
+            # The board exists already, so an empty server that is cut off must never bootstrap another one.
+            cluster = {"expect": str(MEMBERS_MAX), "advertise": at(machine.host, port)}
         skews = {
             skew: str(options[skew][number])
             for skew in ("clock-offset", "clock-drift")
             if number in (options[skew] or {})
         }
-        return RoleSpec(name, {**own, **others, "expect": str(options["servers"]), **log, **keys, **skews})
+        return RoleSpec(name, own | others | cluster | log | common | passed_on(*_SERVER_OPTIONS) | skews)
 
-    board = {"broker": broker, "proxy": proxy, "reference": reference}
-    page = {name: ",".join(options[name]) for name in ("hostnames", "origins") if options[name]}
+    broker = {"clients": at(public_host, Port.CLIENTS), "servers": at(internal_host, Port.SERVERS)}
+    proxy = {
+        "publishers": at(internal_host, Port.PUBLISHERS),
+        "subscribers": at(public_host, Port.SUBSCRIBERS),
+    }
+    web = {
+        "listen": f"{public_host}:{options['web-port']}",
+        "broker": at(HOST, Port.CLIENTS),
+        "proxy": at(HOST, Port.SUBSCRIBERS),
+    }
+    agent = {"joining": at(internal_host, Port.JOINING), "gossip": at(internal_host, Port.GOSSIP)}
     return [
-        RoleSpec("broker", {"clients": f"tcp://{public_host}:{base}", "servers": servers, **serving}),
+        RoleSpec("broker", broker | common | serving),
+        RoleSpec("proxy", proxy | keys | serving),
         RoleSpec(
-            "proxy", {"publishers": publishers, "subscribers": f"tcp://{public_host}:{base + 3}", **serving}
+            "reference",
+            {"listen": at(internal_host, Port.REFERENCE), "data": str(data / "reference"), **common},
         ),
-        RoleSpec("reference", {"listen": reference, "data": str(data / "reference"), **keys}),
-        *(server(number + 1) for number in range(options["servers"])),
-        RoleSpec("web", {"listen": f"{public_host}:{options['web-port']}", **board, **keys, **page}),
+        *map(server, machine.servers if machine else range(1, options["servers"] + 1)),
+        RoleSpec("web", web | reference | keys | passed_on(*_WEB_OPTIONS)),
+        *([] if machine is None else [RoleSpec("machine", agent | common)]),
     ]
 
 

@@ -3,18 +3,30 @@
 import os
 import shlex
 import socket
+from collections.abc import Mapping, Sequence
+from contextlib import suppress
 from typing import ClassVar
 
 import attrs
 
 from bulletin import invocation
 from bulletin.core.store.errors import StoreBusy, StoreError
-from bulletin.roles.server.options import LOG, tls_options
-from bulletin.roles.supervisor import layout, logs
+from bulletin.i18n import UserError
+from bulletin.roles.machine.invitations import Secret
+from bulletin.roles.machine.options import ADVERTISE, MACHINE_ADDRESS
+from bulletin.roles.machine.roster import BASE_PORT_MAX, DEFAULT_BASE_PORT, Roster
+from bulletin.roles.machine.roster_file import (
+    load_roster,
+    load_shared_options,
+    save_shared_options,
+    update_roster,
+)
+from bulletin.roles.server.options import LOG, Options as ServerOptions, tls_options
+from bulletin.roles.supervisor import join, layout, logs
 from bulletin.roles.supervisor.layout import (
-    DEFAULT_BASE_PORT,
     DEFAULT_SERVERS,
     SERVERS_MAX,
+    SHARED_OPTIONS,
     is_port_free,
     required_ports,
     reserve_port,
@@ -32,7 +44,8 @@ from bulletin.runtime.option_types import (
     OptionType,
     integer,
 )
-from bulletin.runtime.options import ProgramOptions
+from bulletin.runtime.options import ProgramOptions, read_variable
+from bulletin.runtime.web_options import PUSH_ORIGINS
 from bulletin.storage.directory_lock import DirectoryLock, lock_file
 
 
@@ -41,7 +54,7 @@ def _per_server(kind: OptionType) -> OptionType:
 
     def parse(text: str) -> dict[int, object]:
         pairs = [part.partition("=") for part in text.split(",")]
-        return {integer(1, SERVERS_MAX).parse(server): kind.parse(value) for server, _, value in pairs}
+        return {integer(1, 9999).parse(server): kind.parse(value) for server, _, value in pairs}
 
     return OptionType(parse)
 
@@ -73,12 +86,22 @@ class Options(ProgramOptions):
             integer(1, 65_535),
             f"the port of the web UI; by default the broker's port + {layout.WEB_PORT_OFFSET}",
         ),
-        *(option for option in WebOptions.table if option.name in {"hostnames", "origins"}),
+        *(option for option in WebOptions.table if option.name in {"address", "hostnames", "origins"}),
+        PUSH_ORIGINS,
         Option(
             "open",
             FLAG,
             "accept browsers and clients from other machines; restrict access with the 'policy' command",
         ),
+        Option(
+            "join",
+            MACHINE_ADDRESS,
+            "join the board of the machine at this address; the 'add-machine' command there prints it",
+        ),
+        Option(
+            "secret", OptionType(Secret.parse), "the one-time secret for --join; safer to set in the variable"
+        ),
+        ADVERTISE,
         attrs.evolve(
             KEYS,
             doc=f"the board's key file; if not given, the file {layout.KEYS_FILE} in --data, if it exists",
@@ -86,6 +109,17 @@ class Options(ProgramOptions):
         ENCRYPTED_ONLY,
         Option(
             "log", LOG, "store the replicated log in an existing etcd cluster: etcd://HOST:2379,HOST:2379"
+        ),
+        *(
+            attrs.evolve(option, default=None)
+            for option in ServerOptions.table
+            if option.name == "retain-seconds"
+        ),
+        Option(
+            "laboratory",
+            FLAG,
+            "for teaching: add the page /laboratory, which shows the messages between the services, and has "
+            "buttons that break the servers",
         ),
         Option(
             "clock-offset",
@@ -103,30 +137,53 @@ class Options(ProgramOptions):
     reservations: tuple[socket.socket, ...] = ()
     """The sockets that reserve the board's ports. Like the lock, they are held until the process exits."""
 
+    roster: Roster | None = None
+    """The board's machines at startup, or None if it has never had a second one."""
+
+    def store_values(self, values: Mapping[str, str], table: Sequence[Option]) -> None:
+        """Parse the options. One of `SHARED_OPTIONS` that is given as empty text is no longer remembered."""
+        self._given = {
+            option.name: text
+            for option in table
+            if option.name in SHARED_OPTIONS
+            and (text := values.get(option.name, read_variable(self.environment, option.variable)))
+            is not None
+        }
+        super().store_values(
+            {name: text for name, text in values.items() if text or name not in SHARED_OPTIONS}, table
+        )
+
     def check(self) -> None:
-        """Lock the data directory, check the options against the stored layout and reserve the ports."""
+        """Lock the data directory, join a board if asked to, check the stored layout and reserve the ports."""
         if self["log"] is not None and self["log"].encrypted:
             # Import pyOpenSSL now: after parsing, `ProgramOptions` blocks it here and in all forked roles.
             tls_options(self["log"])
 
         directory = self["data"]
-        is_new = self._lock_directory()
-        if self["keys"] is None and (directory / layout.KEYS_FILE).exists():
+        self._lock_directory()
+        if self._must_join():
+            self._join()
+        is_new = self._load_layout()
+        self._load_roster()
+        shared = self._complete_shared_options()
+        if self["keys"] is None and (self.roster is not None or (directory / layout.KEYS_FILE).exists()):
             self["keys"] = read_key_file(directory / layout.KEYS_FILE)
         if self["encrypted-only"] and self["keys"] is None:
             create = invocation.command(invocation.ADMIN, "keys", data=directory)
             raise UsageError(f"--encrypted-only needs keys; create them with: {create}")
+        numbers = range(1, self["servers"] + 1) if self.roster is None else self.roster.own.servers
         for number in {**(self["clock-offset"] or {}), **(self["clock-drift"] or {})}:
-            if number > self["servers"]:
+            if number not in numbers:
                 raise UsageError(
-                    f"--clock-offset or --clock-drift names server {number}, but this board's servers are "
-                    f"numbered 1 to {self['servers']}"
+                    f"--clock-offset or --clock-drift names server {number}, but this machine's servers are "
+                    f"numbered {', '.join(map(str, numbers))}"
                 )
         if not is_new:
             self._wait_for_old_roles()
         self._reserve_ports(is_new=is_new)
         if is_new:  # write nothing for an existing board, which must also start on a full disk
             layout.save_layout(directory, (self["servers"], self["base-port"]))
+        self._store_shared_options(shared)
         twistd = self.parent
         if twistd is not None and not (twistd["logger"] or twistd["logfile"] or twistd["syslog"]):
             # Log to a file, to keep the terminal for messages to the user.
@@ -140,23 +197,95 @@ class Options(ProgramOptions):
         for reservation in self.reservations:
             reservation.close()
 
-    def _lock_directory(self) -> bool:
-        """Lock the data directory, and return whether the board is new.
-
-        An existing board keeps the ``--servers`` and ``--base-port`` that it was created with. Other values
-        are a usage error.
-        """
+    def _lock_directory(self) -> None:
         directory = self["data"]
         self.lock = DirectoryLock(directory)
         try:
             self.lock.acquire()
-            stored = layout.load_layout(directory)
         except StoreBusy:
             raise UsageError(
                 f"a board is already running in {directory}; use that one, or stop it first"
             ) from None
         except StoreError as error:
             raise UsageError(str(error).rstrip(".")) from None
+
+    def _must_join(self) -> bool:
+        """Return whether to join a board now. A machine that has joined ignores ``--join`` and ``--secret``."""
+        directory, inviter, secret = self["data"], self["join"], self["secret"]
+        is_unfinished = join.is_join_unfinished(directory)
+        if inviter is None and is_unfinished:
+            raise UsageError(
+                "this machine has not finished joining its board. Repeat the command with --join, or delete "
+                "{data} to start a new board",
+                data=directory,
+            )
+        if not is_unfinished and any(directory.glob("server*/")) | (directory / layout.LAYOUT_FILE).exists():
+            roster = load_roster(directory)
+            if inviter is None or (roster is not None and self._names_own_board(roster)):
+                return False
+            raise UsageError(
+                "{data} already holds another board. To join this one, choose an empty directory with --data",
+                data=directory,
+            )
+        if (inviter is None) != (secret is None):
+            raise UsageError("use --join and --secret together, as 'bulletin add-machine' prints them")
+        return inviter is not None
+
+    def _names_own_board(self, roster: Roster) -> bool:
+        """Return whether ``--join`` or ``--secret`` is of this machine's board, whose keys may have changed since."""
+        if any((each.host, each.base_port) == attrs.astuple(self["join"]) for each in roster.records):
+            return True
+        keys = self["keys"] or read_key_file(self["data"] / layout.KEYS_FILE)
+        return self["secret"] is not None and self["secret"].board_key == keys.public
+
+    def _join(self) -> None:
+        if self["secret"] is None or self["servers"] not in {None, 1} or self["log"] or self["keys"]:
+            raise UsageError("--join needs --secret, and cannot be combined with --servers, --log or --keys")
+        self["servers"], self["base-port"] = 1, self["base-port"] or DEFAULT_BASE_PORT
+        if self["base-port"] > BASE_PORT_MAX:
+            raise UsageError(f"--base-port can be at most {BASE_PORT_MAX} on a machine that joins")
+        self._reserve_ports(is_new=True, is_joining=True)  # before the secret is used up
+        join.join(self["data"], self["join"], self["secret"], self["advertise"], self["base-port"])
+
+    def _load_roster(self) -> None:
+        directory = self["data"]
+        self.roster = roster = load_roster(directory)
+        if roster is None:
+            return
+        if roster.own_id in roster.removed:
+            raise UsageError(
+                "this machine was removed from its board. To join again, delete {data} and use a new secret",
+                data=directory,
+            )
+        if self["advertise"] not in {None, roster.own.host}:
+            self.roster = update_roster(directory, lambda latest: latest.with_own(host=self["advertise"]))
+
+    def _complete_shared_options(self) -> dict[str, str]:
+        """On a board that spans machines, fill in the remembered options. Return all shared ones as text."""
+        remembered = {} if self.roster is None else load_shared_options(self["data"])
+        for option in self.table:
+            if option.name in SHARED_OPTIONS & remembered.keys() - self._given.keys():
+                self[option.name] = option.parse(remembered[option.name])
+        return {name: text for name, text in (remembered | self._given).items() if text}
+
+    def _store_shared_options(self, shared: dict[str, str]) -> None:
+        """Store the shared options if they have changed. A board on one machine keeps them for ``add-machine``."""
+        with suppress(UserError):  # a damaged file is replaced
+            if shared == load_shared_options(self["data"]):
+                return
+        try:
+            save_shared_options(self["data"], shared)
+        except UserError as error:  # a board must also start on a full disk
+            shutdown.print_error(f"{error}. The options of this start will not be remembered.")
+
+    def _load_layout(self) -> bool:
+        """Read the stored layout, and return whether the board is new.
+
+        An existing board keeps the ``--servers`` and ``--base-port`` that it was created with. Other values
+        are a usage error.
+        """
+        directory = self["data"]
+        stored = layout.load_layout(directory)
         servers, base_port = stored or (DEFAULT_SERVERS, DEFAULT_BASE_PORT)
         self["servers"], self["base-port"] = self["servers"] or servers, self["base-port"] or base_port
         if stored not in {None, (self["servers"], self["base-port"])}:
@@ -178,14 +307,20 @@ class Options(ProgramOptions):
             )
             os.close(lock_file(path, wait=True))
 
-    def _reserve_ports(self, *, is_new: bool) -> None:
+    def _reserve_ports(self, *, is_new: bool, is_joining: bool = False) -> None:
+        for earlier in self.reservations:
+            earlier.close()
         servers, base = self["servers"], self["base-port"]
         web, http = self["web-port"], self["http-base-port"]
-        wanted = [
-            ("base", port) for port in required_ports(servers, base, with_keys=self["keys"] is not None)
-        ]
+        has_agent = is_joining or self.roster is not None
+        ports = required_ports(servers, base, with_keys=has_agent or self["keys"] is not None)
+        wanted = [("base", port) for port in (*ports, *(layout.agent_ports(base) if has_agent else ()))]
         wanted += [] if web is None else [("web", web)]
-        wanted += [] if http is None else [("http-base", port) for port in range(http, http + 4 + servers)]
+        wanted += (
+            []
+            if http is None
+            else [("http-base", port) for port in range(http, http + 4 + servers + has_agent)]
+        )
         for option, port in wanted:
             reservation = reserve_port(port)
             if reservation is not None:
@@ -205,6 +340,6 @@ class Options(ProgramOptions):
             elif option == "base":
                 advice = "stop that program, since a board cannot change its ports"
             raise UsageError(f"{reason}; {advice}")
-        if web is None:
+        if web is None and not is_joining:
             default = base + layout.WEB_PORT_OFFSET
             self["web-port"] = default if is_port_free(default) else layout.free_port()

@@ -4,17 +4,16 @@ import json
 import math
 import signal
 import time
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Callable, Mapping
 from contextlib import suppress
 from functools import partial
 from multiprocessing import get_context
 from secrets import token_hex
-from typing import Any, Final
+from typing import TYPE_CHECKING, Any, Final
 from urllib.parse import urlsplit
 
 from twisted.application.service import Service
-from twisted.internet.defer import Deferred, TimeoutError as DeferredTimeoutError, gatherResults
-from twisted.internet.error import ConnectError, ConnectionClosed, ConnectionDone
+from twisted.internet.defer import Deferred, gatherResults
 from twisted.internet.task import LoopingCall
 from twisted.logger import Logger
 
@@ -25,26 +24,35 @@ from bulletin.core.limits import FRAME_BYTES_MAX
 from bulletin.core.wire.envelope import Encoding
 from bulletin.core.wire.replies import Result, SettingsShown, read
 from bulletin.core.wire.requests import Query, ReadLevel, SetSetting, ShowSettings, Write, write
+from bulletin.i18n import UserError
 from bulletin.monitoring import http_client
-from bulletin.monitoring.health import LEADER_HEADER, Health
-from bulletin.roles.supervisor import banner, logs
+from bulletin.monitoring.health import Health
+from bulletin.roles.machine.roster import Roster
+from bulletin.roles.machine.roster_file import load_roster
+from bulletin.roles.supervisor import banner, logs, machine_changes
+from bulletin.roles.supervisor.child import REQUEST_TIMEOUT_SECONDS, Child, format_role_table
 from bulletin.roles.supervisor.fork import import_all, run_role
 from bulletin.roles.supervisor.layout import (
     HEALTH_PORTS_FILE,
     HOST,
+    KEYS_FILE,
     LAYOUT_FILE,
-    RoleSpec,
     free_port,
     is_port_free,
     plan_roles,
 )
 from bulletin.roles.supervisor.options import Options
+from bulletin.runtime import shutdown
 from bulletin.runtime.clock import monotonic_reactor
 from bulletin.runtime.escape import escape_controls
+from bulletin.runtime.key_options import read_key_file
 from bulletin.runtime.process import Process, make_process_service
 from bulletin.runtime.version import version
 from bulletin.storage.directory_lock import lock_file
 from bulletin.storage.server_directory import QUARANTINE_DIRECTORY
+
+if TYPE_CHECKING:
+    from bulletin.roles.laboratory.laboratory import Laboratory
 
 RESTART_DELAY_MIN_SECONDS: Final = 0.25
 """The delay before an exited role is restarted. It doubles each time the role exits without being ready."""
@@ -65,80 +73,7 @@ UNREADY_WARNING_SECONDS: Final = 15.0
 SHUTDOWN_TIMEOUT_SECONDS: Final = 4.5
 """Roles that are still running this long after SIGTERM are killed."""
 
-REQUEST_TIMEOUT_SECONDS: Final = 2.0
-
 _log = Logger()
-
-
-class Child:
-    """A supervised role and its process. It is registered with the reactor to detect when the process exits.
-
-    :param http_port: the port of the role's health endpoints.
-    :param on_exit: called with this object when the process has exited.
-    """
-
-    process: Any = None
-    """The role's `multiprocessing.Process`, or None while it is not running."""
-    health = Health(ready=False)
-    last_ready = 0.0
-    """The time when the role was last ready, or was started.
-
-    It is set to infinity after the "not ready" warning, so that the warning is not repeated.
-    """
-    reported_down = False
-    """Whether the user was told that the role exited or is not ready."""
-    restart_delay = 0.0
-    """The delay in seconds before the most recent restart."""
-
-    def __init__(self, role: RoleSpec, http_port: int, on_exit: Callable[["Child"], object]) -> None:
-        self.role = role
-        self.http_port = http_port
-        self.connectionLost = lambda _: on_exit(self)
-
-    def __str__(self) -> str:
-        return self.role.name if self.process is None else f"{self.role.name} (pid {self.process.pid})"
-
-    def fileno(self) -> int:
-        return int(self.process.sentinel)
-
-    def logPrefix(self) -> str:
-        return self.role.name
-
-    def doRead(self) -> ConnectionDone:
-        return ConnectionDone()
-
-    async def check_health(self, reactor: Any) -> None:
-        """Query the child process's ``/readyz`` endpoint, and store the result in `health`.
-
-        The result is discarded if the process exited or was restarted during the query.
-        """
-        process = self.process
-        try:
-            response = await http_client.send_request(
-                reactor, (HOST, self.http_port), "GET /readyz", REQUEST_TIMEOUT_SECONDS
-            )
-            health = Health(
-                response.status == 200,
-                escape_controls(response.body.strip()),
-                LEADER_HEADER in response.headers,
-            )
-        except (ConnectError, ConnectionClosed, DeferredTimeoutError):
-            health = Health(ready=False, reason="It does not answer.")
-        if self.process is process:
-            self.health = health
-
-
-def format_role_table(children: Iterable[Child]) -> list[str]:
-    """Return the lines of a table with each role's pid, health port and endpoints."""
-    rows = [("role", "pid", "http", "endpoint", "")]
-    for child in children:
-        first = (child.role.name, str(child.process.pid if child.process else "-"), str(child.http_port))
-        state = "leader" if child.health.is_leader else "" if child.health.ready else "not ready yet"
-        for purpose, endpoint in child.role.endpoints():
-            rows.append((*first, endpoint, ", ".join(filter(None, (purpose, state)))))
-            first, state = ("", "", ""), ""
-    widths = [max(map(len, column)) for column in zip(*rows, strict=True)]
-    return ["  " + "  ".join(map(str.ljust, row, widths)).rstrip() for row in rows]
 
 
 class Supervisor(Service):
@@ -157,11 +92,20 @@ class Supervisor(Service):
         reactor: Any = None,
         write: Callable[[str], object] = banner.write,
     ) -> None:
-        self._options = options
+        self._options = dict(options)
         self._make_process = make_process
         self._data = options["data"]
         self._reactor = reactor
         self._write = write
+        self._laboratory: Laboratory | None = None
+        if options.get("laboratory"):
+            from bulletin.roles.laboratory import laboratory  # noqa: PLC0415 - other boards don't load it
+
+            self._laboratory = laboratory.Laboratory(lambda: self._children)
+            self._make_process = partial(make_process, kwargs={"instrument": self._laboratory.instrument})
+        self._children: list[Child] = []
+        self._roster: Roster | None = None
+        self._page_url_is_due = False
         self._leader: str | None = None
         self._ready_at_banner: bool | None = None
         """Whether all child processes were ready when the startup banner was last printed; None if it never was."""
@@ -175,13 +119,10 @@ class Supervisor(Service):
         # released it.
         lock_file(self._data / LAYOUT_FILE)
         self.report(f"Starting BulletInBoard {version()}. Its data is in {self._data}.")
-        roles, first = plan_roles(self._options), self._options["http-base-port"]
-        self._children = [
-            Child(role, free_port() if first is None else first + number, self._child_exited)
-            for number, role in enumerate(roles)
-        ]
-        for child in self._children:
-            self._start(child)
+        self._roster = load_roster(self._data)
+        if self._laboratory is not None:
+            self._laboratory.start(self._reactor)
+        self._apply_plan()
         self._health_loop = LoopingCall(lambda: Deferred.fromCoroutine(self._check_health()))
         self._health_loop.clock = self._reactor
         self._health_loop.start(STARTUP_CHECK_INTERVAL_SECONDS, now=False).addErrback(
@@ -197,16 +138,21 @@ class Supervisor(Service):
         self.report("Stopping the board …")
         if self._health_loop.running:
             self._health_loop.stop()
-        for child in self._children:
-            if child.process is not None:
-                child.process.terminate()
-        self._reactor.callLater(SHUTDOWN_TIMEOUT_SECONDS, self._kill_remaining)
+        if self._laboratory is not None:
+            self._laboratory.stop()
+        self._terminate(self._children)
         self._stopped: Deferred[None] = Deferred()
         self._finish_if_stopped()
         return self._stopped
 
-    def _kill_remaining(self) -> None:
-        for child in self._children:
+    def _terminate(self, children: list[Child]) -> None:
+        for child in children:
+            if child.process is not None:
+                child.process.terminate()
+        self._reactor.callLater(SHUTDOWN_TIMEOUT_SECONDS, self._kill_remaining, children)
+
+    def _kill_remaining(self, children: list[Child]) -> None:
+        for child in children:
             if child.process is not None:
                 self.report(f"{child} did not stop in time and is being killed.")
                 child.process.kill()
@@ -222,17 +168,71 @@ class Supervisor(Service):
         ready, roles = sum(child.health.ready for child in self._children), len(self._children)
         leader = next((child.role.name for child in self._children if child.health.is_leader), None)
         leads = "There is no leader yet." if leader is None else f"{leader} is the leader."
+        if leader is None and self._roster is not None and self._ready_server() is not None:
+            leader, leads = "", "The leader is on another machine."
         if leader is not None and ready == roles:
             return Health(True, f"{leads} All roles are ready now.")
         return Health(False, f"{ready} of {roles} services are ready. {leads}")
+
+    def _ready_server(self) -> str | None:
+        """Return the name of a server on this machine that is ready, preferably the leader."""
+        ready = [
+            child for child in self._children if child.role.name.startswith("server") and child.health.ready
+        ]
+        return max(ready, key=lambda child: child.health.is_leader).role.name if ready else None
 
     def report(self, text: str) -> None:
         """Print a message and log it."""
         _log.info("{text}", text=text)
         self._write(text)
 
+    def _follow_roster(self) -> None:
+        """Report changes of the board's machines, and adapt this machine's roles to them."""
+        try:
+            roster = load_roster(self._data)
+            if roster is None or roster == self._roster:
+                return
+            self._options["keys"] = self._options["keys"] or read_key_file(self._data / KEYS_FILE)
+        except UserError as error:
+            _log.error("{problem}", problem=str(error))
+            return
+        before, self._roster = self._roster, roster
+        for line in machine_changes.describe(before, roster):
+            self.report(line)
+        self._page_url_is_due |= before is not None and before.removed != roster.removed
+        if roster.own_id in roster.removed:
+            shutdown.stop(self._reactor)
+        else:
+            self._apply_plan()
+
+    def _apply_plan(self) -> None:
+        """Stop the roles that are no longer planned as they run. Once they have exited, start the missing ones."""
+        roles = plan_roles(self._options, None if self._roster is None else self._roster.own)
+        if outdated := [
+            child for child in self._children if child.role not in roles and not child.is_dismissed
+        ]:
+            for child in outdated:
+                child.is_dismissed = True
+            self._terminate(outdated)
+        if any(child.is_dismissed and child.process is not None for child in self._children):
+            return
+        if self._roster is not None:
+            for line in machine_changes.move_retired_servers_aside(self._data, self._roster):
+                self.report(line)
+        kept = {child.role.name: child for child in self._children if not child.is_dismissed}
+        first = self._options["http-base-port"]
+        self._children = [
+            kept.get(role.name)
+            or Child(role, free_port() if first is None else first + number, self._child_exited)
+            for number, role in enumerate(roles)
+        ]
+        for child in self._children:
+            if child.role.name not in kept:
+                self._start(child)
+        self._write_health_ports()
+
     def _start(self, child: Child) -> None:
-        if not self.running:
+        if not self.running or child.is_dismissed:
             return
         if self._options["http-base-port"] is None and not is_port_free(child.http_port):
             child.http_port = free_port()
@@ -248,6 +248,9 @@ class Supervisor(Service):
         child.process = process
         self._reactor.addReader(child)
         _log.info("{name} runs as pid {pid}", name=child.role.name, pid=child.process.pid)
+        self._write_health_ports()
+
+    def _write_health_ports(self) -> None:
         health_ports = {child.role.name: child.http_port for child in self._children}
         with suppress(OSError):  # the board works without this file
             (self._data / HEALTH_PORTS_FILE).write_text(json.dumps(health_ports))
@@ -276,6 +279,12 @@ class Supervisor(Service):
         if not self.running:
             self._finish_if_stopped()
             return
+        if child.is_dismissed:
+            self._apply_plan()
+            return
+        if self._laboratory and self._laboratory.keeps_down(child.role.name, partial(self._start, child)):
+            self.report(f"{name} was killed in the laboratory. It stays down until its button starts it.")
+            return
         if (
             child.restart_delay < RESTART_DELAY_MAX_SECONDS
         ):  # stop reporting once the backoff is at its maximum
@@ -289,6 +298,7 @@ class Supervisor(Service):
         now, health = self._reactor.seconds(), self.health()
         if not self.running:
             return
+        self._follow_roster()
         for child in self._children:
             if child.health.ready:
                 if child.reported_down:
@@ -309,10 +319,31 @@ class Supervisor(Service):
             self._ready_at_banner = health.ready
             self._health_loop.interval = CHECK_INTERVAL_SECONDS
             self._show_banner(health)
+            self._page_url_is_due = True
+        if self._page_url_is_due and health.ready and self._ready_server() is not None:
+            self._page_url_is_due = False
+            failed = partial(
+                _log.failure,
+                "Cannot set the URL of the web UI, which links to attachments and webhooks need. Set it "
+                "with the 'page' command",
+            )
+            Deferred.fromCoroutine(self._update_page_setting()).addErrback(failed)
+
+    def _addresses(self) -> list[str]:
+        """Return the addresses at which other machines reach the page, best first."""
+        if not self._options["open"]:
+            return []
+        advertised = [] if self._roster is None or self._roster.own.host == HOST else [self._roster.own.host]
+        return [*dict.fromkeys((*advertised, *banner.external_addresses()))]
+
+    def _page_url(self) -> str:
+        return (
+            self._options.get("address")
+            or f"http://{(*self._addresses(), HOST)[0]}:{self._options['web-port']}"
+        )
 
     def _show_banner(self, health: Health) -> None:
-        addresses = banner.external_addresses() if self._options["open"] else []
-        link = f"http://{(*addresses, HOST)[0]}:{self._options['web-port']}/"
+        addresses, link = self._addresses(), f"{self._page_url()}/"
         self.report(
             "\n".join(
                 ["", *format_role_table(self._children), health.reason, f"Data and logs: {self._data}", ""]
@@ -326,36 +357,41 @@ class Supervisor(Service):
                     f"The data of {child.role.name} was damaged and has been moved to {damaged}. To check "
                     f"whether the server must be made a voter again, run: {doctor}\n"
                 )
-        if addresses:  # a QR code is only useful if phones can reach the board
+        if addresses or self._options.get(
+            "address"
+        ):  # a QR code is only useful if phones can reach the board
             self._write(banner.qr_code(link))
         self.report(banner.next_steps(self._options, link, addresses))
-        if health.ready:
-            failed = partial(
-                _log.failure,
-                "Cannot set the URL of the web UI, which links to attachments and webhooks need. Set it "
-                "with the 'page' command",
-            )
-            Deferred.fromCoroutine(self._update_page_setting(link.rstrip("/"))).addErrback(failed)
+        if self._laboratory is not None:
+            secret = self._laboratory.session.secret
+            self.report(f"The laboratory, with its buttons:  {link}laboratory#secret={secret}")
 
-    async def _update_page_setting(self, link: str) -> None:
+    async def _update_page_setting(self) -> None:
         """Store the web page's URL in the board's settings, where it is the base of attachment links.
 
-        A URL with a host name other than ``localhost`` was chosen by an administrator, and is kept.
+        A URL with a host name other than ``localhost`` was chosen by an administrator, and is kept. So is
+        that of another of the board's machines.
         """
+        if self._options.get("address"):  # the servers store --address themselves
+            return
+        link = self._page_url()
         current = await self._request(ShowSettings(ReadLevel.LINEARIZABLE, "", ""))
         assert isinstance(current, SettingsShown)
         host = urlsplit(current.settings[PAGE_URL]).hostname or "localhost"
         is_address = ":" in host or host.replace(".", "").isdecimal()
-        if current.settings[PAGE_URL] != link and (is_address or host == "localhost"):
+        is_peer = self._roster is not None and any(
+            each.host.strip("[]") == host for each in self._roster.peers
+        )
+        if current.settings[PAGE_URL] != link and (is_address or host == "localhost") and not is_peer:
             await self._request(SetSetting("", PAGE_URL, "", "", link))
 
     async def _request(self, request: Query | Write) -> Result:
-        """Send a request to the leader over its local control socket, where requests have full permissions.
+        """Send a request to a server over its local control socket, where requests have full permissions.
 
-        :raises Refusal: the leader refuses the request.
+        :raises Refusal: the board refuses the request.
         """
         body = write(request, clock=0, timestamp=time.time(), id=token_hex(16), encoding=Encoding.JSON)
-        directory = self._data / str(self._leader)
+        directory = self._data / str(self._ready_server())
         response = await http_client.send_request(
             self._reactor,
             directory,

@@ -1,5 +1,6 @@
 """Tests of the problems that ``doctor`` reports, identified by their codes."""
 
+from pathlib import Path
 from types import SimpleNamespace
 
 import attrs
@@ -117,7 +118,9 @@ class FindingTests(SynchronousTestCase):
         replies = succeed((CLOCKS, MembersReply(tuple(rows))))
         self.patch(cluster_view, "ClusterStatus", lambda *_, **__: SimpleNamespace(fetch=lambda: replies))
         return self.successResultOf(
-            Deferred.fromCoroutine(cluster_view.inspect_cluster(SimpleNamespace()))
+            Deferred.fromCoroutine(
+                cluster_view.inspect_cluster(SimpleNamespace(options={"data": Path(self.mktemp())}))
+            )
         ).servers
 
     def test_unresponsive_server_that_gives_a_reason_is_reported_as_not_ready_instead_of_silent(self):

@@ -1,0 +1,212 @@
+"""The ``add-machine`` and ``remove-machine`` commands; see :mod:`bulletin.roles.machine`."""
+
+import shlex
+from contextlib import suppress
+from pathlib import Path
+from secrets import token_hex
+from typing import Final
+
+import attrs
+from twisted.internet.task import deferLater
+
+from bulletin.cli.admin.cluster_view import ClusterView, inspect_cluster
+from bulletin.cli.admin.command_runner import Admin, UnavailableError, command
+from bulletin.cli.admin.control_client import fetch_local_states
+from bulletin.cli.admin.servers import POLL_INTERVAL_SECONDS, change_vote
+from bulletin.cli.admin.tolerance import say_tolerance
+from bulletin.cli.parser import Argument
+from bulletin.core.errors import N_
+from bulletin.i18n import UserError
+from bulletin.roles.machine import invitations
+from bulletin.roles.machine.options import ADVERTISE, MACHINE_ADDRESS
+from bulletin.roles.machine.roster import Machine, Roster, Stage
+from bulletin.roles.machine.roster_file import (
+    give_to_owner,
+    load_roster,
+    load_shared_options,
+    locked,
+    save_roster,
+    update_roster,
+)
+from bulletin.roles.supervisor import banner, layout
+from bulletin.runtime import key_options
+from bulletin.runtime.option_types import FLAG, Option, integer
+from bulletin.transport.curve import CurveKeys
+
+RESTART_TIMEOUT_SECONDS: Final = 60.0
+"""How long ``add-machine`` waits for the board to come back with encryption."""
+
+
+@command(
+    "add-machine",
+    N_("let another machine join the board"),
+    N_(
+        "Prints the command that joins another machine to this board, with a secret that works once. Run it "
+        "on any machine of the board. The first time, the board restarts its services to switch on encryption."
+    ),
+    options=(Option("minutes", integer(1, 7 * 24 * 60), N_("how long the secret is valid"), "60"), ADVERTISE),
+)
+async def add_machine(admin: Admin, minutes: int, advertise: str | None) -> None:
+    show, cluster = admin.show, await inspect_cluster(admin)
+    data, roster = cluster.directory, cluster.roster
+    if roster is None:
+        roster = _create_roster(cluster, advertise)
+        show.notice(
+            N_(
+                "The board restarts its services once, to switch on encryption between machines. This takes "
+                "a few seconds, and clients reconnect by themselves."
+            )
+        )
+    elif advertise not in {None, roster.own.host}:
+        template = N_("This machine's address is {host}. To change it, restart the board with --advertise.")
+        raise UserError(template, host=roster.own.host)
+    keys = await _wait_until_reachable(admin, roster.own)
+    expires = admin.now().wall + 60 * minutes
+    secret = invitations.invite(data, keys.public, expires).encode()
+    line = shlex.join(("bulletin", "start", "--join", roster.own.address, "--secret", secret))
+    show.line(
+        show.language.count(
+            "Run this on the new machine within {number} minute. The secret works once:",
+            "Run this on the new machine within {number} minutes. The secret works once:",
+            minutes,
+        )
+    )
+    show.result([f"  {line}"], join=roster.own.address, secret=secret, expires=expires, command=line)
+
+
+def _create_roster(cluster: ClusterView, advertise: str | None) -> Roster:
+    """Store the keys, and then a roster with only this machine. The supervisor reacts to the roster."""
+    data = cluster.directory
+    stored = layout.load_layout(data)
+    if stored is None or not any(server.votes for server in cluster.servers):
+        raise UserError(
+            N_(
+                "Machines can only be added to a board that 'bulletin start' runs without etcd. For this "
+                "board, start each service on the new machine yourself."
+            )
+        )
+    count, base_port = stored
+    host = advertise or next(iter(banner.external_addresses()), None)
+    if host != layout.HOST and not FLAG.parse(load_shared_options(data).get("open", "no")):
+        raise UserError(N_("Other machines cannot reach this board. Stop it, and start it with --open."))
+    if host is None:
+        raise UserError(N_("This machine has no IPv4 address on a network. Specify one with --advertise."))
+    own = Machine(token_hex(16), 1, host, base_port, tuple(range(1, count + 1)), Stage.SETTLED)
+    for server in cluster.servers:
+        if server.votes and server.name not in own.server_names:
+            template = N_(
+                "The voter {server} was started by hand, so other machines could not reach it. Remove it "
+                "first, with the 'remove' command."
+            )
+            raise UserError(template, server=server.name)
+    key_file = cluster.local_servers[0]["keys"]
+    in_use = layout.required_ports(count, base_port, with_keys=key_file is not None)
+    for port in {*layout.required_ports(count, base_port, with_keys=True), *layout.agent_ports(base_port)}:
+        if port not in in_use and not layout.is_port_free(port):
+            raise UserError(
+                N_("The board needs port {port}, which is not free. Stop the program that uses it."),
+                port=port,
+            )
+    with locked(data):
+        _store_keys(data / layout.KEYS_FILE, key_file)
+        roster = load_roster(data) or Roster(token_hex(16), own.id, (own,))
+        save_roster(data, roster)
+    return roster
+
+
+def _store_keys(path: Path, in_use: str | None) -> None:
+    """Make sure that the data directory has a key file, so that a plain ``bulletin start`` finds the keys."""
+    try:
+        if in_use is not None:
+            key_options.write_key_file(attrs.evolve(key_options.read_key_file(Path(in_use)), file=path))
+        elif not path.exists():
+            key_options.create_key_file(path)
+        give_to_owner(path)
+    except OSError as error:
+        raise UserError(N_("Cannot write {file}: {why}"), file=path, why=error.strerror) from None
+
+
+async def _wait_until_reachable(admin: Admin, own: Machine) -> CurveKeys:
+    """Wait until the board has a leader that knows this machine's servers by their public address."""
+    deadline = admin.now().monotonic + RESTART_TIMEOUT_SECONDS
+    while admin.now().monotonic < deadline:
+        with suppress(UserError):  # no server answers while the board restarts
+            state = (await fetch_local_states(admin))[0]
+            rows = [row for row in state["servers"] if row["name"] == state["name"]]
+            if state["ready"] and state["keys"] and any(f"//{own.host}:" in row["address"] for row in rows):
+                return key_options.read_key_file(Path(state["keys"]))
+        await deferLater(admin.reactor, POLL_INTERVAL_SECONDS)
+    raise UnavailableError(
+        N_("The board is not ready. To find out why, run: {command}"), command=admin.command("doctor")
+    )
+
+
+@command(
+    "remove-machine",
+    N_("retire a machine, running or lost"),
+    N_(
+        "Takes away the votes of the machine at ADDRESS, and stops it if it is running. A machine without a "
+        "vote takes its place, if there is one. Run this on any machine of the board."
+    ),
+    Argument(N_("ADDRESS"), "address"),
+)
+async def remove_machine(admin: Admin, address: str) -> None:
+    cluster = await inspect_cluster(admin)
+    roster = cluster.roster
+    if roster is None or len(roster.machines) == 1:
+        raise UserError(N_("This board has only one machine, so none can be removed."))
+    leaving = _find_machine(roster, address)
+    voters = [server for server in cluster.servers if server.votes and server.name in leaving.server_names]
+    staying = [
+        server
+        for server in cluster.servers
+        if server.answers and roster.machine_of(server.name) not in {None, leaving}
+    ]
+    spares = [
+        server
+        for server in staying
+        if server.name not in roster.pinned
+        and not any(
+            each.votes and roster.machine_of(each.name) is roster.machine_of(server.name) for each in staying
+        )
+    ]
+    if not spares and not any(server.votes for server in staying):
+        raise UserError(N_("No other machine has a running voter, so this one cannot be removed."))
+    if voters and spares:
+        await change_vote(admin, spares[0], votes=True)
+    # Pinning keeps a machine that is still joining from taking a vote at the last moment.
+    update_roster(cluster.directory, lambda latest: latest.with_pinned(leaving.server_names))
+    for server in cluster.servers:
+        if server.name in leaving.server_names:
+            await change_vote(admin, server, votes=False)
+    cluster = await inspect_cluster(admin)
+    update_roster(
+        cluster.directory, lambda latest: attrs.evolve(latest, removed=latest.removed | {leaving.id})
+    )
+    admin.show.say(
+        N_("The machine {machine} was removed. If it is running, it stops."), machine=leaving.address
+    )
+    say_tolerance(admin, cluster)
+    admin.show.say(
+        N_(
+            "Its data directory still holds all posts and the board's keys. Delete it, or else replace the keys "
+            "as the manual describes under 'Running on several machines'."
+        )
+    )
+    admin.show.record(removed=leaving.address, voters=[each.name for each in cluster.servers if each.votes])
+
+
+def _find_machine(roster: Roster, text: str) -> Machine:
+    """Return the machine with this address or this server. Of two at one address, it is the replaced one."""
+    address = MACHINE_ADDRESS.parse(text)
+    on_host = [machine for machine in roster.machines if machine.host == address.host]
+    exact = [machine for machine in on_host if machine.base_port == address.port]
+    if not exact and len(on_host) == 1 and text.strip().lower() == address.host:
+        exact = on_host
+    found = roster.machine_of(address.host) or next(iter(exact), None)
+    if found is None:
+        machines = ", ".join(machine.address for machine in roster.machines)
+        raise UserError(
+            N_("There is no machine {name}. The board has {machines}."), name=text, machines=machines
+        )
+    return found

@@ -1,0 +1,199 @@
+"""A client's connections to the configured brokers, and to those of the board's other machines.
+
+Each broker is asked for the list of machines when it connects, and the one in use is asked again periodically.
+A learned address may belong to another board by now, so it gets no request until it has named the same board.
+"""
+
+from collections.abc import Callable, Sequence
+from functools import partial
+from typing import TYPE_CHECKING, Final
+
+import attrs
+
+from bulletin.client.known_machines import KnownMachinesFile
+from bulletin.core.client.caller import Caller
+from bulletin.core.errors import Refusal
+from bulletin.core.wire.machines import MACHINES_REQUEST, MachineList, read_machines
+from bulletin.transport.bounds import QueueFull
+from bulletin.transport.curve import ENCRYPTED_PORT_OFFSET, encrypted_endpoint
+from bulletin.transport.endpoints import (
+    PROXY_PORT_OFFSET,
+    EndpointError,
+    default_proxy_endpoints,
+    endpoint_at_offset,
+    parse_endpoint,
+)
+
+if TYPE_CHECKING:
+    from bulletin.runtime.service import Role
+    from bulletin.transport.sockets import Dealer
+
+BACKLOG_REQUESTS_MAX: Final = 256
+"""Maximum requests queued for a disconnected broker. Any more are dropped, and retried later."""
+
+REFRESH_INTERVAL_SECONDS: Final = 2.0
+
+HEAD_START_SECONDS: Final = 0.25
+"""How long a new client waits for the configured brokers to connect, before it turns to the remembered ones."""
+
+
+@attrs.define
+class _Link:
+    """The connection to one broker.
+
+    :param announced: the broker's list of machines, or None if it has sent none on this connection.
+    """
+
+    dealer: "Dealer"
+    is_up: bool = False
+    announced: MachineList | None = None
+
+
+class BrokerPool:
+    """Keeps a `Caller` supplied with brokers. The configured ones have the first numbers.
+
+    :param memory: where to remember the machines between runs, if anywhere.
+    :param linked: called with a broker's number when it becomes usable or unusable.
+    :param proxies_changed: called with the endpoints of the other machines' proxies.
+    """
+
+    def __init__(
+        self,
+        role: "Role",
+        caller: Caller,
+        configured: Sequence[str],
+        memory: KnownMachinesFile | None,
+        linked: Callable[[int, bool], object],
+        proxies_changed: Callable[[tuple[str, ...]], object],
+    ) -> None:
+        self._role = role
+        self._caller = caller
+        self._configured = range(len(configured))
+        self._memory = memory
+        self._linked = linked
+        self._proxies_changed = proxies_changed
+        self._links: dict[int, _Link] = {}
+        self._learned: dict[str, int] = {}
+        """The numbers of the connections to learned brokers, by their announced endpoints."""
+        self._verified: dict[str, int] = {}
+        """Those of the learned brokers that are connected and have named this board."""
+        self._next_number = 0
+        self._has_sent_to_learned = False
+        self._opened_at = self._refreshed_at = role.now().monotonic
+        self._machines = MachineList() if memory is None else _usable(memory.load())
+        for endpoint in configured:
+            self._connect(endpoint)
+        self._reconcile()
+
+    @property
+    def has_wrong_key(self) -> bool:
+        return any(self._links[number].dealer.locked_out for number in self._configured)
+
+    @property
+    def has_sent(self) -> bool:
+        return self._has_sent_to_learned or any(
+            self._links[each].dealer.counters.sent for each in self._configured
+        )
+
+    def send(self, broker: int, body: bytes) -> None:
+        self._has_sent_to_learned |= broker not in self._configured and body is not MACHINES_REQUEST
+        try:
+            self._links[broker].dealer.send(body)
+        except QueueFull:
+            # The dealer counts the dropped request, and the caller retries it.
+            self._role.rate_limited_log.info(
+                "broker full",
+                "A broker is not accepting requests at the moment. They are retried automatically. If "
+                "this persists, check that broker and the network to it.",
+            )
+
+    def tick(self) -> None:
+        now = self._role.now().monotonic
+        if self._verified:
+            self._choose_brokers()
+        if now - self._refreshed_at >= REFRESH_INTERVAL_SECONDS:
+            self._refreshed_at = now
+            if self._links[self._caller.broker].announced is not None:
+                self.send(self._caller.broker, MACHINES_REQUEST)
+
+    def _connect(self, endpoint: str) -> int:
+        role, number = self._role, self._next_number
+        self._next_number += 1
+        dealer = role.sockets.Dealer(
+            role.transport,
+            connect=(endpoint,),
+            received=partial(self._received, number),
+            max_backlog=BACKLOG_REQUESTS_MAX,
+            linked=partial(self._link_changed, number),
+        )
+        self._links[number] = _Link(role.watch(f"broker {number}", dealer))
+        return number
+
+    def _link_changed(self, number: int, up: bool) -> None:
+        if (link := self._links.get(number)) is not None:
+            link.is_up, link.announced = up, None
+            if up:
+                self.send(number, MACHINES_REQUEST)
+            self._reconcile()
+        if number in self._configured:
+            self._linked(number, up)
+
+    def _received(self, number: int, parts: list[bytes]) -> None:
+        try:
+            announced = read_machines(parts[0])
+        except Refusal:
+            return  # like any other malformed reply
+        if announced is None:
+            self._caller.receive(number, parts)
+            return
+        self._links[number].announced = announced
+        machines = _usable(announced)
+        if machines != self._machines and (
+            number in self._configured or machines.board == self._machines.board
+        ):
+            self._machines = machines
+            if self._memory is not None:
+                self._memory.save(machines)
+        self._reconcile()
+
+    def _reconcile(self) -> None:
+        """Connect to the listed brokers that no configured address leads to, and disconnect from all others."""
+        covered = {each.own for number in self._configured if (each := self._links[number].announced)}
+        wanted = [endpoint for endpoint in self._machines.brokers if endpoint not in covered]
+        for endpoint in self._learned.keys() - wanted:
+            self._links.pop(self._learned.pop(endpoint)).dealer.close()
+        for endpoint in wanted:
+            if endpoint not in self._learned:
+                self._learned[endpoint] = self._connect(self._secured(endpoint))
+        verified = {
+            endpoint: number
+            for endpoint, number in self._learned.items()
+            if (announced := self._links[number].announced) and announced.board == self._machines.board
+        }
+        before, self._verified = {*self._verified.values()}, verified
+        self._choose_brokers()
+        if changed := before ^ {*verified.values()}:
+            self._proxies_changed(default_proxy_endpoints(map(self._secured, verified)))
+        for number in changed:
+            self._linked(number, number not in before)
+
+    def _choose_brokers(self) -> None:
+        """Give the caller the brokers to use. A disconnected one is skipped once another machine can stand in."""
+        is_waiting = not self._verified or self._role.now().monotonic - self._opened_at < HEAD_START_SECONDS
+        configured = [number for number in self._configured if is_waiting or self._links[number].is_up]
+        self._caller.use_brokers((*configured, *self._verified.values()))
+
+    def _secured(self, endpoint: str) -> str:
+        return endpoint if self._role.keys is None else encrypted_endpoint(endpoint)
+
+
+def _usable(machines: MachineList) -> MachineList:
+    """Return a list as it is remembered: without its sender, and empty unless all endpoints are valid TCP ones."""
+    try:
+        for endpoint in machines.brokers:
+            endpoint_at_offset(
+                parse_endpoint(endpoint, listen=False), ENCRYPTED_PORT_OFFSET + PROXY_PORT_OFFSET, ""
+            )
+    except EndpointError:
+        return MachineList()
+    return MachineList(machines.board, "", tuple(endpoint.strip() for endpoint in machines.brokers))

@@ -1,0 +1,133 @@
+"""The new machine's side of ``bulletin start --join``; see :mod:`bulletin.roles.machine.invitations`.
+
+This runs before the reactor starts and before any role is forked, so it uses a blocking ZeroMQ socket and
+leaves no context behind.
+
+The file ``joining`` holds the machine's id from before the request until all results are stored. While it
+exists, the join can be repeated, and a plain start is refused instead of creating a second board.
+"""
+
+import errno
+import socket
+import time
+from pathlib import Path
+from secrets import token_hex
+from typing import Final
+
+import zmq
+from zmq.utils.monitor import recv_monitor_message
+
+from bulletin.core.errors import Refusal
+from bulletin.roles.machine.invitations import (
+    JOIN_REPLIES,
+    JOIN_REQUESTS,
+    Admitted,
+    JoinRequest,
+    Rejection,
+    Secret,
+)
+from bulletin.roles.machine.roster import MACHINES_MAX, Port
+from bulletin.roles.machine.roster_file import save_roster, save_shared_options, write_private
+from bulletin.roles.supervisor import layout
+from bulletin.runtime.errors import UsageError
+from bulletin.runtime.key_options import write_key_file
+from bulletin.runtime.option_types import HostPort
+from bulletin.storage.directory_lock import sync
+from bulletin.transport.curve import CurveKeys
+
+JOINING_FILE: Final = "joining"
+
+TIMEOUT_SECONDS: Final = 10.0
+
+_ADVICE: Final = "For a new one, run 'bulletin add-machine' on a machine of the board"
+
+_REJECTIONS: Final = {
+    Rejection.WRONG: "the secret is wrong, or is from another machine than {inviter}. " + _ADVICE,
+    Rejection.USED: "the secret has already been used. " + _ADVICE,
+    Rejection.EXPIRED: "the secret has expired. " + _ADVICE,
+    Rejection.FULL: f"the board already has {MACHINES_MAX} machines. Retire one with 'bulletin remove-machine'",
+    Rejection.SAME_ADDRESS: "this machine has the address of {inviter}. Add --advertise with its own address",
+    Rejection.FAILED: "{inviter} could not store the new machine. Run 'bulletin doctor' there, and try again",
+}
+
+
+def is_join_unfinished(directory: Path) -> bool:
+    return (directory / JOINING_FILE).exists()
+
+
+def join(directory: Path, inviter: HostPort, secret: Secret, host: str | None, base_port: int) -> None:
+    """Join a board, and store its keys, roster and options in a locked data directory.
+
+    :param inviter: the host and the base port of the machine that made the secret.
+    :param host: this machine's address, or None for the one from which it reaches the inviting machine.
+    :raises UserError: the join failed.
+    """
+    marker, host = directory / JOINING_FILE, host or _own_address(inviter)
+    is_first_attempt = not marker.exists()
+    if is_first_attempt:
+        write_private(marker, token_hex(16).encode())
+    reply = _exchange(inviter, secret, JoinRequest(secret.token, marker.read_text(), host, base_port))
+    if not isinstance(reply, Admitted):
+        if is_first_attempt:  # the board has no trace of this machine
+            marker.unlink()
+        raise UsageError(_REJECTIONS[reply], inviter=inviter.host)
+    try:
+        write_key_file(CurveKeys(secret.board_key, reply.secret_key, directory / layout.KEYS_FILE))
+        save_shared_options(directory, reply.options)
+        save_roster(directory, reply.roster.with_own(base_port=base_port))
+        layout.save_layout(directory, (1, base_port))
+        marker.unlink()
+        sync(directory)
+    except OSError as error:
+        raise UsageError("cannot write in {data}: {why}", data=directory, why=error.strerror) from None
+
+
+def _own_address(inviter: HostPort) -> str:
+    """Return the address from which this machine reaches another. No packet is sent."""
+    try:
+        found = socket.getaddrinfo(inviter.host.strip("[]"), inviter.port, type=socket.SOCK_DGRAM)
+        family, *_, address = min(found)  # IPv4 first
+        with socket.socket(family, socket.SOCK_DGRAM) as probe:
+            probe.connect(address)
+            own = probe.getsockname()[0]
+    except OSError as error:
+        template = "cannot reach {host}: {why}. Check --join, and this machine's network"
+        raise UsageError(template, host=inviter.host, why=error.strerror) from None
+    return f"[{own}]" if family == socket.AF_INET6 else str(own)
+
+
+def _exchange(inviter: HostPort, secret: Secret, request: JoinRequest) -> Admitted | Rejection:
+    """Send the request over a connection that only the holder of the board's secret key can accept."""
+    port = inviter.port + Port.JOINING
+    context: zmq.Context[zmq.Socket[bytes]] = zmq.Context()
+    try:
+        dealer = context.socket(zmq.DEALER)
+        for option, value in (
+            *CurveKeys(secret.board_key).connect_options(),
+            (zmq.IPV6, ":" in request.host),
+        ):
+            dealer.set(option, value)
+        monitor = dealer.get_monitor_socket(
+            zmq.EVENT_HANDSHAKE_SUCCEEDED | zmq.EVENT_HANDSHAKE_FAILED_NO_DETAIL
+        )
+        dealer.connect(f"tcp://{inviter.host}:{port}")
+        deadline = time.monotonic() + TIMEOUT_SECONDS
+        while readable := zmq.select([dealer, monitor], [], [], max(0.0, deadline - time.monotonic()))[0]:
+            if dealer in readable:
+                reply = JOIN_REPLIES.decode(dealer.recv())
+                return reply if isinstance(reply, Admitted) else reply.reason
+            event = recv_monitor_message(monitor)
+            if event["event"] == zmq.EVENT_HANDSHAKE_SUCCEEDED:
+                dealer.send(JOIN_REQUESTS.encode(request))
+            elif event["value"] in {errno.EPIPE, errno.ECONNRESET}:  # how a peer with another key reacts
+                return Rejection.WRONG
+    except Refusal:
+        raise UsageError("{host} runs another version. Install the same one", host=inviter.host) from None
+    finally:
+        context.destroy(0)
+    raise UsageError(
+        "{host} does not answer on port {port}. Check that the board is running there, that 'bulletin "
+        "add-machine' was run there, and that no firewall blocks the port. Then run this command again",
+        host=inviter.host,
+        port=port,
+    )

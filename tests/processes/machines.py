@@ -1,0 +1,296 @@
+"""Grows a board from one machine to three while people write, and then loses each machine in turn.
+
+Each machine is a network namespace that this program creates. The people sit in its own namespace, and are only
+ever told the first machine's address::
+
+    python -m tests.processes.machines
+
+It prints the commands that the operator typed, and how long the people had to wait. It fails if an acknowledged
+post is lost, or if a wait exceeds ``--limit`` seconds.
+"""
+
+import argparse
+import asyncio
+import json
+import os
+import shlex
+import shutil
+import signal
+import subprocess
+import sys
+import tempfile
+import time
+from pathlib import Path
+from threading import Event, Thread
+from urllib.request import ProxyHandler, Request, build_opener
+
+from bulletin.client import run
+from bulletin.torture.network import NamespaceNetwork, ip
+from tests.transport.namespaces import UNSHARE
+
+BULLETIN = str(Path(sys.executable).with_name("bulletin"))
+TIMEOUT_SECONDS = 90
+TOLERANT = "tolerates the loss of any 1 machine"
+
+
+def wait_for(condition, what):
+    deadline = time.monotonic() + TIMEOUT_SECONDS
+    while not (result := condition()):
+        assert time.monotonic() < deadline, f"timed out waiting for {what}"
+        time.sleep(0.1)
+    return result
+
+
+class Machine:
+    """A network namespace with a data directory, and perhaps a running supervisor."""
+
+    def __init__(self, site, name):
+        self.site, self.name = site, name
+        self.address = site.network.address(name)
+        self.home = site.directory / name
+        self.home.mkdir()
+        self.data = self.home / "bulletin-data"
+        self.process = None
+
+    def command(self, *words, status=0):
+        done = subprocess.run(
+            [*self.site.network.prefix(self.name), BULLETIN, *words],
+            cwd=self.home,
+            capture_output=True,
+            text=True,
+            timeout=TIMEOUT_SECONDS,
+            check=False,
+        )
+        assert status in {None, done.returncode}, (words, done.returncode, done.stdout, done.stderr)
+        return done.stdout + done.stderr
+
+    def start(self, *words):
+        with (self.home / "terminal").open("w") as terminal:
+            self.process = subprocess.Popen(
+                [*self.site.network.prefix(self.name), BULLETIN, "start", *words],
+                cwd=self.home,
+                stdout=terminal,
+                stderr=terminal,
+            )
+
+    def wait_until_it_says(self, text):
+        def has_said():
+            is_running, output = self.process.poll() is None, (self.home / "terminal").read_text()
+            assert is_running or text in output, output
+            return text in output
+
+        wait_for(has_said, f"{self.name} to say {text!r}")
+
+    def pull_the_plug(self):
+        """Kill all processes at once, so that none can say goodbye."""
+        self.process.send_signal(signal.SIGSTOP)
+        for pid in Path(f"/proc/{self.process.pid}/task/{self.process.pid}/children").read_text().split():
+            os.kill(int(pid), signal.SIGKILL)
+        self.process.kill()
+        self.process.wait()
+
+    def get(self, path, body=None, **headers):
+        data = None if body is None else json.dumps(body).encode()
+        url = f"http://{self.address}:5559{path}"
+        request = Request(url, data, {"Content-Type": "application/json", **headers})
+        with build_opener(ProxyHandler({})).open(request, timeout=TIMEOUT_SECONDS) as response:
+            return json.load(response)
+
+    def has_synchronized_clocks(self, servers):
+        clocks = self.get("/api/cluster")["clocks"]
+        return servers <= {clock["name"] for clock in clocks if clock["state"] == "synchronized"}
+
+
+class Site:
+    """The machines, the operator and the people."""
+
+    def __init__(self, directory, limit):
+        self.directory, self.limit = directory, limit
+        self.network = NamespaceNetwork()
+        self.machines = []
+        self.typed = []
+        self.acknowledged = {}
+        """The text of each acknowledged post, by its number."""
+        self.acknowledged_at = []
+        """When the `Board` got each of its acknowledgements."""
+        self.delivered = []
+        self.waits = {}
+        self.is_over = Event()
+
+    def new_machine(self, name):
+        self.machines.append(Machine(self, name))
+        return self.machines[-1]
+
+    def type(self, machine, *words):
+        """Run a command as the operator."""
+        self.typed.append(f"{machine.name}$ bulletin {' '.join(word[:12] for word in words)}")
+        return machine.start(*words[1:]) if words[0] == "start" else machine.command(*words)
+
+    def join(self, machine, inviter):
+        (line,) = (line for line in self.type(inviter, "add-machine").splitlines() if "--secret" in line)
+        words = shlex.split(line)[1:]
+        self.type(machine, *words)
+        inviter.wait_until_it_says(f"{machine.address} has caught up")
+        machine.wait_until_it_says("All roles are ready")
+        return words
+
+    def person(self, *words):
+        """Run a client command, and return its JSON output."""
+        done = subprocess.run([BULLETIN, "--json", *words], capture_output=True, text=True, check=False)
+        assert done.returncode == 0, (words, done.stdout, done.stderr)
+        return [json.loads(line) for line in done.stdout.splitlines()]
+
+    def set_cut(self, machine, is_cut):
+        """Drop all of a machine's packets silently, including those to and from the people."""
+        number = machine.address.split(".")[2]
+        ip(f"rule {'add' if is_cut else 'delete'} iif host{number} blackhole priority 0")
+
+    def measure(self, what, fault):
+        """Inject a fault, and record how long a new command and the running `Board` take to post again."""
+        first = len(self.acknowledged_at)
+        fault()
+        began = time.monotonic()
+        self.acknowledged[self.person("post", "geral", what)[0]["seq"]] = what
+        command = time.monotonic() - began
+        wait_for(lambda: sum(at > began for at in self.acknowledged_at) >= 5, f"posts after: {what}")
+        times = self.acknowledged_at[first - 1 :]
+        board = max(later - earlier for earlier, later in zip(times, times[1:], strict=False))  # noqa: RUF007
+        self.waits[what] = command, board
+        wait_for(lambda last=max(self.acknowledged): len(self.delivered) >= last, f"delivery after: {what}")
+
+    async def write_and_read(self, board):
+        async def read():
+            async for post in board.follow("geral", since=0):
+                self.delivered.append((post.seq, post.message))
+
+        reading = asyncio.create_task(read())
+        while not self.is_over.is_set():
+            text = f"post {len(self.acknowledged_at)}"
+            self.acknowledged[(await board.publish("geral", text)).seq] = text
+            self.acknowledged_at.append(time.monotonic())
+            await asyncio.sleep(0.1)
+        reading.cancel()
+
+
+def votes_of(machine):
+    rows = map(json.loads, machine.command("--json", "servers").splitlines())
+    return sorted(row["address"].split("/")[2].partition(":")[0] for row in rows if row["votes"])
+
+
+def operate(site, one, *, short):
+    two, three, four = map(site.new_machine, ("two", "three", "four"))
+    wait_for(lambda: site.acknowledged_at, "the first post")
+    used = site.join(two, one)
+    if not short:
+        assert "tolerates no loss of a machine" in two.command("servers")
+        assert "already been used" in three.command(*used, status=1)
+        for place in (2, -2):  # in the board's key, and in the token
+            secret = [*used[-1]]
+            secret[place] = "b" if secret[place] == "a" else "a"
+            assert "secret is wrong" in three.command(*used[:-1], "".join(secret), status=1)
+        assert not three.data.exists()
+    site.join(three, one)
+    one.wait_until_it_says("server2 has retired")
+    assert votes_of(three) == [one.address, two.address, three.address]
+
+    if not short:
+        wait_for(lambda: "All is well" in one.command("doctor", status=None), "a healthy board")
+        token = one.get("/api/login", {"user": "eva", "password": "a long password"})["token"]
+        for machine in (two, three):
+            post = {"user": "eva", "channel": "geral", "message": machine.name}
+            site.acknowledged[machine.get("/api/publish", post, Authorization=f"Bearer {token}")["seq"]] = (
+                machine.name
+            )
+    site.person("channels")  # a command that runs after the growth learns the new machines
+    for machine in () if short else (one, two, three):
+        site.measure(f"cut off {machine.name}", lambda machine=machine: site.set_cut(machine, is_cut=True))
+        other = three if machine is one else one
+        wait_for(
+            lambda machine=machine, other=other: (
+                f"remove-machine {machine.address}" in other.command("doctor", status=None)
+            ),
+            "the doctor to miss the machine",
+        )
+        site.set_cut(machine, is_cut=False)
+        wait_for(
+            lambda machine=machine: machine.command("doctor", status=None).startswith("All is well"),
+            "recovery",
+        )
+
+    site.measure("destroy one", lambda: (site.set_cut(one, is_cut=True), one.pull_the_plug()))
+    shutil.rmtree(one.data)
+    site.join(four, three)
+    assert TOLERANT in site.type(two, "remove-machine", one.address)
+    assert votes_of(four) == [two.address, three.address, four.address]
+    wait_for(lambda: four.has_synchronized_clocks({"server4", "server5", "server6"}), "synchronized clocks")
+    if not short:
+        site.measure("power cut on two", two.pull_the_plug)
+        two.start()
+        two.wait_until_it_says("All roles are ready")
+        wait_for(lambda: two.command("doctor", status=None).startswith("All is well"), "a healthy board")
+        site.measure("remove three", lambda: three.command("remove-machine", three.address))
+        assert three.process.wait(TIMEOUT_SECONDS) == 0
+        assert "was removed" in three.command("start", status=1)
+    return four
+
+
+def scenario(site, *, short):
+    one = site.new_machine("one")
+    site.type(one, "start", "--open")
+    one.wait_until_it_says("All roles are ready")
+    site.person("connect", one.address, "--user", "ana")
+    site.person("create", "geral")
+    outcome = []
+
+    def operator():
+        try:
+            outcome.append(operate(site, one, short=short))
+        finally:
+            site.is_over.set()
+
+    thread = Thread(target=operator, daemon=True)
+    thread.start()
+    run(site.write_and_read, "bia", broker=one.address, timeout=str(TIMEOUT_SECONDS))
+    thread.join()
+    assert outcome, "the operator failed"
+    stored = site.person("--broker", outcome[0].address, "read", "geral", "--since=0", "--limit=100000")
+    history = [(post["seq"], post["message"]) for post in stored]
+    assert history == sorted(site.acknowledged.items()), "the history differs from the acknowledged posts"
+    assert site.delivered == history[: len(site.delivered)], "the reader saw other posts"
+
+
+def report(site):
+    print(*site.typed, f"The operator typed {len(site.typed)} commands.", sep="\n")
+    for what, (command, board) in site.waits.items():
+        print(f"{what}: a new command posted after {command:.2f} s, and Board paused for {board:.2f} s")
+    print(f"All {len(site.acknowledged)} acknowledged posts were kept.")
+    assert max(max(pair) for pair in site.waits.values()) <= site.limit, f"a wait exceeded {site.limit} s"
+
+
+def main():
+    parser = argparse.ArgumentParser(description=__doc__.partition("\n")[0])
+    parser.add_argument("--short", action="store_true", help="only grow, and replace the first machine")
+    parser.add_argument("--limit", type=float, default=3.0, help="the longest acceptable wait, in seconds")
+    parser.add_argument("--inside", action="store_true", help=argparse.SUPPRESS)
+    arguments = parser.parse_args()
+    if not arguments.inside:  # namespaces of its own also end all processes with this one
+        root = ["--map-root-user"] if os.geteuid() else []
+        sys.exit(
+            subprocess.call([*UNSHARE, *root, sys.executable, "-m", __spec__.name, "--inside", *sys.argv[1:]])
+        )
+    with tempfile.TemporaryDirectory(ignore_cleanup_errors=True) as directory:
+        os.environ |= {"XDG_CONFIG_HOME": directory, "XDG_STATE_HOME": directory, "BULLETIN_LANG": "en"}
+        site = Site(Path(directory), arguments.limit)
+        # A cut must come before the rule that delivers packets to this namespace.
+        ip("rule add lookup local priority 1", "rule delete lookup local priority 0")
+        try:
+            scenario(site, short=arguments.short)
+        except BaseException:
+            for log in sorted(site.directory.glob("*/bulletin-data/logs/*.log")):
+                print(f"==> {log}", *log.read_text().splitlines()[-12:], sep="\n")
+            raise
+        report(site)
+
+
+if __name__ == "__main__":
+    main()
