@@ -38,6 +38,7 @@ from bulletin.client.connection import (
     as_definite,
 )
 from bulletin.client.downloads import save
+from bulletin.client.group import GroupOperations
 from bulletin.client.suggestions import COMPARED_NAMES_MAX, closest_match
 from bulletin.core.board.commands import Value
 from bulletin.core.board.history import PageQuery
@@ -109,7 +110,7 @@ class NewWebhook:
     address: str
 
 
-class Board:
+class Board(GroupOperations):
     """A client that acts as one user of a board, with a coroutine for each operation.
 
     :param link: the open connection to the board.
@@ -565,7 +566,8 @@ class Board:
     ) -> PublishedPage:
         """Return the posts that contain all these words, newest first.
 
-        After a login with a password, the user's private messages are searched too.
+        After a login with a password, the user's private messages are searched too. ``from:ana`` and ``in:geral``
+        among the words select an author and a channel.
         """
         return await self.ask(
             requests.Search(_read_level(local=local), self.user, words, channel, before, limit), PublishedPage

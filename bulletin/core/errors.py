@@ -157,6 +157,21 @@ class Code(Enum):
         "Um moderador não deixa você escrever aqui por enquanto.",
         "A moderator has muted you, so you cannot post here for now.",
     )
+    USER_REMOVED = _Definition(
+        "usuario_removido",
+        "Este usuário foi removido do mural. Quem administra o mural pode trazê-lo de volta.",
+        "This user was removed from the board. An administrator can restore them.",
+    )
+    LAST_ADMINISTRATOR = _Definition(
+        "ultimo_administrador",
+        "O mural ficaria sem administrador. Nomeie outro antes.",
+        "The board would have no administrator left. Appoint another one first.",
+    )
+    INVALID_LINK = _Definition(
+        "link_invalido",
+        "Este link expirou, foi revogado ou já foi usado. Peça um novo.",
+        "This link has expired, was revoked, or was already used. Ask for a new one.",
+    )
     NO_SUCH_POST = _Definition(
         "mensagem_inexistente",
         "A mensagem não existe ou foi apagada.",
@@ -274,6 +289,21 @@ class Reason(Enum):
         "arquivado",
         "Este canal está arquivado e só pode ser lido. Peça a um dono que o desarquive.",
         "This channel is archived, so it is read-only. Ask an owner to unarchive it.",
+    )
+    ANNOUNCEMENTS = (
+        "anuncios",
+        "Só donos e moderadores publicam neste canal de anúncios. Você pode reagir às mensagens.",
+        "Only owners and moderators can post in this announcement channel. You can react to its posts.",
+    )
+    TOO_MANY_PINS = (
+        "fixados",
+        "Este canal já tem o máximo de mensagens fixadas. Desafixe uma antes.",
+        "This channel already has the maximum number of pinned posts. Unpin one first.",
+    )
+    UNKNOWN_PUSH_SERVICE = (
+        "servico_push",
+        "O mural não conhece o serviço de push deste navegador. Quem o opera pode permiti-lo com --push-origins.",
+        "The board does not know this browser's push service. Its operator can allow it with --push-origins.",
     )
     FRAMES = (
         "quadros",

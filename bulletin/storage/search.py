@@ -1,48 +1,33 @@
 """Implements full-text search with a thread that maintains and queries an index.
 
-The index, ``search.sqlite``, is a contentless FTS5 table of the words in posts and attachment names. It only
-yields candidates: a search reads each post from the tables and matches it against the query again, so the old
-text of an edited or deleted post is never found.
-
-A post's row id is its Lamport clock, which lets SQLite return the newest posts first without sorting. If the
-file is missing, damaged or of another version, the server rebuilds it.
+If the index file is missing, damaged or of another version, the server rebuilds it.
 
 Posting never waits for the index. The thread collects new posts for a few seconds and pauses after each
 batch, so that a server that rebuilds its index still has CPU time for posts.
 """
 
 import contextlib
-import os
-import unicodedata
 from collections import deque
-from collections.abc import Callable, Iterable, Iterator, Mapping
+from collections.abc import Callable, Iterable
 from functools import partial
 from itertools import islice
-from pathlib import Path
 from typing import Any, Final
 
 import apsw
 
-from bulletin.core.board.history import HistoryPage, build_search_page
-from bulletin.core.board.model import Post, StreamKind
+from bulletin.core.board.history import HistoryPage
+from bulletin.core.board.model import StreamKind
 from bulletin.core.board.rows import EditRow, PostRow, PurgeRow, WriteBatch
 from bulletin.core.board.search import (
-    Phrase,
     SearchQuery,
-    fts_expression,
-    is_in_search_scope,
-    parse_phrases,
-    scope_terms,
-    split_words,
-    text_matches,
 )
-from bulletin.core.limits import CLOCK_MAX, MIB
-from bulletin.core.store.records import SEQ_BITS, post_key
-from bulletin.storage.database import close_on_failure
+from bulletin.core.limits import MIB
+from bulletin.core.store.records import post_key
 from bulletin.storage.environment import CallFromThread, StoreEnvironment
-from bulletin.storage.filesystem import Files
-from bulletin.storage.server_directory import JOURNAL_SUFFIXES, SEARCH_INDEX_FILE, ServerDirectory
-from bulletin.storage.tables import read_posts, read_removed, read_searchable_text, read_stream, transaction
+from bulletin.storage.search_index import IndexUnusable, SearchIndex, remove_index
+from bulletin.storage.search_queries import index_entries, needs_index, run_query, run_without_index
+from bulletin.storage.server_directory import SEARCH_INDEX_FILE, ServerDirectory
+from bulletin.storage.tables import read_removed, read_stream
 from bulletin.storage.worker import Worker
 
 INDEX_INTERVAL_SECONDS: Final = 5.0
@@ -71,146 +56,6 @@ FREE_BYTES_MIN: Final = 16 * MIB
 
 NOTICE_THRESHOLD_POSTS: Final = 10_000
 """The operator is notified when the index is behind by more than this many posts."""
-
-VERSION: Final = f"3, Unicode {unicodedata.unidata_version}"
-"""The index's version includes the Unicode version, because Unicode defines what a word is."""
-
-_CACHE_KIB: Final = 4096
-_TABLES: Final = (
-    "CREATE TABLE about (version TEXT, board BLOB)",
-    "CREATE TABLE reached (number INTEGER PRIMARY KEY, seq INTEGER)",
-    "CREATE TABLE clocks (key INTEGER PRIMARY KEY, clock INTEGER)",
-    # The words are already normalised. `prefix` speeds up searches for two-letter prefixes, which match very
-    # many words.
-    """CREATE VIRTUAL TABLE posts USING fts5(
-        key UNINDEXED, places, words,
-        content='', contentless_delete=1, contentless_unindexed=1, tokenize='ascii', prefix='2'
-    )""",
-)
-
-
-class IndexUnusable(Exception):
-    """The index cannot be used; the message says why."""
-
-
-@contextlib.contextmanager
-def _translate_errors() -> Iterator[None]:
-    try:
-        yield
-    except (apsw.Error, OSError, UnicodeDecodeError) as error:
-        raise IndexUnusable(str(error)) from error
-
-
-class SearchIndex:
-    """Wraps the open SQLite file of the full-text index.
-
-    :param board: the id of the cluster whose posts are indexed.
-    :raises IndexUnusable: the index can be neither opened nor created.
-    """
-
-    def __init__(self, path: Path, board: bytes, files: Files) -> None:
-        with _translate_errors():
-            self._connection = _open(path, files)
-            if not self._belongs_to(board):
-                self._connection.close()
-                remove_index(path, files)
-                self._connection = _open(path, files)
-                with transaction(self._connection):
-                    for table in _TABLES:
-                        self._connection.execute(table)
-                    self._connection.execute("INSERT INTO about VALUES (?, ?)", (VERSION, board))
-
-    def _belongs_to(self, board: bytes) -> bool:
-        try:
-            about = self._connection.execute("SELECT version, board FROM about").fetchall()
-        except apsw.SQLError:  # a new file has no tables yet
-            return False
-        return about == [(VERSION, board)]
-
-    def last_indexed(self, number: int) -> int:
-        """Return the sequence number of a stream's last indexed post, or 0.
-
-        :raises IndexUnusable: the index is damaged.
-        """
-        with _translate_errors():
-            return int(
-                self._connection.execute("SELECT seq FROM reached WHERE number = ?", (number,)).get or 0
-            )
-
-    def put(self, posts: Iterable[tuple[int, Post, str]], last_indexed: Mapping[int, int]) -> None:
-        """Add posts to the index, replacing their earlier versions.
-
-        :param posts: the key, post and searchable text of each post.
-        :param last_indexed: maps stream numbers to the sequence number that is now indexed last.
-        :raises IndexUnusable: the index is damaged, or the disk is full.
-        """
-        rows = [
-            (post.clock, key, scope_terms(post), " ".join(split_words(text))) for key, post, text in posts
-        ]
-        rows.sort()  # FTS5 writes a separate segment for each row that is out of order
-        with _translate_errors(), transaction(self._connection):
-            self._connection.executemany(
-                "INSERT OR REPLACE INTO posts (rowid, key, places, words) VALUES (?, ?, ?, ?)", rows
-            )
-            self._connection.executemany(
-                "INSERT OR REPLACE INTO clocks VALUES (?, ?)", [(key, clock) for clock, key, _, _ in rows]
-            )
-            self._connection.executemany("INSERT OR REPLACE INTO reached VALUES (?, ?)", last_indexed.items())
-
-    def remove_posts(self, number: int, seq: int) -> None:
-        """Remove a stream's posts from the index, up to and including ``seq``.
-
-        :raises IndexUnusable: the index is damaged, or the disk is full.
-        """
-        keys = post_key(number, 0), post_key(number, seq)
-        with _translate_errors(), transaction(self._connection):
-            clocks: Any = self._connection.execute(
-                "SELECT clock FROM clocks WHERE key BETWEEN ? AND ?", keys
-            ).fetchall()
-            if clocks:
-                self._connection.executemany("DELETE FROM posts WHERE rowid = ?", clocks)
-                self._connection.execute("DELETE FROM clocks WHERE key BETWEEN ? AND ?", keys)
-
-    def find(self, fts_query: str, before: int, hidden: frozenset[int], limit: int) -> list[tuple[int, int]]:
-        """Return the clocks and keys of matching posts, newest first.
-
-        :param fts_query: the result of :func:`bulletin.core.board.search.fts_expression`.
-        :param before: an exclusive upper bound on the posts' clocks.
-        :param hidden: the numbers of the streams to exclude.
-        :raises IndexUnusable: the index is damaged.
-        """
-        statement = "SELECT rowid, key FROM posts WHERE posts MATCH ? AND rowid < ? ORDER BY rowid DESC"
-        with _translate_errors():
-            rows: Any = self._connection.execute(statement, (fts_query, before))
-            with contextlib.closing(rows):
-                readable = ((clock, key) for clock, key in rows if (key or 0) >> SEQ_BITS not in hidden)
-                return list(islice(readable, limit))
-
-    def close(self) -> None:
-        """Close the file."""
-        with contextlib.suppress(apsw.Error):  # the next start checks the index anyway
-            self._connection.close()
-
-
-def remove_index(path: Path, files: Files) -> None:
-    """Delete the files of a closed index.
-
-    :raises OSError: a file cannot be removed.
-    """
-    for suffix in ("", *JOURNAL_SUFFIXES):
-        with contextlib.suppress(FileNotFoundError):
-            files.remove(path.with_name(path.name + suffix))
-
-
-def _open(path: Path, files: Files) -> apsw.Connection:
-    files.open(path, os.O_RDWR | os.O_CREAT).close()  # SQLite would create it world-readable
-    connection = apsw.Connection(str(path), vfs=files.vfs)
-    with close_on_failure(connection):
-        connection.pragma("locking_mode", "exclusive")  # avoids the shared-memory file
-        connection.pragma("journal_mode", "wal")
-        connection.pragma("synchronous", "normal")  # syncs only at checkpoints
-        connection.pragma("cache_size", -_CACHE_KIB)
-    return connection
 
 
 class Searcher:
@@ -314,7 +159,7 @@ class Searcher:
                 return False
             keys, last_indexed = self._next_posts(index)
             if keys:
-                index.put(list(self._read(keys)), last_indexed)
+                index.put(index_entries(self._tables, keys), last_indexed)
         except IndexUnusable as error:
             self._discard_index(error)
             return False
@@ -329,11 +174,6 @@ class Searcher:
                 "until it is finished."
             )
         return True
-
-    def _read(self, keys: list[int]) -> Iterator[tuple[int, Post, str]]:
-        """Yield the key, post and searchable text for each key."""
-        for key, post in read_posts(self._tables, keys):
-            yield key, post, read_searchable_text(self._tables, post)
 
     def _drain_new_rows(self) -> None:
         while self._new_rows:
@@ -351,7 +191,7 @@ class Searcher:
         :raises IndexUnusable: the index cannot be opened.
         """
         if self._index is None and self._monotonic() >= self._retry_at:
-            self._index = SearchIndex(self._path, self._board, self._directory.files)
+            self._index = SearchIndex.open(self._path, self._board, self._directory.files)
             self._start_full_scan()
         return self._index
 
@@ -430,36 +270,16 @@ class Searcher:
             self._call_from_thread(self._notify, notice)
 
     def _search(self, query: SearchQuery, hidden: frozenset[int]) -> HistoryPage:
-        phrases = parse_phrases(query.text)
-        if not phrases or not self._board:
-            return HistoryPage((), more=False)
-        deadline = self._monotonic() + CATCH_UP_TIMEOUT_SECONDS
-        while self._index_batch() and self._monotonic() < deadline:
-            pass
-        if self._index is None:
-            return HistoryPage((), more=False)
-        try:
-            return build_search_page(self._matching_posts(self._index, query, phrases, hidden), query)
-        except IndexUnusable as error:
-            self._discard_index(error)
-            return HistoryPage((), more=False)
-
-    def _matching_posts(
-        self, index: SearchIndex, query: SearchQuery, phrases: tuple[Phrase, ...], hidden: frozenset[int]
-    ) -> Iterator[Post]:
-        """Yield all matching posts, newest first."""
-        fts_query = fts_expression(query, phrases)
-        before = CLOCK_MAX + 1 if query.before is None else min(query.before, CLOCK_MAX + 1)
-        while True:
-            candidates = index.find(fts_query, before, hidden, query.limit + 1)
-            for start in range(0, len(candidates), BATCH_POSTS_MAX):
-                keys = [key for _, key in candidates[start : start + BATCH_POSTS_MAX]]
-                for _, post, text in self._read(keys):
-                    if is_in_search_scope(query, post) and text_matches(phrases, text):
-                        yield post
-            if len(candidates) <= query.limit:
-                return
-            before = candidates[-1][0]
+        if self._board and needs_index(query):
+            deadline = self._monotonic() + CATCH_UP_TIMEOUT_SECONDS
+            while self._index_batch() and self._monotonic() < deadline:
+                pass
+            try:
+                if self._index is not None:
+                    return run_query(self._index, self._tables, query, hidden)
+            except IndexUnusable as error:
+                self._discard_index(error)
+        return run_without_index(self._tables, query)
 
     def close(self) -> None:
         """Close the index and the tables. This runs in the worker thread after all jobs."""

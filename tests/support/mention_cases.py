@@ -1,23 +1,31 @@
-"""Test cases for mentions, shared by the web page and the terminal so that both behave alike."""
+"""The examples of mentions in ``mention_cases.json``, against which both Python and the page are tested."""
 
-USERS = ("bia", "ana maria", "ana", "Ana Maria Luz", "test")
+import json
+from pathlib import Path
+from typing import NamedTuple
+
+
+class Case(NamedTuple):
+    """A text, the names and display names on the board, and whom the text mentions there."""
+
+    text: str
+    people: dict[str, str]
+    users: frozenset[str]
+    everyone: bool
+
+
+_TABLE = json.loads(Path(__file__).with_suffix(".json").read_text("utf-8"))
+
+CASES = [
+    Case(case["text"], _TABLE["people"] | case.get("people", {}), frozenset(case["users"]), case["everyone"])
+    for case in _TABLE["cases"]
+]
+
+USERS = tuple(name for name, display_name in _TABLE["people"].items() if not display_name)
 
 MENTIONS = {
-    "Oi, @Ana!": {"ana"},
-    "(@ana), @bia: oi": {"ana", "bia"},
-    "*@ana* _@bia_ **@test**": {"ana", "bia", "test"},
-    "@ana maria, vem?": {"ana maria"},
-    "@ana marias": {"ana"},
-    "@ana maria e @ana": {"ana", "ana maria"},
-    "@ana maria luz": {"Ana Maria Luz"},
-    "x@ana.example, https://example.org/@ana": set(),
-    "`@ana` e ```\n@bia\n``` e ```@test```": set(),
-    "custa 5` @ana": {"ana"},
-    "vou a` noite com @ana e volto a` tarde": {"ana"},
-    "vou `a escola com @ana e `a praia": {"ana"},
-    "class A {\n    @Test\n\t@ana\n}\n@bia, viu?": {"bia"},
-    "- backend\n  - @ana\n  1. @bia": {"ana", "bia"},
-    "> @ana disse\n@bia": {"ana", "bia"},
-    "```\n@ana": {"ana"},
+    case.text: set(case.users)
+    for case in CASES
+    if case.people == _TABLE["people"] and case.users <= set(USERS) and not case.everyone
 }
-"""Maps each text to the users that it mentions."""
+"""The cases that involve neither display names nor ``@all``: each text with the users that it mentions."""

@@ -2,7 +2,11 @@
 
 =================================  ==============================================================================================
 ``commands``                       the commands in the log, and their encoding
-``state_machine``, ``handlers``    apply commands: logins and posts; settings, webhooks, uploads and reactions
+``state_machine``, ``handlers``    apply commands: posts; settings, webhooks, pins and reactions
+``accounts``, ``uploads``          apply commands: logins, links and the removal of users; files
+``actor``, ``audit_log``           who issued a command; the record of what administrators and moderators did
+``names``, ``mentions``            users by name and display name; whom a text mentions
+``notifications``, ``links``       who is notified of a post; setup, invitation and reset links
 ``model``                          posts, files and streams
 ``streams``                        users and channels in memory
 ``validation``, ``permissions``    valid names and texts, checked before a command is proposed; who may do what

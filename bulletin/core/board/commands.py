@@ -97,6 +97,9 @@ class NewToken(Payload):
     :param token: the id of the new token (:func:`token_id`).
     :param expires_at: when the token expires, in seconds since the epoch.
     :param invite: the hash of the invitation code in the request, or empty.
+    :param link: the id of the setup or reset link that authorizes the login, or empty.
+    :param request: identifies the request that uses the link, and its retries.
+    :param setup: with a setup link, the board's name, its policy and its first channel.
     """
 
     checked_verifier_hash: bytes
@@ -105,6 +108,9 @@ class NewToken(Payload):
     device: str
     expires_at: float
     invite: str
+    link: str = ""
+    request: bytes = b""
+    setup: tuple[str, ...] | list[str] = ()
 
 
 @value
@@ -179,6 +185,29 @@ class WebhookChange(Payload):
 
 
 @value
+class LinkChange(Payload):
+    """The payload of a command that creates or revokes a link (see :mod:`bulletin.core.board.links`).
+
+    :param id: the :func:`token_id` of the link's key.
+    :param kind: the new link's kind; empty to revoke the link.
+    :param user: the user whose password the link resets, or empty.
+    """
+
+    id: str
+    kind: str = ""
+    user: str = ""
+    days: int = 0
+
+
+@value
+class Pin(Payload):
+    """The payload of a command that pins or unpins a post."""
+
+    seq: int
+    removes: bool = False
+
+
+@value
 class SettingChange(Payload):
     """The payload of a command that changes a setting (see :mod:`bulletin.core.board.settings`).
 
@@ -210,6 +239,7 @@ REVISION: Final = 2
 Each command records its revision and is applied under those rules, so replaying an old log entry gives the
 same result as before. Revision 1 changed three rules: a new upload evicts idle uploads, emojis that differ
 only in U+FE0F count as one reaction, and muting and archiving also restrict changes to topics and titles.
+Revision 2 records in a post whether its author was allowed to mention everyone.
 
 The hash by which a retry is recognised excludes the revision, so a request that is retried after an upgrade
 still gets its original answer.
@@ -237,6 +267,10 @@ class CommandKind(IntEnum):
     """Removes a file that is not attached to a post."""
     WEBHOOK = 10
     """Creates or revokes a webhook."""
+    LINK = 11
+    """Creates or revokes a setup, invitation or reset link."""
+    PIN = 12
+    """Pins or unpins a post."""
 
 
 class IdScope(IntEnum):
@@ -291,8 +325,8 @@ class Command:
     :param bound: the error bound of ``time`` in seconds, or None if the clock was never synchronised.
     :param salt: random bytes that are hashed with the text.
     :param payload: the packed :class:`Payload`, or empty.
-    :param revision: see :data:`REVISION`. It is 0 in commands without a payload, whose rules have never
-        changed.
+    :param revision: see :data:`REVISION`. It is 0 in commands that have neither a payload nor an ``@`` in
+        their text, whose rules have never changed.
     """
 
     kind: CommandKind
@@ -331,6 +365,8 @@ _PAYLOADS: Final[dict[CommandKind, type[Payload]]] = {
     CommandKind.UPLOAD: UploadPiece,
     CommandKind.REACT: Reaction,
     CommandKind.WEBHOOK: WebhookChange,
+    CommandKind.LINK: LinkChange,
+    CommandKind.PIN: Pin,
 }
 _values_of: Final = attrgetter(*(field.name for field in attrs.fields(Command)))
 _pack: Final = msgpack.Packer().pack

@@ -1,47 +1,53 @@
-"""Handlers for the commands that change passwords, settings, webhooks and reactions.
+"""Handlers for the commands that change settings, webhooks, pins and reactions.
 
 Each handler validates first, and raises its refusal before it changes anything. All changes go through
 :meth:`SettingsStore.set`, which also records the rows to write. The handlers also maintain the audit log.
 """
 
-from collections import Counter
-from collections.abc import Mapping
 from typing import Any, Final
 
+from bulletin.core.board.accounts import check_an_administrator_remains, free_name, revoke_access
 from bulletin.core.board.actor import Actor
+from bulletin.core.board.audit_log import audit
 from bulletin.core.board.commands import (
     AuthMethod,
     CommandKind,
-    NewToken,
+    Pin,
     Reaction,
     SettingChange,
     WebhookChange,
 )
+from bulletin.core.board.links import LinkKind, drop_unused_links
 from bulletin.core.board.model import StreamHead, StreamKind
 from bulletin.core.board.permissions import (
     check_permission,
     has_admin_rights,
+    is_moderator,
     may_change_setting,
     may_manage_webhooks,
+    may_pin,
     role_of,
 )
 from bulletin.core.board.reactions import EMOJIS_MAX, emoji_key, emoji_of, reactions_subject
 from bulletin.core.board.rows import Row
 from bulletin.core.board.settings import (
     ADMINISTRATOR,
+    ANNOUNCEMENTS,
     ARCHIVED,
-    AUDIT_LOG,
+    BANNED,
+    DISPLAY_NAME,
     FILE,
     INVITE,
-    INVITE_ONLY,
     KEEP_DAYS,
     KEEP_POSTS,
-    MODERATOR,
     MUTED,
+    NOTIFY,
     OWNER,
     PASSWORD,
+    PINNED,
     PRIVATE,
     PURGED,
+    PUSH,
     REACTION,
     READ_MARKER,
     REMOVED,
@@ -52,6 +58,7 @@ from bulletin.core.board.settings import (
     TOKEN,
     TOPIC,
     VALUES_PER_SETTING_MAX,
+    VAPID_KEY,
     WEBHOOK,
     SettingScope,
 )
@@ -60,17 +67,25 @@ from bulletin.core.board.streams import StreamIndex
 from bulletin.core.board.uploads import UploadHandlers
 from bulletin.core.errors import Code, Refusal
 
-TOKENS_MAX: Final = 32
-"""Maximum number of tokens per user. Beyond that, a new token replaces the oldest."""
-
-AUDIT_LOG_ENTRIES_MAX: Final = 1000
-"""Maximum number of entries in the audit log."""
-
 WEBHOOKS_MAX: Final = 100
 """Maximum number of webhooks per channel."""
 
-_CHANNEL_SETTINGS: Final = (TOPIC, PRIVATE, ROLE, MUTED, KEEP_DAYS, KEEP_POSTS, TITLE, ARCHIVED, WEBHOOK)
-_UNAUDITED_SETTINGS: Final = (READ_MARKER, TOKEN)
+PINS_MAX: Final = 100
+"""Maximum number of pinned posts per channel."""
+
+_CHANNEL_SETTINGS: Final = (
+    ANNOUNCEMENTS,
+    TOPIC,
+    PRIVATE,
+    ROLE,
+    MUTED,
+    KEEP_DAYS,
+    KEEP_POSTS,
+    TITLE,
+    ARCHIVED,
+    WEBHOOK,
+)
+_UNAUDITED_SETTINGS: Final = (READ_MARKER, TOKEN, NOTIFY)
 _REDACTED_SETTINGS: Final = (INVITE, PASSWORD, TOPIC)
 """Settings whose values the audit log omits. It only records whether they are set."""
 
@@ -87,45 +102,6 @@ class CommandHandlers:
         self._rows = rows
         self.uploads: Final = UploadHandlers(streams, settings, rows)
 
-    # Passwords
-
-    def log_in(self, actor: Actor, new_token: NewToken) -> None:
-        """Store a user's new token, and the new password if there is one.
-
-        The login is refused if the password has changed since the proposing server checked it.
-        """
-        settings, user = self._settings, actor.user
-        is_administrator = actor.auth is AuthMethod.ADMINISTRATOR
-        if settings.is_webhook_name(user):
-            raise Refusal(Code.NAME_IN_USE, "user")
-        if not is_administrator:
-            if new_token.checked_verifier_hash != settings.verifier_hash(user):
-                raise Refusal(Code.NOT_AUTHORIZED, "user")
-            invited = (
-                new_token.checked_verifier_hash
-                or settings.policy != INVITE_ONLY
-                or new_token.invite == settings.get(INVITE)
-            )
-            if not invited:
-                raise Refusal(Code.WRONG_INVITE, "user")
-        tokens = settings.get_all(TOKEN, user)
-        if new_token.verifier:
-            revoked = list(tokens)
-        else:
-            revoked = [token for token, (_, _, until) in tokens.items() if until <= actor.time]
-            # Sort by age, because the dictionary's order differs after a restart.
-            remaining = sorted(
-                (since, token) for token, (_, since, _) in tokens.items() if token not in revoked
-            )
-            revoked += [token for _, token in remaining[: max(0, len(remaining) - TOKENS_MAX + 1)]]
-        for token in revoked:
-            settings.set(TOKEN, user, token, None)
-        if new_token.verifier:
-            settings.set(PASSWORD, user, "", new_token.verifier)
-        settings.set(TOKEN, user, new_token.token, [new_token.device, actor.time, new_token.expires_at])
-        if is_administrator and new_token.verifier:
-            self.audit(actor, PASSWORD, "", user, True)
-
     # Settings
 
     def change_setting(self, actor: Actor, change: SettingChange) -> None:
@@ -134,6 +110,7 @@ class CommandHandlers:
             raise Refusal(Code.FORBIDDEN, "ajuste")
         if actor.revision >= 1 and change.setting in (TOPIC, TITLE):
             self._check_topic_permission(actor, change.subject)
+        check_an_administrator_remains(self._settings, actor, change)
         setting, subject, value = change.setting, change.subject, change.value
         if setting == PURGED:
             stream = self._streams.by_name[subject]
@@ -143,35 +120,88 @@ class CommandHandlers:
         elif setting == FILE:
             if subject in self._settings.files.unattached:
                 self.uploads.drop_file(subject)
+        elif setting == VAPID_KEY:
+            if self._settings.get(VAPID_KEY) is None:  # a new key would void all subscriptions
+                self._settings.set(VAPID_KEY, "", "", value)
+        elif setting == PUSH:
+            self._change_subscription(change)
+        elif setting == DISPLAY_NAME:
+            self._change_display_name(actor, change)
         else:
-            row_count = len(self._rows)
-            stored_value = self._store_value(actor, change)
-            is_audited = (
-                len(self._rows) > row_count
-                and actor.auth is not AuthMethod.UNAUTHENTICATED
-                and setting not in _UNAUDITED_SETTINGS
+            self._store_and_audit(actor, change)
+
+    def _store_and_audit(self, actor: Actor, change: SettingChange) -> None:
+        setting, subject = change.setting, change.subject
+        row_count = len(self._rows)
+        stored_value = self._store_value(actor, change)
+        is_audited = (
+            len(self._rows) > row_count
+            and actor.auth is not AuthMethod.UNAUTHENTICATED
+            and setting not in _UNAUDITED_SETTINGS
+        )
+        self._apply_consequences(change)
+        if is_audited:
+            audited_value = stored_value is not None if setting in _REDACTED_SETTINGS else stored_value
+            is_user_setting = RULES[setting].scope is SettingScope.USER
+            audit(
+                self._settings,
+                actor,
+                setting,
+                *(("", subject) if is_user_setting else (subject, change.which)),
+                audited_value,
             )
-            if setting == REMOVED:
-                self._remove_channel(self._streams.by_name[subject])
-            if is_audited:
-                audited_value = stored_value is not None if setting in _REDACTED_SETTINGS else stored_value
-                is_user_setting = RULES[setting].scope is SettingScope.USER
-                self.audit(
-                    actor,
-                    setting,
-                    *(("", subject) if is_user_setting else (subject, change.which)),
-                    audited_value,
-                )
+
+    def _apply_consequences(self, change: SettingChange) -> None:
+        """Change the settings that depend on one that was just stored."""
+        if change.setting == REMOVED:
+            self._remove_channel(self._streams.by_name[change.subject])
+        elif change.setting == BANNED and change.value:
+            revoke_access(self._settings, change.which)
+        elif change.setting == ADMINISTRATOR and change.value:
+            # A setup link that was printed and never used must not remain a way in.
+            drop_unused_links(self._settings, LinkKind.SETUP)
+
+    def _change_display_name(self, actor: Actor, change: SettingChange) -> None:
+        """Set or remove a display name.
+
+        The proposing server has refused imitations. Equal names are refused again here, since two users may
+        have asked for one at the same time.
+        """
+        settings, user, name = self._settings, change.subject, change.value
+        is_own = actor.user == user and actor.auth is not AuthMethod.ADMINISTRATOR
+        if is_own and settings.is_muted(user, "", actor.time):
+            raise Refusal(Code.MUTED, "user")
+        if isinstance(name, str) and (
+            settings.user_by_display_name(name) not in (None, user)
+            or (name != user and self._exists(StreamKind.INBOX, name))
+        ):
+            raise Refusal(Code.NAME_IN_USE, "valor")
+        self._store_value(actor, change)
+        if not is_own:
+            audit(settings, actor, DISPLAY_NAME, "", user, name)
+
+    def _change_subscription(self, change: SettingChange) -> None:
+        """Store or remove the push subscription of a login. A browser has only one, so its latest user takes it over."""
+        settings, subscription = self._settings, change.value
+        if settings.get(PUSH, change.subject, change.which) == subscription:
+            return
+        if isinstance(subscription, list):
+            holders = [
+                (user, token)
+                for user, subscriptions in settings.by_subject(PUSH).items()
+                for token, (endpoint, *_) in subscriptions.items()
+                if endpoint == subscription[0]
+            ]
+            for user, token in holders:
+                settings.set(PUSH, user, token, None)
+        settings.set(PUSH, change.subject, change.which, subscription)
 
     def _check_topic_permission(self, actor: Actor, channel: str) -> None:
         """Refuse a topic or title from a muted user, or from a non-moderator if the channel is archived."""
         settings = self._settings
         if actor.auth is not AuthMethod.ADMINISTRATOR and settings.is_muted(actor.user, channel, actor.time):
             raise Refusal(Code.MUTED, "user")
-        if settings.is_archived(channel) and role_of(settings, actor.user, actor.auth, channel) not in (
-            OWNER,
-            MODERATOR,
-        ):
+        if settings.is_archived(channel) and not is_moderator(settings, actor.user, actor.auth, channel):
             raise Refusal(Code.FORBIDDEN, "ajuste")
 
     def _check_names(self, change: SettingChange) -> None:
@@ -187,6 +217,12 @@ class CommandHandlers:
             StreamKind.INBOX, subject
         ):
             raise Refusal(Code.NO_SUCH_USER, "user")
+        if (
+            change.setting == NOTIFY
+            and change.value is not None
+            and not self._exists(StreamKind.CHANNEL, change.which)
+        ):
+            raise Refusal(Code.NO_SUCH_CHANNEL, "qual")
         # A webhook's name is not a user, but it can be muted, and unmuted even after the webhook is revoked.
         mutes_webhook = change.setting == MUTED and (
             self._settings.is_webhook_name(change.which)
@@ -199,6 +235,19 @@ class CommandHandlers:
         stream = self._streams.by_name.get(name)
         return stream is not None and stream.kind is kind and not self._settings.is_deleted(name)
 
+    def _check_value(self, change: SettingChange) -> None:
+        """Refuse a title that is taken, and a role for a user who can't have one."""
+        settings = self._settings
+        setting, subject, which, value = change.setting, change.subject, change.which, change.value
+        if setting == TITLE and isinstance(value, str):
+            other = settings.channel_by_title(value)
+            if other not in (None, subject) or (value in self._streams.by_name and value != subject):
+                raise Refusal(Code.NAME_IN_USE, "valor")
+        if setting in (ADMINISTRATOR, ROLE) and settings.is_banned(which):
+            raise Refusal(Code.USER_REMOVED, "qual")
+        if setting in (ADMINISTRATOR, ROLE) and not settings.has_password(which):
+            raise Refusal(Code.NO_PASSWORD, "ajuste")  # the next owner of the name would inherit it
+
     def _store_value(self, actor: Actor, change: SettingChange) -> Any:
         """Store a setting's new value, and return it."""
         settings = self._settings
@@ -208,14 +257,9 @@ class CommandHandlers:
             if which in values:
                 settings.set(setting, subject, which, None)
             if setting == PASSWORD:
-                self._revoke_credentials(subject)
+                free_name(settings, subject)
             return None
-        if setting == TITLE and isinstance(value, str):
-            other = settings.channel_by_title(value)
-            if other not in (None, subject) or (value in self._streams.by_name and value != subject):
-                raise Refusal(Code.NAME_IN_USE, "valor")
-        if setting in (ADMINISTRATOR, ROLE) and not settings.has_password(which):
-            raise Refusal(Code.NO_PASSWORD, "ajuste")  # the next owner of the name would inherit it
+        self._check_value(change)
         expired: list[str] = []
         if setting == MUTED and isinstance(value, int | float):
             value += actor.time
@@ -229,31 +273,6 @@ class CommandHandlers:
             settings.set(setting, subject, name, None)
         return value
 
-    def _revoke_credentials(self, user: str) -> None:
-        """Remove a user's tokens, read markers and roles, so that the next owner of the name doesn't inherit them."""
-        for setting in (TOKEN, READ_MARKER):
-            for which in list(self._settings.get_all(setting, user)):
-                self._settings.set(setting, user, which, None)
-        for setting in (ADMINISTRATOR, ROLE):
-            for place in [
-                place for place, holders in self._settings.by_subject(setting).items() if user in holders
-            ]:
-                self._settings.set(setting, place, user, None)
-
-    def audit(self, actor: Actor, *entry: Any) -> None:
-        """Add an entry to the audit log.
-
-        If the log is full, the oldest entry of the user with the most entries is evicted. Otherwise one busy
-        user could push out everybody else's entries.
-
-        :param entry: the values of the last four :data:`~bulletin.core.board.settings.AUDIT_ENTRY_FIELDS`.
-        """
-        entries = self._settings.get_all(AUDIT_LOG)
-        if len(entries) >= AUDIT_LOG_ENTRIES_MAX:
-            self._settings.set(AUDIT_LOG, "", _audit_entry_to_evict(entries), None)
-        by = "" if actor.auth is AuthMethod.ADMINISTRATOR else actor.user
-        self._settings.set(AUDIT_LOG, "", f"{actor.clock:014x}", [actor.time, by, *entry])
-
     # Webhooks
 
     def change_webhook(self, actor: Actor, channel: str, change: WebhookChange) -> None:
@@ -266,14 +285,14 @@ class CommandHandlers:
             self._create_webhook(actor, channel, change)
         name = change.name or self._revoke_webhook(actor, channel, change.id)
         if actor.auth is not AuthMethod.UNAUTHENTICATED:
-            self.audit(actor, WEBHOOK, channel, name, True if change.name else None)
+            audit(self._settings, actor, WEBHOOK, channel, name, True if change.name else None)
 
     def _create_webhook(self, actor: Actor, channel: str, change: WebhookChange) -> None:
         settings = self._settings
         code = check_permission(settings, CommandKind.PUBLISH, actor.user, actor.auth, channel, actor.time)
         if code is not None:
             raise Refusal(code, "user")
-        if settings.has_password(change.name):
+        if settings.has_password(change.name) or settings.is_banned(change.name):
             raise Refusal(Code.NAME_IN_USE, "nome")
         if len(settings.get_all(WEBHOOK, channel)) >= WEBHOOKS_MAX or settings.size >= SETTINGS_MAX:
             raise Refusal(Code.FULL, "canal")
@@ -303,8 +322,11 @@ class CommandHandlers:
         self.remove_files_and_reactions(stream.name, purged_seq, last)
 
     def remove_files_and_reactions(self, stream: str, after: int, last: int) -> None:
-        """Remove the files and reactions of the posts with ``after < seq <= last``."""
+        """Remove the files, reactions and pins of the posts with ``after < seq <= last``."""
         settings = self._settings
+        for pinned in settings.pinned(stream):
+            if after < pinned <= last:
+                settings.set(PINNED, stream, str(pinned), None)
         for id_ in settings.files.between(stream, after, last):
             self.uploads.drop_file(id_)
         reactions, seqs = settings.by_subject(REACTION), range(after + 1, last + 1)
@@ -323,6 +345,23 @@ class CommandHandlers:
         for setting in _CHANNEL_SETTINGS:
             for which in list(self._settings.get_all(setting, stream.name)):
                 self._settings.set(setting, stream.name, which, None)
+
+    # Pins
+
+    def pin(self, actor: Actor, channel: str, pin: Pin) -> None:
+        """Pin a post, or unpin it. Pinning it again makes it the latest pin."""
+        settings, which = self._settings, str(pin.seq)
+        if not may_pin(settings, actor.user, actor.auth, channel):
+            raise Refusal(Code.FORBIDDEN, "seq")
+        pins = settings.get_all(PINNED, channel)
+        if which not in pins:
+            if pin.removes:
+                return
+            if len(pins) >= PINS_MAX or settings.size >= SETTINGS_MAX:
+                raise Refusal(Code.FULL, "seq")
+        settings.set(PINNED, channel, which, None if pin.removes else actor.clock)
+        if actor.auth is not AuthMethod.UNAUTHENTICATED:
+            audit(settings, actor, PINNED, channel, which, None if pin.removes else True)
 
     # Reactions
 
@@ -344,9 +383,3 @@ class CommandHandlers:
             raise Refusal(Code.FULL, "emoji")
         if not own:
             self._settings.set(REACTION, place, f"{reaction.emoji} {actor.user}", actor.clock)
-
-
-def _audit_entry_to_evict(entries: Mapping[str, Any]) -> str:
-    counts = Counter(by for _, by, *_ in entries.values())
-    busiest = max(counts, key=lambda by: (counts[by], by))
-    return min(clock for clock, (_, by, *_) in entries.items() if by == busiest)

@@ -73,6 +73,16 @@ class HistoryPage:
 
 
 @value
+class PostCounts(HistoryPage):
+    """The result of a query that counts posts instead of returning them.
+
+    :param counts: triples of a channel, a post's ``seq``, and the number of posts counted for that post.
+    """
+
+    counts: tuple[tuple[str, int, int], ...] = ()
+
+
+@value
 class SeqRange:
     """The range of posts to read for one page.
 

@@ -1,11 +1,14 @@
 """The board's data model: streams, posts, and their attachments and reactions."""
 
 from enum import IntEnum
+from typing import Final
 
 import attrs
 
 from bulletin.core.board.commands import AuthMethod
 from bulletin.core.value_class import value
+
+_WEBHOOK: Final = AuthMethod.WEBHOOK
 
 
 class StreamKind(IntEnum):
@@ -62,6 +65,7 @@ class Post:
     :param edited: the time of the last edit, or None. Like ``deleted``, it comes from the post's
         :class:`EditRow`.
     :param deleted: whether the post was deleted, in which case it has no text.
+    :param may_mention_all: whether the text had ``@all`` or a synonym, and its author was allowed to use it.
     :param files: the attachments. Like the reactions, they are stored as settings, not in the post's row.
     """
 
@@ -84,8 +88,14 @@ class Post:
     secret: bytes = b""
     edited: float | None = None
     deleted: bool = False
+    may_mention_all: bool = False
     files: tuple[File, ...] = ()
     reactions: Reactions = ()
+
+    @property
+    def bot(self) -> bool:
+        """Whether a webhook wrote the post."""
+        return self.auth is _WEBHOOK
 
 
 @attrs.define

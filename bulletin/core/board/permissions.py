@@ -17,6 +17,7 @@ from bulletin.core.board.settings import (
     OPEN,
     OWNER,
     PRIVATE,
+    PUSH,
     ROLE,
     RULES,
     TOPIC,
@@ -30,9 +31,21 @@ _UNAUTHENTICATED: Final = AuthMethod.UNAUTHENTICATED
 _INVALID_TOKEN: Final = AuthMethod.INVALID_TOKEN
 _WEBHOOK: Final = AuthMethod.WEBHOOK
 _ALLOWED_WHEN_MUTED: Final = frozenset(
-    map(int, (CommandKind.LOGIN, CommandKind.SET, CommandKind.CANCEL_UPLOAD, CommandKind.WEBHOOK))
+    map(
+        int,
+        (
+            CommandKind.LOGIN,
+            CommandKind.SET,
+            CommandKind.CANCEL_UPLOAD,
+            CommandKind.WEBHOOK,
+            CommandKind.LINK,
+        ),
+    )
 )
-_CHANNEL_COMMANDS: Final = frozenset(map(int, (CommandKind.PUBLISH, CommandKind.EDIT, CommandKind.REACT)))
+_CHANNEL_COMMANDS: Final = frozenset(
+    map(int, (CommandKind.PUBLISH, CommandKind.EDIT, CommandKind.REACT, CommandKind.PIN))
+)
+_PUBLISH: Final = CommandKind.PUBLISH
 _CHANNEL: Final = StreamKind.CHANNEL
 # These aliases are used for every post: a global is much faster to look up than an enum member.
 
@@ -50,6 +63,11 @@ def role_of(settings: SettingsStore, user: str, auth: AuthMethod, channel: str) 
     return None if auth is _UNAUTHENTICATED else settings.get(ROLE, channel, user)
 
 
+def is_moderator(settings: SettingsStore, user: str, auth: AuthMethod, channel: str) -> bool:
+    """Return whether a user is a channel's moderator or owner, or an administrator."""
+    return role_of(settings, user, auth, channel) in (OWNER, MODERATOR)
+
+
 def check_permission(
     settings: SettingsStore, kind: int, user: str, auth: AuthMethod, target: str, time: float
 ) -> Code | None:
@@ -59,6 +77,8 @@ def check_permission(
     """
     if auth is _ADMINISTRATOR:
         return None
+    if settings.is_banned(user):
+        return Code.USER_REMOVED
     if auth is _INVALID_TOKEN or (
         auth is _UNAUTHENTICATED and (settings.has_password(user) or settings.policy != OPEN)
     ):
@@ -70,15 +90,28 @@ def check_permission(
     channel = target if kind in _CHANNEL_COMMANDS else ""
     if settings.is_muted(user, channel, time):
         return Code.MUTED
-    if channel and settings.is_archived(channel):
-        return Code.FORBIDDEN
-    if (
-        is_private(settings, channel)
-        and auth is not _WEBHOOK
-        and role_of(settings, user, auth, channel) is None
-    ):
-        return Code.FORBIDDEN
-    return None
+    return Code.FORBIDDEN if channel and not _may_write_in(settings, kind, user, auth, channel) else None
+
+
+def _may_write_in(settings: SettingsStore, kind: int, user: str, auth: AuthMethod, channel: str) -> bool:
+    if settings.is_archived(channel):
+        return False
+    if auth is _WEBHOOK:
+        return True
+    if kind == _PUBLISH and settings.is_for_announcements(channel):
+        return is_moderator(settings, user, auth, channel)
+    return not is_private(settings, channel) or role_of(settings, user, auth, channel) is not None
+
+
+def may_pin(settings: SettingsStore, user: str, auth: AuthMethod, channel: str) -> bool:
+    return is_moderator(settings, user, auth, channel) or _is_managed_by_everybody(settings, channel)
+
+
+def may_mention_all(settings: SettingsStore, user: str, auth: AuthMethod, channel: str) -> bool:
+    """Return whether a user's ``@all`` notifies the readers of a channel."""
+    return (
+        auth is _WEBHOOK or is_moderator(settings, user, auth, channel) or not _has_owner(settings, channel)
+    )
 
 
 def may_edit(
@@ -96,25 +129,33 @@ def may_edit(
     :param channel: the post's channel, or empty for a private message.
     :param has_secret: whether the request had the post's secret and the secret had not expired.
     """
+    if (
+        not deletes
+        and settings.is_for_announcements(channel)
+        and not is_moderator(settings, user, auth, channel)
+    ):
+        return False  # rewriting an old post would be a way to publish
     if auth is _UNAUTHENTICATED:
         return has_secret and user == author  # anybody could claim to have written it
     if user == author:
         return True
-    return deletes and channel != "" and role_of(settings, user, auth, channel) in (OWNER, MODERATOR)
+    return deletes and channel != "" and is_moderator(settings, user, auth, channel)
 
 
 def may_change_setting(settings: SettingsStore, user: str, auth: AuthMethod, change: SettingChange) -> bool:
     rule = RULES[change.setting]
     if has_admin_rights(settings, user, auth):
         return True
-    if rule.level is PermissionLevel.SELF:
-        return auth is not _UNAUTHENTICATED and change.subject == user
+    if rule.level in (PermissionLevel.SELF, PermissionLevel.NAME) or change.setting == PUSH:
+        return change.subject == user and (auth is not _UNAUTHENTICATED or rule.level is PermissionLevel.NAME)
     if rule.level is PermissionLevel.ADMINISTRATOR or not change.subject:
         return False
     if change.setting == ROLE and change.which == user and change.value is None:
         return auth is not _UNAUTHENTICATED  # everybody may leave
     role = role_of(settings, user, auth, change.subject)
-    if change.setting == TOPIC and not _has_owner(settings, change.subject):
+    if change.setting == TOPIC and not (
+        _has_owner(settings, change.subject) or settings.is_for_announcements(change.subject)
+    ):
         return not is_private(settings, change.subject)
     if rule.level is PermissionLevel.MODERATOR and role == MODERATOR:
         return (
@@ -128,7 +169,15 @@ def may_manage_webhooks(settings: SettingsStore, user: str, auth: AuthMethod, ch
     """Return whether a user may create, list and revoke webhooks. An empty ``channel`` means all channels."""
     if role_of(settings, user, auth, channel) == OWNER:
         return True
-    return channel != "" and not _has_owner(settings, channel) and not is_private(settings, channel)
+    return channel != "" and _is_managed_by_everybody(settings, channel)
+
+
+def _is_managed_by_everybody(settings: SettingsStore, channel: str) -> bool:
+    return not (
+        _has_owner(settings, channel)
+        or is_private(settings, channel)
+        or settings.is_for_announcements(channel)
+    )
 
 
 def _has_owner(settings: SettingsStore, channel: str) -> bool:
@@ -140,15 +189,19 @@ def is_private(settings: SettingsStore, channel: str) -> bool:
     return channel in settings.by_subject(PRIVATE)
 
 
+def _is_inbox_protected(settings: SettingsStore, user: str) -> bool:
+    return settings.has_password(user) or settings.is_banned(user)
+
+
 def is_read_restricted(settings: SettingsStore, kind: StreamKind, stream: str) -> bool:
     """Return whether only some users may read a channel or a user's inbox.
 
-    That is the case for a private channel, the inbox of a user with a password, and everything on an
+    That is the case for a private channel, the inbox of a user who has a password or was removed, and everything on an
     invite-only board. Such posts are not broadcast to subscribers.
     """
     if settings.policy == INVITE_ONLY:
         return True
-    return is_private(settings, stream) if kind is _CHANNEL else settings.has_password(stream)
+    return is_private(settings, stream) if kind is _CHANNEL else _is_inbox_protected(settings, stream)
 
 
 def may_read(settings: SettingsStore, reader: str, auth: AuthMethod, kind: StreamKind, stream: str) -> bool:
@@ -159,5 +212,5 @@ def may_read(settings: SettingsStore, reader: str, auth: AuthMethod, kind: Strea
     if auth is _UNAUTHENTICATED:
         return not is_read_restricted(settings, kind, stream)
     if kind is StreamKind.INBOX:
-        return not settings.has_password(stream) or reader == stream
+        return not _is_inbox_protected(settings, stream) or reader == stream
     return not is_private(settings, stream) or settings.get(ROLE, stream, reader) is not None

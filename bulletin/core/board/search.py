@@ -13,7 +13,9 @@ import unicodedata
 from collections.abc import Iterable, Iterator
 from typing import Final
 
+from bulletin.core.board.mentions import mentioned_words
 from bulletin.core.board.model import Post, StreamKind
+from bulletin.core.board.selections import ForUser, Selection, WithFiles
 from bulletin.core.board.validation import is_blank
 from bulletin.core.value_class import value
 
@@ -46,6 +48,9 @@ class SearchQuery:
     :param hidden: channels that must not be searched.
     :param inbox: the user whose sent and received private messages are searched too, or empty.
     :param before: select only posts with a Lamport clock below this; or None.
+    :param author: select only this user's or webhook's posts; or None.
+    :param lists_channel: whether a text without words selects all of the channel's posts, rather than none.
+    :param selection: selects the posts in another way than by their words; or None.
     """
 
     text: str
@@ -54,6 +59,9 @@ class SearchQuery:
     inbox: str
     before: int | None
     limit: int
+    author: str | None = None
+    lists_channel: bool = False
+    selection: Selection | None = None
 
 
 @value
@@ -157,45 +165,72 @@ def _contains_phrase(words: list[str], phrase: Phrase) -> bool:
 
 
 def is_in_search_scope(query: SearchQuery, post: Post) -> bool:
-    """Return whether a post is in a channel or conversation that the query searches."""
+    """Return whether a post is in a channel or conversation that the query searches, and by its author."""
+    if query.author not in (None, post.user):
+        return False
     if post.kind is StreamKind.INBOX:
         return query.channel is None and query.inbox != "" and query.inbox in (post.stream, post.user)
     return post.stream not in query.hidden and query.channel in (None, post.stream)
 
 
-def scope_terms(post: Post) -> str:
-    """Return the search index tokens that identify the channel or private conversation of a post.
+def index_terms(post: Post, replied_to: str, *, has_files: bool) -> str:
+    """Return the search index tokens that say where a post is, who wrote it, and whom it may be meant for.
 
-    :func:`fts_expression` matches these tokens to restrict a search to the requested channel or user. They
-    are not used to exclude channels that the user may not read.
+    :func:`fts_expression` matches these tokens. They are not used to exclude channels that the user may not read.
+
+    :param replied_to: the author of the post that this one replies to, or empty.
     """
+    terms = [_term(_AUTHOR, post.user)]
     if post.kind is StreamKind.INBOX:
-        return f"{_PRIVATE_TERM} {_user_term(post.stream)} {_user_term(post.user)}"
-    return _channel_term(post.stream)
+        return " ".join(
+            [*terms, _PRIVATE_TERM, _term(_PARTICIPANT, post.stream), _term(_PARTICIPANT, post.user)]
+        )
+    terms.append(_term(_CHANNEL, post.stream))
+    terms += (_term(_MENTION, word) for word in mentioned_words(post.message))
+    if replied_to:
+        terms.append(_term(_REPLY, replied_to))
+    if post.may_mention_all:
+        terms.append(_EVERYONE_TERM)
+    if has_files:
+        terms.append(_FILES_TERM)
+    return " ".join(terms)
 
 
 _PRIVATE_TERM: Final = "private"
+_EVERYONE_TERM: Final = "toall"
+_FILES_TERM: Final = "withfiles"
+_AUTHOR: Final = "a"
+_CHANNEL: Final = "c"
+_MENTION: Final = "m"
+_PARTICIPANT: Final = "p"
+_REPLY: Final = "r"
 
 
-def _channel_term(name: str) -> str:
-    return f"c{name.encode().hex()}"
-
-
-def _user_term(name: str) -> str:
-    return f"p{name.encode().hex()}"
+def _term(prefix: str, name: str) -> str:
+    return prefix + name.encode().hex()
 
 
 def fts_expression(query: SearchQuery, phrases: tuple[Phrase, ...]) -> str:
     """Build the MATCH expression for an FTS5 table with the columns ``places`` and ``words``.
 
-    The caller must filter out hidden channels by number, because FTS5 takes seconds for an expression with
-    thousands of names.
-
-    :param phrases: the phrases of the query; at least one.
+    The result is empty if the query selects nothing. The caller must filter out hidden channels by number,
+    because FTS5 takes seconds for an expression with thousands of names.
     """
-    terms = " AND ".join(f'"{" ".join(phrase.words)}"{"*" * phrase.is_prefix}' for phrase in phrases)
-    words = f"words : ({terms})"
+    selection = query.selection
+    if isinstance(selection, ForUser):
+        mentions = (_term(_MENTION, word) for word in sorted(selection.words))
+        return f"places : ({' OR '.join([*mentions, _term(_REPLY, selection.user), _EVERYONE_TERM])})"
+    conditions = []
+    if phrases:
+        terms = " AND ".join(f'"{" ".join(phrase.words)}"{"*" * phrase.is_prefix}' for phrase in phrases)
+        conditions.append(f"words : ({terms})")
+    if query.author is not None:
+        conditions.append(f"places : {_term(_AUTHOR, query.author)}")
+    if isinstance(selection, WithFiles):
+        conditions.append(f"places : {_FILES_TERM}")
+    if not (conditions or query.lists_channel):
+        return ""
     if query.channel is not None:
-        return f"{words} AND places : {_channel_term(query.channel)}"
-    excluded = f"({_PRIVATE_TERM} NOT {_user_term(query.inbox)})" if query.inbox else _PRIVATE_TERM
-    return f"{words} NOT places : {excluded}"
+        return " AND ".join([*conditions, f"places : {_term(_CHANNEL, query.channel)}"])
+    excluded = f"({_PRIVATE_TERM} NOT {_term(_PARTICIPANT, query.inbox)})" if query.inbox else _PRIVATE_TERM
+    return f"({' AND '.join(conditions)}) NOT places : {excluded}"

@@ -26,6 +26,15 @@ name (``setting``), its ``subject`` and a key (``which``)::
     arquivo_max      –             –          the maximum size of a file, in bytes
     espaco_conta     –             –          the file quota of each user with a password, in bytes
     espaco_aberto    –             –          the file quota shared by all other users, in bytes
+    nome             –             –          the board's name
+    apelido          a user        –          a display name
+    banido           –             a user     true: the user was removed from the board
+    link             –             a link     see :mod:`bulletin.core.board.links`
+    anuncios         a channel     –          true: only owners, moderators and webhooks may post
+    fixado           a channel     a seq      the Lamport clock at which the post was pinned
+    avisos           a user        a channel  the notification level: "tudo", "mencoes" or "nada"
+    push             a user        a token    [endpoint, p256dh, auth, the page's URL, language]
+    vapid            –             –          [private key, public key] for Web Push
     arquivo          a file        –          see :mod:`bulletin.core.board.attachments`
     reacao           a post        a reaction see :mod:`bulletin.core.board.reactions`
 
@@ -35,6 +44,7 @@ Values are validated in requests, not when the log is applied. But a server stop
 rule must never be removed.
 """
 
+import re
 from collections.abc import Callable
 from enum import Enum
 from math import isfinite
@@ -42,7 +52,7 @@ from typing import Any, Final
 
 import attrs
 
-from bulletin.core.board.validation import CONTROL
+from bulletin.core.board.validation import CONTROL, is_blank
 from bulletin.core.limits import (
     CLOCK_MAX,
     FILE_BYTES_MAX,
@@ -76,6 +86,15 @@ REACTION: Final = "reacao"
 FILE_SIZE_LIMIT: Final = "arquivo_max"
 USER_QUOTA: Final = "espaco_conta"
 SHARED_QUOTA: Final = "espaco_aberto"
+BOARD_NAME: Final = "nome"
+DISPLAY_NAME: Final = "apelido"
+BANNED: Final = "banido"
+LINK: Final = "link"
+ANNOUNCEMENTS: Final = "anuncios"
+PINNED: Final = "fixado"
+NOTIFY: Final = "avisos"
+PUSH: Final = "push"
+VAPID_KEY: Final = "vapid"
 
 AUDIT_ENTRY_FIELDS: Final = ("timestamp", "user", "ajuste", "canal", "qual", "valor")
 """The fields of an audit log entry, as the ``ajustes`` operation returns them.
@@ -85,6 +104,8 @@ They are named after the fields of the audited request. For a deleted or edited 
 """
 DELETED: Final = "apagar"
 EDITED: Final = "editar"
+SET_UP: Final = "configurar"
+PASSWORD_RESET: Final = "redefinir"  # noqa: S105 - an audit entry's name, not a password
 
 OPEN: Final = "aberto"
 ACCOUNTS: Final = "contas"
@@ -93,6 +114,10 @@ INVITE_ONLY: Final = "convite"
 OWNER: Final = "dono"
 MODERATOR: Final = "moderador"
 MEMBER: Final = "membro"
+
+NOTIFY_ALL: Final = "tudo"
+NOTIFY_MENTIONS: Final = "mencoes"
+NOTIFY_NONE: Final = "nada"
 
 LEGACY_WEBHOOK_DEVICE: Final = "webhook"
 """The device name of *legacy tokens*: login tokens that earlier versions put into webhook URLs.
@@ -141,6 +166,8 @@ class PermissionLevel(Enum):
     ADMINISTRATOR = 3
     SERVER = 4
     """Only a server can change the setting, never a client."""
+    NAME = 5
+    """Like ``SELF``, but a name without a password may change its setting too."""
 
 
 @attrs.frozen
@@ -159,6 +186,10 @@ class Rule:
     is_per_user: bool = False
 
 
+_BIDI_CONTROL: Final = re.compile("[\u202a-\u202e\u2066-\u2069]")
+"""Matches the characters that reverse text, with which ``anA`` could be shown as ``Ana``."""
+
+
 def _is_true(value: Any) -> bool:
     return value is True
 
@@ -174,6 +205,10 @@ def _single_line(bytes_max: int) -> Callable[[Any], bool]:
         and len(value.encode()) <= bytes_max
         and value.strip() != ""
     )
+
+
+def _is_name(value: Any) -> bool:
+    return _single_line(NAME_BYTES_MAX)(value) and not is_blank(value) and not _BIDI_CONTROL.search(value)
 
 
 def _is_duration(value: Any) -> bool:
@@ -206,6 +241,13 @@ RULES: Final[dict[str, Rule]] = {
     ARCHIVED: Rule(SettingScope.CHANNEL, PermissionLevel.OWNER, _is_true),
     REMOVED: Rule(SettingScope.CHANNEL, PermissionLevel.OWNER, _is_true),
     PAGE_URL: Rule(SettingScope.BOARD, PermissionLevel.ADMINISTRATOR, _single_line(SECRET_BYTES_MAX)),
+    BOARD_NAME: Rule(SettingScope.BOARD, PermissionLevel.ADMINISTRATOR, _is_name),
+    DISPLAY_NAME: Rule(SettingScope.OWN, PermissionLevel.NAME, _is_name),
+    BANNED: Rule(SettingScope.BOARD, PermissionLevel.ADMINISTRATOR, _is_true, is_per_user=True),
+    ANNOUNCEMENTS: Rule(SettingScope.CHANNEL, PermissionLevel.OWNER, _is_true),
+    NOTIFY: Rule(SettingScope.OWN, PermissionLevel.NAME, _one_of(NOTIFY_ALL, NOTIFY_MENTIONS, NOTIFY_NONE)),
+    PUSH: Rule(SettingScope.OWN, PermissionLevel.SERVER, lambda _: False),
+    VAPID_KEY: Rule(SettingScope.BOARD, PermissionLevel.SERVER, lambda _: False),
     FILE: Rule(SettingScope.BOARD, PermissionLevel.SERVER, lambda _: False),
     **dict.fromkeys(DEFAULT_FILE_LIMITS, Rule(SettingScope.BOARD, PermissionLevel.ADMINISTRATOR, _is_count)),
 }

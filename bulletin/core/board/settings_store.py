@@ -9,20 +9,26 @@ import attrs
 from bulletin.core.board.attachments import FileIndex, StoredFile
 from bulletin.core.board.commands import secret_hash
 from bulletin.core.board.model import File, Post, StreamHead
+from bulletin.core.board.names import NameIndex
 from bulletin.core.board.reactions import group_reactions, reactions_subject
 from bulletin.core.board.rows import PurgeRow, Row, SettingRow
 from bulletin.core.board.settings import (
     ADMINISTRATOR,
+    ANNOUNCEMENTS,
     ARCHIVED,
+    BANNED,
+    DISPLAY_NAME,
     FILE,
     INVITE,
     LEGACY_WEBHOOK_DEVICE,
     MUTED,
     OPEN,
     PASSWORD,
+    PINNED,
     POLICY,
     PRIVATE,
     PURGED,
+    PUSH,
     REACTION,
     REMOVED,
     ROLE,
@@ -32,7 +38,20 @@ from bulletin.core.board.settings import (
 )
 
 _RESTRICTING_SETTINGS: Final = frozenset(
-    (ADMINISTRATOR, ARCHIVED, INVITE, MUTED, PASSWORD, POLICY, PRIVATE, ROLE, TOKEN, WEBHOOK)
+    (
+        ADMINISTRATOR,
+        ARCHIVED,
+        INVITE,
+        MUTED,
+        PASSWORD,
+        POLICY,
+        PRIVATE,
+        ROLE,
+        TOKEN,
+        WEBHOOK,
+        ANNOUNCEMENTS,
+        BANNED,
+    )
 )
 
 _EMPTY: Final[Mapping[str, Any]] = {}
@@ -43,10 +62,13 @@ class SettingsStore:
 
     :param stored: the settings in the database.
     :param rows: the list to which a row is appended for each change.
+    :param names: the index that is kept up to date with the display names.
     """
 
-    def __init__(self, stored: Iterable[SettingRow], rows: list[Row]) -> None:
+    def __init__(self, stored: Iterable[SettingRow], rows: list[Row], names: NameIndex | None = None) -> None:
         self._rows = rows
+        self._names: Final = names or NameIndex()
+        self._users_by_display_name: Final[dict[bytes, str]] = {}
         self._values: Final[dict[str, dict[str, dict[str, Any]]]] = {}
         self.size = 0
         """The number of values of all settings."""
@@ -67,6 +89,8 @@ class SettingsStore:
         row = SettingRow(setting, subject, which, value)
         self._put(row)
         self._rows.append(row)
+        if setting == TOKEN and value is None and self.get(PUSH, subject, which) is not None:
+            self.set(PUSH, subject, which, None)  # a push subscription ends with its login
 
     def mark_purged(self, stream: StreamHead, last: int) -> None:
         """Record that a stream's posts up to the number ``last`` are gone, and have the database remove them."""
@@ -76,15 +100,7 @@ class SettingsStore:
     def _put(self, row: SettingRow) -> None:
         places = self._values.setdefault(row.setting, {})
         values = places.setdefault(row.subject, {})
-        if row.setting == FILE:
-            self.files.put(row.subject, values.get(""), row.value)
-        elif row.setting == TITLE:
-            self._channels_by_title.pop(values.get("", ""), None)
-            if row.value is not None:
-                self._channels_by_title[row.value] = row.subject
-        elif row.setting == WEBHOOK:
-            self._count_webhook(values.get(row.which), -1)
-            self._count_webhook(row.value, 1)
+        self._update_indexes(row, values)
         self.size -= row.which in values
         if row.value is not None:
             self.size += 1
@@ -101,6 +117,28 @@ class SettingsStore:
             self.has_restrictions = not _RESTRICTING_SETTINGS.isdisjoint(self._values)
         if row.setting == TOKEN:
             self._token_owners.pop(row.which, None)
+
+    def _update_indexes(self, row: SettingRow, values: Mapping[str, Any]) -> None:
+        """Update the derived indexes for a row that is about to change ``values``."""
+        if row.setting == FILE:
+            self.files.put(row.subject, values.get(""), row.value)
+        elif row.setting == TITLE:
+            self._channels_by_title.pop(values.get("", ""), None)
+            if row.value is not None:
+                self._channels_by_title[row.value] = row.subject
+        elif row.setting == DISPLAY_NAME:
+            self._index_display_name(row.subject, values.get(""), row.value)
+        elif row.setting == WEBHOOK:
+            self._count_webhook(values.get(row.which), -1)
+            self._count_webhook(row.value, 1)
+
+    def _index_display_name(self, user: str, old: str | None, new: str | None) -> None:
+        if old is not None:
+            self._names.remove(old, user)
+            del self._users_by_display_name[_ascii_lowercase(old)]
+        if new is not None:
+            self._names.add(new, user)
+            self._users_by_display_name[_ascii_lowercase(new)] = user
 
     def _count_webhook(self, webhook: list[Any] | None, step: int) -> None:
         if webhook is not None:
@@ -127,6 +165,21 @@ class SettingsStore:
 
     def has_password(self, user: str) -> bool:
         return user in self._values.get(PASSWORD, _EMPTY)
+
+    def is_administrator(self, user: str) -> bool:
+        return user in self.get_all(ADMINISTRATOR)
+
+    def is_banned(self, user: str) -> bool:
+        """Return whether an administrator has removed a user from the board."""
+        return user in self.get_all(BANNED)
+
+    def display_name(self, user: str) -> str:
+        """Return a user's display name, or else their name."""
+        return self.get(DISPLAY_NAME, user) or user
+
+    def user_by_display_name(self, name: str) -> str | None:
+        """Return the user who has this display name, ignoring the case of ASCII letters."""
+        return self._users_by_display_name.get(_ascii_lowercase(name))
 
     def verifier_hash(self, user: str) -> bytes:
         """Return the hash of a user's current password verifier, or empty bytes if the user has no password."""
@@ -155,6 +208,9 @@ class SettingsStore:
         """Return whether any webhook posts under this name."""
         return name in self._webhook_names
 
+    def webhook_names(self) -> Iterable[str]:
+        return self._webhook_names.keys()
+
     def purged_seq(self, channel: str) -> int:
         """Return the ``seq`` of the last post that was purged from a channel, or 0."""
         value = self.get(PURGED, channel)
@@ -169,6 +225,14 @@ class SettingsStore:
 
     def is_archived(self, channel: str) -> bool:
         return channel in self._values.get(ARCHIVED, _EMPTY)
+
+    def is_for_announcements(self, channel: str) -> bool:
+        return channel in self._values.get(ANNOUNCEMENTS, _EMPTY)
+
+    def pinned(self, channel: str) -> tuple[int, ...]:
+        """Return the ``seq`` of a channel's pinned posts, the latest pin first."""
+        pins = self.get_all(PINNED, channel)
+        return tuple(int(seq) for seq in sorted(pins, key=pins.__getitem__, reverse=True))
 
     def channel_by_title(self, title: str) -> str | None:
         return self._channels_by_title.get(title)
@@ -197,3 +261,8 @@ class SettingsStore:
         if mutes is None:
             return False
         return any(mutes.get(place, _EMPTY).get(user, time) > time for place in ("", channel))
+
+
+def _ascii_lowercase(name: str) -> bytes:
+    """Fold case without Unicode tables, which differ between Python versions."""
+    return name.encode().lower()

@@ -23,14 +23,18 @@ from typing import Final, Self
 import attrs
 import msgpack
 
+from bulletin.core.board import accounts
 from bulletin.core.board.actor import Actor
+from bulletin.core.board.audit_log import audit
 from bulletin.core.board.commands import (
     AuthMethod,
     Command,
     CommandKind,
     IdScope,
+    LinkChange,
     NewToken,
     Payload,
+    Pin,
     PostEdit,
     PostExtras,
     Reaction,
@@ -50,9 +54,11 @@ from bulletin.core.board.dedup import (
 )
 from bulletin.core.board.handlers import CommandHandlers
 from bulletin.core.board.hash_chain import chain_post, chain_start, text_hash
+from bulletin.core.board.mentions import has_everyone_word
 from bulletin.core.board.model import Post, StreamHead, StreamKind
+from bulletin.core.board.names import NameIndex
 from bulletin.core.board.outcome import Answer, ChangedPost, Outcome
-from bulletin.core.board.permissions import check_permission, may_edit
+from bulletin.core.board.permissions import check_permission, may_edit, may_mention_all
 from bulletin.core.board.rows import AppliedState, EditRow, PostRow, PurgeRow, Row, StoredState, WriteBatch
 from bulletin.core.board.settings import DELETED, EDITED, OWNER, REMOVED, ROLE, TOKEN
 from bulletin.core.board.settings_store import SettingsStore
@@ -105,10 +111,14 @@ class StateMachine:
         state = restored.applied_state
         self._rows: Final[list[Row]] = []
         """The rows produced so far by the command that is being applied."""
-        self._streams: Final = StreamIndex(restored.users_max, restored.channels_max, restored.streams)
+        self.names: Final = NameIndex()
+        """The users by name and display name. Applying a command must not depend on it."""
+        self._streams: Final = StreamIndex(
+            restored.users_max, restored.channels_max, restored.streams, self.names
+        )
         self._dedup_window: Final = DedupWindow(window, state.ordinal, restored.operations)
         self._sessions: Final = ClientSessions(restored.sessions)
-        self.settings: Final = SettingsStore(restored.settings, self._rows)
+        self.settings: Final = SettingsStore(restored.settings, self._rows, self.names)
         """The current settings. Only commands may change them."""
         self._handlers: Final = CommandHandlers(self._streams, self.settings, self._rows)
         self._clock = state.clock
@@ -316,17 +326,26 @@ class StateMachine:
             if payload.number <= stream.seq:  # the piece is already stored
                 return None, None, False, stream.seq
             return self._append(command, auth, stream, position), None, False, 0
+        if isinstance(payload, PostEdit | Reaction):
+            changed = self._change_post(actor, command, payload)
+            return None, changed, False, changed.seq
+        self._change_settings(actor, command, payload)
+        return None, None, False, payload.seq if isinstance(payload, Pin) else 0
+
+    def _change_settings(self, actor: Actor, command: Command, payload: Payload | None) -> None:
+        """Execute a command that neither adds nor changes a post."""
         if isinstance(payload, SettingChange):
             self._handlers.change_setting(actor, payload)
         elif isinstance(payload, WebhookChange):
             self._handlers.change_webhook(actor, command.target, payload)
-        elif kind is CommandKind.CANCEL_UPLOAD:
-            self._handlers.uploads.cancel_upload(actor, command.target)
+        elif isinstance(payload, LinkChange):
+            accounts.change_link(self.settings, actor, payload, user_exists=self.has_user(payload.user))
+        elif isinstance(payload, Pin):
+            channel = self._stream_of_post(_CHANNEL, command.target, payload.seq)
+            self._handlers.pin(actor, channel.name, payload)
         else:
-            assert isinstance(payload, PostEdit | Reaction)
-            changed = self._change_post(actor, command, payload)
-            return None, changed, False, changed.seq
-        return None, None, False, 0
+            assert command.kind is CommandKind.CANCEL_UPLOAD
+            self._handlers.uploads.cancel_upload(actor, command.target)
 
     def _authenticate(self, command: Command, token: str) -> AuthMethod:
         """Authenticate a command again, because its token may have been revoked since it was proposed."""
@@ -336,11 +355,15 @@ class StateMachine:
             return _WEBHOOK
         return AuthMethod.INVALID_TOKEN
 
+    def _stream_of_post(self, kind: StreamKind, name: str, seq: int) -> StreamHead:
+        stream = self.head(kind, name)
+        if stream is None or not self.settings.purged_seq(name) < seq <= stream.seq:
+            raise Refusal(Code.NO_SUCH_POST, "seq")
+        return stream
+
     def _change_post(self, actor: Actor, command: Command, payload: PostEdit | Reaction) -> ChangedPost:
         kind, seq = _INBOX if payload.inbox else _CHANNEL, payload.seq
-        stream = self.head(kind, command.target)
-        if stream is None or not self.settings.purged_seq(stream.name) < seq <= stream.seq:
-            raise Refusal(Code.NO_SUCH_POST, "seq")
+        stream = self._stream_of_post(kind, command.target, seq)
         if isinstance(payload, Reaction):
             self._handlers.react(actor, stream, payload)
         else:
@@ -355,11 +378,15 @@ class StateMachine:
     def _check_name(self, kind: StreamKind, name: str, field: str) -> None:
         """Check the name of a user or a channel, which share one namespace.
 
-        :raises Refusal: a channel has the name wanted for a user or vice versa, or the name is new and the
-            board already has the maximum number of users or channels.
+        :raises Refusal: the name is taken by a stream of the other kind, a title or a display name; or it is
+            new and the board already has the maximum number of users or channels.
         """
+        if kind is _CHANNEL and self.settings.channel_by_title(name) not in (None, name):
+            raise Refusal(Code.NAME_IN_USE, field)
         stream = self._streams.by_name.get(name)
         if stream is None:
+            if kind is _INBOX and self.settings.user_by_display_name(name) is not None:
+                raise Refusal(Code.NAME_IN_USE, field)
             if self._streams.is_full(kind):
                 raise Refusal(Code.FULL, field)
         elif stream.kind is not kind:
@@ -369,22 +396,39 @@ class StateMachine:
         """Execute a login or "create channel" command, and return whether the user or channel already existed."""
         creates = command.kind is _CREATE
         kind, name, field = (_CHANNEL, command.target, "canal") if creates else (_INBOX, command.user, "user")
-        if creates and self.settings.channel_by_title(name) not in (None, name):
-            raise Refusal(Code.NAME_IN_USE, field)
         self._check_name(kind, name, field)
         if isinstance(payload, NewToken):
-            self._handlers.log_in(Actor(name, auth, command.time, self._clock), payload)
-        else:
-            self._check_permission(command, auth)
+            return self._log_in(Actor(name, auth, command.time, self._clock), payload, position)
+        self._check_permission(command, auth)
+        existed = self._create_stream(kind, name, position)
+        if creates and not existed and auth is AuthMethod.TOKEN:
+            self.settings.set(ROLE, name, command.user, OWNER)
+        return existed
+
+    def _log_in(self, actor: Actor, new_token: NewToken, position: int) -> bool:
+        """Execute a password login, which may also set up the board. Return whether the user already existed."""
+        if not new_token.setup or accounts.link_of_login(self.settings, actor, new_token) is None:
+            accounts.log_in(self.settings, actor, new_token)
+            return self._create_stream(_INBOX, actor.user, position)
+        board_name, policy, channel = new_token.setup
+        if channel == actor.user:
+            raise Refusal(Code.NAME_IN_USE, "canal")
+        self._check_name(_CHANNEL, channel, "canal")
+        accounts.log_in(self.settings, actor, new_token)
+        existed = self._create_stream(_INBOX, actor.user, position)
+        self._create_stream(_CHANNEL, channel, position)
+        accounts.set_up(self.settings, actor, board_name, policy, channel)
+        return existed
+
+    def _create_stream(self, kind: StreamKind, name: str, position: int) -> bool:
+        """Create a user or a channel unless it exists, and return whether it did exist."""
         if name not in self._streams.by_name:
             self._rows.append(self._streams.create(kind, name, position))
-        elif creates and self.settings.is_deleted(name):
+        elif kind is _CHANNEL and self.settings.is_deleted(name):
             # Continue the old numbering: readers would take lower numbers for a reset of the board.
             self.settings.set(REMOVED, name, "", None)
         else:
             return True
-        if creates and auth is AuthMethod.TOKEN:
-            self.settings.set(ROLE, name, command.user, OWNER)
         return False
 
     def _post(self, command: Command, auth: AuthMethod, extras: Payload | None, position: int) -> Post:
@@ -404,6 +448,8 @@ class StateMachine:
         self._check_name(_INBOX, user, "user")
         if auth or self.settings.has_restrictions:  # without restrictions, everybody may do everything
             self._check_permission(command, auth)
+            if stream.kind is _INBOX and self.settings.is_banned(stream.name):
+                raise Refusal(Code.USER_REMOVED, "receptor")
         if isinstance(extras, PostExtras):
             self._handlers.uploads.check_extras(Actor(user, auth, command.time, self._clock), stream, extras)
         if user not in self._streams.by_name:
@@ -457,6 +503,13 @@ class StateMachine:
         )
         if extras is not None:
             post = attrs.evolve(post, reply=extras.reply, secret=extras.secret)
+        if (
+            command.revision >= 2
+            and stream.kind is _CHANNEL
+            and has_everyone_word(command.message)
+            and may_mention_all(self.settings, user, auth, stream.name)
+        ):
+            post = attrs.evolve(post, may_mention_all=True)
         self._rows.append(PostRow(stream.number, post))
         if extras is None or not extras.files:
             return post
@@ -481,4 +534,4 @@ class StateMachine:
         if deletes:
             self._handlers.remove_files_and_reactions(stream.name, seq - 1, seq)
         if actor.user != author or actor.auth is AuthMethod.ADMINISTRATOR:
-            self._handlers.audit(actor, DELETED if deletes else EDITED, channel, author, seq)
+            audit(self.settings, actor, DELETED if deletes else EDITED, channel, author, seq)

@@ -13,6 +13,7 @@ from operator import attrgetter
 from typing import Final
 
 from bulletin.core.board.model import StreamHead, StreamKind
+from bulletin.core.board.names import NameIndex
 from bulletin.core.board.rows import StreamRow
 from bulletin.core.board.validation import visible_form
 from bulletin.core.limits import FILES_MAX
@@ -50,11 +51,15 @@ class _Listing:
 class StreamIndex:
     """The last sequence number of every channel, inbox and file, indexed by name and by kind."""
 
-    def __init__(self, users_max: int, channels_max: int, streams: Iterable[StreamHead]) -> None:
+    def __init__(
+        self, users_max: int, channels_max: int, streams: Iterable[StreamHead], names: NameIndex | None = None
+    ) -> None:
         """Restore the streams from the database.
 
+        :param names: the index to which the users are added.
         :raises ValueError: the streams are not numbered 1, 2, 3, …, or two have the same name.
         """
+        self._names: Final = names or NameIndex()
         self.by_name: Final[dict[str, StreamHead]] = {}
         """The streams of all kinds, by name. Only :meth:`create` adds to it."""
         self._by_visible_form: Final[dict[str, str]] = {}
@@ -138,6 +143,8 @@ class StreamIndex:
         stream = StreamHead(len(self.by_name) + 1, kind, name, position)
         self.by_name[name] = stream
         listing.add(stream)
+        if kind is StreamKind.INBOX:
+            self._names.add(name, name)
         visible = visible_form(name)
         folded = visible.casefold()
         if visible != name:

@@ -2,15 +2,18 @@
 
 from collections.abc import Callable
 from hashlib import blake2b
-from typing import Final
+from typing import Any, Final
 
 import attrs
 
+from bulletin.core.board.accounts import link_of_login
+from bulletin.core.board.actor import Actor
 from bulletin.core.board.commands import (
     AuthMethod,
     CommandKind,
     NewToken,
     invite_hash,
+    secret_hash,
     token_id,
 )
 from bulletin.core.board.settings import INVITE, PASSWORD
@@ -27,7 +30,8 @@ from bulletin.core.server.passwords import (
     token_of,
     verifier_of,
 )
-from bulletin.core.server.request_steps import Derive, Propose, Request
+from bulletin.core.server.request_steps import CATCH_UP, Derive, Propose, Request
+from bulletin.core.wire.group_requests import LinkLogin, SetUp
 from bulletin.core.wire.replies import LoggedIn, Result
 from bulletin.core.wire.requests import (
     PasswordLogin,
@@ -65,11 +69,41 @@ class PasswordLogins:
                 raise
         return await self._try_log_in(request, login, board)  # The password was changed concurrently.
 
+    async def use_link(self, request: Request, operation: LinkLogin, board: StateMachine) -> Result:
+        """Log in with a setup or reset link."""
+        await CATCH_UP  # This server may have become the leader just after the link was created.
+        login = PasswordLogin(operation.user, operation.password, device=operation.device)
+        return await self.log_in(request, login, board)
+
+    def _link_fields(self, request: Request, board: StateMachine) -> tuple[dict[str, Any], bool]:
+        """Return the fields of `NewToken` that describe a request's link, and whether it resets the password now.
+
+        :raises Refusal: the link is not valid. The state machine checks it again, but this saves a key derivation.
+        """
+        operation = request.operation
+        if not isinstance(operation, LinkLogin):
+            return {}, False
+        setup = (
+            (operation.board_name, operation.policy, operation.channel)
+            if isinstance(operation, SetUp)
+            else ()
+        )
+        attempt = secret_hash(f"{operation.user}\n{_id_of(request)}".encode())
+        fields: dict[str, Any] = {"link": token_id(operation.key), "request": attempt, "setup": setup}
+        actor = Actor(operation.user, request.auth_method, self._time.read(self._now()), 0)
+        link = link_of_login(board.settings, actor, NewToken(b"", b"", "", "", 0.0, "", **fields))
+        return fields, link is not None and not setup
+
     async def _try_log_in(self, request: Request, login: PasswordLogin, board: StateMachine) -> Result:
         settings, user = board.settings, login.user
         verifier, known = settings.get(PASSWORD, user), settings.verifier_hash(user)
         new_password, key = login.new or login.password, b""
-        if request.auth_method is not AuthMethod.ADMINISTRATOR:
+        link_fields, is_reset = self._link_fields(request, board)
+        if is_reset:
+            self._throttle.record_success(
+                user
+            )  # whoever forgot a password has usually guessed it a few times
+        elif request.auth_method is not AuthMethod.ADMINISTRATOR or link_fields:
             if self._throttle.is_locked_out(user, self._now()):
                 raise Refusal(Code.TOO_MANY_TRIES)
             if verifier is not None:
@@ -83,8 +117,7 @@ class PasswordLogins:
         now = self._now()
         time = self._time.read(now)
         expires_at = time + login.days * DAY
-        id_ = request.incoming.header.id or request.id.hex()
-        token = token_of(key, id_, login.device, login.days, time)
+        token = token_of(key, _id_of(request), login.device, login.days, time)
         new_token = NewToken(
             known,
             new_verifier,
@@ -92,6 +125,7 @@ class PasswordLogins:
             login.device,
             expires_at,
             _invite_hash_for(login.invite, board),
+            **link_fields,
         )
         # Bypass deduplication: a retry has a later token expiry, so it would be refused as a reused id.
         result = await self._command(request, now, CommandKind.LOGIN, payload=new_token, deduplicate=False)
@@ -119,6 +153,11 @@ class PasswordLogins:
                 return key, new_password
         self._throttle.record_failure(login.user, (request.incoming.header.id, login.password), self._now())
         raise Refusal(Code.WRONG_PASSWORD)
+
+
+def _id_of(request: Request) -> str:
+    """Return the id that a request shares with its retries."""
+    return request.incoming.header.id or request.id.hex()
 
 
 def _invite_hash_for(code: str | None, board: StateMachine) -> str:

@@ -7,11 +7,26 @@ publication within two seconds, even if it was the last one in its stream. A new
 posts, and continues to publish their heads.
 """
 
+from collections.abc import Sequence
 from typing import Final
 
 from bulletin.core.board.model import Post, StreamKind
 from bulletin.core.board.outcome import ChangedPost
+from bulletin.core.board.rows import Row, SettingRow, StreamRow
+from bulletin.core.board.settings import (
+    ADMINISTRATOR,
+    BANNED,
+    BOARD_NAME,
+    DISPLAY_NAME,
+    MUTED,
+    NOTIFY,
+    PASSWORD,
+    PINNED,
+    POLICY,
+    ROLE,
+)
 from bulletin.core.clocks import Instant, LamportClock
+from bulletin.core.limits import HEADS_PER_FRAME_MAX
 from bulletin.core.wire.publications import (
     ChangeNotice,
     Election,
@@ -95,6 +110,26 @@ class Publisher:
         if self.has_subscribers:
             self._queue.append(write(ChangeNotice((), self._lamport.tick(), now.wall, (channel,))))
 
+    def publish_changed_rows(self, rows: Sequence[Row], now: Instant) -> None:
+        """Tell subscribers about the people, pins and board settings that a command's rows have changed."""
+        if not self.has_subscribers:
+            return
+        settings = [row for row in rows if isinstance(row, SettingRow)]
+        people = {row.name for row in rows if isinstance(row, StreamRow) and row.kind is StreamKind.INBOX}
+        people |= {row.subject for row in settings if row.setting in (PASSWORD, DISPLAY_NAME, NOTIFY)}
+        people |= {
+            row.which for row in settings if row.setting in (ADMINISTRATOR, BANNED, MUTED) and not row.subject
+        }
+        # A role that changes along with a person comes from a setup or a removal, which name no channel.
+        channels = {
+            row.subject for row in settings if row.setting == PINNED or (people and row.setting == ROLE)
+        }
+        board = any(row.setting in (BOARD_NAME, POLICY) for row in settings)
+        if people or channels or board:
+            clock = self._lamport.tick()
+            notice = ChangeNotice((), clock, now.wall, _bounded(channels), _bounded(people), board)
+            self._queue.append(write(notice))
+
     def publish_election(self, name: str, now: Instant) -> None:
         self._queue.append(write(Election(name, self._lamport.tick(), now.wall)))
 
@@ -126,3 +161,7 @@ class Publisher:
             return []
         publications, self._queue = self._queue, []
         return publications
+
+
+def _bounded(names: set[str]) -> tuple[str, ...]:
+    return tuple(sorted(names)[: HEADS_PER_FRAME_MAX // 2])

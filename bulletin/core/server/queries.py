@@ -5,22 +5,34 @@ from typing import Final
 import attrs
 
 from bulletin.core.board.attachments import file_stream_name
-from bulletin.core.board.commands import AuthMethod
+from bulletin.core.board.commands import AuthMethod, CommandKind
 from bulletin.core.board.history import PageQuery, conversation_sides
 from bulletin.core.board.model import StreamKind
-from bulletin.core.board.permissions import has_admin_rights, may_manage_webhooks, may_read
+from bulletin.core.board.permissions import (
+    check_permission,
+    has_admin_rights,
+    is_moderator,
+    may_manage_webhooks,
+    may_mention_all,
+    may_pin,
+    may_read,
+)
 from bulletin.core.board.search import SearchQuery
 from bulletin.core.board.settings import (
     ADMINISTRATOR,
+    ANNOUNCEMENTS,
     ARCHIVED,
     AUDIT_ENTRY_FIELDS,
     AUDIT_LOG,
+    BOARD_NAME,
     DEFAULT_FILE_LIMITS,
+    DISPLAY_NAME,
     INVITE_ONLY,
     KEEP_DAYS,
     KEEP_POSTS,
     LEGACY_WEBHOOK_DEVICE,
     MUTED,
+    NOTIFY,
     PAGE_URL,
     PASSWORD,
     POLICY,
@@ -36,7 +48,11 @@ from bulletin.core.board.settings import (
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.limits import LIST_BYTES_MAX, PAGE_POSTS_MAX
+from bulletin.core.server import group_queries
+from bulletin.core.server.group_queries import GroupQuery
+from bulletin.core.server.read_access import check_channel, check_member, forbidden, hidden_channels
 from bulletin.core.server.request_steps import Request
+from bulletin.core.server.search_filters import extract_filters
 from bulletin.core.server.similar_names import unknown_name_refusal
 from bulletin.core.wire.envelope import Encoding
 from bulletin.core.wire.replies import (
@@ -89,11 +105,12 @@ class QueryResolver:
                 return self._search_query(request, query)
             case Download():
                 return self._file_query(request, query)
+        if isinstance(query, GroupQuery):
+            return group_queries.resolve(self._board, request, query)
         return self._from_memory(request, query)
 
     def _from_memory(self, request: Request, query: Query) -> Result:
-        if self._board.settings.policy == INVITE_ONLY and request.auth_method is AuthMethod.UNAUTHENTICATED:
-            raise Refusal(Code.NOT_AUTHORIZED)
+        check_member(self._board, request)
         # JSON escapes some characters of a name as two bytes.
         bytes_max = LIST_BYTES_MAX // (2 if request.incoming.header.encoding is Encoding.JSON else 1)
         match query:
@@ -107,20 +124,13 @@ class QueryResolver:
         if query.audit_log:
             return self._audit_log(request)
         return (
-            self._channel_settings(request, query.channel)
+            self._channel_settings(request, query.user, query.channel)
             if query.channel
             else self._user_settings(request, query.user)
         )
 
     def _may_read(self, request: Request, kind: StreamKind, stream: str) -> bool:
         return may_read(self._board.settings, request.user, request.auth_method, kind, stream)
-
-    def _check_channel(self, request: Request, channel: str) -> None:
-        """Raise a refusal if a channel does not exist or the user may not read it."""
-        if not self._board.has_channel(channel):
-            raise unknown_name_refusal(self._board, StreamKind.CHANNEL, channel, "canal")
-        if not self._may_read(request, StreamKind.CHANNEL, channel):
-            raise _forbidden(request)
 
     def _history_query(self, query: PageQuery) -> PageQuery:
         """Check that a history query's channel or users exist, and make it skip posts purged as too old."""
@@ -141,7 +151,7 @@ class QueryResolver:
             return query
         if query.partner is None:
             if not self._may_read(request, query.kind, query.stream):
-                raise _forbidden(request)
+                raise forbidden(request)
             return query
         sides = conversation_sides(query)
         hidden = [
@@ -151,20 +161,29 @@ class QueryResolver:
             and (request.auth_method is AuthMethod.UNAUTHENTICATED or request.user != side.sender)
         ]
         if len(hidden) == len(sides):
-            raise _forbidden(request)
+            raise forbidden(request)
         return attrs.evolve(query, hidden_inbox=hidden[0]) if hidden else query
 
     def _search_query(self, request: Request, search: Search) -> SearchQuery:
         """Build a search over the posts that the user may read. Private messages are included only for authenticated users."""
-        settings, channel = self._board.settings, search.channel
-        if channel is not None:
-            self._check_channel(request, channel)
-        elif settings.policy == INVITE_ONLY and request.auth_method is AuthMethod.UNAUTHENTICATED:
-            raise _forbidden(request)
-        private = settings.by_subject(PRIVATE)
-        hidden = frozenset(name for name in private if settings.get(ROLE, name, request.user) is None)
+        board = self._board
+        if search.channel is not None:
+            check_channel(board, request, search.channel)
+        check_member(board, request)
+        hidden = hidden_channels(board, request)
+        filters = extract_filters(board, search.text, lambda channel: channel not in hidden)
+        channel = filters.channel or search.channel
         inbox = request.user if channel is None else ""
-        return SearchQuery(search.text, channel, hidden, inbox, search.before, search.limit)
+        return SearchQuery(
+            filters.text,
+            channel,
+            hidden,
+            inbox,
+            search.before,
+            search.limit,
+            filters.author,
+            lists_channel=filters.channel is not None,
+        )
 
     def _file_query(self, request: Request, download: Download) -> PageQuery:
         """Return the query for a file's pieces, if the user may read the post that it is attached to."""
@@ -178,7 +197,7 @@ class QueryResolver:
             and request.user == stored.owner
         )
         if not is_sender and not self._may_read(request, kind, stored.stream):
-            raise _forbidden(request)
+            raise forbidden(request)
         stream = file_stream_name(download.file)
         return PageQuery(StreamKind.FILE, stream, None, download.since or 0, None, PAGE_POSTS_MAX)
 
@@ -207,7 +226,7 @@ class QueryResolver:
         if channel and not self._board.has_channel(channel):
             raise unknown_name_refusal(self._board, StreamKind.CHANNEL, channel, "canal")
         if not may_manage_webhooks(settings, request.user, request.auth_method, channel):
-            raise _forbidden(request)
+            raise forbidden(request)
         webhooks = [
             Webhook(id_, place, *webhook)
             for place in ([channel] if channel else settings.by_subject(WEBHOOK))
@@ -226,15 +245,19 @@ class QueryResolver:
     def _audit_log(self, request: Request) -> SettingsShown:
         settings = self._board.settings
         if not has_admin_rights(settings, request.user, request.auth_method):
-            raise _forbidden(request)
+            raise forbidden(request)
         acts = sorted(settings.get_all(AUDIT_LOG).items())
         return SettingsShown(
             {AUDIT_LOG: [dict(zip(AUDIT_ENTRY_FIELDS, act, strict=True)) for _, act in acts]}
         )
 
-    def _channel_settings(self, request: Request, channel: str) -> SettingsShown:
-        self._check_channel(request, channel)
-        settings = self._board.settings
+    def _channel_settings(self, request: Request, named_user: str, channel: str) -> SettingsShown:
+        check_channel(self._board, request, channel)
+        settings, user, auth = self._board.settings, request.user or named_user, request.auth_method
+
+        def permits(kind: CommandKind) -> bool:
+            return check_permission(settings, kind, user, auth, channel, request.time) is None
+
         return SettingsShown(
             {
                 TOPIC: settings.get(TOPIC, channel) or "",
@@ -245,6 +268,14 @@ class QueryResolver:
                 KEEP_POSTS: settings.get(KEEP_POSTS, channel),
                 TITLE: settings.get(TITLE, channel) or "",
                 ARCHIVED: settings.is_archived(channel),
+                ANNOUNCEMENTS: settings.is_for_announcements(channel),
+                "fixados": list(settings.pinned(channel)),
+                "modera": is_moderator(settings, user, auth, channel),
+                "pode_publicar": permits(CommandKind.PUBLISH),
+                "pode_fixar": permits(CommandKind.PIN) and may_pin(settings, user, auth, channel),
+                "pode_todos": may_mention_all(settings, user, auth, channel),
+                "pode_ganchos": permits(CommandKind.WEBHOOK)
+                and may_manage_webhooks(settings, user, auth, channel),
             }
         )
 
@@ -252,6 +283,8 @@ class QueryResolver:
         board, settings, user = self._board, self._board.settings, named_user or request.user
         if request.auth_method is AuthMethod.ADMINISTRATOR and user and not board.has_user(user):
             raise unknown_name_refusal(board, StreamKind.INBOX, user, "user")
+        if settings.is_banned(user) and request.auth_method is not AuthMethod.ADMINISTRATOR:
+            raise Refusal(Code.USER_REMOVED, "user")
         is_administrator = settings.get(ADMINISTRATOR, "", user) is not None
         shown = {
             POLICY: settings.policy,
@@ -259,11 +292,19 @@ class QueryResolver:
             ADMINISTRATOR: request.auth_method is not AuthMethod.UNAUTHENTICATED and is_administrator,
             MUTED: dict(settings.get_all(MUTED)),
             "privados": list(settings.by_subject(PRIVATE)),
+            BOARD_NAME: settings.get(BOARD_NAME) or "",
+            DISPLAY_NAME: settings.get(DISPLAY_NAME, user) or "",
+            ANNOUNCEMENTS: sorted(
+                name
+                for name in settings.by_subject(ANNOUNCEMENTS)
+                if self._may_read(request, StreamKind.CHANNEL, name)
+            ),
             PAGE_URL: settings.get(PAGE_URL) or "",
             **{what: settings.get(what) or most for what, most in DEFAULT_FILE_LIMITS.items()},
         }
         if request.user == user or not settings.has_password(user):
             shown[READ_MARKER] = dict(settings.get_all(READ_MARKER, user))
+            shown[NOTIFY] = dict(settings.get_all(NOTIFY, user))
             shown[TOKEN] = {
                 token: {"aparelho": device, "desde": since, "ate": until, "este": token == request.token}
                 for token, (device, since, until) in settings.get_all(TOKEN, user).items()
@@ -299,10 +340,3 @@ class QueryResolver:
             for name in dict.fromkeys(names)
             if name not in read and self._may_read(request, StreamKind.CHANNEL, name)
         ]
-
-
-def _forbidden(request: Request) -> Refusal:
-    """Return the refusal for a forbidden read: ``NOT_AUTHORIZED`` if unauthenticated, else ``FORBIDDEN``."""
-    return Refusal(
-        Code.NOT_AUTHORIZED if request.auth_method is AuthMethod.UNAUTHENTICATED else Code.FORBIDDEN
-    )

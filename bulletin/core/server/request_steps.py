@@ -82,6 +82,7 @@ class Request:
     :param deliver: receives the reply to an administrator's request.
     :param user: the authenticated user, or empty.
     :param token: the id of the token that authenticates the user, or empty.
+    :param time: the board's time when a query began, in seconds since the epoch.
     :param steps: the coroutine of a request that needs several steps.
     """
 
@@ -97,6 +98,7 @@ class Request:
     user: str = ""
     token: str = ""
     steps: Coroutine[Step[Any], Any, Result] | None = None
+    time: float = 0.0
 
     def refusal(self, code: Code, *, had_no_effect: bool = True) -> Refusal:
         """Return a refusal of this request, which tells the client whether the request may still take effect.

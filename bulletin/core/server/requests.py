@@ -20,7 +20,9 @@ from bulletin.core.board.commands import (
     Command,
     CommandKind,
     IdScope,
+    LinkChange,
     Payload,
+    Pin,
     PostEdit,
     PostExtras,
     Reaction,
@@ -33,9 +35,10 @@ from bulletin.core.board.commands import (
     token_id,
 )
 from bulletin.core.board.history import HistoryPage, PageQuery
+from bulletin.core.board.links import DEFAULT_DAYS, LinkKind
 from bulletin.core.board.model import StreamKind
 from bulletin.core.board.permissions import check_permission, may_read
-from bulletin.core.board.settings import INVITE, RULES, TITLE, SettingScope
+from bulletin.core.board.settings import DISPLAY_NAME, INVITE, PUSH, RULES, TITLE, SettingScope
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.clocks import CorrectedClock, Instant, LamportClock
 from bulletin.core.errors import Code, Reason, Refusal
@@ -48,6 +51,7 @@ from bulletin.core.server.publisher import Publisher
 from bulletin.core.server.request_steps import CATCH_UP, Propose, Read, Request, Step
 from bulletin.core.server.similar_names import check_new_names
 from bulletin.core.wire import broker as wire
+from bulletin.core.wire.group_requests import CreateLink, LinkLogin, PinPost, RevokeLink, SubscribePush
 from bulletin.core.wire.replies import Noted, Result, refuse, write
 from bulletin.core.wire.requests import (
     CancelUpload,
@@ -152,7 +156,7 @@ class Requests:
             return Refusal(Code.NOT_AUTHORIZED)
         is_authenticated = (
             incoming.token is None
-            or isinstance(operation, PasswordLogin)
+            or isinstance(operation, PasswordLogin | LinkLogin)
             or self._authenticate(request, incoming.token, now)
         )
         if is_authenticated and type(operation) in _PLAIN_WRITES:
@@ -198,7 +202,7 @@ class Requests:
         """Adjust the details of a refusal to the user's read permissions.
 
         A suggested similar name is removed if it would reveal a private channel. If a write is forbidden in
-        an archived channel that the user may read, the refusal gives archiving as the reason.
+        a channel that the user may read because it is archived or for announcements, the refusal says so.
         """
         if self.board is None:
             return refusal
@@ -216,10 +220,19 @@ class Requests:
         if similar is not None and settings.get(TITLE, similar) is not None and not is_readable(similar):
             # The suggestion would reveal which private channel has a guessed title.
             return attrs.evolve(refusal, similar=None)
-        match request.operation:
-            case Publish(channel=channel) | EditPost(stream=channel) | React(stream=channel):
-                if refusal.code is Code.FORBIDDEN and settings.is_archived(channel) and is_readable(channel):
-                    return attrs.evolve(refusal, reason=Reason.ARCHIVED)
+        operation = request.operation
+        if isinstance(operation, PinPost) and refusal.code is Code.FULL:
+            return attrs.evolve(refusal, reason=Reason.TOO_MANY_PINS)
+        if isinstance(operation, Publish | EditPost | React | PinPost) and refusal.code is Code.FORBIDDEN:
+            channel = operation.channel if isinstance(operation, Publish) else operation.stream
+            if settings.is_archived(channel) and is_readable(channel):
+                return attrs.evolve(refusal, reason=Reason.ARCHIVED)
+            if (
+                isinstance(operation, Publish)
+                and settings.is_for_announcements(channel)
+                and is_readable(channel)
+            ):
+                return attrs.evolve(refusal, reason=Reason.ANNOUNCEMENTS)
         return refusal
 
     def _authenticate(self, request: Request, token: str, now: Instant) -> bool:
@@ -239,7 +252,16 @@ class Requests:
             return False
         request.user, request.auth_method = holder, AuthMethod.TOKEN
         if (
-            isinstance(operation, CreateChannel | SetSetting | CreateWebhook | RevokeWebhook)
+            isinstance(
+                operation,
+                CreateChannel
+                | SetSetting
+                | CreateWebhook
+                | RevokeWebhook
+                | CreateLink
+                | RevokeLink
+                | SubscribePush,
+            )
             and not operation.user
         ):
             request.operation = attrs.evolve(operation, user=holder)
@@ -294,7 +316,7 @@ class Requests:
                     self._time.error_bound(now),
                     self._salts[start:end],
                     b"" if payload is None else payload.pack(),
-                    0 if payload is None else REVISION,
+                    0 if payload is None and "@" not in message else REVISION,
                 )
             )
         )
@@ -310,6 +332,7 @@ class Requests:
         if isinstance(operation, Present):
             return self._announce_presence(request, operation, board)
         if isinstance(operation, Query):
+            request.time = self._time.read(self.now())
             return await Read(operation)
         assert isinstance(operation, Write)
         refused = check_new_names(board, operation)
@@ -317,7 +340,11 @@ class Requests:
             raise refused
         if isinstance(operation, PasswordLogin):
             return await self._logins.log_in(request, operation, board)
-        if isinstance(operation, EditPost | React):
+        if isinstance(operation, LinkLogin):
+            return await self._logins.use_link(request, operation, board)
+        if isinstance(operation, SubscribePush):
+            return await self._subscribe(request, operation)
+        if isinstance(operation, EditPost | React | PinPost):
             return await self._change_post(request, operation, board)
         return await self._propose_plain(request, self.now())
 
@@ -346,10 +373,19 @@ class Requests:
         self._publisher.publish_presence(operation.user, now)
         return Noted()
 
+    async def _subscribe(self, request: Request, operation: SubscribePush) -> Result:
+        if request.auth_method not in (AuthMethod.TOKEN, AuthMethod.INVALID_TOKEN):
+            raise Refusal(Code.NOT_AUTHORIZED)
+        subscription, stored = operation.subscription, None
+        if subscription is not None:
+            stored = [*attrs.astuple(subscription), operation.page, operation.language]
+        change = SettingChange(PUSH, operation.user, request.token, stored)
+        return await self.command(request, self.now(), CommandKind.SET, payload=change)
+
     async def _change_post(
-        self, request: Request, operation: EditPost | React, board: StateMachine
+        self, request: Request, operation: EditPost | React | PinPost, board: StateMachine
     ) -> Result:
-        """Edit, delete or react to a post.
+        """Edit, delete, pin or react to a post.
 
         The post is read from the database first, because its author and whether it still exists are not kept
         in memory.
@@ -369,9 +405,11 @@ class Requests:
             raise
         assert isinstance(page, HistoryPage)
         post = next((post for post in page.posts if post.seq == operation.seq), None)
-        # A deleted post can be deleted again but not edited. However, an earlier attempt of this edit may
+        # A deleted post can be deleted again or unpinned, but not edited. However, an earlier attempt of this edit may
         # have preceded the deletion.
-        is_deletion = isinstance(operation, EditPost) and not operation.message
+        is_deletion = (isinstance(operation, EditPost) and not operation.message) or (
+            isinstance(operation, PinPost) and operation.removes
+        )
         is_known = id_ is not None and board.has_operation(operation.user, id_)
         if post is None or (post.deleted and not (is_deletion or is_known)):
             raise Refusal(Code.NO_SUCH_POST, "seq", definite=not is_known)
@@ -379,6 +417,9 @@ class Requests:
         if isinstance(operation, React):
             reaction = Reaction(operation.inbox, operation.seq, operation.emoji, operation.removes)
             return await self.command(request, now, CommandKind.REACT, operation.stream, "", reaction)
+        if isinstance(operation, PinPost):
+            pin = Pin(operation.seq, operation.removes)
+            return await self.command(request, now, CommandKind.PIN, operation.stream, "", pin)
         has_secret = secret_hash(operation.secret.encode()) == post.secret
         is_owned = has_secret and self._time.read(now) - post.received <= SECRET_VALID_SECONDS
         # A user who registers the name of a revoked webhook is not the author of its posts.
@@ -391,6 +432,8 @@ def _change_of(operation: SetSetting) -> SettingChange:
     value = operation.value
     if operation.what == INVITE and isinstance(value, str):
         value = invite_hash(normalize_secret(value))
+    if operation.what == DISPLAY_NAME:
+        return SettingChange(DISPLAY_NAME, operation.which or operation.user, "", value)
     match RULES[operation.what].scope:
         case SettingScope.OWN:
             return SettingChange(operation.what, operation.user, operation.which, value)
@@ -405,6 +448,12 @@ def _extras_of(operation: Publish | Send) -> PostExtras | None:
     secret = secret_hash(operation.secret.encode()) if operation.secret else b""
     files = tuple([file.id, file.name, file.type, file.width, file.height] for file in operation.files)
     return PostExtras(operation.reply, secret, files)
+
+
+def _new_link_of(operation: CreateLink) -> LinkChange:
+    user = operation.which if operation.kind is LinkKind.RESET else ""
+    days = operation.days or DEFAULT_DAYS[operation.kind]
+    return LinkChange(token_id(operation.key), operation.kind.value, user, days)
 
 
 _PLAIN_WRITES: Final[dict[type, Callable[[Any], tuple[CommandKind, str, str, Payload | None]]]] = {
@@ -432,6 +481,8 @@ _PLAIN_WRITES: Final[dict[type, Callable[[Any], tuple[CommandKind, str, str, Pay
         "",
         WebhookChange(token_id(operation.key), operation.name),
     ),
+    CreateLink: lambda operation: (CommandKind.LINK, "", "", _new_link_of(operation)),
+    RevokeLink: lambda operation: (CommandKind.LINK, "", "", LinkChange(operation.link)),
     RevokeWebhook: lambda operation: (
         CommandKind.WEBHOOK,
         operation.channel,

@@ -1,12 +1,16 @@
 """Rejects new names that look like existing ones, and suggests corrections for misspelled names."""
 
+from typing import Final
+
 import attrs
 
 from bulletin.core.board.model import StreamKind
-from bulletin.core.board.settings import RULES
+from bulletin.core.board.names import skeleton, unaccented
+from bulletin.core.board.settings import DISPLAY_NAME, NOTIFY, RULES
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.board.validation import is_blank, visible_form
 from bulletin.core.errors import Code, Reason, Refusal
+from bulletin.core.wire.group_requests import CreateLink, SetUp
 from bulletin.core.wire.requests import (
     CreateChannel,
     CreateWebhook,
@@ -17,6 +21,8 @@ from bulletin.core.wire.requests import (
     SetSetting,
     Write,
 )
+
+_LOGINS: Final = (Login, PasswordLogin, SetUp)
 
 
 def check_new_names(board: StateMachine, request: Write) -> Refusal | None:
@@ -29,10 +35,12 @@ def check_new_names(board: StateMachine, request: Write) -> Refusal | None:
     The check sees only the log entries that this server has applied, so two similar names can still be
     created concurrently.
     """
+    if isinstance(request, SetSetting) and request.what == DISPLAY_NAME:
+        return _check_display_name(board, request)
     careful = getattr(request, "careful", isinstance(request, SetSetting))
     if (
         not careful
-        and not isinstance(request, CreateChannel | CreateWebhook)
+        and not isinstance(request, CreateChannel | CreateWebhook | SetUp)
         and board.has_user(request.user)
     ):
         return None  # This is the common case: the write creates no name.
@@ -46,6 +54,10 @@ def check_new_names(board: StateMachine, request: Write) -> Refusal | None:
         if creates and is_blank(name):
             return Refusal(Code.INVALID_FIELD, field, Reason.EMPTY)
         similar = board.similar_name(kind, name)
+        if creates and kind is StreamKind.INBOX:
+            refusal = _check_against_people(board, name, field, asks=careful and isinstance(request, _LOGINS))
+            if refusal is not None:
+                return refusal
         if similar is None or not (careful or (creates and visible_form(similar) == visible_form(name))):
             continue
         return (
@@ -53,6 +65,34 @@ def check_new_names(board: StateMachine, request: Write) -> Refusal | None:
             if creates
             else unknown_name_refusal(board, kind, name, field)
         )
+    return None
+
+
+def _check_against_people(board: StateMachine, name: str, field: str, *, asks: bool) -> Refusal | None:
+    """Refuse a new user or webhook name that imitates a display name.
+
+    :param asks: whether to suggest the user instead, also one whose name differs only in accents.
+    """
+    for user in board.names.resembling(name):
+        display_name = board.settings.get(DISPLAY_NAME, user)
+        is_imitation = display_name is not None and skeleton(display_name) == skeleton(name)
+        if asks and (is_imitation or unaccented(user) == unaccented(name)):
+            return Refusal(Code.SIMILAR_NAME, field, similar=user)
+        if is_imitation:
+            return Refusal(Code.NAME_IN_USE, field)
+    return None
+
+
+def _check_display_name(board: StateMachine, request: SetSetting) -> Refusal | None:
+    """Refuse a display name that imitates another user's name or display name, or a webhook."""
+    name, user = request.value, request.which or request.user
+    if not isinstance(name, str):
+        return None
+    form = skeleton(name)
+    if any(other != user for other in board.names.resembling(name)) or any(
+        skeleton(webhook) == form for webhook in board.settings.webhook_names()
+    ):
+        return Refusal(Code.NAME_IN_USE, "valor")
     return None
 
 
@@ -64,6 +104,17 @@ def _names_in(request: Write) -> tuple[tuple[StreamKind, str, str, bool], ...]:
     match request:
         case Login(user) | PasswordLogin(user):
             return ((StreamKind.INBOX, user, "user", True),)
+        case SetUp():
+            return (StreamKind.INBOX, request.user, "user", True), (
+                StreamKind.CHANNEL,
+                request.channel,
+                "canal",
+                True,
+            )
+        case CreateLink(which=which) if which:
+            return ((StreamKind.INBOX, which, "qual", False),)
+        case SetSetting(what=what, which=which) if what == NOTIFY:
+            return ((StreamKind.CHANNEL, which, "qual", False),) if request.value else ()
         case CreateChannel(_, channel):
             return ((StreamKind.CHANNEL, channel, "canal", True),)
         case Publish(user, channel):

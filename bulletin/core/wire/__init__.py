@@ -9,6 +9,8 @@
 * :mod:`~bulletin.core.wire.envelope`: the two dialects and the two encodings of clients' requests and replies.
 * :mod:`~bulletin.core.wire.requests`: the table of operations, with their names and fields; :mod:`~bulletin.core.wire.replies`:
   their results. Both modules encode and decode, for the server and for our own client.
+* :mod:`~bulletin.core.wire.group_requests`, :mod:`~bulletin.core.wire.group_replies`: the operations for setup, people, links,
+  pins, threads and notifications.
 * :mod:`~bulletin.core.wire.fields`: declarative encoding and validation of attributes.
 * :mod:`~bulletin.core.wire.texts`, :mod:`~bulletin.core.wire.timestamps`: the line breaks and timestamps that clients send.
 * :mod:`~bulletin.core.wire.publications`: posts, bells (posts without their text), head beacons and elections.
@@ -26,3 +28,6 @@ Pitfalls:
 * Some clients search replies for the words ``erro``, ``sucesso`` and ``OK``. Read :mod:`~bulletin.core.wire.replies` before
   you add a field, a message or an error code.
 """
+
+# The table of operations must be complete, whichever module is imported first.
+from bulletin.core.wire import group_requests  # noqa: F401

@@ -148,6 +148,8 @@ class Published:
         Field("arquivos", list_of(_file), (), pack=lambda files: list(map(_pack_file, files))),
     ] = ()
     reactions: Annotated[Reactions, Field("reacoes", _reactions, (), pack=dict)] = ()
+    may_mention_all: Annotated[bool, Field("todos", lambda raw, _: raw is True, default=False)] = False
+    bot: Annotated[bool, Field("bot", lambda raw, _: raw is True, default=False)] = False
 
 
 @value
@@ -182,16 +184,20 @@ class Election:
 
 @value
 class ChangeNotice:
-    """A publication that tells subscribers to fetch changed posts or channel settings again.
+    """A publication that tells subscribers to fetch changed posts, settings or people again.
 
     :param heads: the edited or deleted posts, by stream and ``seq``.
     :param settings: the channels whose settings have changed.
+    :param people: the users who have registered, or whose details have changed.
+    :param board: whether the board's name or policy has changed.
     """
 
     heads: Annotated[tuple[Head, ...], _HeadsField()]
     clock: Annotated[int, _CLOCK]
     timestamp: Annotated[float, _TIMESTAMP]
     settings: Annotated[tuple[str, ...], Field("settings", list_of(validation.name), ())] = ()
+    people: Annotated[tuple[str, ...], Field("people", list_of(validation.name), ())] = ()
+    board: Annotated[bool, Field("board", lambda raw, _: raw is True, default=False)] = False
 
 
 @value

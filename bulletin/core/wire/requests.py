@@ -22,7 +22,17 @@ from bulletin.core.board.commands import Value, is_file_id, token_id
 from bulletin.core.board.history import PageQuery
 from bulletin.core.board.model import StreamKind
 from bulletin.core.board.outcome import Answer
-from bulletin.core.board.settings import READ_MARKER, RULES, TOKEN, TOPIC, PermissionLevel, SettingScope
+from bulletin.core.board.settings import (
+    BOARD_NAME,
+    DISPLAY_NAME,
+    NOTIFY,
+    READ_MARKER,
+    RULES,
+    TOKEN,
+    TOPIC,
+    PermissionLevel,
+    SettingScope,
+)
 from bulletin.core.errors import CODE_BY_WIRE_NAME, Code, Reason, Refusal
 from bulletin.core.limits import (
     CLOCK_MAX,
@@ -219,6 +229,10 @@ class Write:
     operation: ClassVar["Operation"]
 
     user: str
+
+    def result(self, _answer: Answer) -> Reply:
+        """Return the result for the client, given the state machine's answer that the write succeeded."""
+        return Noted()
 
 
 @value
@@ -559,6 +573,8 @@ def _read_set(fields: Fields) -> "SetSetting":
         raw = None
     if what == TOPIC and isinstance(raw, str):
         raw = to_single_line(raw)
+    elif what in (BOARD_NAME, DISPLAY_NAME) and isinstance(raw, str):
+        raw = " ".join(raw.split()) or None
     if raw is not None and not rule.accepts(raw):
         raise Refusal(Code.INVALID_FIELD, field, Reason.UNKNOWN_VALUE)
     channel = which = ""
@@ -566,8 +582,10 @@ def _read_set(fields: Fields) -> "SetSetting":
         channel = OPTIONAL_CHANNEL.read(fields)
         if not channel and rule.scope is SettingScope.CHANNEL:
             CHANNEL.refuse_missing(fields)
-    if rule.is_per_user or rule.scope is SettingScope.USER or what in (READ_MARKER, TOKEN):
+    if rule.is_per_user or rule.scope is SettingScope.USER or what in (READ_MARKER, TOKEN, NOTIFY):
         which = WHICH.read(fields) or WHICH.refuse_missing(fields)
+    elif what == DISPLAY_NAME:
+        which = WHICH.read(fields)
     return SetSetting(OPTIONAL_USER.read(fields), what, channel, which, raw)
 
 
@@ -674,13 +692,13 @@ def result_of(request: Write, answer: Answer) -> Result | Refusal:
             return Amended(answer.seq)
         case Upload():
             return PieceStored(answer.seq)
-        case SetSetting() | CancelUpload() | RevokeWebhook():
-            return Noted()
+        case Login() | PasswordLogin():
+            return LoggedIn(answer.existing)
         case CreateWebhook():
             return WebhookCreated(token_id(request.key))
         case CreateChannel():
             return ChannelCreated(answer.existing)
-    return LoggedIn(answer.existing)
+    return request.result(answer)
 
 
 @value

@@ -34,6 +34,9 @@ _STATUS_BY_CODE: Final = {
     Code.WRONG_INVITE: 403,
     Code.FORBIDDEN: 403,
     Code.MUTED: 403,
+    Code.USER_REMOVED: 403,
+    Code.INVALID_LINK: 403,
+    Code.LAST_ADMINISTRATOR: 409,
     Code.TOO_MANY_TRIES: 429,
 }
 """HTTP statuses by refusal code. Other refusals get 503 if they can be retried, and 400 otherwise."""

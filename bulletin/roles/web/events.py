@@ -273,17 +273,26 @@ class EventHub:
             case Heads(heads):
                 for head in heads:
                     self._note_head(Stream(head.kind, head.stream), head.seq)
-            case ChangeNotice(heads, settings=channels):
-                for head in heads:
-                    self._send_fetch(Stream(head.kind, head.stream), head.seq)
-                for name in channels:
-                    self._send_event(Stream(StreamKind.CHANNEL, name), "settings", {"channel": name})
-                    self.refresh_channels()  # the channel may have become public
+            case ChangeNotice():
+                self._announce_changes(publication)
             case Presence(user):
                 if user not in self._present:
                     self._newly_present.add(user)
                 self._present[user] = self._seconds()
         self._reader.handle_publication(publication)
+
+    def _announce_changes(self, notice: ChangeNotice) -> None:
+        """Tell the browsers which posts, settings and people to fetch again."""
+        for head in notice.heads:
+            self._send_fetch(Stream(head.kind, head.stream), head.seq)
+        for name in notice.settings:
+            self._send_event(Stream(StreamKind.CHANNEL, name), "settings", {"channel": name})
+        for name in notice.people:
+            self._send_event(None, "person", {"user": name})
+        if notice.board:
+            self._send_event(None, "board", {})
+        if notice.settings or notice.board:
+            self.refresh_channels()  # a channel may have become public, or the board invite-only
 
     def _note_head(self, stream: Stream, seq: int) -> None:
         """Handle the news that a stream has reached post number ``seq``.

@@ -4,8 +4,9 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.board.actor import Actor
 from bulletin.core.board.attachments import StoredFile, file_stream_name
+from bulletin.core.board.audit_log import AUDIT_LOG_ENTRIES_MAX, audit
 from bulletin.core.board.commands import AuthMethod, SettingChange
-from bulletin.core.board.handlers import AUDIT_LOG_ENTRIES_MAX, CommandHandlers
+from bulletin.core.board.handlers import CommandHandlers
 from bulletin.core.board.model import StreamKind
 from bulletin.core.board.reactions import reactions_subject
 from bulletin.core.board.settings import AUDIT_LOG, FILE, MUTED, REACTION, VALUES_PER_SETTING_MAX
@@ -57,7 +58,7 @@ class CommandHandlerTests(SynchronousTestCase):
 
     def audit(self, clock, user="ana"):
         self.rows.clear()
-        self.handlers.audit(Actor(user, AuthMethod.TOKEN, 0.0, clock), "topico", "geral", "", True)
+        audit(self.settings, Actor(user, AuthMethod.TOKEN, 0.0, clock), "topico", "geral", "", True)
 
     def test_full_audit_log_evicts_its_oldest_entry(self):
         for clock in range(1, AUDIT_LOG_ENTRIES_MAX + 2):

@@ -6,7 +6,7 @@ from random import Random
 from attrs import evolve
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.core.board import handlers
+from bulletin.core.board import accounts, handlers
 from bulletin.core.board.commands import AuthMethod, CommandKind, NewToken, PostEdit, SettingChange
 from bulletin.core.board.settings import RULES, SettingScope
 from bulletin.core.board.state_machine import StateMachine
@@ -71,7 +71,7 @@ class SettingsTests(SynchronousTestCase):
     def setUp(self):
         self.patch(handlers, "VALUES_PER_SETTING_MAX", 2)
         self.patch(handlers, "SETTINGS_MAX", 20)
-        self.patch(handlers, "TOKENS_MAX", 2)
+        self.patch(accounts, "TOKENS_MAX", 2)
         self.patch(handlers, "AUDIT_LOG_ENTRIES_MAX", 3)
 
     def test_board_reloaded_from_storage_at_any_point_answers_later_commands_like_the_original(self):

@@ -3,8 +3,8 @@
 import unicodedata
 from copy import copy
 
+from bulletin.core.board.accounts import TOKENS_MAX
 from bulletin.core.board.commands import token_id
-from bulletin.core.board.handlers import TOKENS_MAX
 from bulletin.core.board.rows import SettingRow
 from bulletin.core.board.settings import TOKEN
 from bulletin.core.board.settings_store import SettingsStore

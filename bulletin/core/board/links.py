@@ -1,0 +1,75 @@
+"""Setup, invitation and password reset links.
+
+Each carries a secret key, of which the board stores only a hash::
+
+    setting   subject   which               value
+    link      –         the key's token_id  the fields of `StoredLink`
+"""
+
+from collections.abc import Callable
+from enum import StrEnum
+from typing import Any, Final
+
+import attrs
+
+from bulletin.core.board.settings import LINK
+from bulletin.core.board.settings_store import SettingsStore
+
+
+class LinkKind(StrEnum):
+    """What a link does. The value is also its name in the page's URL, as in ``#invite=KEY``."""
+
+    SETUP = "setup"
+    """Makes its first user an administrator."""
+    INVITE = "invite"
+    """Lets any number of people create an account on an invite-only board."""
+    RESET = "reset"
+    """Sets one user's password, once."""
+
+
+DEFAULT_DAYS: Final = {LinkKind.SETUP: 1, LinkKind.INVITE: 7, LinkKind.RESET: 1}
+"""For how long each kind of link is valid, unless its issuer chooses otherwise."""
+
+
+@attrs.frozen
+class StoredLink:
+    """A link as the board stores it.
+
+    :param user: the user whose password it resets, or empty.
+    :param creator: the administrator who issued it; empty if it was issued on a server's machine.
+    :param used_by: identifies the request that used the link, so that its retry succeeds; empty until then.
+    """
+
+    kind: str
+    user: str
+    creator: str
+    expires_at: float
+    used_by: bytes = b""
+
+    def pack(self) -> list[Any]:
+        return list(attrs.astuple(self))
+
+
+def find_link(settings: SettingsStore, id_: str, time: float, request: bytes = b"") -> StoredLink | None:
+    """Return a link, or None if it is unknown, expired or used, or its issuer is no longer an administrator.
+
+    :param request: the link is still returned if this request has used it.
+    """
+    stored = settings.get(LINK, "", id_)
+    if stored is None:
+        return None
+    link = StoredLink(*stored)
+    is_authorized = not link.creator or settings.is_administrator(link.creator)
+    return link if is_authorized and link.expires_at > time and link.used_by in (b"", request) else None
+
+
+def drop_links(settings: SettingsStore, condition: Callable[[StoredLink], bool]) -> None:
+    """Remove the links that meet a condition."""
+    for id_, stored in sorted(settings.get_all(LINK).items()):
+        if condition(StoredLink(*stored)):
+            settings.set(LINK, "", id_, None)
+
+
+def drop_unused_links(settings: SettingsStore, kind: str, user: str = "") -> None:
+    """Remove the unused links of one kind, for one user if they are reset links."""
+    drop_links(settings, lambda link: (link.kind, link.user, link.used_by) == (kind, user, b""))

@@ -1,0 +1,75 @@
+"""Decides which posts are meant for a user, and who is notified of a post."""
+
+from bulletin.core.board.commands import AuthMethod
+from bulletin.core.board.mentions import Mentions, find_mentions, is_meant_for
+from bulletin.core.board.model import Post, StreamKind
+from bulletin.core.board.permissions import may_read
+from bulletin.core.board.settings import NOTIFY, NOTIFY_ALL, NOTIFY_MENTIONS, NOTIFY_NONE, PUSH, READ_MARKER
+from bulletin.core.board.settings_store import SettingsStore
+from bulletin.core.board.state_machine import StateMachine
+from bulletin.core.value_class import value
+
+
+@value
+class StoredSubscription:
+    """A browser's Web Push subscription.
+
+    :param token: the id of the login that it belongs to.
+    :param page: the URL at which that browser opens the board, or empty.
+    """
+
+    token: str
+    endpoint: str
+    p256dh: str
+    auth: str
+    page: str
+    language: str
+
+
+def subscriptions(settings: SettingsStore, user: str, time: float) -> list[StoredSubscription]:
+    """Return a user's subscriptions, except those whose login has expired."""
+    return [
+        StoredSubscription(token, *subscription)
+        for token, subscription in settings.get_all(PUSH, user).items()
+        if settings.token_owner(token, time) == user
+    ]
+
+
+def notification_level(settings: SettingsStore, user: str, channel: str) -> str:
+    """Return the level that a user chose for a channel, or else the channel's default."""
+    default = NOTIFY_ALL if settings.is_for_announcements(channel) else NOTIFY_MENTIONS
+    return settings.get(NOTIFY, user, channel) or default
+
+
+def recipients(board: StateMachine, post: Post, replied_to: str) -> set[str]:
+    """Return the users with a push subscription who should be notified of a post now.
+
+    :param replied_to: the author of the post that this one replies to in a channel, or empty.
+    """
+    settings = board.settings
+    subscribers = settings.by_subject(PUSH)
+    if (
+        post.deleted
+        or board.head(post.kind, post.stream) is None
+        or post.seq <= settings.purged_seq(post.stream)
+    ):
+        return set()
+    if post.kind is StreamKind.INBOX:
+        conversation, users = post.user, [post.stream] if post.stream in subscribers else []
+    else:
+        conversation, mentions = post.stream, find_mentions(post.message, board.names)
+        users = [user for user in subscribers if _wants(settings, user, post, mentions, replied_to)]
+    return {
+        user
+        for user in users
+        if user != post.user and (settings.get(READ_MARKER, user, conversation) or 0) < post.seq
+    }
+
+
+def _wants(settings: SettingsStore, user: str, post: Post, mentions: Mentions, replied_to: str) -> bool:
+    level = notification_level(settings, user, post.stream)
+    return (
+        level != NOTIFY_NONE
+        and (level == NOTIFY_ALL or is_meant_for(user, post, mentions, replied_to))
+        and may_read(settings, user, AuthMethod.TOKEN, post.kind, post.stream)
+    )

@@ -1,0 +1,59 @@
+"""The ways in which a query of the search index can select posts, other than by their words.
+
+``stream`` is always a channel's number.
+"""
+
+from bulletin.core.board.names import NameIndex
+from bulletin.core.value_class import value
+
+
+@value
+class WithFiles:
+    """Selects the posts that have attachments."""
+
+
+@value
+class Pinned:
+    """Selects these posts of a channel, in this order."""
+
+    stream: int
+    seqs: tuple[int, ...]
+
+
+@value
+class Thread:
+    """Selects the posts above ``since`` in the thread of post ``seq``.
+
+    A thread is a post that is not a reply, with all direct and indirect replies to it.
+    """
+
+    stream: int
+    seq: int
+    since: int
+
+
+@value
+class ThreadSizes:
+    """Counts the undeleted replies in each thread that begins between ``since`` and ``before``, both exclusive."""
+
+    stream: int
+    since: int
+    before: int | None
+
+
+@value
+class ForUser:
+    """Selects the channel posts that mention a user or reply to them.
+
+    :param words: the first words of the user's name and display name.
+    :param markers: pairs of a channel's number and the user's read marker in it. If given, the posts above the
+        markers are counted instead of returned.
+    """
+
+    user: str
+    words: frozenset[str]
+    names: NameIndex
+    markers: frozenset[tuple[int, int]] | None = None
+
+
+Selection = WithFiles | Pinned | Thread | ThreadSizes | ForUser

@@ -1,0 +1,226 @@
+"""Checks the permissions of the queries in :mod:`bulletin.core.wire.group_requests`, and resolves them."""
+
+from collections import defaultdict
+from typing import Final
+
+from bulletin.core.board.commands import AuthMethod, token_id
+from bulletin.core.board.history import PostCounts
+from bulletin.core.board.links import LinkKind, find_link
+from bulletin.core.board.mentions import find_mentions, first_word
+from bulletin.core.board.model import StreamKind
+from bulletin.core.board.notifications import notification_level
+from bulletin.core.board.permissions import has_admin_rights, may_mention_all, may_read
+from bulletin.core.board.search import SearchQuery
+from bulletin.core.board.selections import ForUser, Pinned, Selection, Thread, ThreadSizes, WithFiles
+from bulletin.core.board.settings import (
+    ADMINISTRATOR,
+    BOARD_NAME,
+    DISPLAY_NAME,
+    LINK,
+    MUTED,
+    NOTIFY,
+    NOTIFY_NONE,
+    READ_MARKER,
+)
+from bulletin.core.board.state_machine import StateMachine
+from bulletin.core.errors import Code, Reason, Refusal
+from bulletin.core.limits import KIB, PAGE_POSTS_MAX
+from bulletin.core.server.read_access import check_channel, check_member, forbidden, hidden_channels
+from bulletin.core.server.request_steps import Request
+from bulletin.core.server.similar_names import unknown_name_refusal
+from bulletin.core.wire.group_replies import (
+    About,
+    Link,
+    LinkChecked,
+    LinkList,
+    MentionReport,
+    People,
+    Person,
+    ReplyCounts,
+    Unread,
+    UnreadChannels,
+)
+from bulletin.core.wire.group_requests import (
+    ChannelQuery,
+    CheckLink,
+    CheckMentions,
+    CountReplies,
+    CountUnread,
+    ListFiles,
+    ListLinks,
+    ListMentions,
+    ListPeople,
+    ListPins,
+    ShowAbout,
+    ShowThread,
+)
+from bulletin.core.wire.replies import Reply
+
+PEOPLE_PER_PAGE: Final = 1000
+
+COUNTED_MAX: Final = 1000
+"""The maximum number of threads, of unread mentions, and of channels with unread posts in one reply."""
+
+GroupQuery = ShowAbout | ListPeople | ListLinks | CheckLink | ChannelQuery | ListMentions | CountUnread
+
+
+def resolve(board: StateMachine, request: Request, query: GroupQuery) -> SearchQuery | Reply:
+    """Answer a query from memory, or return the query for the search index that answers it.
+
+    :raises Refusal: the query is not allowed.
+    """
+    settings = board.settings
+    match query:
+        case ShowAbout():
+            return About(
+                settings.get(BOARD_NAME) or "", settings.policy, bool(settings.get_all(ADMINISTRATOR))
+            )
+        case CheckLink():
+            return _check_link(board, query.key, request.time)
+        case ListPeople():
+            return _list_people(board, request, query)
+        case ListLinks():
+            return _list_links(board, request)
+        case ChannelQuery():
+            return _about_channel(board, request, query)
+    return _for_user(board, request, query)
+
+
+def count_reply(board: StateMachine, request: Request, page: PostCounts) -> Reply:
+    """Turn the index's counts into the reply to a `CountReplies` or `CountUnread` request."""
+    query = request.operation
+    if isinstance(query, CountReplies):
+        return ReplyCounts({seq: count for _, seq, count in page.counts})
+    assert isinstance(query, CountUnread)
+    settings, user = board.settings, query.user or request.user
+    mentions = defaultdict(list)
+    for channel, seq, _ in sorted(page.counts):
+        mentions[channel].append(seq)
+    hidden, channels = hidden_channels(board, request), []
+    for head in board.heads():
+        name = head.name
+        read = max(settings.get(READ_MARKER, user, name) or 0, settings.purged_seq(name))
+        if head.seq > read and name not in hidden and notification_level(settings, user, name) != NOTIFY_NONE:
+            channels.append(Unread(name, head.seq - read, tuple(seq for seq in mentions[name] if seq > read)))
+    channels.sort(key=lambda channel: not channel.mentions)
+    return UnreadChannels(tuple(channels[:COUNTED_MAX]))
+
+
+def _check_link(board: StateMachine, key: str, time: float) -> LinkChecked:
+    link = find_link(board.settings, token_id(key), time)
+    if link is None:
+        raise Refusal(Code.INVALID_LINK, "chave")
+    return LinkChecked(LinkKind(link.kind), link.user, link.expires_at)
+
+
+def _list_links(board: StateMachine, request: Request) -> LinkList:
+    settings = board.settings
+    if not has_admin_rights(settings, request.user, request.auth_method):
+        raise forbidden(request)
+    links = [
+        Link(id_, LinkKind(link.kind), link.user, link.creator, link.expires_at)
+        for id_ in settings.get_all(LINK)
+        if (link := find_link(settings, id_, request.time)) is not None
+    ]
+    return LinkList(tuple(sorted(links, key=lambda link: (link.expires, link.id))))
+
+
+def _list_people(board: StateMachine, request: Request, query: ListPeople) -> People:
+    check_member(board, request)
+    settings = board.settings
+    if not query.which:
+        names, more = board.users(query.after, 64 * KIB)
+    elif board.has_user(query.which):
+        names, more = (query.which,), False
+    else:
+        raise unknown_name_refusal(board, StreamKind.INBOX, query.which, "qual")
+    # A name that was registered before a webhook took it can no longer be used by a person.
+    people = [name for name in names if not settings.is_webhook_name(name)]
+    is_authenticated = request.auth_method is not AuthMethod.UNAUTHENTICATED
+    return People(
+        tuple(
+            Person(
+                name,
+                settings.get(DISPLAY_NAME, name) or "",
+                settings.has_password(name),
+                is_authenticated and settings.is_administrator(name),
+                settings.is_banned(name),
+                settings.get(MUTED, "", name) if settings.is_muted(name, "", request.time) else 0.0,
+            )
+            for name in people[:PEOPLE_PER_PAGE]
+        ),
+        more or len(people) > PEOPLE_PER_PAGE,
+    )
+
+
+def _about_channel(board: StateMachine, request: Request, query: ChannelQuery) -> SearchQuery | Reply:
+    channel = query.channel
+    check_channel(board, request, channel)
+    head, gone = board.head(StreamKind.CHANNEL, channel), board.settings.purged_seq(channel)
+    assert head is not None
+    selection: Selection
+    before, limit = None, PAGE_POSTS_MAX
+    match query:
+        case ListPins():
+            selection = Pinned(head.number, board.settings.pinned(channel))
+        case ListFiles():
+            selection, before, limit = WithFiles(), query.before, query.limit
+        case CountReplies():
+            selection, limit = (
+                ThreadSizes(head.number, max(gone, query.since or 0), query.before),
+                COUNTED_MAX,
+            )
+        case ShowThread():
+            if not gone < query.seq <= head.seq:
+                raise Refusal(Code.NO_SUCH_POST, "seq")
+            selection, limit = Thread(head.number, query.seq, max(gone, query.since or 0)), query.limit
+        case _:
+            assert isinstance(query, CheckMentions)
+            return _check_mentions(board, request, query)
+    return SearchQuery("", channel, frozenset(), "", before, limit, selection=selection)
+
+
+def _check_mentions(board: StateMachine, request: Request, query: CheckMentions) -> MentionReport:
+    settings, mentions = board.settings, find_mentions(query.text, board.names)
+    reached = {
+        user
+        for user in mentions.users
+        if not (settings.is_banned(user) or settings.is_webhook_name(user))
+        and may_read(
+            settings,
+            user,
+            AuthMethod.TOKEN if settings.has_password(user) else AuthMethod.UNAUTHENTICATED,
+            StreamKind.CHANNEL,
+            query.channel,
+        )
+    }
+    return MentionReport(
+        tuple(sorted(reached)),
+        tuple(sorted(mentions.users - reached)),
+        mentions.unknown,
+        mentions.everyone and not may_mention_all(settings, request.user, request.auth_method, query.channel),
+    )
+
+
+def _for_user(board: StateMachine, request: Request, query: ListMentions | CountUnread) -> SearchQuery:
+    check_member(board, request)
+    settings, user = board.settings, query.user or request.user
+    if not user:
+        raise Refusal(Code.INVALID_FIELD, "user", Reason.MISSING)
+    if user != request.user and settings.has_password(user):
+        raise forbidden(request)
+    if not board.has_user(user):
+        raise unknown_name_refusal(board, StreamKind.INBOX, user, "user")
+    words = frozenset(map(first_word, (user, settings.display_name(user))))
+    hidden = hidden_channels(board, request)
+    if isinstance(query, ListMentions):
+        selection = ForUser(user, words, board.names)
+        return SearchQuery("", None, hidden, "", query.before, query.limit, selection=selection)
+    markers = frozenset(
+        (head.number, seq)
+        for channel, seq in settings.get_all(READ_MARKER, user).items()
+        if (head := board.head(StreamKind.CHANNEL, channel)) is not None
+    )
+    muted = {channel for channel, level in settings.get_all(NOTIFY, user).items() if level == NOTIFY_NONE}
+    selection = ForUser(user, words, board.names, markers)
+    return SearchQuery("", None, hidden | muted, "", None, COUNTED_MAX, selection=selection)

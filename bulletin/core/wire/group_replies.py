@@ -1,0 +1,168 @@
+"""The results of the operations in :mod:`bulletin.core.wire.group_requests`."""
+
+from typing import Annotated, Any, Final
+
+from bulletin.core.board import validation
+from bulletin.core.board.links import LinkKind
+from bulletin.core.errors import Code, Reason, Refusal
+from bulletin.core.limits import CLOCK_MAX
+from bulletin.core.value_class import value
+from bulletin.core.wire.fields import (
+    FLAG,
+    Field,
+    Integer,
+    OneOf,
+    Real,
+    list_of,
+    object_of,
+    of_type,
+    to_fields,
+)
+from bulletin.core.wire.replies import Reply
+
+_COUNT: Final = Integer(0, CLOCK_MAX)
+_TIME: Final = Real(-1e18, 1e18)
+_NAMES: Final = list_of(validation.name)
+_KIND: Final = Field("tipo kind", OneOf(LinkKind), pack=str)
+_EXPIRES: Final = Field("ate expires", _TIME)
+
+
+def _optional_name(names: str) -> Field:
+    return Field(names, validation.name, "", always=True)
+
+
+def _objects(names: str, cls: type) -> Field:
+    return Field(
+        names, list_of(object_of(cls)), pack=lambda items: [to_fields(item, aliases=True) for item in items]
+    )
+
+
+def _counts_by_seq(raw: object, field: str) -> dict[int, int]:
+    counts: dict[Any, Any] = of_type(dict, raw, field)
+    if not all(type(seq) is str and seq.isascii() and seq.isdecimal() and len(seq) < 20 for seq in counts):
+        raise Refusal(Code.INVALID_FIELD, field, Reason.WRONG_TYPE)
+    return {int(seq): _COUNT(count, field) for seq, count in counts.items()}
+
+
+@value
+class About(Reply):
+    """What anybody may know about a board. ``name`` is empty until an administrator sets it."""
+
+    name: Annotated[str, _optional_name("nome name")]
+    policy: Annotated[str, Field("politica policy", validation.name)]
+    has_administrator: Annotated[bool, Field("administrado has_administrator", FLAG)]
+
+
+@value
+class Person:
+    """One user in a list of people.
+
+    :param display_name: empty if the user has not chosen one.
+    :param is_administrator: always false for a caller who has not logged in with a password.
+    :param muted_until: when the user's mute on the whole board ends, in seconds since the epoch; or 0.
+    """
+
+    name: Annotated[str, Field("nome name", validation.name)]
+    display_name: Annotated[str, _optional_name("apelido display_name")]
+    has_password: Annotated[bool, Field("senha has_password", FLAG)]
+    is_administrator: Annotated[bool, Field("administrador administrator", FLAG)]
+    is_removed: Annotated[bool, Field("banido removed", FLAG)]
+    muted_until: Annotated[float, Field("silenciado muted_until", _TIME)]
+
+
+@value
+class People(Reply):
+    """One page of people, in order of registration."""
+
+    people: Annotated[tuple[Person, ...], _objects("pessoas people", Person)]
+    more: Annotated[bool, Field("mais more", FLAG)] = False
+
+
+@value
+class LinkCreated(Reply):
+    """The result of creating a link: the id by which it is listed and revoked."""
+
+    id: Annotated[str, Field("link", validation.name)]
+
+
+@value
+class LinkChecked(Reply):
+    """What a valid link does.
+
+    :param which: the user whose password it resets, or empty.
+    :param expires: when it expires, in seconds since the epoch.
+    """
+
+    kind: Annotated[LinkKind, _KIND]
+    which: Annotated[str, _optional_name("qual which")]
+    expires: Annotated[float, _EXPIRES]
+
+
+@value
+class Link:
+    """One link in a list. Its key is not stored, so it cannot be listed.
+
+    :param creator: the administrator who issued it; empty if it was issued on a server's machine.
+    """
+
+    id: Annotated[str, Field("id", validation.name)]
+    kind: Annotated[LinkKind, _KIND]
+    which: Annotated[str, _optional_name("qual which")]
+    creator: Annotated[str, _optional_name("criador creator")]
+    expires: Annotated[float, _EXPIRES]
+
+
+@value
+class LinkList(Reply):
+    """The valid links, in order of expiry."""
+
+    links: Annotated[tuple[Link, ...], _objects("links", Link)]
+
+
+@value
+class ReplyCounts(Reply):
+    """The number of direct and indirect replies to each post that begins a thread, by its ``seq``."""
+
+    counts: Annotated[
+        dict[int, int],
+        Field(
+            "respostas replies",
+            _counts_by_seq,
+            pack=lambda counts: {str(seq): count for seq, count in counts.items()},
+        ),
+    ]
+
+
+@value
+class Unread:
+    """What a user has not read in one channel.
+
+    :param unread: the number of posts after the user's read marker.
+    :param mentions: the ``seq`` of those that mention the user or reply to them, in ascending order.
+    """
+
+    channel: Annotated[str, Field("canal channel", validation.name)]
+    unread: Annotated[int, Field("nao_lidas unread", _COUNT)]
+    mentions: Annotated[tuple[int, ...], Field("mencoes mentions", list_of(_COUNT))]
+
+
+@value
+class UnreadChannels(Reply):
+    """The channels with unread posts, except those that the user has muted."""
+
+    channels: Annotated[tuple[Unread, ...], _objects("canais channels", Unread)]
+
+
+@value
+class MentionReport(Reply):
+    """Whom the mentions in a text would reach.
+
+    :param unreachable: the mentioned users who may not read the channel, or were removed from the board.
+    :param unknown: the words after an ``@`` that are nobody's name.
+    :param all_denied: whether the text has ``@all`` although its author may not use that in the channel.
+    """
+
+    reached: Annotated[tuple[str, ...], Field("alcancados reached", _NAMES)]
+    unreachable: Annotated[tuple[str, ...], Field("sem_acesso unreachable", _NAMES)]
+    unknown: Annotated[tuple[str, ...], Field("desconhecidos unknown", list_of(validation.message))]
+    all_denied: Annotated[bool, Field("todos_negado all_denied", FLAG)]

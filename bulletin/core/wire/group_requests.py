@@ -1,0 +1,317 @@
+"""The requests with which a group runs its board: setup, people, links, pins, threads and notifications.
+
+Importing this module adds them to the table of operations in :mod:`bulletin.core.wire.requests`.
+"""
+
+import re
+from typing import Annotated, Any, ClassVar, Final
+
+from bulletin.core.board import validation
+from bulletin.core.board.commands import token_id
+from bulletin.core.board.links import LinkKind
+from bulletin.core.board.outcome import Answer
+from bulletin.core.board.settings import BOARD_NAME, POLICY, RULES
+from bulletin.core.errors import Code, Reason, Refusal
+from bulletin.core.limits import KIB, PAGE_POSTS_DEFAULT
+from bulletin.core.value_class import value
+from bulletin.core.wire.fields import Field, Fields, OneOf, from_fields, of_type, string
+from bulletin.core.wire.group_replies import (
+    About,
+    LinkChecked,
+    LinkCreated,
+    LinkList,
+    MentionReport,
+    People,
+    ReplyCounts,
+    UnreadChannels,
+)
+from bulletin.core.wire.replies import Amended, LoggedIn, Noted, PublishedPage, Reply
+from bulletin.core.wire.request_fields import (
+    BEFORE,
+    CAREFUL,
+    LIMIT,
+    OPTIONAL_USER,
+    SEQ,
+    SINCE,
+    USER,
+    WHICH,
+    is_true,
+    multiline,
+    number_field,
+)
+from bulletin.core.wire.requests import Query, Write, operation
+
+FIRST_CHANNEL: Final = "geral"
+"""The channel that the founder gets if the setup names none."""
+
+LINK_DAYS_MAX: Final = 365
+
+_LINK_KEY: Final = re.compile("[A-Za-z0-9_-]{22,128}")
+_URL: Final = validation.Text(2 * KIB)
+_PUSH_KEY: Final = validation.Text(128)
+
+
+def _new_key(raw: object, field: str) -> str:
+    """Validate a new link's key, which must be URL-safe and too long to guess."""
+    key = string(raw, field)
+    if _LINK_KEY.fullmatch(key) is None:
+        raise Refusal(Code.INVALID_FIELD, field, Reason.UNKNOWN_VALUE)
+    return key
+
+
+def _value_of(setting: str, names: str) -> Field:
+    """Return a field that holds the value of a setting."""
+
+    def check(raw: object, field: str) -> object:
+        if not RULES[setting].accepts(raw):
+            raise Refusal(Code.INVALID_FIELD, field, Reason.UNKNOWN_VALUE)
+        return raw
+
+    return Field(names, check)
+
+
+_KEY: Final = Field("chave key", validation.secret)
+_PASSWORD: Final = Field("senha password", validation.secret)
+_DEVICE: Final = Field("aparelho device", validation.name, "")
+_CHANNEL: Final = Field("canal channel", validation.name)
+_READER: Final = Field("user", validation.name)
+
+
+# The board and its people.
+
+
+@operation("sobre", "about", result=About)
+@value
+class ShowAbout(Query):
+    """A request for the board's name and policy. It needs no login, even on an invite-only board."""
+
+
+@operation("listar pessoas", "people", result=People)
+@value
+class ListPeople(Query):
+    """A request for the users with their details: only ``which``, or one page after the name ``after``."""
+
+    user: Annotated[str, OPTIONAL_USER] = ""
+    which: Annotated[str, WHICH] = ""
+    after: Annotated[str | None, Field("desde since", validation.name, None)] = None
+
+
+# Links.
+
+
+def _read_new_link(fields: Fields) -> "CreateLink":
+    request = from_fields(CreateLink, fields)
+    if request.kind is LinkKind.RESET and not request.which:
+        WHICH.refuse_missing(fields)
+    return request
+
+
+@operation("criar link", "create_link", result=LinkCreated, read=_read_new_link)
+@value
+class CreateLink(Write):
+    """A request to create a setup, invitation or reset link.
+
+    :param key: the link's secret. The client chooses it, so that a retry creates no second link.
+    :param which: the user whose password a reset link resets.
+    :param days: for how long the link is valid; None for the default of its kind.
+    """
+
+    user: Annotated[str, OPTIONAL_USER]
+    kind: Annotated[LinkKind, Field("tipo kind", OneOf(LinkKind), pack=str)]
+    key: Annotated[str, Field("chave key", _new_key)]
+    which: Annotated[str, WHICH] = ""
+    days: Annotated[int | None, number_field("dias days", 1, LINK_DAYS_MAX)] = None
+
+    def result(self, _answer: Answer) -> Reply:
+        return LinkCreated(token_id(self.key))
+
+
+@operation("listar links", "links", result=LinkList)
+@value
+class ListLinks(Query):
+    """A request for the links that are still valid."""
+
+    user: Annotated[str, OPTIONAL_USER] = ""
+
+
+@operation("revogar link", "revoke_link", result=Noted)
+@value
+class RevokeLink(Write):
+    """A request to revoke a link by its id."""
+
+    user: Annotated[str, OPTIONAL_USER]
+    link: Annotated[str, Field("link", validation.name)]
+
+
+@operation("ver link", "check_link", result=LinkChecked, safe=False)
+@value
+class CheckLink(Query):
+    """A request for what a link does, without using it. It needs no login."""
+
+    key: Annotated[str, _KEY]
+
+
+@value
+class LinkLogin(Write):
+    """Base class of the password logins that use up a link."""
+
+    user: Annotated[str, USER]
+    key: Annotated[str, _KEY]
+    password: Annotated[str, _PASSWORD]
+    device: Annotated[str, _DEVICE]
+
+    def result(self, answer: Answer) -> Reply:
+        return LoggedIn(answer.existing)
+
+
+@operation("redefinir senha", "reset_password", result=LoggedIn)
+@value
+class ResetPassword(LinkLogin):
+    """A request to replace a forgotten password with ``password``, which ends all other logins."""
+
+
+@operation("configurar", "setup", result=LoggedIn)
+@value
+class SetUp(LinkLogin):
+    """A request to become the board's founder. If the name has a password, ``password`` must be that one.
+
+    :param channel: the channel that the founder will own. It is created unless it exists.
+    """
+
+    board_name: Annotated[str, _value_of(BOARD_NAME, "nome board_name")]
+    policy: Annotated[str, _value_of(POLICY, "politica policy")]
+    channel: Annotated[str, Field("canal channel", validation.writable_name, FIRST_CHANNEL)] = FIRST_CHANNEL
+    careful: Annotated[bool, CAREFUL] = False
+
+
+# Pins, files and threads.
+
+
+@operation("fixar", "pin", result=Amended)
+@value
+class PinPost(Write):
+    """A request to pin a post of the channel ``stream``, or to unpin it."""
+
+    inbox: ClassVar[bool] = False
+
+    user: Annotated[str, _READER]
+    stream: Annotated[str, _CHANNEL]
+    seq: Annotated[int, SEQ]
+    removes: Annotated[bool, Field("remover remove", is_true, default=False)] = False
+
+    def result(self, answer: Answer) -> Reply:
+        return Amended(answer.seq)
+
+
+@value
+class ChannelQuery(Query):
+    """Base class of the queries about one channel, which everybody who may read it may ask."""
+
+    user: Annotated[str, OPTIONAL_USER]
+    channel: Annotated[str, _CHANNEL]
+
+
+@operation("listar fixados", "pins", result=PublishedPage)
+@value
+class ListPins(ChannelQuery):
+    """A request for a channel's pinned posts, the latest pin first."""
+
+
+@operation("listar arquivos", "files", result=PublishedPage)
+@value
+class ListFiles(ChannelQuery):
+    """A request for a channel's posts with attachments, newest first. ``before`` is a Lamport clock."""
+
+    before: Annotated[int | None, BEFORE] = None
+    limit: Annotated[int, LIMIT] = PAGE_POSTS_DEFAULT
+
+
+@operation("contar respostas", "reply_counts", result=ReplyCounts)
+@value
+class CountReplies(ChannelQuery):
+    """A request for the sizes of the threads that begin with a post between ``since`` and ``before``."""
+
+    since: Annotated[int | None, SINCE] = None
+    before: Annotated[int | None, BEFORE] = None
+
+
+@operation("listar respostas", "thread", result=PublishedPage)
+@value
+class ShowThread(ChannelQuery):
+    """A request for the thread that contains post ``seq``: its first post and all replies, oldest first."""
+
+    seq: Annotated[int, SEQ]
+    since: Annotated[int | None, SINCE] = None
+    limit: Annotated[int, LIMIT] = PAGE_POSTS_DEFAULT
+
+
+# Mentions and notifications.
+
+
+@operation("listar mencoes", "mentions", result=PublishedPage)
+@value
+class ListMentions(Query):
+    """A request for the posts that mention a user or reply to them, newest first. ``before`` is a Lamport clock."""
+
+    user: Annotated[str, OPTIONAL_USER]
+    before: Annotated[int | None, BEFORE] = None
+    limit: Annotated[int, LIMIT] = PAGE_POSTS_DEFAULT
+
+
+@operation("nao lidas", "unread", result=UnreadChannels)
+@value
+class CountUnread(Query):
+    """A request for a user's unread posts and mentions in each channel."""
+
+    user: Annotated[str, OPTIONAL_USER]
+
+
+@operation("conferir mencoes", "check_mentions", result=MentionReport, safe=False)
+@value
+class CheckMentions(ChannelQuery):
+    """A request for whom a text would reach if the user posted it in a channel."""
+
+    text: Annotated[str, Field("texto text", multiline(validation.message))]
+
+
+@value
+class Subscription:
+    """The parts of a browser's ``PushSubscription`` that are needed to send to it."""
+
+    endpoint: str
+    p256dh: str
+    auth: str
+
+
+def _subscription(raw: object, field: str) -> Subscription:
+    subscription = of_type(dict, raw, field)
+    keys = of_type(dict, subscription.get("keys"), field)
+    return Subscription(
+        _URL(subscription.get("endpoint"), field),
+        _PUSH_KEY(keys.get("p256dh"), field),
+        _PUSH_KEY(keys.get("auth"), field),
+    )
+
+
+def _pack_subscription(subscription: Subscription) -> dict[str, Any]:
+    return {
+        "endpoint": subscription.endpoint,
+        "keys": {"p256dh": subscription.p256dh, "auth": subscription.auth},
+    }
+
+
+@operation("assinar push", "subscribe_push", result=Noted)
+@value
+class SubscribePush(Write):
+    """A request to store the push subscription of the login that sends it, or to remove it if it is None.
+
+    :param page: the URL at which the browser opens the board.
+    :param language: the language of its notifications.
+    """
+
+    user: Annotated[str, OPTIONAL_USER]
+    subscription: Annotated[
+        Subscription | None, Field("subscription", _subscription, None, pack=_pack_subscription)
+    ] = None
+    page: Annotated[str, Field("pagina page", _URL, "")] = ""
+    language: Annotated[str, Field("idioma language lang", validation.name, "")] = ""

@@ -1,0 +1,217 @@
+"""The search index, ``search.sqlite``: a contentless FTS5 table of posts, and a table of the replies in channels.
+
+A post's row id is its Lamport clock, which lets SQLite return the newest posts first without sorting. Everything
+here is derived from the tables.
+"""
+
+import contextlib
+import os
+import unicodedata
+from collections.abc import Iterable, Iterator, Mapping
+from itertools import islice
+from pathlib import Path
+from typing import Any, Final, NamedTuple, Self
+
+import apsw
+
+from bulletin.core.store.records import SEQ_BITS, post_key
+from bulletin.storage.database import close_on_failure
+from bulletin.storage.filesystem import Files
+from bulletin.storage.server_directory import JOURNAL_SUFFIXES
+from bulletin.storage.tables import transaction
+
+VERSION: Final = f"4, Unicode {unicodedata.unidata_version}"
+"""The index's version includes the Unicode version, because Unicode defines what a word is."""
+
+_CACHE_KIB: Final = 4096
+_TABLES: Final = (
+    "CREATE TABLE about (version TEXT, board BLOB)",
+    "CREATE TABLE reached (number INTEGER PRIMARY KEY, seq INTEGER)",
+    "CREATE TABLE clocks (key INTEGER PRIMARY KEY, clock INTEGER)",
+    # `root` is the key of the thread's first post.
+    "CREATE TABLE replies (key INTEGER PRIMARY KEY, root INTEGER, deleted INTEGER)",
+    "CREATE INDEX threads ON replies (root, key, deleted)",
+    # The words are already normalised. `prefix` speeds up searches for two-letter prefixes, which match very
+    # many words.
+    """CREATE VIRTUAL TABLE posts USING fts5(
+        key UNINDEXED, places, words,
+        content='', contentless_delete=1, contentless_unindexed=1, tokenize='ascii', prefix='2'
+    )""",
+)
+
+
+class IndexEntry(NamedTuple):
+    """What the index stores about a post.
+
+    :param places: the result of :func:`bulletin.core.board.search.index_terms`.
+    :param words: the post's normalised words, separated by spaces.
+    :param parent: the key of the post that it replies to in a channel, or None.
+    """
+
+    key: int
+    clock: int
+    places: str
+    words: str
+    parent: int | None
+    deleted: bool
+
+
+class IndexUnusable(Exception):
+    """The index cannot be used; the message says why."""
+
+
+@contextlib.contextmanager
+def _translate_errors() -> Iterator[None]:
+    try:
+        yield
+    except (apsw.Error, OSError, UnicodeDecodeError) as error:
+        raise IndexUnusable(str(error)) from error
+
+
+class SearchIndex:
+    """Wraps the open SQLite database of the index."""
+
+    def __init__(self, connection: apsw.Connection) -> None:
+        self._connection = connection
+
+    @classmethod
+    def open(cls, path: Path, board: bytes, files: Files) -> Self:
+        """Open the index file, or create it anew if it is missing, of another version or of another board.
+
+        :param board: the id of the cluster whose posts are indexed.
+        :raises IndexUnusable: the index can be neither opened nor created.
+        """
+        with _translate_errors():
+            index = cls(_open(path, files))
+            if index._belongs_to(board):
+                return index
+            index.close()
+            remove_index(path, files)
+            return cls.create(_open(path, files), board)
+
+    @classmethod
+    def create(cls, connection: apsw.Connection, board: bytes) -> Self:
+        """Create an index in an empty database."""
+        with transaction(connection):
+            for table in _TABLES:
+                connection.execute(table)
+            connection.execute("INSERT INTO about VALUES (?, ?)", (VERSION, board))
+        return cls(connection)
+
+    def _belongs_to(self, board: bytes) -> bool:
+        try:
+            about = self._connection.execute("SELECT version, board FROM about").fetchall()
+        except apsw.SQLError:  # a new file has no tables yet
+            return False
+        return about == [(VERSION, board)]
+
+    def last_indexed(self, number: int) -> int:
+        """Return the sequence number of a stream's last indexed post, or 0.
+
+        :raises IndexUnusable: the index is damaged.
+        """
+        with _translate_errors():
+            return int(
+                self._connection.execute("SELECT seq FROM reached WHERE number = ?", (number,)).get or 0
+            )
+
+    def put(self, entries: Iterable[IndexEntry], last_indexed: Mapping[int, int]) -> None:
+        """Add posts to the index, replacing their earlier versions.
+
+        :param last_indexed: maps stream numbers to the sequence number that is now indexed last.
+        :raises IndexUnusable: the index is damaged, or the disk is full.
+        """
+        # FTS5 writes a separate segment for each row that is out of order, and a reply needs its parent's root.
+        ordered = sorted(entries, key=lambda entry: entry.clock)
+        connection = self._connection
+        with _translate_errors(), transaction(connection):
+            connection.executemany(
+                "INSERT OR REPLACE INTO posts (rowid, key, places, words) VALUES (?, ?, ?, ?)",
+                [(entry.clock, entry.key, entry.places, entry.words) for entry in ordered],
+            )
+            connection.executemany(
+                "INSERT OR REPLACE INTO clocks VALUES (?, ?)", [(entry.key, entry.clock) for entry in ordered]
+            )
+            connection.executemany(
+                "INSERT OR REPLACE INTO replies VALUES (?1, coalesce((SELECT root FROM replies WHERE key = ?2), ?2), ?3)",
+                [(entry.key, entry.parent, entry.deleted) for entry in ordered if entry.parent is not None],
+            )
+            connection.executemany("INSERT OR REPLACE INTO reached VALUES (?, ?)", last_indexed.items())
+
+    def remove_posts(self, number: int, seq: int) -> None:
+        """Remove a stream's posts from the index, up to and including ``seq``.
+
+        :raises IndexUnusable: the index is damaged, or the disk is full.
+        """
+        keys = post_key(number, 0), post_key(number, seq)
+        with _translate_errors(), transaction(self._connection):
+            clocks: Any = self._connection.execute(
+                "SELECT clock FROM clocks WHERE key BETWEEN ? AND ?", keys
+            ).fetchall()
+            if clocks:
+                self._connection.executemany("DELETE FROM posts WHERE rowid = ?", clocks)
+                self._connection.execute("DELETE FROM clocks WHERE key BETWEEN ? AND ?", keys)
+                self._connection.execute("DELETE FROM replies WHERE key BETWEEN ? AND ?", keys)
+
+    def find(self, fts_query: str, before: int, hidden: frozenset[int], limit: int) -> list[tuple[int, int]]:
+        """Return the clocks and keys of matching posts, newest first.
+
+        :param fts_query: the result of :func:`bulletin.core.board.search.fts_expression`.
+        :param before: an exclusive upper bound on the posts' clocks.
+        :param hidden: the numbers of the streams to exclude.
+        :raises IndexUnusable: the index is damaged.
+        """
+        statement = "SELECT rowid, key FROM posts WHERE posts MATCH ? AND rowid < ? ORDER BY rowid DESC"
+        with _translate_errors():
+            rows: Any = self._connection.execute(statement, (fts_query, before))
+            with contextlib.closing(rows):
+                readable = ((clock, key) for clock, key in rows if (key or 0) >> SEQ_BITS not in hidden)
+                return list(islice(readable, limit))
+
+    def thread(self, key: int, after: int, limit: int) -> list[int]:
+        """Return the keys above ``after`` of the posts in a post's thread, oldest first.
+
+        :raises IndexUnusable: the index is damaged.
+        """
+        with _translate_errors():
+            root: Any = self._connection.execute("SELECT root FROM replies WHERE key = ?", (key,)).get or key
+            statement = "SELECT key FROM replies WHERE root = ? AND key > ? ORDER BY key LIMIT ?"
+            rows: Any = self._connection.execute(statement, (root, after, limit)).fetchall()
+        return [root] * (root > after) + [reply for (reply,) in rows]
+
+    def thread_sizes(self, after: int, before: int, limit: int) -> list[tuple[int, int]]:
+        """Return the first post's key and the number of undeleted replies for the newest threads in a range of keys.
+
+        :raises IndexUnusable: the index is damaged.
+        """
+        statement = """SELECT root, count(*) FROM replies WHERE root > ? AND root < ? AND NOT deleted
+            GROUP BY root ORDER BY root DESC LIMIT ?"""
+        with _translate_errors():
+            rows: Any = self._connection.execute(statement, (after, before, limit))
+            return list(rows)
+
+    def close(self) -> None:
+        """Close the file."""
+        with contextlib.suppress(apsw.Error):  # the next start checks the index anyway
+            self._connection.close()
+
+
+def remove_index(path: Path, files: Files) -> None:
+    """Delete the files of a closed index.
+
+    :raises OSError: a file cannot be removed.
+    """
+    for suffix in ("", *JOURNAL_SUFFIXES):
+        with contextlib.suppress(FileNotFoundError):
+            files.remove(path.with_name(path.name + suffix))
+
+
+def _open(path: Path, files: Files) -> apsw.Connection:
+    files.open(path, os.O_RDWR | os.O_CREAT).close()  # SQLite would create it world-readable
+    connection = apsw.Connection(str(path), vfs=files.vfs)
+    with close_on_failure(connection):
+        connection.pragma("locking_mode", "exclusive")  # avoids the shared-memory file
+        connection.pragma("journal_mode", "wal")
+        connection.pragma("synchronous", "normal")  # syncs only at checkpoints
+        connection.pragma("cache_size", -_CACHE_KIB)
+    return connection

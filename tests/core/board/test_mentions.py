@@ -1,0 +1,46 @@
+"""Tests for the rule that decides whom a text mentions, and for the detection of imitated names."""
+
+from twisted.trial.unittest import SynchronousTestCase
+
+from bulletin.core.board.mentions import find_mentions, first_word, has_everyone_word, mentioned_words
+from bulletin.core.board.names import NameIndex
+from tests.support.mention_cases import CASES
+
+
+class MentionTests(SynchronousTestCase):
+    def test_every_example_mentions_the_listed_users(self):
+        for case in CASES:
+            found = find_mentions(case.text, NameIndex.of(case.people))
+            self.assertEqual((found.users, found.everyone), (case.users, case.everyone), case.text)
+
+    def test_index_terms_and_the_state_machines_check_miss_no_mention(self):
+        for case in CASES:
+            for user in case.users:
+                words = {first_word(user), first_word(case.people[user] or user)}
+                self.assertTrue(words & mentioned_words(case.text), case.text)
+            self.assertTrue(has_everyone_word(case.text) or not case.everyone, case.text)
+
+    def test_words_that_name_nobody_are_reported_once(self):
+        found = find_mentions("@bob, @ana e @bob; @x.y. `@code` @", NameIndex.of({"ana": ""}))
+        self.assertEqual(found.unknown, ("bob", "x.y"))
+
+
+class NameIndexTests(SynchronousTestCase):
+    def test_imitations_resemble_a_name_and_other_names_do_not(self):
+        names = NameIndex.of({"lia": "Profa. Ana"})
+        for name in (
+            "profa ana",
+            "Prófa_Ana",
+            "Pr0fa. \u0410n\u0430",
+            "Profa.\u200b Ana ⭐",
+            "Iia",
+            "\uff2c\uff29\uff21",
+        ):
+            self.assertEqual(names.resembling(name), ("lia",), name)
+        for name in ("Ana", "Profa. Ane", "lea", "⭐"):
+            self.assertEqual(names.resembling(name), (), name)
+
+    def test_removing_a_display_name_keeps_an_equal_login_name(self):
+        names = NameIndex.of({"ana": "Ana"})
+        names.remove("Ana", "ana")
+        self.assertEqual((names.called("ANA"), names.resembling("Ána")), (("ana",), ("ana",)))

@@ -1,0 +1,85 @@
+"""Tests for pins, announcement channels, threads, the list of files, and the filters of a search."""
+
+from tests.core.server.case import PHOTO
+from tests.core.server.group_case import GroupTestCase
+
+
+class PinTests(GroupTestCase):
+    def test_latest_pin_comes_first_and_deleted_posts_leave_the_pins(self):
+        for text in "abc":
+            self.say(self.bia, text)
+        self.refused("sem_permissao", "pin", **self.bia, channel="geral", seq=1)
+        for seq in (3, 1, 2):
+            self.done("pin", **self.ana, channel="geral", seq=seq)
+        self.assertEqual(self.listed("pins", self.caio, channel="geral"), ["b", "a", "c"])
+        self.done("pin", **self.ana, channel="geral", seq=1, remove=True)
+        self.done("delete", **self.bia, channel="geral", seq=2)
+        self.assertEqual(self.done("settings", channel="geral")["settings"]["fixados"], [3])
+        for seq in (2, 4):
+            self.refused("mensagem_inexistente", "pin", **self.ana, channel="geral", seq=seq)
+
+    def test_new_channel_inherits_nothing_from_a_deleted_one_of_its_name(self):
+        self.say(self.ana, "@bia secret", reply=self.say(self.ana, "first"))
+        self.done("pin", **self.ana, channel="geral", seq=1)
+        self.change(self.ana, "anuncios", True, channel="geral")
+        self.change(self.ana, "removido", True, channel="geral")
+        self.done("channel", channel="geral")
+        self.say(self.caio, "new")
+        self.assertEqual(self.listed("pins", self.caio, channel="geral"), [])
+        self.assertEqual(self.listed("mentions", self.bia), [])
+        self.assertEqual(self.done("reply_counts", channel="geral")["replies"], {})
+
+    def test_in_an_announcement_channel_members_only_react(self):
+        key = "bib_" + "k" * 32
+        old = self.say(self.bia, "before")
+        self.done("create_webhook", **self.ana, channel="geral", name="ci", key=key)
+        self.change(self.ana, "anuncios", True, channel="geral")
+        answer = self.ask("publish", **self.bia, channel="geral", message="oi")
+        self.assertEqual((answer["erro"], answer["motivo"]), ("sem_permissao", "anuncios"))
+        self.refused("sem_permissao", "edit", **self.bia, channel="geral", seq=old, message="rewritten")
+        self.assertFalse(self.done("settings", **self.bia, channel="geral")["settings"]["pode_publicar"])
+        self.done("react", **self.caio, channel="geral", seq=self.say(self.ana, "exam"), emoji="👍")
+        self.done("hook", user="ci", channel="geral", message="built", token=key)
+        self.change(self.ana, "papel", "moderador", channel="geral", which="bia")
+        self.say(self.bia, "now")
+        self.change(self.ana, "anuncios", None, channel="geral")
+        self.say(self.caio, "again")
+
+
+class FindingTests(GroupTestCase):
+    def test_two_discussions_in_one_channel_are_separate_threads(self):
+        for text, reply in (("a", 0), ("b", 0), ("a1", 1), ("b1", 2), ("a2", 3), ("a3", 1), ("c", 0)):
+            self.say(self.bia, text, reply=reply)
+        self.assertEqual(self.done("reply_counts", channel="geral")["replies"], {"1": 3, "2": 1})
+        self.assertEqual(self.done("reply_counts", channel="geral", since=1, before=3)["replies"], {"2": 1})
+        for seq in (1, 5):
+            self.assertEqual(
+                self.listed("thread", self.caio, channel="geral", seq=seq), ["a", "a1", "a2", "a3"]
+            )
+        page = self.done("thread", channel="geral", seq=1, since=1, limit=2)
+        self.assertEqual(([post["seq"] for post in page["messages"]], page["more"]), ([3, 5], True))
+        self.done("delete", **self.bia, channel="geral", seq=3)
+        self.assertEqual(self.done("reply_counts", channel="geral")["replies"], {"1": 2, "2": 1})
+
+    def test_search_filters_by_author_and_channel_and_files_are_listed(self):
+        self.private_channel("notas")
+        self.change(self.bia, "apelido", "Bia Souza")
+        self.say(self.bia, "prova de bia")
+        self.say(self.ana, "prova from:nobody")
+        self.say(self.ana, "prova secreta", "notas")
+        self.upload(PHOTO, **self.caio)
+        self.post(PHOTO, **self.caio)
+        for who, text, found in (
+            (self.ana, "prova from:ANA", ["prova secreta", "prova from:nobody"]),
+            (self.ana, "in:#Notas prova", ["prova secreta"]),
+            (self.ana, "em:notas", ["prova secreta"]),
+            (self.caio, 'de:"bia souza"', ["prova de bia"]),
+            (self.caio, "from:@ana", ["prova from:nobody"]),
+            (self.caio, "from:nobody", ["prova from:nobody"]),
+            (self.caio, '"prova from:bia "', []),
+            (self.caio, "in:notas", []),
+        ):
+            self.assertEqual(self.listed("search", who, text=text), found, text)
+        for service, fields in (("files", {"channel": "geral"}), ("search", {"text": "from:caio"})):
+            (post,) = self.done(service, **fields)["messages"]
+            self.assertEqual(post["arquivos"][0]["id"], PHOTO)
