@@ -1,10 +1,13 @@
-// The first screen: a name and one button. Fields for a password or an invitation appear once the board asks for them.
+// The first screen: a name and one button. Fields for a password or an invitation code appear once the board needs them.
 
 import { device, endLogins, requireCookies } from './account.js';
 import { Refused, Unavailable, insist, pause, read, write } from './ask.js';
 import { isKnown } from './board.js';
 import { find } from './dom.js';
-import { objection } from './passwords.js';
+import { parseLink } from './entry/links.js';
+import { say as sayEntry } from './entry/sentences.js';
+import { hasPassword, objection } from './passwords.js';
+import { boardName, showBoardName } from './profile/board-name.js';
 import { say } from './sentences.js';
 
 /** The fields that the board may ask for, by its refusals. */
@@ -15,18 +18,17 @@ const WANTED = {
   convite_errado: 'login-invite',
 };
 
-/** Whether the name has a password; undefined if the board doesn't say: one for the invited says nothing before the login. */
-async function hasPassword(user) {
-  try {
-    return (await read('settings', { user })).settings.senha;
-  } catch (error) {
-    if (!(error instanceof Refused || error instanceof Unavailable)) throw error;
-    return undefined;
-  }
-}
+/** The greeting of a board on which everybody needs a password, by its access policy. */
+const GREETINGS = { contas: 'welcomeAccounts', convite: 'welcomeInviteOnly' };
 
-/** Shows the first screen until the board knows the name. A promise of that name. `again`: somebody who was here under this name. */
-export function login(again = '') {
+/** The invitation code in what was typed or pasted, which may be a whole invitation link. */
+const codeIn = (text) => parseLink(text.slice(Math.max(0, text.indexOf('#'))))?.key ?? text;
+
+/**
+ * Shows the first screen until the board knows the name. A promise of that name. `again`: somebody who was here under this name.
+ * `invitation`: the key of the invitation link that led here.
+ */
+export function login(again = '', invitation = '') {
   const form = find('login-form');
   const field = find('login-name');
   const button = find('login-button');
@@ -40,7 +42,22 @@ export function login(again = '') {
   let chooses = false; // the name has no password yet
   const busy = (yes) => {
     button.disabled = yes;
-    button.textContent = say(yes ? 'entering' : 'enter');
+    button.textContent = yes ? say('entering') : invitation ? sayEntry('join') : say('enter');
+  };
+  let about = {}; // the board's name and policy
+  const greeting = () => (invitation ? 'invited' : GREETINGS[about.policy]);
+  const greet = () => {
+    showBoardName(about.name);
+    document.title = boardName();
+    if (!greeting()) return;
+    form.querySelector('.muted').textContent = sayEntry(greeting());
+    secrets[0].parentElement.hidden = false;
+    if (invitation) Object.assign(secrets[0], { required: true, autocomplete: 'new-password', placeholder: sayEntry('passwordHint') });
+  };
+  const explain = (error, user) => {
+    if (error.code === 'senha_errada' && invitation) return sayEntry('nameHasPassword', { name: user });
+    if (error.code === 'senha_errada' && about.has_administrator) return `${error.message} ${sayEntry('forgotPassword')}`;
+    return error.code === 'convite_errado' && invitation ? sayEntry('inviteDead') : error.message;
   };
   const offer = (similar) => {
     find('login-similar').hidden = !similar;
@@ -52,6 +69,11 @@ export function login(again = '') {
 
   find('login').hidden = false;
   insist(endLogins);
+  greet();
+  insist(() => read('about')).then((answer) => {
+    about = answer;
+    if (!find('login').hidden) greet();
+  });
   busy(false);
   offer(null);
   field.focus();
@@ -68,9 +90,10 @@ export function login(again = '') {
     };
     /** `sure`: this person has the name already. */
     const enter = async (user, sure = isKnown(user)) => {
-      const [password, invite] = secrets.map((secret) => (secret.parentElement.hidden ? '' : secret.value));
+      const [password, code] = secrets.map((secret) => (secret.parentElement.hidden ? '' : secret.value));
+      const invite = codeIn(code) || invitation;
       const proof = password && { password, invite, device: device() };
-      if (proof && (chooses || invite) && objection(password)) {
+      if (proof && objection(password) && (chooses || invite || (about.policy === 'contas' && (await hasPassword(user)) === false))) {
         tell(objection(password));
         demand(find('login-password'));
         return;
@@ -101,7 +124,7 @@ export function login(again = '') {
               const known = error.code !== 'nao_autorizado' || (await hasPassword(user));
               chooses = known === false;
               busy(false);
-              tell(known ? error.message : say('needsPassword'));
+              tell(known ? explain(error, user) : greeting() && !chooses ? '' : say('needsPassword'));
               if (error.code in WANTED) demand(find(WANTED[error.code]));
             }
             return;
@@ -118,7 +141,7 @@ export function login(again = '') {
     field.oninput = () => {
       offer(null);
       chooses = false;
-      for (const secret of secrets) {
+      for (const secret of secrets.slice(greeting() ? 1 : 0)) {
         secret.parentElement.hidden = true; // another name may have no password, and would get this one
         secret.value = '';
       }

@@ -2,7 +2,8 @@
 // The administrators' dialog: one tab for each of people, invitations, the board's settings and the audit log.
 
 import { write } from '../ask.js';
-import { CLOSE, element, icon } from '../dom.js';
+import { element } from '../dom.js';
+import { panel } from '../feedback/panel.js';
 import { boardName } from '../profile/board-name.js';
 import { reason } from '../question.js';
 import { auditTab } from './audit-tab.js';
@@ -27,14 +28,11 @@ export class AdminDialog {
   #view = null;
   #loading = Promise.resolve();
   #isBusy = false;
-  #title = element('h2', { id: 'admin-title', dir: 'auto' });
   #panel = element('div', { id: 'admin-panel', role: 'tabpanel', tabIndex: 0 });
   #problem = element('p', { className: 'error', role: 'alert' });
   #tabs = TAB_NAMES.map((tab) =>
     element('button', { type: 'button', id: `tab-${tab}`, className: 'plain', role: 'tab', 'aria-controls': 'admin-panel', onclick: () => this.open(tab) }, say(`${tab}Tab`)));
-  #dialog = element('dialog', { id: 'admin', 'aria-labelledby': 'admin-title' },
-    element('header', {}, this.#title,
-      element('button', { type: 'button', className: 'plain icon', title: say('close'), 'aria-label': say('close'), onclick: () => this.#dialog.close() }, icon(CLOSE))),
+  #dialog = panel('admin', '',
     element('div', { role: 'tablist', 'aria-labelledby': 'admin-title', onkeydown: (/** @type {KeyboardEvent} */ event) => this.#onTabKey(event) }, ...this.#tabs),
     this.#problem,
     this.#panel);
@@ -48,7 +46,6 @@ export class AdminDialog {
     this.refresh = refresh;
     /** @type {string} */
     this.user = account.board.user;
-    document.body.append(this.#dialog);
     this.#dialog.onclose = () => {
       if (this.#dialog.open) return; // the event is late, and the dialog has been opened again
       this.#view = null;
@@ -84,7 +81,7 @@ export class AdminDialog {
 
   /** Loads one at a time, so that an older answer never replaces a newer one. */
   reload() {
-    this.#title.textContent = boardName();
+    this.#dialog.querySelector('h2')?.replaceChildren(element('bdi', {}, boardName()));
     this.#loading = this.#loading.then(() => this.#view?.load()).catch((error) => this.#report(error));
     return this.#loading;
   }
