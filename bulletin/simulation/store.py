@@ -2,26 +2,30 @@
 
 import hashlib
 from collections.abc import Callable
-from operator import attrgetter
+from contextlib import closing
+from functools import partial
 from random import Random
 from typing import Final
 
 import apsw
 import attrs
 
-from bulletin.core.board.history import HistoryPage, PageQuery, build_search_page, conversation_sides
+from bulletin.core.board.history import HistoryPage, PageQuery, conversation_sides
 from bulletin.core.board.model import StreamKind
 from bulletin.core.board.rows import StreamRow, WriteBatch
-from bulletin.core.board.search import SearchQuery, is_in_search_scope, parse_phrases, text_matches
+from bulletin.core.board.search import SearchQuery
 from bulletin.core.limits import DEDUP_WINDOW_OPERATIONS
 from bulletin.core.log.membership import BootstrapDocument
 from bulletin.core.raft.write_ahead_log import Journal, JournalDamaged
 from bulletin.core.store.errors import StoreError
 from bulletin.core.store.interface import OpenedStore
+from bulletin.core.store.records import SEQ_BITS
 from bulletin.core.store.snapshots import CHUNK_BYTES, ID_BYTES, SnapshotAssembler, SnapshotChunk
 from bulletin.simulation.disk import SimulatedFiles
 from bulletin.storage import tables
 from bulletin.storage.history import read_page
+from bulletin.storage.search_index import SearchIndex
+from bulletin.storage.search_queries import index_entries, needs_index, run_query, run_without_index
 
 
 class SimulatedDisk:
@@ -160,18 +164,20 @@ class SimulatedStore:
         self._call(done, read_page(self.disk.database, query, numbers))
 
     def search(self, query: SearchQuery, done: Callable[[HistoryPage], object]) -> None:
-        phrases = parse_phrases(query.text)
-        keys = [key for (key,) in self.disk.database.execute("SELECT key FROM posts")]
-        posts = [
-            post
-            for _, post in tables.read_posts(self.disk.database, keys)
-            if post.kind is not StreamKind.FILE
-            and (query.before is None or post.clock < query.before)
-            and is_in_search_scope(query, post)
-            and text_matches(phrases, tables.read_searchable_text(self.disk.database, post))
-        ]
-        posts.sort(key=attrgetter("clock"), reverse=True)
-        self._call(done, build_search_page(iter(posts), query))
+        database = self.disk.database
+        if not needs_index(query):
+            self._call(done, run_without_index(database, query))
+            return
+        files = {
+            stream.number
+            for stream in map(partial(tables.read_stream, database), self._numbers.values())
+            if stream is not None and stream.kind is StreamKind.FILE
+        }
+        keys = [key for (key,) in database.execute("SELECT key FROM posts") if key >> SEQ_BITS not in files]
+        with closing(SearchIndex.create(apsw.Connection(":memory:"), b"")) as index:
+            index.put(index_entries(database, keys), {})
+            hidden = frozenset(self._numbers[name] for name in query.hidden if name in self._numbers)
+            self._call(done, run_query(index, database, query, hidden))
 
     def read_snapshot_chunk(
         self, offset: int, done: Callable[[SnapshotChunk | None], object], min_index: int = 0

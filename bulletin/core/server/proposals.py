@@ -74,6 +74,8 @@ class Proposals:
             self._publisher.publish_post_change(ChangedPost(kind, operation.stream, operation.seq), now)
         elif isinstance(operation, SetSetting) and operation.channel and not outcome.answer.code:
             self._publisher.publish_settings_change(operation.channel, now)
+        if post is None:
+            self._publisher.publish_changed_rows(outcome.rows, now)
         assert isinstance(operation, Write)
         result = result_of(operation, outcome.answer)
         if isinstance(result, Refusal):

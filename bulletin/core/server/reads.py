@@ -20,13 +20,14 @@ from typing import Any, Final
 
 import attrs
 
-from bulletin.core.board.history import HistoryPage, PageQuery, post_bytes, take_within_size
+from bulletin.core.board.history import HistoryPage, PageQuery, PostCounts, post_bytes, take_within_size
 from bulletin.core.board.search import SearchQuery
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.clocks import Instant
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.limits import PAGE_BYTES_MAX
 from bulletin.core.log.interface import Log
+from bulletin.core.server.group_queries import count_reply
 from bulletin.core.server.queries import QueryResolver, TableQuery
 from bulletin.core.server.request_steps import Read, Request
 from bulletin.core.wire.replies import (
@@ -167,6 +168,8 @@ class Reads:
             assert stored is not None
             pieces = tuple(post.message for post in page.posts)
             self._finish(reading, FileRead(stored.name, stored.type, stored.size, pieces, page.more))
+        elif isinstance(page, PostCounts):
+            self._finish(reading, count_reply(self._board, reading.request, page))
         else:
             self._finish(reading, self._decorate(page, reading.table_query))
 
