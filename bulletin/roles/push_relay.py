@@ -17,7 +17,7 @@ from twisted.python.failure import Failure
 
 from bulletin.core.server.push.services import Origin, PushServices, split_url
 from bulletin.monitoring.health import Health
-from bulletin.monitoring.metrics import Sample
+from bulletin.monitoring.metrics import Sample, counter
 from bulletin.runtime.option_types import HOST_PORT, Option
 from bulletin.runtime.options import HTTP, ProgramOptions
 from bulletin.runtime.process import Process, make_process_service
@@ -160,9 +160,9 @@ class PushRelay(Role):
         return Health(True, "Ready.") if self.running else Health(False, "The push relay is stopping.")
 
     def samples(self) -> Iterable[Sample]:
+        help_ = "Connections that the servers asked for, by result."
         for result, count in self.counts.items():
-            help_ = "Connections that the servers asked for, by result."
-            yield Sample("push_relay_tunnels_total", help_, count, "counter", {"result": result})
+            yield counter("push_relay_tunnels_total", help_, count, result=result)
 
 
 def makeService(options: Options) -> Process:

@@ -5,7 +5,7 @@ from typing import Final, Protocol
 
 import attrs
 
-from bulletin.core.server.push.services import Endpoint
+from bulletin.core.server.push.services import Endpoint, PushServices
 
 NO_ANSWER: Final = 0
 """The status of a request that got no HTTP response."""
@@ -62,6 +62,9 @@ class PushResponse:
 
 class PushGateway(Protocol):
     """The cryptography and the network access for Web Push."""
+
+    services: PushServices
+    """The services that may be called."""
 
     def new_key(self) -> tuple[str, str]:
         """Generate a VAPID key. Return its private and its public half, in base64url."""

@@ -1,0 +1,115 @@
+"""Sends the outbox's pushes through the gateway, and keeps track of the services' answers."""
+
+from collections import Counter
+from collections.abc import Callable
+from functools import partial
+from typing import Final
+
+from bulletin.core.board.notifications import StoredSubscription, subscriptions
+from bulletin.core.board.settings import PAGE_URL, VAPID_KEY
+from bulletin.core.board.state_machine import StateMachine
+from bulletin.core.clocks import CorrectedClock, Instant
+from bulletin.core.server.context import ServerContext
+from bulletin.core.server.push.gateway import PushGateway, PushRequest, PushResponse
+from bulletin.core.server.push.outbox import Audience, Outbox, Push
+from bulletin.core.server.push.payload import post_payload, trial_payload
+from bulletin.core.server.requests import Requests
+
+RESULTS: Final = ("accepted", "retried", "gone", "failed", "dropped")
+"""The label values of the metric ``bulletin_push_total``."""
+
+FAILURE_MEMORY_SECONDS: Final = 3600.0
+"""For how long a service's failure is reported, unless it accepts a push before."""
+
+ANONYMOUS_CONTACT: Final = "mailto:postmaster@bulletin.invalid"
+"""The VAPID contact of a board without HTTPS. Only Apple checks it, and Safari subscribes only over HTTPS."""
+
+
+class Dispatcher:
+    """Sends pushes to devices."""
+
+    def __init__(
+        self,
+        context: ServerContext,
+        time: CorrectedClock,
+        requests: Requests,
+        gateway: PushGateway,
+    ) -> None:
+        self._context, self._time, self._requests = context, time, requests
+        self.services: Final = gateway.services
+        self.gateway: Final = gateway
+        self.outbox: Final = Outbox()
+        self.counts: Final = Counter(dict.fromkeys(RESULTS, 0))
+        self.gone: Final[list[Push]] = []
+        """The pushes whose subscriptions must be removed."""
+        self.on_test_answered: Callable[[Push, PushResponse], None] = lambda _push, _response: None
+        self._failures: dict[str, tuple[float, str]] = {}
+
+    @property
+    def board(self) -> StateMachine:
+        """The current state machine. Don't keep it across a step: a snapshot replaces it."""
+        assert self._requests.board is not None
+        return self._requests.board
+
+    def devices_of(self, user: str) -> list[StoredSubscription]:
+        return subscriptions(self.board.settings, user, self._time.read(self._context.clock()))
+
+    def enqueue(self, user: str, subscription: StoredSubscription, audience: Audience | None) -> bool:
+        """Queue a push. Return False if its service is no longer allowed, or the outbox is full."""
+        endpoint = self.services.resolve(subscription.endpoint)
+        if endpoint is not None and self.outbox.add(Push(user, subscription, endpoint, audience)):
+            return True
+        self.counts["dropped"] += 1
+        reason = "too many are waiting" if endpoint else "this server's --push-origins lacks its push service"
+        notice = f"A push notification was dropped: {reason}."
+        self._context.notices.add_rate_limited("push dropped", notice, self._context.clock(), urgent=True)
+        return False
+
+    def send_ready(self) -> None:
+        """Start as many pushes as the services' limits allow."""
+        for push in self.outbox.take(self._context.clock().monotonic, self._is_wanted):
+            self.gateway.send(self._request(push), partial(self._context.dispatch, self._on_response, push))
+
+    def failures(self, now: Instant) -> dict[str, str]:
+        """Return the reason for each service at which the latest push failed."""
+        return {
+            service: reason
+            for service, (time, reason) in self._failures.items()
+            if now.monotonic - time < FAILURE_MEMORY_SECONDS
+        }
+
+    def _is_wanted(self, push: Push) -> bool:
+        is_recipient = push.audience is None or push.user in push.audience.users
+        return is_recipient and push.subscription in self.devices_of(push.user)
+
+    def _request(self, push: Push) -> PushRequest:
+        settings, subscription = self.board.settings, push.subscription
+        board_page = settings.get(PAGE_URL) or ""
+        page = subscription.page or board_page
+        if push.audience is None:
+            payload = trial_payload(page, subscription.language)
+        else:
+            payload = post_payload(settings, push.audience.post, push.user, page)
+        contact = next((url for url in (board_page, page) if url.startswith("https://")), ANONYMOUS_CONTACT)
+        private_key = settings.get(VAPID_KEY)[0]
+        return PushRequest(
+            push.endpoint, subscription.p256dh, subscription.auth, payload, private_key, contact
+        )
+
+    def _on_response(self, push: Push, response: PushResponse) -> None:
+        now, service = self._context.clock(), push.endpoint.service
+        is_retried = self.outbox.finish(push, response, now.monotonic)
+        if response.is_accepted:
+            self.counts["accepted"] += 1
+            self._failures.pop(service, None)
+        elif response.is_gone:
+            self.counts["gone"] += 1
+            self.gone.append(push)
+        else:
+            self.counts["retried" if is_retried else "failed"] += 1
+            self._failures[service] = (now.monotonic, str(response))
+            notice = f"A push notification through {service} failed: {response}"
+            self._context.notices.add_rate_limited("push failed", notice, now, urgent=True)
+        if push.audience is None:
+            self.on_test_answered(push, response)
+        self.send_ready()

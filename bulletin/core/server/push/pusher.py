@@ -1,0 +1,199 @@
+"""Decides which devices are notified of which post, and when.
+
+Acknowledging a post only notes its number. A few seconds later, a *round* reads the post again, so that edits,
+deletions, read markers and lost permissions count. It queues one push per device and conversation, for the newest
+post that concerns the device's user.
+"""
+
+from collections import deque
+from math import inf
+from typing import Final
+
+import attrs
+
+from bulletin.core.board.commands import AuthMethod, CommandKind, SettingChange
+from bulletin.core.board.history import HistoryPage, PageQuery
+from bulletin.core.board.model import Post, StreamKind
+from bulletin.core.board.notifications import recipients
+from bulletin.core.board.settings import PUSH
+from bulletin.core.clocks import CorrectedClock, Instant
+from bulletin.core.errors import Refusal
+from bulletin.core.limits import PAGE_POSTS_MAX
+from bulletin.core.server.context import ServerContext
+from bulletin.core.server.push.dispatcher import Dispatcher
+from bulletin.core.server.push.gateway import PushGateway
+from bulletin.core.server.push.operations import PushOperations
+from bulletin.core.server.push.outbox import Audience
+from bulletin.core.server.push.payload import conversation_of
+from bulletin.core.server.request_steps import Read, Request
+from bulletin.core.server.requests import Requests
+from bulletin.core.wire.envelope import Dialect, Encoding, Header
+from bulletin.core.wire.replies import Noted, Result
+from bulletin.core.wire.requests import DecodedRequest, History, ReadLevel, SetSetting
+
+DELAY_SECONDS: Final = 5.0
+"""The time that a user has to read a post before it is pushed. It is also the least time between a stream's rounds."""
+
+STEP_TIMEOUT_SECONDS: Final = 3.0
+
+Stream = tuple[StreamKind, str]
+
+
+@attrs.define
+class _Backlog:
+    """The posts of one stream that are not pushed yet.
+
+    :param due_at: when the stream's next round may begin, in monotonic seconds.
+    :param posts: the time at which each is due, and its ``seq``.
+    """
+
+    due_at: float
+    posts: deque[tuple[float, int]] = attrs.Factory(deque)
+
+
+class Pusher:
+    """Pushes the posts that this server has proposed. It continues with them if the server stops leading."""
+
+    def __init__(
+        self,
+        context: ServerContext,
+        time: CorrectedClock,
+        requests: Requests,
+        gateway: PushGateway,
+    ) -> None:
+        self._requests = requests
+        self.dispatcher: Final = Dispatcher(context, time, requests, gateway)
+        self._operations: Final = PushOperations(requests, self.dispatcher, context.finished)
+        self._backlogs: dict[Stream, _Backlog] = {}
+        self._round: Request | None = None
+        self._is_hurrying = False
+        context.proposals.on_post = self._note
+        requests.push = self._operations.handle
+
+    def _note(self, post: Post, now: Instant) -> None:
+        """Remember a new post. This takes constant time, since the post's reply waits for it."""
+        if self.dispatcher.board.settings.by_subject(PUSH):
+            stream, due_at = (post.kind, post.stream), now.monotonic + DELAY_SECONDS
+            if stream not in self._backlogs:
+                self._backlogs[stream] = _Backlog(due_at)
+            self._backlogs[stream].posts.append((due_at, post.seq))
+
+    def hurry(self) -> None:
+        """Push without the delay from now on, because the server is shutting down."""
+        self._is_hurrying = True
+
+    @property
+    def is_idle(self) -> bool:
+        """Whether every post has had its first attempt."""
+        return not (self._backlogs or self.dispatcher.outbox.is_sending)
+
+    def tick(self, now: Instant) -> Request | None:
+        """Return a request that runs the next round, if there is work for one."""
+        dispatcher = self.dispatcher
+        self._operations.tick(now)
+        dispatcher.outbox.release_retries(now.monotonic)
+        dispatcher.send_ready()
+        if self._round is not None:
+            return None
+        horizon = inf if self._is_hurrying else now.monotonic
+        streams = [stream for stream, backlog in self._backlogs.items() if backlog.due_at <= horizon]
+        stale = dispatcher.outbox.stale_audiences(now.monotonic)
+        if not (streams or stale or dispatcher.gone):
+            return None
+        operation = SetSetting("", PUSH, "", "", None)
+        incoming = DecodedRequest(Header(Dialect.SERVICE, Encoding.MSGPACK, ""), None, None, None, operation)
+        self._round = request = Request(b"", 1, 0.0, incoming, operation, AuthMethod.ADMINISTRATOR)
+        request.steps = self._run_round(streams, horizon, stale)
+        return request
+
+    async def _run_round(self, streams: list[Stream], horizon: float, stale: list[Audience]) -> Result:
+        """Run one round. If a read fails, as during an election, the next round takes up the remaining work."""
+        try:
+            for stream in streams:
+                await self._push_stream(stream, horizon)
+                self.dispatcher.send_ready()
+            for audience in stale:
+                await self._refresh(audience)
+                self.dispatcher.send_ready()
+            await self._remove_gone_subscriptions()
+        finally:
+            self._round = None
+        return Noted()
+
+    async def _push_stream(self, stream: Stream, horizon: float) -> None:
+        backlog = self._backlogs[stream]
+        # Posts between these may be another leader's, which has pushed them.
+        due = {seq for due_at, seq in backlog.posts if due_at <= horizon}
+        newest: dict[tuple[str, str], Audience] = {}
+        plain_authors: set[str] = set()
+        for post in reversed(await self._read(stream, min(due), max(due))):
+            if post.seq not in due or post.deleted:
+                continue
+            if not post.reply and "@" not in post.message:
+                if post.user in plain_authors:
+                    continue  # the author's newer post reaches everybody whom this one would
+                plain_authors.add(post.user)
+            audience = await self._audience_of(post)
+            for user in sorted(audience.users):
+                newest.setdefault((user, conversation_of(post)), audience)
+        for (user, _), audience in newest.items():
+            for device in self.dispatcher.devices_of(user):
+                self.dispatcher.enqueue(user, device, audience)
+        for _ in due:
+            backlog.posts.popleft()
+        if backlog.posts:
+            backlog.due_at = self._requests.now().monotonic + DELAY_SECONDS
+        else:
+            del self._backlogs[stream]
+
+    async def _refresh(self, audience: Audience) -> None:
+        post = audience.post
+        found = await self._read((post.kind, post.stream), post.seq, post.seq)
+        if found and not found[0].deleted:
+            audience.post, audience.users = found[0], (await self._audience_of(found[0])).users
+        else:
+            audience.users = set()
+        audience.checked_at = self._requests.now().monotonic
+
+    async def _audience_of(self, post: Post) -> Audience:
+        is_reply = post.reply and post.kind is StreamKind.CHANNEL
+        parents = await self._read((post.kind, post.stream), post.reply, post.reply) if is_reply else []
+        replied_to = next((parent.user for parent in parents if not parent.deleted), "")
+        users = recipients(self.dispatcher.board, post, replied_to)
+        return Audience(post, users, self._requests.now().monotonic)
+
+    async def _read(self, stream: Stream, first: int, last: int) -> list[Post]:
+        """Return the posts from ``first`` to ``last`` that still exist, oldest first."""
+        posts: list[Post] = []
+        since: int | None = first - 1
+        while since is not None:
+            query = PageQuery(*stream, None, since, last + 1, PAGE_POSTS_MAX)
+            self._start_step()
+            try:
+                page = await Read(History(ReadLevel.LINEARIZABLE, query), trusted=True)
+            except Refusal as refusal:
+                if refusal.retry_after is not None:
+                    raise
+                return []  # the channel was deleted
+            assert isinstance(page, HistoryPage)
+            posts += page.posts
+            since = page.posts[-1].seq if page.more and page.posts else None
+        return posts
+
+    async def _remove_gone_subscriptions(self) -> None:
+        """Remove the subscriptions that their services no longer know.
+
+        Only the leader can. If it fails, the device's next push gets the same answer and leads here again.
+        """
+        gone = self.dispatcher.gone
+        while gone:
+            push = gone.pop()
+            if push.subscription in self.dispatcher.devices_of(push.user):  # it may have subscribed anew
+                change = SettingChange(PUSH, push.user, push.subscription.token, None)
+                request, now = self._start_step(), self._requests.now()
+                await self._requests.command(request, now, CommandKind.SET, payload=change, deduplicate=False)
+
+    def _start_step(self) -> Request:
+        assert self._round is not None
+        self._round.deadline = self._requests.now().monotonic + STEP_TIMEOUT_SECONDS
+        return self._round
