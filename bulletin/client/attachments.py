@@ -1,8 +1,9 @@
 """Uploads of attachments, and the lines that represent attachments in the text of a post."""
 
 import re
-from base64 import b64encode
-from collections.abc import Awaitable, Callable, Iterable, Sequence
+import time
+from base64 import b64decode
+from collections.abc import AsyncIterator, Awaitable, Callable, Iterable, Sequence
 from typing import IO, Any, Final
 from urllib.parse import quote
 
@@ -10,7 +11,9 @@ from bulletin.client.connection import BoardConnection
 from bulletin.core.board.attachments import piece_count
 from bulletin.core.board.model import File
 from bulletin.core.limits import PIECE_BYTES
-from bulletin.core.wire.requests import CancelUpload, Upload
+from bulletin.core.wire.pacing import Pacer
+from bulletin.core.wire.replies import FileRead
+from bulletin.core.wire.requests import CancelUpload, Download, ReadLevel, Upload
 
 CANCEL_TIMEOUT_SECONDS: Final = 1.0
 """How long to wait for uploads to be cancelled, which delays the exit after Ctrl-C.
@@ -30,14 +33,44 @@ async def upload(
     size: int,
     progress: Callable[[int], object] = lambda _: None,
 ) -> None:
-    """Upload a file piece by piece.
+    """Upload a file in binary chunks, which have as many pieces as the link carries without delaying posts.
 
     :param ask: sends a request to the board, with retries.
     :param progress: called with the number of bytes uploaded so far.
     """
-    for number in range(1, piece_count(size) + 1):
-        await ask(Upload(user, id_, size, number, b64encode(await read(PIECE_BYTES)).decode()))
-        progress(min(size, number * PIECE_BYTES))
+    pacer, sent = Pacer(), 0
+    while sent < piece_count(size):
+        pieces = min(pacer.begin(time.monotonic()), piece_count(size) - sent)
+        # The reading is timed too, so a slow source gets small chunks, and its upload never looks idle.
+        await ask(Upload(user, id_, size, sent + 1, await read(pieces * PIECE_BYTES)))
+        pacer.end(pieces, time.monotonic())
+        sent += pieces
+        progress(min(size, sent * PIECE_BYTES))
+
+
+def download_request(user: str, id_: str, since: int) -> Download:
+    """Return the request for the pieces of a file that follow piece number ``since``."""
+    return Download(ReadLevel.LINEARIZABLE, user, id_, since, binary=True)
+
+
+def pieces_of(reply: FileRead) -> list[bytes]:
+    """Return the contents of a reply's pieces. Older servers send base64 even if asked for bytes."""
+    return [piece if isinstance(piece, bytes) else b64decode(piece) for piece in reply.pieces]
+
+
+async def download(
+    ask: Callable[[Download], Awaitable[FileRead]], user: str, id_: str
+) -> AsyncIterator[bytes]:
+    """Yield the contents of a file, piece by piece.
+
+    :param ask: sends a request to the board, with retries.
+    """
+    since, more = 0, True
+    while more:
+        reply = await ask(download_request(user, id_, since))
+        for piece in pieces_of(reply):
+            yield piece
+        since, more = since + len(reply.pieces), reply.more
 
 
 def async_reader(file: IO[bytes]) -> ReadBytes:

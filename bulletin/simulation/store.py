@@ -1,7 +1,7 @@
 """An in-memory server store: the real tables in an in-memory SQLite database, and a simulated journal."""
 
 import hashlib
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from contextlib import closing
 from functools import partial
 from random import Random
@@ -17,13 +17,16 @@ from bulletin.core.board.search import SearchQuery
 from bulletin.core.limits import DEDUP_WINDOW_OPERATIONS
 from bulletin.core.log.membership import BootstrapDocument
 from bulletin.core.raft.write_ahead_log import Journal, JournalDamaged
+from bulletin.core.store.blobs import BlobUsers
 from bulletin.core.store.errors import StoreError
 from bulletin.core.store.interface import OpenedStore
 from bulletin.core.store.records import SEQ_BITS
 from bulletin.core.store.snapshots import CHUNK_BYTES, ID_BYTES, SnapshotAssembler, SnapshotChunk
+from bulletin.simulation.blobs import SimulatedBlobs, SimulatedBlobStore
 from bulletin.simulation.disk import SimulatedFiles
-from bulletin.storage import tables
+from bulletin.storage import blob_tables, tables
 from bulletin.storage.history import read_page
+from bulletin.storage.inline_pieces import move_inline_pieces
 from bulletin.storage.search_index import SearchIndex
 from bulletin.storage.search_queries import index_entries, needs_index, run_query, run_without_index
 
@@ -39,6 +42,7 @@ class SimulatedDisk:
         self.window = window
         self.later: Callable[[Callable[[], object]], object] = lambda done: done()
         self.files = SimulatedFiles(self._later)
+        self.blobs = SimulatedBlobs()
         self.database = apsw.Connection(":memory:")
         for statement in tables.SCHEMA:
             self.database.execute(statement)
@@ -58,6 +62,7 @@ class SimulatedDisk:
         other.synced = self.database.serialize("main")
         other.database.deserialize("main", other.synced)
         other.files.copy_from(self.files)
+        other.blobs.contents.update(self.blobs.contents)
         return other
 
     def lose_power(self, rng: Random) -> None:
@@ -83,6 +88,8 @@ class SimulatedStore:
         self.backlog = 0
         self._call: Final = call_from_thread
         self._has_journal: Final = has_journal
+        self.blobs: Final = SimulatedBlobStore(disk.blobs, call_from_thread)
+        self._released: list[bytes] = []
         self._numbers: dict[str, int] = {}
         self._journal: Journal | None = None
         self._snapshot: SnapshotChunk | None = None
@@ -144,8 +151,23 @@ class SimulatedStore:
         for row in applied.rows:
             if isinstance(row, StreamRow):
                 self._numbers[row.name] = row.number
-        tables.write_rows(self.disk.database, [applied], term, self.disk.window)
-        self._call(done)
+        released = tables.write_rows(self.disk.database, [applied], term, self.disk.window)
+        move_inline_pieces(self.disk.database, self.disk.blobs)
+        self._call(self._on_written, released, done)
+
+    def _on_written(self, released: list[bytes], done: Callable[[], object]) -> None:
+        self._released += released
+        done()
+
+    def drain_released_blobs(self) -> list[bytes]:
+        released, self._released = self._released, []
+        return released
+
+    def blob_users(self, hashes: Sequence[bytes], done: Callable[[BlobUsers], object]) -> None:
+        self._call(done, blob_tables.blob_users(self.disk.database, hashes))
+
+    def list_blobs(self, after: bytes, limit: int, done: Callable[[BlobUsers], object]) -> None:
+        self._call(done, blob_tables.list_blobs(self.disk.database, after, limit))
 
     def sync(self, done: Callable[[int], object]) -> None:
         self.disk.sync()

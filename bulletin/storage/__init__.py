@@ -7,6 +7,8 @@
       tables.py             the schema, and reading and writing rows; ``history.py`` reads pages of posts
       database.py           creates, checks and opens the SQLite file
       migrations.py         converts the data of earlier versions; ``legacy_log.py`` reads their log
+      blob_directory.py     the contents of files; ``blob_worker.py`` runs its thread, ``blob_tables.py`` finds their users
+      inline_pieces.py      moves the contents of files out of old rows
       search.py             the full-text index
       snapshots.py          sends and installs snapshots
       log_files.py          the files of the Raft log
@@ -15,6 +17,7 @@
 
     Offline commands
       backup.py, restore.py, rescue.py   one command each; ``offline_copy.py`` copies the tables for them
+      backup_blobs.py       copies the contents of files for them
       offline_reader.py     opens a server's data read-only; ``log_reader.py`` reads its log
       log_replay.py         applies log entries to the tables
       offline_errors.py     the error messages of these commands

@@ -9,7 +9,8 @@
     9         log.*, with a watermark in each new file      as in 8
 
 Version 10 adds the ``attachments`` table, and webhooks, which earlier versions cannot read in posts or in the
-log.
+log. Version 11 keeps the contents of files outside the database: the step here lists their pieces, and
+:mod:`bulletin.storage.inline_pieces` moves them out.
 
 A migration first copies the log to the new files and syncs them, then changes the tables in one transaction,
 and finally removes the old files. If it is interrupted, the next start repeats it.
@@ -41,6 +42,7 @@ from bulletin.core.store.records import (
     replace_post_text,
 )
 from bulletin.storage.database import OLDEST_VERSION, encode_member
+from bulletin.storage.inline_pieces import list_inline_pieces
 from bulletin.storage.legacy_log import (
     HARD_STATE_FILE,
     LegacyLog,
@@ -59,8 +61,13 @@ from bulletin.storage.tables import (
     write_attachments,
 )
 
-_NEW_TABLES: Final = {6: ("settings",), 8: ("removed", "changed"), 10: ("attachments",)}
-"""Maps each schema version to the tables that it introduced."""
+_NEW_TABLES: Final = {
+    6: ("settings",),
+    8: ("removed", "changed"),
+    10: ("attachments",),
+    11: ("pieces", "pieces_by_hash"),
+}
+"""Maps each schema version to the tables and indexes that it introduced."""
 
 _READ_CHUNK_BYTES: Final = 16 * MIB
 
@@ -177,6 +184,8 @@ def upgrade(connection: apsw.Connection) -> None:
             _migrate_to_in_place_edits(connection, has_edits=version >= min(_NEW_TABLES))
         if version < 10:
             write_attachments(connection, _read_settings(connection, FILE))
+        if version < 11:
+            list_inline_pieces(connection)
         connection.execute("UPDATE meta SET value = ? WHERE key = 'compatible'", (COMPATIBLE_VERSION,))
         connection.pragma("user_version", SCHEMA_VERSION)
 

@@ -13,7 +13,7 @@ from bulletin.storage import database
 from bulletin.storage.filesystem import SYSTEM_FILES
 from bulletin.storage.log_replay import PostSummary, replay, summarise_posts
 from bulletin.storage.migrations import upgrade
-from bulletin.storage.offline_errors import FREE_BYTES_MIN, disk_full_error
+from bulletin.storage.offline_errors import require_free_space
 from bulletin.storage.offline_reader import OfflineData
 from bulletin.storage.snapshots import copy_tables
 from bulletin.storage.tables import (
@@ -29,19 +29,18 @@ ProgressCallback = Callable[[str, int, int], object]
 
 
 def copy_and_verify(
-    offline_data: OfflineData, draft: Path, progress: ProgressCallback
+    offline_data: OfflineData, draft: Path, progress: ProgressCallback, blob_bytes: int
 ) -> tuple[apsw.Connection, PostSummary]:
     """Copy the tables to a file, replay the log entries that they lack, and verify the result.
 
     :param draft: the empty file to write to.
+    :param blob_bytes: the space that the caller will need on the same disk for the contents of files.
     :returns: an open connection to the copy, and a summary of its posts.
     :raises UserError: the disk has too little free space.
     """
     source = offline_data.connection
     size = source.pragma("page_count") * source.pragma("page_size")
-    missing_bytes = size + FREE_BYTES_MIN - SYSTEM_FILES.free(draft.parent)
-    if missing_bytes > 0:
-        raise disk_full_error(draft, missing_bytes)
+    require_free_space(draft, size + blob_bytes)
     copy_tables(source, draft, SYSTEM_FILES, partial(progress, COPYING_STEP))
     connection = apsw.Connection(str(draft))
     with database.close_on_failure(connection):

@@ -10,9 +10,11 @@ import apsw
 from bulletin.core.board.state_machine import UnknownCommandError
 from bulletin.core.errors import N_
 from bulletin.core.limits import MIB
+from bulletin.core.store.blobs import BlobsUnavailable, NoRoomForBlobs
 from bulletin.core.store.errors import StoreError
 from bulletin.i18n import UserError
 from bulletin.storage import database
+from bulletin.storage.filesystem import SYSTEM_FILES
 from bulletin.storage.server_directory import is_disk_full
 
 FREE_BYTES_MIN: Final = 64 * MIB
@@ -38,6 +40,17 @@ def disk_full_error(place: Path, missing_bytes: int = FREE_BYTES_MIN) -> UserErr
     directory = place if place.is_dir() else place.parent
     message = N_("The disk of {directory} is full. Free {number} MiB there, or use another disk.")
     return UserError(message, directory=directory, number=-(-missing_bytes // MIB))
+
+
+def require_free_space(place: Path, size: int) -> None:
+    """Check that the disk has room for ``size`` more bytes.
+
+    :param place: a file or directory on that disk.
+    :raises UserError: it has not.
+    """
+    missing_bytes = size + FREE_BYTES_MIN - SYSTEM_FILES.free(place.parent)
+    if missing_bytes > 0:
+        raise disk_full_error(place, missing_bytes)
 
 
 def no_data_error(*directories: Path) -> UserError:
@@ -67,10 +80,10 @@ def report_io_errors(place: Path) -> Iterator[None]:
     """
     try:
         yield
-    except (StoreError, UnknownCommandError, OSError, apsw.Error) as error:
-        if is_disk_full(error):
+    except (StoreError, BlobsUnavailable, UnknownCommandError, OSError, apsw.Error) as error:
+        if is_disk_full(error) or isinstance(error, NoRoomForBlobs):
             raise disk_full_error(place) from error
-        if isinstance(error, StoreError | UnknownCommandError):
+        if isinstance(error, StoreError | BlobsUnavailable | UnknownCommandError):
             raise UserError(str(error)) from error
         why = (isinstance(error, OSError) and error.strerror) or str(error)
         message = N_("{place} cannot be used: {why}. Check the path, its owner and the disk.")

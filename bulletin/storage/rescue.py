@@ -10,6 +10,8 @@ from bulletin.core.errors import N_
 from bulletin.core.log.membership import BootstrapDocument, Membership
 from bulletin.core.store.errors import StoreBusy
 from bulletin.i18n import UserError
+from bulletin.storage.backup_blobs import copy_blobs
+from bulletin.storage.blob_directory import BlobDirectory
 from bulletin.storage.directory_lock import (
     DirectoryLock,
     sync_parent,
@@ -21,6 +23,7 @@ from bulletin.storage.offline_errors import DAMAGED_SERVER_MESSAGE, report_damag
 from bulletin.storage.offline_reader import RETIRED_SUFFIX, find_server_directories, open_offline_data
 from bulletin.storage.reference_state import FILE_NAME as REFERENCE_FILE
 from bulletin.storage.restore import bootstrap_from, change_owner
+from bulletin.storage.server_directory import BLOBS_DIRECTORY
 
 REFERENCE_DIRECTORY: Final = "reference"
 """The reference keeps its data in a directory of this name, next to the servers' directories."""
@@ -103,7 +106,14 @@ def most_up_to_date(disks: Sequence[SurvivingData]) -> SurvivingData:
     return max(disks, key=lambda disk: disk.end)
 
 
-def rescue(best: SurvivingData, place: Path, name: str, data: Path, progress: ProgressCallback) -> list[Path]:
+def rescue(
+    best: SurvivingData,
+    place: Path,
+    name: str,
+    data: Path,
+    progress: ProgressCallback,
+    others: Sequence[Path] = (),
+) -> tuple[list[Path], int]:
     """Create a new single-server board from surviving data.
 
     The old directories stay untouched until the new one is complete.
@@ -113,7 +123,8 @@ def rescue(best: SurvivingData, place: Path, name: str, data: Path, progress: Pr
     :param name: the new server's name.
     :param data: this machine's data directory. The other servers' and the reference's directories in it are
         moved aside too.
-    :returns: the new paths of the directories that were moved aside.
+    :param others: the directories of other servers, which supply the blobs that the best one lacks.
+    :returns: the new paths of the directories that were moved aside, and the number of files that are incomplete.
     :raises UserError: the rescue failed.
     """
     old = [
@@ -123,17 +134,25 @@ def rescue(best: SurvivingData, place: Path, name: str, data: Path, progress: Pr
     for path in old:
         _require_stopped(path)
     draft = place.with_name(place.name + ".new")
+    sources = [BlobDirectory(server / BLOBS_DIRECTORY) for server in dict.fromkeys((best.directory, *others))]
     with report_io_errors(place), report_damage(best.directory, DAMAGED_SERVER_MESSAGE):
         with open_offline_data(best.directory) as offline_data:
-            bootstrap_from(offline_data, draft, name, progress)
+            contents = bootstrap_from(
+                offline_data,
+                draft,
+                name,
+                progress,
+                lambda tables, blobs: copy_blobs(tables, sources, blobs.put, progress),
+                sources[0].size(),
+            )
         if place.exists():
-            change_owner((draft, *draft.iterdir()), place.stat())
+            change_owner((draft, *draft.rglob("*")), place.stat())
         aside = [_move_aside(path) for path in old]
         if place.exists():
             aside.append(_move_aside(place))
         draft.rename(place)
         sync_parent(place)
-    return aside
+    return aside, contents.files_missing
 
 
 def _require_stopped(directory: Path) -> None:

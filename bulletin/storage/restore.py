@@ -4,8 +4,9 @@ The new board gets a new cluster id, so the old board's servers cannot join it, 
 """
 
 import os
+import shutil
 import struct
-from collections.abc import Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from contextlib import closing, contextmanager, suppress
 from pathlib import Path
 from typing import Final
@@ -16,20 +17,24 @@ import attrs
 
 from bulletin.core.errors import N_
 from bulletin.core.log.membership import ID_BYTES, BootstrapDocument, Member
+from bulletin.core.store.blobs import Blobs
 from bulletin.core.store.records import RowDamaged, encode_applied_state, encode_bootstrap
 from bulletin.i18n import UserError
 from bulletin.storage import database
+from bulletin.storage.backup_blobs import BackupTruncated, count_files, named_blobs, read_appended_blobs
+from bulletin.storage.blob_directory import BlobDirectory
 from bulletin.storage.directory_lock import (
     LOCK_FILE,
     missing_directories,
 )
 from bulletin.storage.filesystem import SYSTEM_FILES, atomic_write
+from bulletin.storage.inline_pieces import FIRST_VERSION_WITH_BLOBS
 from bulletin.storage.log_replay import PostSummary
 from bulletin.storage.migrations import last_entry
 from bulletin.storage.offline_copy import ProgressCallback, copy_and_verify
 from bulletin.storage.offline_errors import DAMAGED_BACKUP_MESSAGE, report_damage, report_io_errors
 from bulletin.storage.offline_reader import OfflineData
-from bulletin.storage.server_directory import DATABASE_FILE, ServerDirectory
+from bulletin.storage.server_directory import BLOBS_DIRECTORY, DATABASE_FILE, ServerDirectory
 from bulletin.storage.tables import (
     read_applied_state,
     read_bootstrap_document,
@@ -37,8 +42,13 @@ from bulletin.storage.tables import (
     transaction,
 )
 
+_DRAFT: Final = DATABASE_FILE + ".new"
+
 _HEADER: Final = struct.Struct(">16sH10xI36xI")
 """The fields are SQLite's magic string, page size (1 means 65,536 bytes), page count and application id."""
+
+CopyBlobs = Callable[[apsw.Connection, Blobs], int]
+"""Fills a new server's blobs, given its tables, and returns the number of files that stay incomplete."""
 
 
 def restore(file: Path, directory: Path, name: str, progress: ProgressCallback) -> PostSummary:
@@ -53,7 +63,26 @@ def restore(file: Path, directory: Path, name: str, progress: ProgressCallback) 
         report_damage(file, DAMAGED_BACKUP_MESSAGE),
         _open_backup(file) as offline_data,
     ):
-        return bootstrap_from(offline_data, directory, name, progress)
+        source = offline_data.connection
+        start = source.pragma("page_count") * source.pragma("page_size")
+
+        def copy_blobs(tables: apsw.Connection, blobs: Blobs) -> int:
+            # An older backup has its files in the tables, and the server's first start moves them out.
+            if source.pragma("user_version") >= FIRST_VERSION_WITH_BLOBS:
+                for batch in read_appended_blobs(file, start, progress):
+                    blobs.put(batch)
+            absent = [
+                hash_ for hashes in named_blobs(tables) for hash_ in set(hashes) - blobs.present(hashes)
+            ]
+            return count_files(tables, absent)
+
+        try:
+            return bootstrap_from(
+                offline_data, directory, name, progress, copy_blobs, file.stat().st_size - start
+            )
+        except BackupTruncated:
+            message = N_("{file} is incomplete: it ends among the attachments. Copy it again.")
+            raise UserError(message, file=file) from None
 
 
 @contextmanager
@@ -93,7 +122,12 @@ def _check_header(file: Path) -> None:
 
 
 def bootstrap_from(
-    offline_data: OfflineData, directory: Path, name: str, progress: ProgressCallback
+    offline_data: OfflineData,
+    directory: Path,
+    name: str,
+    progress: ProgressCallback,
+    copy_blobs: CopyBlobs,
+    blob_bytes: int,
 ) -> PostSummary:
     """Bootstrap a new single-server board from existing data.
 
@@ -102,6 +136,7 @@ def bootstrap_from(
     :param offline_data: the new board's initial data.
     :param directory: the server's data directory, created if necessary. It must be empty.
     :param name: the server's name.
+    :param blob_bytes: the space that the blobs will take.
     :raises UserError: the directory is not empty, or the disk has too little free space.
     """
     created = missing_directories(directory)
@@ -111,22 +146,24 @@ def bootstrap_from(
     try:
         require_empty_directory(directory)
         try:
+            _remove_all(directory)  # what a killed restore has left
             with atomic_write(server_directory.database, SYSTEM_FILES) as draft:
                 SYSTEM_FILES.open(draft, os.O_CREAT).close()  # SQLite would create it world-readable
-                connection, contents = copy_and_verify(offline_data, draft, progress)
+                connection, contents = copy_and_verify(offline_data, draft, progress, blob_bytes)
                 with database.close_on_failure(connection):
+                    missing = copy_blobs(connection, BlobDirectory(directory / BLOBS_DIRECTORY))
                     document = _new_document(offline_data.document, name)
                     _write_identity(connection, document)
                     connection.pragma("application_id", database.APPLICATION_ID)
                     connection.pragma("journal_mode", "wal")
                 connection.close()
-                change_owner((*created, *directory.iterdir()), owner)
+                change_owner((*created, *directory.rglob("*")), owner)
         except BaseException:
             _remove_all(directory)
             raise
     finally:
         server_directory.release()
-    return contents
+    return attrs.evolve(contents, files_missing=missing)
 
 
 def require_empty_directory(directory: Path) -> None:
@@ -134,8 +171,10 @@ def require_empty_directory(directory: Path) -> None:
 
     :raises UserError: the directory is not empty.
     """
-    ignored_prefixes = (LOCK_FILE, DATABASE_FILE + ".new", "lost+found")
-    if any(not path.name.startswith(ignored_prefixes) for path in directory.iterdir()):
+    names = {path.name for path in directory.iterdir()}
+    if _DRAFT in names:  # a killed restore has left both
+        names.discard(BLOBS_DIRECTORY)
+    if any(not name.startswith((LOCK_FILE, _DRAFT, "lost+found")) for name in names):
         raise UserError(
             N_("{directory} is not empty. Choose a new directory, or move this one away."),
             directory=directory,
@@ -171,8 +210,9 @@ def change_owner(paths: Iterable[Path], owner: os.stat_result) -> None:
 
 
 def _remove_all(directory: Path) -> None:
-    """Remove all files in a directory except its lock file."""
+    """Remove the blobs and all files in a directory, except its lock file."""
+    shutil.rmtree(directory / BLOBS_DIRECTORY, ignore_errors=True)
     for path in directory.iterdir():
-        if path.name != LOCK_FILE:
+        if not path.name.startswith((LOCK_FILE, "lost+found")):
             with suppress(OSError):
                 path.unlink()

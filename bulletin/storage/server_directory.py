@@ -5,6 +5,7 @@
     lock               held by the process that uses the directory
     log.1, log.2, …    the Raft log
     board.sqlite       the tables, with SQLite's journal files next to it
+    files              a directory that holds the contents of files
     search.sqlite      the full-text index
     copy.sqlite        a snapshot being sent to another server
     incoming.sqlite    a snapshot being received; renamed to snapshot.sqlite when complete
@@ -29,6 +30,7 @@ from bulletin.storage.filesystem import Files, replace_durably
 
 DATABASE_FILE: Final = "board.sqlite"
 SEARCH_INDEX_FILE: Final = "search.sqlite"
+BLOBS_DIRECTORY: Final = "files"
 DAMAGE_MARKER: Final = "damage"
 QUARANTINE_DIRECTORY: Final = "damaged"
 _QUARANTINE_IN_PROGRESS: Final = "damaged.new"
@@ -57,6 +59,11 @@ def is_disk_full(error: Exception, connection: apsw.Connection | None = None) ->
         code: int | None = getattr(error, "extendedresult", None)
         return code in writes and connection is not None and connection.system_errno in _DISK_FULL_ERRNOS
     return isinstance(error, apsw.FullError | StoreFull)
+
+
+def is_out_of_descriptors(error: OSError) -> bool:
+    """Return whether a file could not be opened only because too many are open."""
+    return error.errno in (errno.EMFILE, errno.ENFILE)
 
 
 class ServerDirectory:

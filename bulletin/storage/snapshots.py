@@ -19,6 +19,7 @@ from bulletin.core.store.snapshots import CHUNK_BYTES, ID_BYTES, SnapshotAssembl
 from bulletin.storage import database
 from bulletin.storage.environment import StoreEnvironment
 from bulletin.storage.filesystem import Files, OpenFile
+from bulletin.storage.inline_pieces import set_needs_compaction
 from bulletin.storage.server_directory import JOURNAL_SUFFIXES, ServerDirectory
 from bulletin.storage.tables import read_applied_state, set_needs_new_journal, transaction, verify_tables
 
@@ -65,6 +66,29 @@ def _remove(path: Path, files: Files) -> None:
     for suffix in ("", "-journal", *JOURNAL_SUFFIXES):
         with contextlib.suppress(FileNotFoundError):
             files.remove(path.with_name(path.name + suffix))
+
+
+def stage_compact_copy(connection: apsw.Connection, directory: ServerDirectory) -> None:
+    """Stage a copy of the database without its free pages, for :func:`finish_install`."""
+    files, draft = directory.files, directory.path / INCOMING_FILE
+    _remove(draft, files)
+    files.open(draft, os.O_RDWR | os.O_CREAT).close()  # SQLite would create it world-readable
+    connection.execute("VACUUM INTO ?", (str(draft),))
+    _stage(draft, files, lambda copy: set_needs_compaction(copy, needed=False))
+
+
+def _stage(draft: Path, files: Files, change: Callable[[apsw.Connection], object]) -> None:
+    """Make a last change to a copy of the tables, and rename it durably to `STAGED_FILE`."""
+    connection = apsw.Connection(str(draft), vfs=files.vfs)
+    with database.close_on_failure(connection):
+        with transaction(connection):
+            change(connection)
+        connection.pragma("journal_mode", "wal")
+    connection.close()
+    files.sync(draft)
+    files.sync(draft.parent)  # SQLite has removed its rollback journal
+    files.rename(draft, draft.with_name(STAGED_FILE))
+    files.sync(draft.parent)
 
 
 class SnapshotSource:
@@ -237,15 +261,9 @@ class SnapshotReceiver:
 
         :func:`finish_install` later replaces the database with that file.
         """
-        files = self._files
-        connection = apsw.Connection(str(self._path), vfs=files.vfs)
-        with database.close_on_failure(connection):
-            with transaction(connection):
-                database.set_identity(connection, member, name)
-                set_needs_new_journal(connection, needed=True)
-            connection.pragma("journal_mode", "wal")
-        connection.close()
-        files.sync(self._path)
-        files.sync(self._path.parent)  # SQLite has removed its rollback journal
-        files.rename(self._path, self._path.with_name(STAGED_FILE))
-        files.sync(self._path.parent)
+
+        def adopt(connection: apsw.Connection) -> None:
+            database.set_identity(connection, member, name)
+            set_needs_new_journal(connection, needed=True)
+
+        _stage(self._path, self._files, adopt)

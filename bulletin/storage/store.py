@@ -5,6 +5,7 @@
     reactor    write    ──▶ tables thread   ──▶ board.sqlite   all queued writes in one transaction, no fsync
                page     ──▶ reader thread   ◀── board.sqlite
                search   ──▶ search thread   ◀── search.sqlite, board.sqlite
+               blobs    ──▶ blob thread     ◀─▶ files/
                snapshot ──▶ snapshot thread ──▶ copy.sqlite    for another server; started on demand
 
 A power loss may undo the last transactions. Their entries are still in the log, which is trimmed only after
@@ -13,7 +14,7 @@ A power loss may undo the last transactions. Their entries are still in the log,
 
 import contextlib
 from collections import deque
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from functools import partial
 from pathlib import Path
 from typing import Any, Final
@@ -25,25 +26,29 @@ from bulletin import invocation
 from bulletin.core.board.history import HistoryPage, PageQuery, conversation_sides
 from bulletin.core.board.rows import PostRow, StreamRow, WriteBatch
 from bulletin.core.board.search import SearchQuery
-from bulletin.core.limits import BALLAST_BYTES, DEDUP_WINDOW_OPERATIONS
+from bulletin.core.limits import BALLAST_BYTES, DEDUP_WINDOW_OPERATIONS, MIB
 from bulletin.core.log.membership import ID_BYTES, BootstrapDocument, Membership
 from bulletin.core.raft.write_ahead_log import Journal
+from bulletin.core.store.blobs import Blobs, BlobsUnavailable, BlobUsers, NoRoomForBlobs
 from bulletin.core.store.errors import StoreBusy, StoreDamaged, StoreError, StoreFull
 from bulletin.core.store.interface import OpenedStore
 from bulletin.core.store.records import RowDamaged
 from bulletin.core.store.snapshots import SnapshotChunk
-from bulletin.storage import database
+from bulletin.storage import blob_tables, database, inline_pieces
+from bulletin.storage.blob_directory import BlobDirectory
+from bulletin.storage.blob_worker import BlobWorker
 from bulletin.storage.environment import CallFromThread, ClosingLogFiles, StoreEnvironment
 from bulletin.storage.history import read_page
 from bulletin.storage.log_reader import read_log
 from bulletin.storage.migrations import import_legacy_log, load_legacy_log, remove_legacy_log, upgrade
 from bulletin.storage.search import Searcher
-from bulletin.storage.server_directory import WAL_SUFFIX, ServerDirectory, is_disk_full
+from bulletin.storage.server_directory import BLOBS_DIRECTORY, WAL_SUFFIX, ServerDirectory, is_disk_full
 from bulletin.storage.snapshots import (
     SnapshotReceiver,
     SnapshotSource,
     finish_install,
     remove_stale_snapshots,
+    stage_compact_copy,
 )
 from bulletin.storage.tables import (
     log_continues_from,
@@ -67,6 +72,9 @@ CHECK_INTERVAL_SECONDS: Final = 1.0
 
 ROW_OVERHEAD_BYTES: Final = 512
 """A queued row counts as this many bytes of backlog, in addition to a post's text."""
+
+BLOB_RESERVE_FACTOR: Final = 12
+"""Blobs leave this multiple of the reserve free, which is more than a server needs to accept posts."""
 
 
 _Write = tuple[WriteBatch, int, int, Callable[[], object]]
@@ -95,6 +103,7 @@ class SqliteStore:
     :param failed: called in the reactor thread with an error after which the server must exit.
     :param notify: called in the reactor thread with notices for the operator.
     :param has_journal: False if the log is kept in etcd.
+    :param blobs: where the contents of files are kept, if not in the data directory.
     """
 
     def __init__(
@@ -108,6 +117,7 @@ class SqliteStore:
         tuning: StoreTuning | None = None,
         environment: StoreEnvironment | None = None,
         has_journal: bool = True,
+        blobs: Blobs | None = None,
     ) -> None:
         self._tuning: Final = tuning or StoreTuning()
         self._environment: Final = environment or StoreEnvironment()
@@ -117,6 +127,14 @@ class SqliteStore:
         self._failed: Final = failed
         self._notify: Final = notify
         self._has_journal: Final = has_journal
+        self._blob_directory: Final = BlobDirectory(
+            directory / BLOBS_DIRECTORY, self._environment.files, BLOB_RESERVE_FACTOR * self._tuning.reserve
+        )
+        self._blobs: Final = blobs or self._blob_directory
+        self.blobs: Final = BlobWorker(
+            self._blobs, partial(self._start_worker, "bulletin-blobs", lambda: None)
+        )
+        self._released: list[bytes] = []
         self._journal: Journal | None = None
         self._log_files: ClosingLogFiles | None = None
         self._notes: Final[list[str]] = []
@@ -146,6 +164,7 @@ class SqliteStore:
             directory.finish_quarantine()
             finish_install(directory)
             directory.remove_obsolete()
+            self._blob_directory.remove_drafts()
             reason = directory.damage_reason()
             if reason is None:
                 try:
@@ -157,7 +176,7 @@ class SqliteStore:
             return self._open()
         except BaseException as error:
             directory.release()
-            if isinstance(error, apsw.Error | OSError):
+            if isinstance(error, apsw.Error | OSError | BlobsUnavailable):
                 raise self._to_store_error(error) from error
             raise
 
@@ -194,12 +213,17 @@ class SqliteStore:
             connection = database.open_writer(directory.database, files)
             on_failure.callback(connection.close)
             connection.execute("BEGIN IMMEDIATE; COMMIT")  # fails if another program is writing
+            self._check_room_for_migration(connection)
             if self._has_journal:
                 self._log_files = environment.log_files(directory, self._call_from_thread, self._failed)
                 on_failure.callback(self._log_files.close)
                 self._journal = self._open_journal(connection, self._log_files)
             upgrade(connection)
             database.check_structure(connection)
+            if self._migrate_files(connection):
+                on_failure.close()
+                finish_install(directory)
+                return self._open()
             with contextlib.suppress(apsw.BusyError):  # another program reads the database
                 connection.wal_checkpoint(mode=apsw.SQLITE_CHECKPOINT_TRUNCATE)
             remove_legacy_log(directory)
@@ -230,6 +254,41 @@ class SqliteStore:
             self._threads.append((self._searcher.worker, self._searcher.close))
         self._on_opened(opened)
         return opened
+
+    def _check_room_for_migration(self, connection: apsw.Connection) -> None:
+        """Before anything is changed, check that the files of an older format can be moved out of the database.
+
+        :raises StoreFull: the disk is too small for that.
+        """
+        inline = inline_pieces.inline_bytes(connection)
+        if not inline:
+            return
+        used = (connection.pragma("page_count") - connection.pragma("freelist_count")) * connection.pragma(
+            "page_size"
+        )
+        blobs = 0 if self._blobs.is_shared else inline * 3 // 4
+        needed = blobs + max(0, used - inline) + BLOB_RESERVE_FACTOR * self._tuning.reserve
+        free = self._directory.files.free(self._directory.path)
+        if free < needed:
+            raise StoreFull(
+                f"The attachments in {self._directory.path} must be moved out of the database, which needs "
+                f"{-(-needed // MIB)} MiB of free disk space for a while. Free at least {-((free - needed) // MIB)} "
+                "MiB more. No data has been lost."
+            )
+        self._notify(
+            f"Moving {-(-inline * 3 // 4 // MIB)} MiB of attachments out of the database. The server starts when "
+            "that is done. It is safe to interrupt."
+        )
+
+    def _migrate_files(self, connection: apsw.Connection) -> bool:
+        """Move inline pieces out of the database. Return whether a smaller copy has been staged to replace it."""
+        compacts = inline_pieces.needs_compaction(connection)
+        if compacts:
+            connection.pragma("secure_delete", "fast")  # Overwriting is useless, since the file is replaced.
+        inline_pieces.move_inline_pieces(connection, self._blobs)
+        if compacts:
+            stage_compact_copy(connection, self._directory)
+        return compacts
 
     def _refuse_unapplied_entries(self, opened: OpenedStore) -> None:
         """Refuse to switch to a log in etcd while the local Raft log has entries not yet applied to the database."""
@@ -299,6 +358,8 @@ class SqliteStore:
         path = self._directory.path
         if isinstance(error, StoreError):
             return error
+        if isinstance(error, BlobsUnavailable):
+            return (StoreFull if isinstance(error, NoRoomForBlobs) else StoreError)(str(error))
         if isinstance(error, database.DAMAGE_ERRORS):
             return StoreDamaged(
                 f"The data in {path} is damaged ({error}). Restart the server: it will fetch the data "
@@ -365,19 +426,27 @@ class SqliteStore:
         if len(self._queued_writes) == 1:
             self._writer.submit(self._write, self._on_written)
 
-    def _write(self) -> list[_Write]:
+    def _write(self) -> tuple[list[_Write], list[bytes]]:
         writes: list[_Write] = []
         while self._queued_writes:
             writes.append(self._queued_writes.popleft())
         if not writes:
-            return writes
-        write_rows(self._connection, [applied for applied, *_ in writes], writes[-1][1], self._tuning.window)
+            return writes, []
+        batches = [applied for applied, *_ in writes]
+        released = write_rows(self._connection, batches, writes[-1][1], self._tuning.window)
+        inline_pieces.move_inline_pieces(self._connection, self._blobs)  # Old log entries still have them.
         before, self._erased = self._erased, writes[-1][0].applied_state.erased_index
         if self._erase_at is None and self._erased != before:
             self._erase_at = self._environment.monotonic() + ERASE_DELAY_SECONDS
-        return writes
+        return writes, released
 
-    def _on_written(self, writes: list[_Write]) -> None:
+    def drain_released_blobs(self) -> list[bytes]:
+        released, self._released = self._released, []
+        return released
+
+    def _on_written(self, result: tuple[list[_Write], list[bytes]]) -> None:
+        writes, released = result
+        self._released += released
         for applied, _, size, done in writes:
             self.backlog -= size
             if self._searcher is not None:
@@ -425,6 +494,12 @@ class SqliteStore:
             return
         hidden = [self._stream_numbers[name] for name in query.hidden if name in self._stream_numbers]
         self._searcher.search(query, hidden, done)
+
+    def blob_users(self, hashes: Sequence[bytes], done: Callable[[BlobUsers], object]) -> None:
+        self._reader.submit(lambda: blob_tables.blob_users(self._read_connection, hashes), done)
+
+    def list_blobs(self, after: bytes, limit: int, done: Callable[[BlobUsers], object]) -> None:
+        self._reader.submit(lambda: blob_tables.list_blobs(self._read_connection, after, limit), done)
 
     def _check_directory(self) -> float:
         """Raise if the directory was removed or replaced. Return the seconds until the next check."""
@@ -491,6 +566,7 @@ class SqliteStore:
         if self._is_installing:
             self._close_after_install = done
         else:
+            self._threads += [(worker, lambda: None) for worker in self.blobs.detach()]
             self._stop_threads(stopped)
 
     def _stop_threads(self, done: Callable[[], object]) -> None:

@@ -15,12 +15,13 @@
     removed        number -> seq, chain                of the newest post removed from the stream
     changed        post key                            edited and deleted posts, for the search index
     attachments    file id -> stream, seq              the post that has the attachment, for search
+    pieces         post key -> hash                    the blob of each piece of a file; no hash while it is inline
     conversations  (inbox, sender, clock) -> seq       private messages
     operations     number -> a block of the deduplication window
     sessions       user -> the highest evicted number of each session
     settings       what, whose, which -> value
 
-Except in ``meta``, ``changed``, ``attachments`` and ``conversations``, a row is a key and a checksummed body
+Except in ``meta``, ``changed``, ``attachments``, ``pieces`` and ``conversations``, a row is a key and a checksummed body
 (:mod:`bulletin.core.store.records`).
 
 Of a stream's removed posts only the newest one's hash is kept, because the remaining hash chain starts there.
@@ -34,7 +35,7 @@ from typing import Any, Final
 import apsw
 import attrs
 
-from bulletin.core.board.attachments import StoredFile
+from bulletin.core.board.attachments import StoredFile, referenced_hash
 from bulletin.core.board.dedup import block_of, check_blocks, last_evicted_block, pack_operations
 from bulletin.core.board.hash_chain import chain_after, chain_start
 from bulletin.core.board.model import Post, StreamHead, StreamKind
@@ -85,13 +86,13 @@ from bulletin.core.store.records import (
     setting_key,
 )
 
-SCHEMA_VERSION: Final = 10
+SCHEMA_VERSION: Final = 11
 """The schema version is stored in the file's header (``user_version``).
 
 Increase it with every change to the tables or the log, and add a step to :mod:`bulletin.storage.migrations`.
 """
 
-COMPATIBLE_VERSION: Final = 10
+COMPATIBLE_VERSION: Final = 11
 """Software needs at least this schema version to read these tables."""
 
 SCHEMA: Final = (
@@ -105,6 +106,8 @@ SCHEMA: Final = (
     """CREATE TABLE attachments (
         id TEXT PRIMARY KEY, stream TEXT NOT NULL, seq INTEGER NOT NULL, UNIQUE (stream, seq, id)
     ) STRICT, WITHOUT ROWID""",
+    "CREATE TABLE pieces (key INTEGER PRIMARY KEY, hash BLOB) STRICT",
+    "CREATE INDEX pieces_by_hash ON pieces (hash)",
     """CREATE TABLE conversations (
         inbox INTEGER, sender TEXT, clock INTEGER, seq INTEGER NOT NULL, PRIMARY KEY (inbox, sender, clock)
     ) STRICT, WITHOUT ROWID""",
@@ -149,11 +152,14 @@ def write_bootstrap(connection: apsw.Connection, document: BootstrapDocument) ->
         set_needs_new_journal(connection, needed=True)
 
 
-def write_rows(connection: apsw.Connection, writes: Sequence[WriteBatch], term: int, window: int) -> None:
+def write_rows(
+    connection: apsw.Connection, writes: Sequence[WriteBatch], term: int, window: int
+) -> list[bytes]:
     """Store the rows of all batches, and the last batch's ``applied_state``, in one transaction.
 
     :param term: the term of the last log entry that the rows come from.
     :param window: how many recent operations to keep for duplicate detection.
+    :returns: the hashes of the blobs whose last piece was removed.
     :raises RowDamaged: a row to be updated is damaged.
     """
     rows = _RowBatch()
@@ -170,6 +176,11 @@ def write_rows(connection: apsw.Connection, writes: Sequence[WriteBatch], term: 
         connection.execute(
             "DELETE FROM operations WHERE number <= ?", (last_evicted_block(applied_state.ordinal, window),)
         )
+    return sorted(
+        hash_
+        for hash_ in rows.unnamed
+        if not connection.execute("SELECT EXISTS (SELECT 1 FROM pieces WHERE hash = ?)", (hash_,)).get
+    )
 
 
 class _RowBatch:
@@ -180,6 +191,9 @@ class _RowBatch:
         self._streams: Final[list[tuple[int, bytes]]] = []
         self._posts: Final[list[tuple[int, bytes]]] = []
         self._conversations: Final[list[tuple[int, str, int, int]]] = []
+        self._pieces: Final[list[tuple[int, bytes | None]]] = []
+        self.unnamed: Final[set[bytes]] = set()
+        """The hashes of the pieces that :meth:`write` has removed."""
         self._heads: Final[dict[int, Post]] = {}
         self._sessions: Final[dict[str, bytes]] = {}
         self._settings: Final[dict[str, bytes]] = {}
@@ -194,6 +208,8 @@ class _RowBatch:
                 self._heads[number] = post
                 if post.kind is StreamKind.INBOX:
                     self._conversations.append((number, post.user, post.clock, post.seq))
+                elif post.kind is StreamKind.FILE:
+                    self._pieces.append((post_key(number, post.seq), referenced_hash(post.message)))
             case OperationRow():
                 self._operations.append(row)
             case SessionsRow():
@@ -208,7 +224,7 @@ class _RowBatch:
                 self._changes.append(row)
 
     def write(self, connection: apsw.Connection) -> None:
-        for table, rows in (("streams", self._streams), ("posts", self._posts)):
+        for table, rows in (("streams", self._streams), ("posts", self._posts), ("pieces", self._pieces)):
             if rows:
                 connection.executemany(f"INSERT INTO {table} VALUES (?, ?)", rows)
         if self._conversations:
@@ -217,7 +233,7 @@ class _RowBatch:
             if isinstance(change, EditRow):
                 _edit_post(connection, change)
             else:
-                remove_posts(connection, change.number, change.seq)
+                self.unnamed.update(remove_posts(connection, change.number, change.seq))
         write_attachments(connection, self._files)
         unset = [(key,) for key, body in self._settings.items() if not body]
         connection.executemany("DELETE FROM settings WHERE key = ?", unset)
@@ -265,8 +281,11 @@ def _edit_post(connection: apsw.Connection, row: EditRow) -> None:
     connection.execute("INSERT OR IGNORE INTO changed VALUES (?)", (key,))
 
 
-def remove_posts(connection: apsw.Connection, number: int, seq: int) -> None:
-    """Remove a stream's posts up to and including ``seq``, keeping the hash of the last one."""
+def remove_posts(connection: apsw.Connection, number: int, seq: int) -> list[bytes]:
+    """Remove a stream's posts up to and including ``seq``, keeping the chain hash of the last one.
+
+    :returns: the hashes of the blobs that they named, if the stream is a file.
+    """
     key, first = post_key(number, seq), post_key(number, 0)
     body = connection.execute("SELECT body FROM posts WHERE key = ?", (key,)).get
     if body is not None:
@@ -276,6 +295,10 @@ def remove_posts(connection: apsw.Connection, number: int, seq: int) -> None:
         )
     for table in ("posts", "changed"):
         connection.execute(f"DELETE FROM {table} WHERE key > ? AND key <= ?", (first, key))
+    pieces: Any = connection.execute(
+        "DELETE FROM pieces WHERE key > ? AND key <= ? RETURNING hash", (first, key)
+    )
+    return [hash_ for (hash_,) in pieces if hash_ is not None]
 
 
 # Matching the log to the tables
@@ -458,7 +481,7 @@ def verify_tables(
         raise RowDamaged("invalid bootstrap document")
     read_member(connection)
     read_last_applied(connection)
-    posts = private = 0
+    posts = private = pieces = 0
     for stream in read_board(connection, document, applied_state, window).streams:
         seq, chain = read_removed(connection, stream.number)
         chain = chain or chain_start(stream.kind, stream.name)
@@ -471,11 +494,24 @@ def verify_tables(
             chain = chain_after(chain, post)
             if post.seq != seq or post.chain != chain:
                 raise RowDamaged(f"post {post.seq} of {stream.name} contradicts those before it")
+            pieces += _verify_piece(connection, stream.number, post)
             posts += stream.kind is not StreamKind.FILE
             private += stream.kind is StreamKind.INBOX
             if not posts % 10_000:
                 progress(posts)
         if (seq, chain) != (stream.seq, stream.chain):
             raise RowDamaged(f"the last post of {stream.name}")
-    if connection.execute("SELECT count(*) FROM conversations").get != private:
-        raise RowDamaged("invalid rows in table conversations")
+    for table, rows_expected in (("conversations", private), ("pieces", pieces)):
+        if connection.execute(f"SELECT count(*) FROM {table}").get != rows_expected:
+            raise RowDamaged(f"invalid rows in table {table}")
+
+
+def _verify_piece(connection: apsw.Connection, number: int, post: Post) -> bool:
+    """Return whether a post is a piece of a file, and check that the table ``pieces`` then agrees with it."""
+    if post.kind is not StreamKind.FILE:
+        return False
+    key = post_key(number, post.seq)
+    query = "SELECT 1 FROM pieces INDEXED BY pieces_by_hash WHERE hash IS ? AND key = ?"
+    if connection.execute(query, (referenced_hash(post.message), key)).get is None:
+        raise RowDamaged(f"row {key} of table pieces")
+    return True

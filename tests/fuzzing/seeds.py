@@ -235,9 +235,10 @@ def _journals() -> list[bytes]:
 
 def _peer_messages() -> Iterator[peers.PeerMessage]:
     """Yield one peer message of each kind."""
-    example: dict[type, object] = {int: 7, bytes: b"body"}
+    example: dict[type, object] = {int: 7, bytes: b"body", bool: True}
+    item = {"append": b"record", "blobs": b"piece", "offer": b"h" * 32, "fetch": b"h" * 32, "report": 7}
     for kind, types in peers.FIELD_TYPES.items():
-        items: list[object] = [b"record"] if kind == "append" else [[b"id", 1, 500, b"request"]]
+        items: list[object] = [item.get(kind, [b"id", 1, 500, b"request"])]
         yield peers.KINDS[kind](*(items if each is list else example[each] for each in types))
 
 

@@ -44,12 +44,14 @@ def tuples(values: st.SearchStrategy, max_size: int = 4) -> st.SearchStrategy:
 
 # Messages between servers.
 
-_FIELDS = {int: NUMBERS, bytes: BODIES}
+_FIELDS = {int: NUMBERS, bytes: BODIES, bool: st.booleans()}
+_HASHES = st.binary(min_size=32, max_size=32)
+_ITEMS = {"append": BODIES, "blobs": BODIES, "offer": _HASHES, "fetch": _HASHES, "report": NUMBERS}
 
 
 def _messages(kind: str, types: tuple[type, ...]) -> st.SearchStrategy[peers.PeerMessage]:
     """Return a strategy for peer messages of one kind."""
-    items = BODIES if kind == "append" else st.tuples(BODIES, NUMBERS, NUMBERS, BODIES).map(list)
+    items = _ITEMS.get(kind, st.tuples(BODIES, NUMBERS, NUMBERS, BODIES).map(list))
     fields = [st.lists(items, max_size=3) if each is list else _FIELDS[each] for each in types]
     return st.builds(peers.KINDS[kind], *fields)
 

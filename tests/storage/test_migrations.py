@@ -91,7 +91,9 @@ class UpgradeTests(SynchronousTestCase):
         disk.write(core.persist(commands), core.apply())
         disk.stop()
         with closing(apsw.Connection(str(disk.directory / "board.sqlite"))) as connection:
-            connection.execute("DROP TABLE attachments; UPDATE meta SET value = 9 WHERE key = 'compatible'")
+            connection.execute(
+                "DROP TABLE pieces; DROP TABLE attachments; UPDATE meta SET value = 9 WHERE key = 'compatible'"
+            )
             connection.pragma("user_version", 9)
         disk.tuning["search"] = True
         disk.start()

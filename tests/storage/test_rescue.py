@@ -54,7 +54,7 @@ class RescueTests(SynchronousTestCase):
         self.assertIs(most_up_to_date([later, two]), later)
 
     def test_rescued_server_becomes_the_only_member(self):
-        aside = self.rescue()
+        aside, _ = self.rescue()
         self.assertEqual({path.name for path in aside}, {"one.old", "two.old", "reference.old"})
         self.assertEqual(find_server_directories(self.data), [self.data / "two"])
         disk = SqliteHarness.unsynced(self, self.data / "two")
@@ -62,7 +62,7 @@ class RescueTests(SynchronousTestCase):
         self.assertEqual([stream.seq for stream in opened.board.streams if stream.name == "geral"], [9])
         self.assertEqual(len(opened.document.members), 1)
         disk.stop()
-        self.assertEqual(len(self.rescue()), 1)  # a second rescue works although "two.old" exists
+        self.assertEqual(len(self.rescue()[0]), 1)  # a second rescue works although "two.old" exists
 
     def test_failed_rescue_changes_nothing(self):
         before = sorted(self.data.rglob("*"))

@@ -2,9 +2,11 @@
 
 import io
 import os
+from base64 import b64encode
 from pathlib import Path
 
 from bulletin.cli.output import Console
+from bulletin.core.board.attachments import split_pieces
 from bulletin.core.board.model import StreamKind
 from bulletin.core.board.validation import visible_form
 from bulletin.core.client.streams import Stream
@@ -81,9 +83,11 @@ class FakeBoard:
                 return self.post(Stream(StreamKind.INBOX, receiver), user, message, id_)
             case requests.History(_, query):
                 return self.page(query)
-            case requests.Upload(_, file, size, number, data):
+            case requests.Upload(_, file, size, number):
                 pieces = self.files.setdefault(file, (size, []))[1]
-                pieces[number - 1 :] = [data]
+                pieces[number - 1 :] = [
+                    b64encode(piece).decode() for piece in split_pieces(request.content())
+                ]
                 return PieceStored(len(pieces))
             case requests.Download(_, _, file, since):
                 if file not in self.files:

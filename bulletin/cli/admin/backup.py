@@ -55,7 +55,14 @@ _SERVER_NAME: Final = Option(
 async def backup(admin: Admin, file: str) -> None:
     path = parse_path(file)
     server = find_newest_server(admin.options["data"])
-    contents = await admin.run_in_thread(partial(back_up, server, path))
+    others = find_server_directories(admin.options["data"])
+    contents = await admin.run_in_thread(partial(back_up, server, path, others=others))
+    if contents.files_missing:
+        message = N_(
+            "The backup was saved to {file}, but it lacks attachments that this server doesn't have intact "
+            "({number}). Run 'doctor', then make another backup, if possible of another server."
+        )
+        raise UserError(message, file=path, number=contents.files_missing)
     admin.show.say(
         N_("Backup saved to {file}: {contents}."), file=path, contents=_describe_contents(admin, contents)
     )
@@ -79,6 +86,7 @@ async def restore(admin: Admin, file: str, name: str | None) -> None:
     directory, server_name = _first_server(data, name)
     contents = await admin.run_in_thread(partial(restore_backup, path, directory, server_name))
     show.say(N_("The new board has {contents}."), contents=_describe_contents(admin, contents))
+    _report_missing_files(admin, contents.files_missing)
     if name is None:
         show.say(N_("Start it:"))
         show.line("  " + invocation.command(invocation.BOARD, data=data))
@@ -137,7 +145,10 @@ async def rescue(admin: Admin, others: tuple[str, ...], name: str | None, *, yes
     target, server_name = (
         (local_disks[0].directory, local_disks[0].name) if local_disks else _first_server(data, name)
     )
-    old_directories = await admin.run_in_thread(partial(rescue_disk, best, target, server_name, data))
+    old_directories, files_missing = await admin.run_in_thread(
+        partial(rescue_disk, best, target, server_name, data, others=list(servers))
+    )
+    _report_missing_files(admin, files_missing)
     template = N_(
         "{name} is now the board's only server. Start it, then start the others with empty data directories."
     )
@@ -148,6 +159,14 @@ async def rescue(admin: Admin, others: tuple[str, ...], name: str | None, *, yes
         )
     _print_next_steps(admin, is_single_server=target == data, has_voters=bool(best.membership.voters))
     admin.show.record(directory=str(target), name=server_name, aside=[str(path) for path in old_directories])
+
+
+def _report_missing_files(admin: Admin, number: int) -> None:
+    if number:
+        template = N_(
+            "Some attachments are missing ({number}). Once the board runs, 'doctor' lists their posts."
+        )
+        admin.show.notice(template, number=number)
 
 
 def _print_comparison(admin: Admin, disks: list[SurvivingData], best: SurvivingData) -> None:

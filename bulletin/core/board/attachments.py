@@ -1,14 +1,18 @@
 """How uploaded files are stored, and an index of them.
 
-Each file is a stream, and its pieces are posts whose text is base64. So the log replicates them to a quorum before they are
-acknowledged, and all code that copies, checks or backs up posts does the same for files. A file is removed with the post that
-it is attached to. Its metadata is a setting::
+Each file is a stream with one post per piece. The text of such a post is a *reference*: the SHA-256 of the blob that holds the
+piece's bytes (see :mod:`bulletin.core.server.blobs`). Before storage format 11 the text was the piece itself, in base64. Old log
+entries still produce such *inline* pieces, which the store converts.
+
+A file is removed with the post that it is attached to. Its metadata is a setting::
 
     setting   subject         which   value
     arquivo   the file's id   –       the fields of `StoredFile`
 """
 
 from collections import Counter
+from collections.abc import Iterable
+from hashlib import sha256
 from typing import Any, Final
 
 import attrs
@@ -21,10 +25,45 @@ _FILE_STREAM_PREFIX: Final = "\x01"
 It is a control character, which no user or channel name may contain.
 """
 
+_REFERENCE_PREFIX: Final = "sha256:"
+"""The colon distinguishes a reference from base64."""
+
 
 def file_stream_name(file: str) -> str:
     """Return the name of the stream that holds a file's pieces."""
     return _FILE_STREAM_PREFIX + file
+
+
+def file_id_of(stream: str) -> str:
+    """Return the id of the file whose pieces a stream holds."""
+    return stream.removeprefix(_FILE_STREAM_PREFIX)
+
+
+def blob_hash(data: bytes) -> bytes:
+    """Return the hash that names a blob."""
+    return sha256(data).digest()
+
+
+def references_to(hashes: Iterable[bytes]) -> str:
+    """Return the text of a command, or of a post, that refers to these blobs."""
+    return " ".join(_REFERENCE_PREFIX + hash_.hex() for hash_ in hashes)
+
+
+def split_references(text: str) -> list[str]:
+    """Split the text of an upload command into the texts of its pieces."""
+    return text.split(" ")
+
+
+def referenced_hash(text: str) -> bytes | None:
+    """Return the hash in the text of a piece, or None if the piece is inline."""
+    if not text.startswith(_REFERENCE_PREFIX):
+        return None
+    return bytes.fromhex(text.removeprefix(_REFERENCE_PREFIX))
+
+
+def split_pieces(chunk: bytes) -> list[bytes]:
+    """Cut consecutive pieces of a file apart."""
+    return [chunk[n * PIECE_BYTES : (n + 1) * PIECE_BYTES] for n in range(piece_count(len(chunk)))]
 
 
 def piece_count(size: int) -> int:

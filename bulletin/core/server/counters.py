@@ -21,10 +21,12 @@ class ServerCounters:
     :param malformed: messages that could not be decoded, by the kind of sender.
     :param dropped: messages that were meant for another server or an earlier session.
     :param rows: rows written to the tables.
+    :param blob_bytes_fetched: bytes of files that came from peers.
     :param events: replication events, by their names in :data:`LOG_EVENTS`.
     """
 
     malformed: dict[str, int] = attrs.Factory(lambda: dict.fromkeys(("peers", "brokers", "reference"), 0))
     dropped: dict[str, int] = attrs.Factory(lambda: dict.fromkeys(("peer_frames", "requests"), 0))
     rows: int = 0
+    blob_bytes_fetched: int = 0
     events: Counter[str] = attrs.Factory(lambda: Counter(dict.fromkeys(LOG_EVENTS, 0)))

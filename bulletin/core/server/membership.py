@@ -2,7 +2,7 @@
 
 The leader adds new servers as learners, and removes learners that stay unresponsive. Voters change only at an
 administrator's request, one at a time, and only if the responsive servers remain a quorum. Any server accepts
-such a request and forwards it to the leader.
+such a request and forwards it to the leader. A change also waits until the new voters have the files.
 """
 
 import shlex
@@ -13,11 +13,15 @@ from typing import TYPE_CHECKING, Annotated, Final
 
 import attrs
 
+from bulletin.core.board.attachments import file_id_of
+from bulletin.core.board.model import StreamKind
+from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.board.validation import Text
 from bulletin.core.clocks import SECONDS_MAX, Instant
 from bulletin.core.limits import CLOCK_MAX, ENDPOINT_BYTES_MAX, KIB, MEMBERS_MAX, NAME_BYTES_MAX
 from bulletin.core.log.interface import Log
 from bulletin.core.log.membership import ID_BYTES, Member, Membership
+from bulletin.core.server.blob_census import Census
 from bulletin.core.server.peers import Peers
 from bulletin.core.value_class import value
 from bulletin.core.wire.fields import (
@@ -34,6 +38,8 @@ from bulletin.core.wire.peers import AdminRequest, LeaderReply, MembershipReques
 from bulletin.core.wire.reference import HEARTBEAT_TIMEOUT_SECONDS, ListedServer
 
 MESSAGE_BYTES_MAX: Final = 64 * KIB
+
+FILES_LISTED_MAX: Final = 20
 
 _MEMBER: Final = Field("membro", Octets(ID_BYTES, ID_BYTES))
 
@@ -58,6 +64,7 @@ class ServerRow:
     :param endpoint: its endpoint according to the membership.
     :param behind: the number of log entries that it lacks.
     :param silent: the seconds since it last answered the leader.
+    :param files_missing: the number of files that it lacks in whole or in part, or -1 if it has not reported.
     """
 
     member: Annotated[bytes, _MEMBER]
@@ -67,13 +74,34 @@ class ServerRow:
     leads: Annotated[bool, Field("lidera", FLAG)]
     behind: Annotated[int, Field("atraso", Integer(0, CLOCK_MAX))]
     silent: Annotated[float, Field("calado", Real(0.0, SECONDS_MAX))]
+    files_missing: Annotated[int, Field("faltam", Integer(-1, CLOCK_MAX), -1)] = -1
+
+
+@value
+class FileAtRisk:
+    """An attachment that has fewer complete copies than a quorum.
+
+    :param stream: the channel or inbox of its post.
+    """
+
+    stream: Annotated[str, Field("canal", Text(NAME_BYTES_MAX))]
+    seq: Annotated[int, Field("seq", Integer(0, CLOCK_MAX))]
+    copies: Annotated[int, Field("copias", Integer(0, MEMBERS_MAX))]
 
 
 @value
 class ServerList:
-    """The list of all members, voters first."""
+    """The list of all members, voters first.
+
+    :param files_at_risk: the number of attachments that have fewer copies than a quorum.
+    :param examples: those of them with the fewest copies.
+    """
 
     rows: Annotated[tuple[ServerRow, ...], object_list_field("servidores", ServerRow, MEMBERS_MAX)]
+    files_at_risk: Annotated[int, Field("em_risco", Integer(0, CLOCK_MAX), 0)] = 0
+    examples: Annotated[
+        tuple[FileAtRisk, ...], object_list_field("exemplos", FileAtRisk, FILES_LISTED_MAX)
+    ] = ()
 
 
 class VoterChangeOutcome(StrEnum):
@@ -83,7 +111,7 @@ class VoterChangeOutcome(StrEnum):
     WAIT = "wait"
     """The change is in progress, and the request should be repeated."""
     BEHIND = "behind"
-    """The server can't be promoted until it has caught up with the log."""
+    """The change must wait until the new voters have caught up with the log and the files."""
     SILENT = "silent"
     """The server can't be promoted because it is unresponsive."""
     MAJORITY = "majority"
@@ -147,8 +175,10 @@ FORWARDED_REQUESTS_MAX: Final = 64
 class MembershipManager:
     """Updates the membership while this server leads, and answers administrators' requests about it."""
 
-    def __init__(self, log: Log, member: bytes, peers: Peers, rng: "Random") -> None:
+    def __init__(self, log: Log, board: StateMachine, member: bytes, peers: Peers, rng: "Random") -> None:
         self._log: Final = log
+        self._board: Final = board
+        self.census: Final = Census()
         self._member: Final = member
         self._peers: Final = peers
         self._rng: Final = rng
@@ -157,6 +187,8 @@ class MembershipManager:
         self._change: tuple[bytes, bool] | None = None
         """The change that an administrator is requesting: a member id, and whether it should become a voter."""
         self._first_requested_at = self._last_requested_at = float("-inf")
+        self._plan: tuple[Membership, int] | None = None
+        """The requested membership once only files delay it, and the last log index at that moment."""
         self._forwarded: dict[int, tuple[float, Callable[[bytes | None], object]]] = {}
         """The deadline and callback of each request that was forwarded to the leader, by its number."""
 
@@ -260,7 +292,7 @@ class MembershipManager:
         membership = self._log.membership
         rows = []
         for member in membership.members:
-            follower = followers.get(member.id)
+            follower, report = followers.get(member.id), self.census.report_of(member.id)
             rows.append(
                 ServerRow(
                     member.id,
@@ -270,9 +302,27 @@ class MembershipManager:
                     leads=follower is None,
                     behind=0 if follower is None else follower.behind,
                     silent=0.0 if follower is None else max(0.0, now.monotonic - follower.heard_at),
+                    files_missing=-1 if report is None else report.incomplete,
                 )
             )
-        return ServerList(tuple(rows))
+        at_risk = self._files_at_risk()
+        return ServerList(tuple(rows), len(at_risk), tuple(at_risk[:FILES_LISTED_MAX]))
+
+    def _files_at_risk(self) -> list[FileAtRisk]:
+        copies = self.census.at_risk(self._log.membership)
+        files = [
+            FileAtRisk(stored.stream, stored.seq, copies[head.number])
+            for head in (self._board.heads(StreamKind.FILE) if copies else ())
+            if head.number in copies
+            and (stored := self._board.settings.file(file_id_of(head.name))) is not None
+            and stored.stream
+        ]
+        return sorted(files, key=lambda file: file.copies)
+
+    def planned(self, now: Instant) -> Membership | None:
+        """Return the membership that is about to take effect, if any. Uploads must reach a quorum of it too."""
+        is_requested = now.monotonic - self._last_requested_at < RESPONSE_TIMEOUT_SECONDS
+        return self._plan[0] if self._plan is not None and is_requested else None
 
     def _track_request(self, member: bytes, *, votes: bool, now: Instant) -> float:
         """Record a request to promote or demote a server, and return the seconds since it was first made.
@@ -283,7 +333,7 @@ class MembershipManager:
         """
         change = member, votes
         if change != self._change or now.monotonic - self._last_requested_at >= RESPONSE_TIMEOUT_SECONDS:
-            self._change, self._first_requested_at = change, now.monotonic
+            self._change, self._first_requested_at, self._plan = change, now.monotonic, None
         self._last_requested_at = now.monotonic
         return now.monotonic - self._first_requested_at
 
@@ -321,6 +371,20 @@ class MembershipManager:
             return (
                 VoterChangeOutcome.WAIT if waited < RESPONSE_TIMEOUT_SECONDS else VoterChangeOutcome.MAJORITY
             )
+        return self._change_voters(desired, responsive | {self._member}, waited)
+
+    def _change_voters(
+        self, desired: Membership, responsive: set[bytes], waited: float
+    ) -> VoterChangeOutcome:
+        """Change the voters as soon as the files are safe with the new ones."""
+        if self._plan is None or self._plan[0].voters != desired.voters:
+            self._plan = desired, self._log.status().last
+        has_files = next(self._board.heads(StreamKind.FILE), None) is not None
+        is_applied = self._board.applied_state().applied >= self._plan[1]
+        if (has_files or not is_applied) and not self.census.allows(
+            self._log.membership, desired, self._plan[1], responsive
+        ):
+            return VoterChangeOutcome.WAIT if waited < RESPONSE_TIMEOUT_SECONDS else VoterChangeOutcome.BEHIND
         self._log.change_membership(desired)
         return VoterChangeOutcome.WAIT
 

@@ -166,7 +166,7 @@ class Reads:
         elif isinstance(reading.query, Download):
             stored = self._board.settings.file(reading.query.file)
             assert stored is not None
-            pieces = tuple(post.message for post in page.posts)
+            pieces = tuple(post.message for post in page.posts)  # References, which the request resolves.
             self._finish(reading, FileRead(stored.name, stored.type, stored.size, pieces, page.more))
         elif isinstance(page, PostCounts):
             self._finish(reading, count_reply(self._board, reading.request, page))

@@ -100,7 +100,9 @@ class Replica:
         self.log: Final = self._open_log(opened, etcd)
         self.board: Final = StateMachine(tables, context.settings.dedup_window)
         self.reads: Final = Reads(self.log, self.board, context.finished)
-        self.membership_manager: Final = MembershipManager(self.log, context.member, self.peers, context.rng)
+        self.membership_manager: Final = MembershipManager(
+            self.log, self.board, context.member, self.peers, context.rng
+        )
         transfer = TransferContext(
             self.log, context.store, self.peers.send, context.dispatch, context.counters.events
         )
@@ -108,6 +110,8 @@ class Replica:
         self.snapshot_receiver: Final = SnapshotReceiver(
             transfer, context.disk.room_for_snapshot, install_snapshot
         )
+        self.on_written: Callable[[WriteBatch], object] = lambda _: None
+        """Called with each batch that has reached the tables."""
         self.is_caught_up = False
         """Whether this server has applied all entries that were committed before it started."""
         self._catch_up_index: int | None = None
@@ -301,6 +305,7 @@ class Replica:
     def _on_written(self, applied: WriteBatch) -> None:
         self._context.counters.rows += len(applied.rows)
         self.written = applied.applied_state.applied
+        self.on_written(applied)
 
     # Compaction and snapshots
 

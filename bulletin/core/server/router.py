@@ -10,6 +10,8 @@ from bulletin.core.errors import Code, Refusal
 from bulletin.core.limits import (
     UPLOAD_FREE_BYTES_MIN,
 )
+from bulletin.core.server.blobs.requests import LoadBlobs, ReplicateBlobs
+from bulletin.core.server.blobs.service import BlobService
 from bulletin.core.server.clock_sync import ClockSync
 from bulletin.core.server.context import ServerContext
 from bulletin.core.server.key_derivation import DerivationQueue
@@ -44,12 +46,18 @@ class RequestRouter:
     """
 
     def __init__(
-        self, context: ServerContext, requests: Requests, clock_sync: ClockSync, derive: DeriveKey
+        self,
+        context: ServerContext,
+        requests: Requests,
+        clock_sync: ClockSync,
+        derive: DeriveKey,
+        blobs: BlobService,
     ) -> None:
         self._context: Final = context
         self._requests: Final = requests
         self._clock_sync: Final = clock_sync
         self._derive: Final = derive
+        self._blobs: Final = blobs
         self._brokers: Final = context.brokers
         self._proposals: Final = context.proposals
         self._finished: Final = context.finished
@@ -136,7 +144,7 @@ class RequestRouter:
     # Running steps
 
     def run_step(self, request: Request, step: object, now: Instant) -> None:
-        """Start the operation that a request needs next: a log write, a read or a key derivation.
+        """Start the operation that a request needs next: a log write, a read, a key derivation, or work on blobs.
 
         If ``step`` is a result or a refusal instead, send it as the request's reply.
         """
@@ -149,6 +157,8 @@ class RequestRouter:
                     self._finished.append((request, request.refusal(Code.OVERLOADED)))
             case Read():
                 self._start_read(request, step, now)
+            case ReplicateBlobs() | LoadBlobs():
+                self._blobs.run_step(request, step)
             case Derive(password, salt):
                 if self.derivations.enqueue(request, step):
                     self._derive(

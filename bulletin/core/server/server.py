@@ -26,6 +26,7 @@ from bulletin.core.log.messages import LogMessage
 from bulletin.core.raft.node import Diverged
 from bulletin.core.raft.write_ahead_log import JournalDamaged
 from bulletin.core.server.addresses import Addresses
+from bulletin.core.server.blobs.service import BlobService
 from bulletin.core.server.bootstrap import Bootstrap
 from bulletin.core.server.brokers import PAUSE_TIMEOUT_SECONDS, Brokers
 from bulletin.core.server.clock_sync import ClockSync
@@ -52,6 +53,7 @@ from bulletin.core.wire import broker as broker_wire, peers as peer_wire, refere
 from bulletin.core.wire.broker import BrokerHeartbeat
 from bulletin.core.wire.peers import (
     AdminRequest,
+    BlobMessage,
     ForwardedReplies,
     ForwardedRequests,
     LeaderReply,
@@ -168,7 +170,8 @@ class ServerCore:
             proposals=self._proposals,
             finished=self._finished,
         )
-        self.router: Final = RequestRouter(self._context, self.requests, self.clock_sync, derive)
+        self.blobs: Final = BlobService(self._context)
+        self.router: Final = RequestRouter(self._context, self.requests, self.clock_sync, derive, self.blobs)
         self._reference: Final = ReferenceClient(
             self._context, self.bootstrap, self.clock_sync, self.time, uses_etcd=etcd is not None
         )
@@ -243,7 +246,10 @@ class ServerCore:
             self.lamport.receive(frame.clock)
             try:
                 for message in frame.messages:
-                    self._on_peer_message(replica, frame.sender, message)
+                    if isinstance(message, BlobMessage):
+                        self.blobs.on_message(frame.sender, message, replica, self.now)
+                    else:
+                        self._on_peer_message(replica, frame.sender, message)
             except (JournalDamaged, Refusal):  # It was corrupted in transit, or is from another version.
                 self._report_malformed("peers", "another server")
             if frame.entry:
@@ -433,6 +439,7 @@ class ServerCore:
         if self._etcd is not None:
             self._tick_etcd(self._etcd)
         self.router.derivations.tick(self.now)
+        self.blobs.tick(self.now)
         if self.replica is not None:
             self._tick_replica(self.replica)
         self._reference.tick(self._last_replica, self.leader, self.not_ready_reason(), self.now)
@@ -484,6 +491,7 @@ class ServerCore:
         replica = Replica(self._context, opened, self._etcd, self._install_snapshot, self.now)
         self.replica = self.router.replica = self._last_replica = replica
         self.requests.board = replica.board
+        self.blobs.use_replica(replica)
         self.clock_sync.restart_timeout(self.now)
         return replica
 
@@ -511,6 +519,7 @@ class ServerCore:
         replica = self.replica
         assert replica is not None
         self.replica = self.router.replica = None
+        self.blobs.use_replica(None)
         self._status.is_installing_snapshot = True
         self.router.abandon_writes()
         replica.close()

@@ -27,6 +27,7 @@ class ServerSettings:
     :param version: the program's version, which is reported to the reference.
     :param dedup_window: the size of the deduplication window, in operations. It must be the same on all servers; simulations use small ones.
     :param retention_scan_seconds: the interval between two scans for expired posts.
+    :param blob_pin_seconds: how long a new blob is kept although no file has it. It must be the same on all servers.
     :param admin_command: how the operator types the admin command for this server, for use in messages.
     """
 
@@ -43,4 +44,5 @@ class ServerSettings:
     version: str = ""
     dedup_window: int = DEDUP_WINDOW_OPERATIONS
     retention_scan_seconds: float = SCAN_INTERVAL_SECONDS
+    blob_pin_seconds: float = 15.0
     admin_command: str = "bulletin"

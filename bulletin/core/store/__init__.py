@@ -3,6 +3,7 @@
 ::
 
     interface    the store's interface
+    blobs        the interfaces for the contents of files
     errors       its exceptions
     records      the encoding of table rows, with a checksum over table, key and body
     snapshots    the chunks in which a snapshot is sent to a peer

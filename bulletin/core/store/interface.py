@@ -4,7 +4,7 @@ Every method except :meth:`Store.open` returns at once. Each ``done`` callback i
 reactor's thread. The callbacks of one method are called in the order of the calls.
 """
 
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from typing import Final, Protocol
 
 import attrs
@@ -14,6 +14,7 @@ from bulletin.core.board.rows import StoredState, WriteBatch
 from bulletin.core.board.search import SearchQuery
 from bulletin.core.log.membership import BootstrapDocument
 from bulletin.core.raft.write_ahead_log import Journal
+from bulletin.core.store.blobs import BlobStore, BlobUsers
 from bulletin.core.store.errors import StoreBusy, StoreDamaged, StoreError, StoreFull
 from bulletin.core.store.snapshots import SnapshotChunk
 
@@ -53,6 +54,10 @@ class Store(Protocol):
     def backlog(self) -> int:
         """The approximate number of bytes waiting to be written to the tables."""
 
+    @property
+    def blobs(self) -> BlobStore:
+        """The contents of files. They can be used even while a snapshot is being installed."""
+
     def open(self) -> OpenedStore:
         """Lock the data directory, then verify and read its data. This blocks.
 
@@ -80,6 +85,15 @@ class Store(Protocol):
 
     def search(self, query: SearchQuery, done: Callable[[HistoryPage], object]) -> None:
         """Find posts by their words, newest first. Posts that are not indexed yet are not found."""
+
+    def blob_users(self, hashes: Sequence[bytes], done: Callable[[BlobUsers], object]) -> None:
+        """Look up which of these blobs the tables name, and for which files."""
+
+    def list_blobs(self, after: bytes, limit: int, done: Callable[[BlobUsers], object]) -> None:
+        """List the first ``limit`` blobs that the tables name, of those whose hashes are above ``after``."""
+
+    def drain_released_blobs(self) -> list[bytes]:
+        """Return the blobs whose last piece was removed by the writes that have finished since the last call."""
 
     def read_snapshot_chunk(
         self, offset: int, done: Callable[[SnapshotChunk | None], object], min_index: int = 0

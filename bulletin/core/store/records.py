@@ -10,6 +10,7 @@ fraction becomes an integer, and NaN becomes NULL.
 
 import struct
 import zlib
+from base64 import b64decode
 from collections.abc import Callable, Iterable, Iterator
 from operator import attrgetter
 from sys import intern
@@ -18,6 +19,7 @@ from typing import Any, Final, TypeVar
 import attrs
 import msgpack
 
+from bulletin.core.board.attachments import blob_hash, referenced_hash, references_to
 from bulletin.core.board.commands import AuthMethod
 from bulletin.core.board.dedup import operation_count
 from bulletin.core.board.hash_chain import HASH_BYTES as TEXT_HASH_BYTES, chain_start, text_hash
@@ -202,6 +204,28 @@ def replace_post_text(key: int, body: Any, message: str, time: float) -> bytes:
         return encode_row("posts", key, tuple(fields.values()))
 
     return _read("posts", key, body, replace_text)
+
+
+def replace_inline_piece(key: int, body: Any) -> tuple[bytes, bytes, bytes | None]:
+    """Return a piece's row with a reference in place of the base64, the hash in it, and the bytes that it had.
+
+    The hash of the original text replaces the salt, as for an edited post. A row that already has a reference
+    stays as it is, and has None for its bytes.
+
+    :raises RowDamaged: the row is damaged.
+    """
+
+    def replace(*values: Any) -> tuple[bytes, bytes, bytes | None]:
+        fields = dict(zip(POST_FIELDS, values, strict=False))
+        known = referenced_hash(fields["message"])
+        if known is not None:
+            return bytes(body), known, None
+        data = b64decode(fields["message"], validate=True)
+        hash_ = blob_hash(data)
+        fields |= {"salt": text_hash(fields["salt"], fields["message"]), "message": references_to([hash_])}
+        return encode_row("posts", key, tuple(fields.values())), hash_, data
+
+    return _read("posts", key, body, replace)
 
 
 def setting_key(row: SettingRow) -> str:

@@ -3,20 +3,23 @@
 On the wire, a message is an array of its kind (see :data:`KINDS`) and its fields in order of declaration.
 """
 
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from typing import Any, Final, get_origin
 
 import attrs
 import msgpack
 
 from bulletin.core.board.hash_chain import HASH_BYTES
-from bulletin.core.limits import CLOCK_MAX
+from bulletin.core.limits import CLOCK_MAX, PIECE_BYTES
 from bulletin.core.log import messages
 from bulletin.core.log.membership import ID_BYTES
 from bulletin.core.log.messages import LogMessage
 from bulletin.core.value_class import value
+from bulletin.core.wire.pacing import CHUNK_PIECES_MAX
 
 NUMBER_MAX: Final = 2**63 - 1
+
+REPORTED_FILES_MAX: Final = 500
 
 
 @value
@@ -78,8 +81,62 @@ class LeaderReply:
     body: bytes
 
 
+@value
+class BlobOffer:
+    """The leader asks a server to fetch, pin and sync the blobs of an upload."""
+
+    number: int
+    hashes: list[bytes]
+
+
+@value
+class BlobOfferReply:
+    """Answers a :class:`BlobOffer`.
+
+    :param is_stored: False if the server's disk has no room for the blobs.
+    """
+
+    number: int
+    is_stored: bool
+
+
+@value
+class BlobRequest:
+    """Asks a server for blobs."""
+
+    number: int
+    hashes: list[bytes]
+
+
+@value
+class BlobData:
+    """Answers a :class:`BlobRequest` with the contents of those blobs that the server has."""
+
+    number: int
+    blobs: list[bytes]
+
+
+@value
+class BlobReport:
+    """Tells the leader which blobs a server lacks.
+
+    :param settled: up to this log index, the server has every blob except those that no peer has supplied.
+    :param lost: a hash over those exceptions; empty if there are none.
+    :param incomplete: the number of files of which the server lacks a blob.
+    :param files: the lowest stream numbers of those files, up to :data:`REPORTED_FILES_MAX`.
+    """
+
+    settled: int
+    lost: bytes
+    incomplete: int
+    files: list[int]
+
+
+BlobMessage = BlobOffer | BlobOfferReply | BlobRequest | BlobData | BlobReport
+
 PeerMessage = (
     LogMessage
+    | BlobMessage
     | ForwardedRequests
     | ForwardedReplies
     | SnapshotRequest
@@ -111,6 +168,11 @@ KINDS: Final[dict[str, type]] = {
     "asked": MembershipRequest,
     "ordered": AdminRequest,
     "told": LeaderReply,
+    "offer": BlobOffer,
+    "kept": BlobOfferReply,
+    "fetch": BlobRequest,
+    "blobs": BlobData,
+    "report": BlobReport,
 }
 """Maps each message type's name on the wire to its class.
 
@@ -124,7 +186,25 @@ FIELD_TYPES: Final = {
     for kind, cls in KINDS.items()
 }
 
-_FORWARDED_TYPES: Final = [bytes, int, int, bytes]
+
+def _are_forwarded(items: list[Any]) -> bool:
+    return all([*map(type, item)] == [bytes, int, int, bytes] for item in items)
+
+
+def _are_hashes(items: list[Any]) -> bool:
+    return len(items) <= CHUNK_PIECES_MAX and all(type(it) is bytes and len(it) == HASH_BYTES for it in items)
+
+
+_LIST_CHECKS: Final[dict[str, Callable[[list[Any]], bool]]] = {
+    "append": lambda items: all(type(item) is bytes for item in items),
+    "requests": _are_forwarded,
+    "replies": _are_forwarded,
+    "offer": _are_hashes,
+    "fetch": _are_hashes,
+    "blobs": lambda items: all(type(item) is bytes and len(item) <= PIECE_BYTES for item in items),
+    "report": lambda items: all(type(item) is int for item in items),
+}
+"""Validates the list with which some kinds of messages end."""
 
 
 @value
@@ -194,9 +274,7 @@ def _from_array(kind: str, *fields: Any) -> PeerMessage:
     for field in fields:
         if type(field) is int and not 0 <= field <= NUMBER_MAX:
             raise ValueError(f"invalid number in {kind}")
-    if types[-1] is list:
-        for item in fields[-1]:
-            if type(item) is not bytes if kind == "append" else [*map(type, item)] != _FORWARDED_TYPES:
-                raise ValueError(f"invalid list in {kind}")
+    if types[-1] is list and not _LIST_CHECKS[kind](fields[-1]):
+        raise ValueError(f"invalid list in {kind}")
     message: PeerMessage = KINDS[kind](*fields)
     return message

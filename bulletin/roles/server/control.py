@@ -38,6 +38,10 @@ ServerState = dict[str, Any]
 (the number of log entries that it lacks) and ``silent`` (the seconds since it last answered the leader); both
 are None if no leader answers. ``roles`` lists the connections to brokers, proxies and the reference. ``keys``
 is the path of the board's key file.
+
+``files_missing`` maps the members that have reported to the number of files that they lack. ``files_at_risk``
+counts the attachments with fewer copies than a quorum, and ``examples_at_risk`` lists the worst, each with the
+``stream`` and ``seq`` of its post, and its ``copies``.
 """
 
 
@@ -50,13 +54,20 @@ def describe_server(server: ServerRole, answer: Answer) -> ServerState:
         fields["address"] = fields.pop("endpoint")
         if not isinstance(answer, ServerList):
             fields |= {"behind": None, "silent": None}
+        del fields["files_missing"]
         servers.append(fields)
+    listing = answer if isinstance(answer, ServerList) else ServerList(())
     return {
         "name": server.options["name"],
         "version": version(),
         "ready": health.ready,
         "reason": health.reason,
         "servers": servers,
+        "files_missing": {
+            row.member.hex(): row.files_missing for row in listing.rows if row.files_missing >= 0
+        },
+        "files_at_risk": listing.files_at_risk,
+        "examples_at_risk": [attrs.asdict(file) for file in listing.examples],
         "roles": server.links.connections() if server.links else [],
         "keys": None if server.keys is None else str(server.keys.file),
     }

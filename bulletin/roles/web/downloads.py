@@ -5,7 +5,6 @@ audio and video to be shown inline, and forbid content sniffing and scripts.
 """
 
 import re
-from base64 import b64decode
 from collections.abc import Awaitable, Callable
 from typing import Final
 from urllib.parse import quote
@@ -15,10 +14,11 @@ from twisted.internet.defer import Deferred
 from twisted.internet.interfaces import IPushProducer
 from zope.interface import implementer
 
+from bulletin.client.attachments import download_request, pieces_of
 from bulletin.client.connection import BoardConnection, NoAnswer, Refused
 from bulletin.core.limits import PIECE_BYTES
 from bulletin.core.wire.replies import FileRead
-from bulletin.core.wire.requests import UNKNOWN_TYPE, Download, ReadLevel
+from bulletin.core.wire.requests import UNKNOWN_TYPE
 from bulletin.roles.web.api import query_fields
 from bulletin.roles.web.cookies import bearer_token, cookie_token
 from bulletin.roles.web.errors import HttpResponse, header, refusal_response
@@ -87,7 +87,7 @@ async def download(link: BoardConnection, request: StreamingRequest) -> HttpResp
     id_ = request.path.decode("latin-1").split("/")[3]
 
     async def read(since: int) -> FileRead:
-        return await link.ask(Download(ReadLevel.LINEARIZABLE, user, id_, since), FileRead, token=token)
+        return await link.ask(download_request(user, id_, since), FileRead, token=token)
 
     try:
         file = await read(0)
@@ -105,14 +105,14 @@ async def download(link: BoardConnection, request: StreamingRequest) -> HttpResp
     for name, text in {**response.headers, "Content-Type": response.type, "Content-Length": length}.items():
         request.setHeader(name, text)
     request.setResponseCode(response.status)
-    if request.method == b"HEAD" or await _send_range(request, file.pieces, span, read):
+    if request.method == b"HEAD" or await _send_range(request, pieces_of(file), span, read):
         request.finish()
     return None
 
 
 async def _send_range(
     request: StreamingRequest,
-    pieces: tuple[str, ...],
+    pieces: list[bytes],
     span: tuple[int, int],
     read: Callable[[int], Awaitable[FileRead]],
 ) -> bool:
@@ -127,14 +127,14 @@ async def _send_range(
     while request.channel is not None:
         for piece in pieces:
             offset = index * PIECE_BYTES
-            request.write(b64decode(piece)[max(0, first - offset) : max(0, end - offset)])
+            request.write(piece[max(0, first - offset) : max(0, end - offset)])
             index += 1
             await flow.wait_until_writable()
         if request.channel is not None and index * PIECE_BYTES >= end:
             request.unregisterProducer()
             return True
         try:
-            pieces = (await read(index)).pieces
+            pieces = pieces_of(await read(index))
         except (Refused, NoAnswer):  # abort, so that the client notices and can resume
             if request.channel is not None:
                 request.channel.transport.abortConnection()

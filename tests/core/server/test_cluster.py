@@ -81,6 +81,7 @@ class BootstrapTests(SynchronousTestCase):
         cluster.until(
             lambda: {member.endpoint for member in cluster.leader.replica.membership.members} == moved
         )
+        cluster.until(lambda: cluster.leader.replica.log.is_membership_committed)
         cluster.settle()
         cluster.reference_up = False
         for server in cluster.servers:

@@ -35,7 +35,7 @@ from bulletin.core.wire.peers import (
     encode,
 )
 
-EXAMPLES = {int: 7, bytes: b"bytes", list: [b"an entry"]}
+EXAMPLES = {int: 7, bytes: b"bytes", bool: True, list: [b"h" * 32]}
 
 
 def frame(*messages: PeerMessage) -> Frame:
@@ -53,6 +53,8 @@ class FrameTests(SynchronousTestCase):
             fields = [EXAMPLES[field] for field in types]
             if kind in {"requests", "replies"}:
                 fields = [[[b"id", 1, 4000, b"body"]]]
+            elif kind == "report":
+                fields[-1] = [3, 4]
             sent = frame(KINDS[kind](*fields))
             self.assertEqual(decode(encode(sent)), sent, kind)
 

@@ -1,0 +1,20 @@
+"""Replicates the contents of files outside the log. ``docs/internals/files.md`` explains the design.
+
+::
+
+    service      connects the parts below to the server's messages and timers
+    requests     the steps of the upload and download requests
+    local        this server's own blobs, and the pins that protect new ones
+    fetcher      fetches blobs from peers
+    uploads      brings new blobs onto a quorum before their command is proposed
+    inventory    finds missing and damaged blobs, and fetches them in the background
+    collector    removes the blobs that no file has
+
+:mod:`bulletin.core.server.blob_census` counts the copies on all servers.
+
+Pitfalls:
+
+- **The state machine never looks at blobs.** Servers have different ones, and must decide alike.
+- **Blobs are shared.** Files with equal pieces name the same blob, so a deletion can race with an upload.
+- **A hash is no credential.** Clients send bytes and file ids. Only servers put hashes into commands.
+"""

@@ -1,0 +1,110 @@
+"""Removes the blobs that no file has.
+
+An upload stores its blobs before its command is in the log, so the tables alone can't tell what is garbage.
+A blob is removed only after these steps, in this order:
+
+1. Its pin has expired. Every acknowledged upload that counted this copy was therefore committed already.
+2. The tables have reached a read barrier, so they contain all those uploads.
+3. The tables don't name the blob.
+4. It has not been pinned again since step 1.
+
+Pins are not stored, so a server waits for their duration after it starts.
+"""
+
+from collections.abc import Iterable
+from functools import partial
+from itertools import islice
+from typing import Final
+
+import attrs
+
+from bulletin.core.server.blobs.local import LocalBlobs
+from bulletin.core.server.context import ServerContext
+from bulletin.core.server.replica import Replica
+from bulletin.core.store.blobs import BlobsUnavailable, BlobUsers
+
+BATCH_BLOBS: Final = 1024
+
+BARRIER_TIMEOUT_SECONDS: Final = 10.0
+
+
+@attrs.define(eq=False)
+class _Batch:
+    """The blobs that are between steps 1 and 4.
+
+    :param barrier: the index that the tables must reach, once it is known.
+    """
+
+    hashes: set[bytes]
+    begun_at: float
+    barrier: int | None = None
+    is_waiting: bool = True
+
+
+class Collector:
+    """Checks blobs that may be garbage, one batch at a time, and removes those that are."""
+
+    def __init__(self, context: ServerContext, local: LocalBlobs) -> None:
+        self._context: Final = context
+        self._local: Final = local
+        self._candidates: Final[dict[bytes, None]] = {}
+        self._batch: _Batch | None = None
+        self._paused_until = 0.0
+        self.pause()
+
+    def pause(self) -> None:
+        """Remove nothing until all pins that this process doesn't know have expired."""
+        self._paused_until = self._context.clock().monotonic + self._context.settings.blob_pin_seconds
+        self.abandon_batch()
+
+    def consider(self, hashes: Iterable[bytes]) -> None:
+        """Check these blobs soon. A pinned one is considered when its pin expires."""
+        self._candidates.update((hash_, None) for hash_ in hashes if not self._local.is_pinned(hash_))
+
+    def spare(self, hashes: Iterable[bytes]) -> None:
+        """Leave these blobs alone, because they have just been pinned."""
+        for hash_ in hashes:
+            self._candidates.pop(hash_, None)
+            if self._batch is not None:
+                self._batch.hashes.discard(hash_)
+
+    def abandon_batch(self) -> None:
+        """Put the blobs that are being checked back into the queue."""
+        batch, self._batch = self._batch, None
+        if batch is not None:
+            self.consider(sorted(batch.hashes))
+
+    def tick(self, replica: Replica, now: float) -> None:
+        self.consider(self._local.expire_pins(now))
+        if self._local.is_shared and not replica.log.is_leader:
+            self.pause()  # Only the leader knows the pins of a shared store.
+            self._candidates.clear()
+        batch = self._batch
+        if batch is None:
+            if self._candidates and now >= self._paused_until and replica.log.leader is not None:
+                self._begin_batch(replica, now)
+        elif batch.is_waiting and batch.barrier is not None and replica.written >= batch.barrier:
+            batch.is_waiting = False
+            done = partial(self._context.dispatch, self._remove_unused, batch)
+            self._context.store.blob_users(sorted(batch.hashes), done)
+        elif batch.barrier is None and now - batch.begun_at >= BARRIER_TIMEOUT_SECONDS:
+            self.abandon_batch()
+
+    def _begin_batch(self, replica: Replica, now: float) -> None:
+        batch = self._batch = _Batch(set(islice(self._candidates, BATCH_BLOBS)), now)
+        for hash_ in batch.hashes:
+            del self._candidates[hash_]
+        replica.log.barrier(partial(setattr, batch, "barrier"))
+
+    def _remove_unused(self, batch: _Batch, users: BlobUsers) -> None:
+        if batch is not self._batch:
+            return
+        batch.hashes -= users.keys()
+        garbage = sorted(batch.hashes)
+        self._local.run(lambda blobs: blobs.remove(garbage), partial(self._on_removed, batch))
+
+    def _on_removed(self, batch: _Batch, error: BlobsUnavailable | None) -> None:
+        if error is not None:
+            self.pause()
+        elif batch is self._batch:
+            self._batch = None

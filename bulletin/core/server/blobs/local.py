@@ -1,0 +1,74 @@
+"""A server's own blobs, and the pins that protect them while their upload is not yet in the log."""
+
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from functools import partial
+from itertools import takewhile
+from typing import Any, Final
+
+from bulletin.core.server.context import ServerContext
+from bulletin.core.store.blobs import Blobs, BlobsUnavailable
+
+
+class LocalBlobs:
+    """Runs operations on the server's blob store, and pins every blob that is stored or kept for an upload."""
+
+    def __init__(self, context: ServerContext) -> None:
+        self._context: Final = context
+        self.is_shared: Final = context.store.blobs.is_shared
+        self._pinned_until: Final[dict[bytes, float]] = {}
+        """When each pin expires, in monotonic seconds, earliest first."""
+        self.on_pinned: Callable[[Iterable[bytes]], object] = lambda _: None
+        self.on_stored: Callable[[Iterable[bytes]], object] = lambda _: None
+
+    def run(self, operation: Callable[[Blobs], object], done: Callable[[Any], object]) -> None:
+        """Run an operation. ``done`` receives its result, or the :class:`BlobsUnavailable` that it raised."""
+        self._context.store.blobs.run(operation, partial(self._context.dispatch, self._on_result, done))
+
+    def _on_result(self, done: Callable[[Any], object], result: object) -> None:
+        if isinstance(result, BlobsUnavailable) and str(result):
+            self._context.notices.add_rate_limited("blobs", str(result), self._context.clock(), urgent=True)
+        done(result)
+
+    def get(self, hashes: Sequence[bytes], done: Callable[[dict[bytes, bytes]], object]) -> None:
+        """Read those blobs that are available and intact."""
+        self.run(
+            lambda blobs: blobs.get(hashes),
+            lambda found: done({} if isinstance(found, BlobsUnavailable) else found),
+        )
+
+    def keep(self, hashes: Sequence[bytes], done: Callable[[set[bytes]], object]) -> None:
+        """Pin blobs, and pass on the hashes of those that are already stored durably and intact."""
+        self._pin(hashes)
+        self.run(
+            lambda blobs: blobs.keep(hashes),
+            lambda kept: done(set() if isinstance(kept, BlobsUnavailable) else kept),
+        )
+
+    def put(self, contents: Mapping[bytes, bytes], done: Callable[[BlobsUnavailable | None], object]) -> None:
+        """Pin blobs, and store them durably."""
+
+        def on_put(error: BlobsUnavailable | None) -> None:
+            if error is None:
+                self.on_stored(contents)
+            done(error)
+
+        self._pin(contents)
+        self.run(lambda blobs: blobs.put(contents), on_put)
+
+    def _pin(self, hashes: Iterable[bytes]) -> None:
+        until = self._context.clock().monotonic + self._context.settings.blob_pin_seconds
+        for hash_ in hashes:
+            self._pinned_until.pop(hash_, None)
+            self._pinned_until[hash_] = until
+        self.on_pinned(hashes)
+
+    def is_pinned(self, hash_: bytes) -> bool:
+        return hash_ in self._pinned_until
+
+    def expire_pins(self, now: float) -> list[bytes]:
+        """Remove the pins that have expired, and return their hashes."""
+        pins = self._pinned_until
+        expired = list(takewhile(lambda hash_: pins[hash_] <= now, pins))
+        for hash_ in expired:
+            del pins[hash_]
+        return expired

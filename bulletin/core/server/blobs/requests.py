@@ -1,0 +1,65 @@
+"""The steps of the requests that upload and download files."""
+
+from base64 import b64encode
+from collections.abc import Callable
+
+import attrs
+
+from bulletin.core.board.attachments import blob_hash, referenced_hash, references_to, split_pieces
+from bulletin.core.board.commands import CommandKind, UploadPiece
+from bulletin.core.clocks import Instant
+from bulletin.core.errors import Code
+from bulletin.core.server.request_steps import Propose, Read, Request, Step
+from bulletin.core.wire.envelope import Encoding
+from bulletin.core.wire.replies import FileRead, Result
+from bulletin.core.wire.requests import Download, Upload
+
+
+@attrs.frozen
+class ReplicateBlobs(Step[Callable[[], bool]]):
+    """A step that brings blobs onto a quorum. Its result is a function that tells whether they are still safe there.
+
+    :param contents: maps hashes to contents.
+    """
+
+    contents: dict[bytes, bytes]
+
+
+@attrs.frozen
+class LoadBlobs(Step[dict[bytes, bytes]]):
+    """A step that reads blobs, fetching from peers what this server lacks. It returns those that it found."""
+
+    hashes: list[bytes]
+
+
+async def upload(
+    request: Request, operation: Upload, command: Callable[..., Propose], now: Callable[[], Instant]
+) -> Result:
+    """Store consecutive pieces of a file.
+
+    :param command: :meth:`bulletin.core.server.requests.Requests.command`.
+    """
+    pieces = split_pieces(operation.content())
+    hashes = [blob_hash(piece) for piece in pieces]
+    is_durable = await ReplicateBlobs(dict(zip(hashes, pieces, strict=True)))
+    payload = UploadPiece(operation.number, operation.size)
+    result = await command(request, now(), CommandKind.UPLOAD, operation.file, references_to(hashes), payload)
+    if (
+        not is_durable()
+    ):  # The commit took very long, or the voters are changing. A retry stores the blobs again.
+        raise request.refusal(Code.TIMED_OUT, had_no_effect=False)
+    return result
+
+
+async def download(request: Request, operation: Download) -> Result:
+    """Read the next pieces of a file."""
+    listing = await Read(operation)
+    assert isinstance(listing, FileRead)
+    hashes = [hash_ for piece in listing.pieces if (hash_ := referenced_hash(str(piece))) is not None]
+    assert len(hashes) == len(listing.pieces), "the store converts inline pieces before they can be read"
+    found = await LoadBlobs(hashes)
+    if not found.keys() >= set(hashes):
+        raise request.refusal(Code.TIMED_OUT)
+    if operation.binary and request.incoming.header.encoding is Encoding.MSGPACK:
+        return attrs.evolve(listing, pieces=tuple(found[hash_] for hash_ in hashes))
+    return attrs.evolve(listing, pieces=tuple(b64encode(found[hash_]).decode() for hash_ in hashes))

@@ -1,0 +1,43 @@
+"""Sizes the chunks in which files travel, so that they don't hold up heartbeats and posts on a slow link."""
+
+from math import inf
+from typing import Final
+
+CHUNK_PIECES_MAX: Final = 8
+"""The maximum number of pieces in one message. They fit into a request of 1 MiB."""
+
+DELAY_TARGET_SECONDS: Final = 0.06
+"""Chunks grow while they take at most this much longer than the fastest one, and shrink at twice as much."""
+
+IDLE_SECONDS: Final = 2.0
+"""After a pause of this length, the speed of the link is unknown again."""
+
+
+class Pacer:
+    """Chooses the number of pieces for each chunk of a transfer that has one chunk in flight at a time.
+
+    It judges the time that a chunk takes beyond the fastest one, so a distant but fast link gets large chunks.
+    All times are in monotonic seconds.
+    """
+
+    def __init__(self) -> None:
+        self._pieces = 1
+        self._fastest = inf
+        self._sent_at = self._answered_at = -inf
+
+    def begin(self, now: float) -> int:
+        """Note that a chunk is sent now, and return how many pieces it may have."""
+        if now - self._answered_at >= IDLE_SECONDS:
+            self._pieces, self._fastest = 1, inf
+        self._sent_at = now
+        return self._pieces
+
+    def end(self, pieces: int, now: float) -> None:
+        """Note that the chunk, which had this many pieces, has arrived."""
+        elapsed, self._answered_at = now - self._sent_at, now
+        self._fastest = min(self._fastest, elapsed)
+        delay = elapsed - self._fastest
+        if delay > 2 * DELAY_TARGET_SECONDS:
+            self._pieces = max(1, self._pieces // 2)
+        elif delay <= DELAY_TARGET_SECONDS and pieces >= self._pieces:
+            self._pieces = min(CHUNK_PIECES_MAX, 2 * self._pieces)
