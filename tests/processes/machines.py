@@ -20,6 +20,7 @@ import subprocess
 import sys
 import tempfile
 import time
+from itertools import pairwise
 from pathlib import Path
 from threading import Event, Thread
 from urllib.request import ProxyHandler, Request, build_opener
@@ -39,6 +40,10 @@ def wait_for(condition, what):
         assert time.monotonic() < deadline, f"timed out waiting for {what}"
         time.sleep(0.1)
     return result
+
+
+def longest_pause(times):
+    return max(later - earlier for earlier, later in pairwise(times))
 
 
 class Machine:
@@ -115,6 +120,7 @@ class Site:
         """When the `Board` got each of its acknowledgements."""
         self.delivered = []
         self.waits = {}
+        self.growth_pause = 0.0
         self.is_over = Event()
 
     def new_machine(self, name):
@@ -153,10 +159,9 @@ class Site:
         self.acknowledged[self.person("post", "geral", what)[0]["seq"]] = what
         command = time.monotonic() - began
         wait_for(lambda: sum(at > began for at in self.acknowledged_at) >= 5, f"posts after: {what}")
-        times = self.acknowledged_at[first - 1 :]
-        board = max(later - earlier for earlier, later in zip(times, times[1:], strict=False))  # noqa: RUF007
-        self.waits[what] = command, board
-        wait_for(lambda last=max(self.acknowledged): len(self.delivered) >= last, f"delivery after: {what}")
+        self.waits[what] = command, longest_pause(self.acknowledged_at[first - 1 :])
+        last = max(self.acknowledged)
+        wait_for(lambda: len(self.delivered) >= last, f"delivery after: {what}")
 
     async def write_and_read(self, board):
         async def read():
@@ -201,6 +206,7 @@ def operate(site, one, *, short):
             site.acknowledged[machine.get("/api/publish", post, Authorization=f"Bearer {token}")["seq"]] = (
                 machine.name
             )
+    site.growth_pause = longest_pause(site.acknowledged_at)
     site.person("channels")  # a command that runs after the growth learns the new machines
     for machine in () if short else (one, two, three):
         site.measure(f"cut off {machine.name}", lambda machine=machine: site.set_cut(machine, is_cut=True))
@@ -253,14 +259,16 @@ def scenario(site, *, short):
     run(site.write_and_read, "bia", broker=one.address, timeout=str(TIMEOUT_SECONDS))
     thread.join()
     assert outcome, "the operator failed"
-    stored = site.person("--broker", outcome[0].address, "read", "geral", "--since=0", "--limit=100000")
-    history = [(post["seq"], post["message"]) for post in stored]
+    history, reading = [], ("--broker", outcome[0].address, "read", "geral", "--limit=500")
+    while page := [line for line in site.person(*reading, f"--since={len(history)}") if "seq" in line]:
+        history += [(post["seq"], post["message"]) for post in page]
     assert history == sorted(site.acknowledged.items()), "the history differs from the acknowledged posts"
     assert site.delivered == history[: len(site.delivered)], "the reader saw other posts"
 
 
 def report(site):
     print(*site.typed, f"The operator typed {len(site.typed)} commands.", sep="\n")
+    print(f"growing to three machines: Board paused for {site.growth_pause:.2f} s")
     for what, (command, board) in site.waits.items():
         print(f"{what}: a new command posted after {command:.2f} s, and Board paused for {board:.2f} s")
     print(f"All {len(site.acknowledged)} acknowledged posts were kept.")

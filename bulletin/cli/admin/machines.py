@@ -86,8 +86,9 @@ def _create_roster(cluster: ClusterView, advertise: str | None) -> Roster:
             )
         )
     count, base_port = stored
-    host = advertise or next(iter(banner.external_addresses()), None)
-    if host != layout.HOST and not FLAG.parse(load_shared_options(data).get("open", "no")):
+    started_with = load_shared_options(data)
+    host = advertise or started_with.get("advertise") or next(iter(banner.external_addresses()), None)
+    if host != layout.HOST and not FLAG.parse(started_with.get("open", "no")):
         raise UserError(N_("Other machines cannot reach this board. Stop it, and start it with --open."))
     if host is None:
         raise UserError(N_("This machine has no IPv4 address on a network. Specify one with --advertise."))

@@ -8,22 +8,20 @@ from bulletin.runtime.errors import UsageError
 from bulletin.runtime.key_options import KEYS
 from bulletin.runtime.option_types import FILE, HostPort, Option, OptionType, with_scheme_and_port
 from bulletin.runtime.options import HTTP, ProgramOptions, listening
-from bulletin.transport.endpoints import TCP, parse_host_port, quote_input
+from bulletin.transport.endpoints import IPC, TCP, parse_host_port, quote_input
 
 
-def _parse_address(text: str, default_port: int = DEFAULT_BASE_PORT) -> HostPort:
-    endpoint = with_scheme_and_port(text.strip().lower(), default_port)
+def _parse_address(text: str) -> HostPort:
+    endpoint = with_scheme_and_port(text.strip().lower(), DEFAULT_BASE_PORT)
     address = HostPort(*parse_host_port(endpoint.removeprefix(TCP), listen=False))
     if address.port > BASE_PORT_MAX:
         raise UsageError(N_("the port in {given} is too high for a board"), given=quote_input(text))
     return address
 
 
-def _parse_host(text: str) -> str:
-    address = _parse_address(text, 1)
-    if address.port != 1:
-        raise UsageError(N_("{given} must be an address without a port"), given=quote_input(text))
-    return address.host
+def _parse_host(text: str) -> str | None:
+    """Parse ``--advertise``. It accepts what a server's does, since both read one variable, and ignores a port."""
+    return None if text == "auto" or text.startswith(IPC) else _parse_address(text).host
 
 
 MACHINE_ADDRESS: Final = OptionType(_parse_address)

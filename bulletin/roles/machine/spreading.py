@@ -53,11 +53,14 @@ def next_step(roster: Roster, members: Sequence[Member]) -> Roster | SetVote:
         return _settle(roster, members)
     if not server.votes and any(_goes_first(other, own, members) for other in roster.peers):
         return roster.with_own(stage=Stage.JOINING, donors=())
-    if own.stage is Stage.JOINING:
+    # Another machine may have moved a vote since this one chose its donors, above all if this one was down.
+    taken = {name for other in roster.records if other.stage is Stage.SETTLED for name in other.donors}
+    if own.stage is Stage.JOINING or not server.votes or taken.intersection(own.donors):
         donors = _choose_donors(roster, members)
-        if donors or sum(each.votes for each in members) < FAULT_TOLERANT_VOTERS:
-            return roster.with_own(stage=Stage.MOVING, donors=donors)
-        return _settle(roster, members)
+        if not donors and sum(each.votes for each in members) >= FAULT_TOLERANT_VOTERS:
+            return _settle(roster.with_own(donors=()), members)
+        if (chosen := roster.with_own(stage=Stage.MOVING, donors=donors)) != roster:
+            return chosen
     remaining = [each for each in members if each.votes and each.name in set(own.donors) - roster.pinned]
     if server.votes and not remaining:
         return _settle(roster, members)
@@ -82,6 +85,7 @@ def _choose_donors(roster: Roster, members: Sequence[Member]) -> tuple[str, ...]
     voters = {
         machine: [each for each in members if each.votes and each.name in machine.server_names]
         for machine in roster.machines
+        if machine.id != roster.own_id
     }
     if inherited := [each.name for machine in _predecessors(roster) for each in voters[machine]]:
         return tuple(name for name in inherited if name not in roster.pinned)

@@ -262,9 +262,13 @@ class Options(ProgramOptions):
 
     def _complete_shared_options(self) -> dict[str, str]:
         """On a board that spans machines, fill in the remembered options. Return all shared ones as text."""
-        remembered = {} if self.roster is None else load_shared_options(self["data"])
+        if self.roster is None:
+            given = self._given | {"advertise": self["advertise"]}  # for add-machine
+            return {name: text for name, text in given.items() if text}
+        stored = load_shared_options(self["data"])
+        remembered = {name: text for name, text in stored.items() if name in SHARED_OPTIONS}
         for option in self.table:
-            if option.name in SHARED_OPTIONS & remembered.keys() - self._given.keys():
+            if option.name in remembered.keys() - self._given.keys():
                 self[option.name] = option.parse(remembered[option.name])
         return {name: text for name, text in (remembered | self._given).items() if text}
 

@@ -67,6 +67,9 @@ class LayoutTests(SynchronousTestCase):
         argv = [word for role in roles_of(open=True).values() for word in role.argv() if "*" in word]
         self.assertEqual(argv, ["--clients=tcp://*:5555", "--subscribers=tcp://*:5558", "--listen=*:5559"])
 
+    def test_retain_seconds_is_passed_to_the_servers(self):
+        self.assertIn("--retain-seconds=60", roles_of(retain_seconds=60)["server3"].argv())
+
     def test_hostnames_are_passed_to_the_web_role(self):
         self.assertIn(
             "--hostnames=a.example,b.example", roles_of(hostnames=("a.example", "b.example"))["web"].argv()

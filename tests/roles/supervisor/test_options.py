@@ -11,7 +11,9 @@ from twisted.python import usage
 from twisted.scripts.twistd import ServerOptions
 from twisted.trial.unittest import SkipTest, SynchronousTestCase
 
-from bulletin.roles.supervisor import logs
+from bulletin.roles.machine.roster import Machine, Roster
+from bulletin.roles.machine.roster_file import save_roster
+from bulletin.roles.supervisor import join, logs
 from bulletin.roles.supervisor.layout import LAYOUT_FILE, load_layout, save_layout
 from bulletin.roles.supervisor.options import Options
 from bulletin.runtime import shutdown
@@ -78,6 +80,27 @@ class OptionsTests(SynchronousTestCase):
         if find_spec("OpenSSL") is None:
             raise SkipTest("pip install '.[tls]'")
         self.assertIn("/nowhere", self.usage_error("--log", "etcds://127.0.0.1/board?ca=/nowhere"))
+
+    def test_board_on_several_machines_remembers_its_shared_options_until_they_are_given_again(self):
+        self.parse_with_base_port("--open", "--hostnames=a.example", "--retain-seconds=9").release()
+        create_key_file(self.directory / "keys")
+        save_roster(self.directory, Roster("board", "own", (Machine("own", 1, "10.0.0.1", self.base, (1,)),)))
+        self.parse("--hostnames=").release()
+        options = self.parse()
+        self.assertEqual((options["open"], options["hostnames"], options["retain-seconds"]), (True, None, 9))
+
+    def test_board_on_one_machine_is_open_only_while_it_is_started_so(self):
+        self.parse_with_base_port("--open").release()
+        self.assertFalse(self.parse()["open"])
+
+    def test_directory_of_another_board_cannot_join(self):
+        self.parse_with_base_port().release()
+        self.assertIn("--data", self.usage_error("--join", "127.0.0.1", "--secret", "a" * 80))
+
+    def test_unfinished_join_does_not_become_a_new_board(self):
+        self.patch(join, "TIMEOUT_SECONDS", 0.0)
+        self.usage_error("--base-port", self.base, "--join", f"127.0.0.1:{self.base}", "--secret", "a" * 80)
+        self.assertIn("--join", self.usage_error())
 
     def test_data_directory_in_use_is_refused(self):
         self.parse_with_base_port()

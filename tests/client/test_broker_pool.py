@@ -1,0 +1,101 @@
+"""Tests of how a client learns, remembers and uses the other machines of a board."""
+
+from pathlib import Path
+
+from twisted.internet.task import Clock
+from twisted.trial.unittest import SynchronousTestCase
+
+from bulletin.client.broker_pool import HEAD_START_SECONDS, REFRESH_INTERVAL_SECONDS
+from bulletin.client.connection import BoardConnection, ConnectionSettings
+from bulletin.core.client.caller import RESEND_TIMEOUT_SECONDS, TICK_SECONDS
+from bulletin.core.clocks import Instant
+from bulletin.core.wire.machines import MACHINES_REQUEST, MachineList, write_machines
+from bulletin.core.wire.requests import ListChannels, ReadLevel
+from bulletin.runtime.service import Role
+from tests.support.memory_sockets import Socket, Sockets
+
+ONE, TWO, THREE = BROKERS = tuple(f"tcp://10.0.0.{number}:5555" for number in (1, 2, 3))
+NAMED = "tcp://board.example.org:5555"
+
+
+class LinkedSocket(Socket):
+    def __init__(self, transport, *, linked, **arguments):
+        super().__init__(transport, **arguments)
+        self.linked = linked
+
+
+class BrokerPoolTests(SynchronousTestCase):
+    def setUp(self):
+        self.state, self.clock = Path(self.mktemp()), Clock()
+        self.start_client()
+
+    def start_client(self):
+        self.sockets = Sockets()
+        self.sockets.Dealer = LinkedSocket
+        role = Role(
+            sockets=self.sockets, reactor=self.clock, instant=lambda: Instant(*[self.clock.seconds()] * 2)
+        )
+        role.startService()
+        self.link = BoardConnection(role, ConnectionSettings((NAMED,), (), 60.0, state=self.state))
+        self.link.open()
+
+    def open_sockets(self):
+        return {socket.connect[0]: socket for socket in self.sockets.transport.sockets if socket.open}
+
+    def connect(self, endpoint, machines=None):
+        socket = self.open_sockets()[endpoint]
+        socket.linked(True)
+        self.assertEqual(socket.sent.pop(), (MACHINES_REQUEST,))
+        own = ONE if endpoint == NAMED else endpoint
+        socket.deliver(write_machines(machines or MachineList("board", own, BROKERS)))
+
+    def call(self):
+        self.link.call(ListChannels(ReadLevel.LOCAL, None), lambda _: None)
+
+    def asked_within(self, seconds):
+        """Let time pass, and return the brokers that have got the request."""
+        self.clock.pump([TICK_SECONDS] * (round(seconds / TICK_SECONDS) + 1))
+        sockets = self.open_sockets().items()
+        return [endpoint for endpoint, socket in sockets if {*socket.sent} - {(MACHINES_REQUEST,)}]
+
+    def test_silent_machine_is_not_tried_again_under_its_other_address(self):
+        self.connect(NAMED)
+        self.assertEqual([*self.open_sockets()], [NAMED, TWO, THREE])
+        self.connect(TWO)
+        self.call()
+        self.assertEqual(self.asked_within(RESEND_TIMEOUT_SECONDS), [NAMED, TWO])
+
+    def test_new_client_uses_a_remembered_machine_soon_if_the_configured_one_is_down(self):
+        self.connect(NAMED)
+        self.start_client()
+        self.call()
+        self.connect(THREE)
+        self.assertEqual(self.asked_within(0), [NAMED])
+        self.assertEqual(self.asked_within(HEAD_START_SECONDS), [NAMED, THREE])
+
+    def test_remembered_address_of_another_board_gets_no_request(self):
+        self.connect(NAMED)
+        self.start_client()
+        self.connect(TWO, MachineList("another", TWO, (TWO,)))
+        self.connect(THREE, MachineList())
+        self.call()
+        self.assertEqual(self.asked_within(10), [NAMED])
+
+    def test_client_asks_again_and_forgets_machines_that_are_no_longer_listed(self):
+        self.connect(NAMED)
+        self.asked_within(REFRESH_INTERVAL_SECONDS)
+        self.assertEqual(self.open_sockets()[NAMED].take(), [(MACHINES_REQUEST,)])
+        self.open_sockets()[NAMED].deliver(write_machines(MachineList()))
+        self.assertEqual([*self.open_sockets()], [NAMED])
+        self.start_client()
+        self.assertEqual([*self.open_sockets()], [NAMED])
+
+    def test_invalid_lists_and_a_damaged_cache_are_ignored(self):
+        for endpoint in ("ipc:///run/socket", "tcp://*:1", "tcp://a:65535", "nonsense"):
+            self.connect(NAMED, MachineList("board", ONE, (endpoint,)))
+            self.assertEqual([*self.open_sockets()], [NAMED])
+        self.connect(NAMED)
+        (cache,) = self.state.iterdir()
+        cache.write_bytes(cache.read_bytes()[:-3])
+        self.start_client()
+        self.assertEqual([*self.open_sockets()], [NAMED])

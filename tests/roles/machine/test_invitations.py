@@ -1,0 +1,73 @@
+from pathlib import Path
+
+import attrs
+from twisted.trial.unittest import SynchronousTestCase
+
+from bulletin.i18n import UserError
+from bulletin.roles.machine.invitations import JOIN_REPLIES, JoinRequest, Rejection, Secret, admit, invite
+from bulletin.roles.machine.roster import MACHINES_MAX, Machine, Roster, Stage
+from bulletin.roles.machine.roster_file import ROSTER_FILE, load_roster, save_roster, save_shared_options
+from bulletin.runtime.key_options import create_key_file
+
+FIRST = Machine("first", 1, "10.0.0.1", 5555, (1, 2, 3), Stage.SETTLED)
+
+
+class InvitationTests(SynchronousTestCase):
+    def setUp(self):
+        self.data = Path(self.mktemp())
+        self.data.mkdir()
+        self.keys = create_key_file(self.data / "keys")
+        save_roster(self.data, Roster("board", FIRST.id, (FIRST,)))
+        self.secret = invite(self.data, self.keys.public, expires=100.0)
+
+    def admit(self, machine="second", host="10.0.0.2", token=None, now=0.0):
+        request = JoinRequest(token or self.secret.token, machine, host, 5555)
+        return JOIN_REPLIES.decode(JOIN_REPLIES.encode(admit(self.data, request, self.keys, now)))
+
+    def test_new_machine_gets_the_keys_the_options_and_an_unused_server_name(self):
+        save_shared_options(self.data, {"open": "yes"})
+        reply = self.admit()
+        self.assertEqual((reply.secret_key, reply.options), (self.keys.secret, {"open": "yes"}))
+        self.assertEqual((reply.roster.own.server_names, reply.roster.peers), (("server4",), (FIRST,)))
+        self.assertEqual(load_roster(self.data).peers, (reply.roster.own,))
+
+    def test_used_secret_works_again_only_for_the_same_machine(self):
+        first = self.admit()
+        self.assertEqual(self.admit("third", "10.0.0.3").reason, Rejection.USED)
+        self.assertEqual(self.admit(), first)
+
+    def test_refusal_names_its_reason_and_does_not_use_up_the_secret(self):
+        self.assertEqual(self.admit(token=bytes(18)).reason, Rejection.WRONG)
+        self.assertEqual(self.admit(now=100.0).reason, Rejection.EXPIRED)
+        self.assertEqual(self.admit(host=FIRST.host).reason, Rejection.SAME_ADDRESS)
+        self.assertEqual(load_roster(self.data).machines, (FIRST,))
+        self.assertEqual(self.admit("third").roster.own_id, "third")
+
+    def test_full_board_admits_no_machine(self):
+        records = tuple(attrs.evolve(FIRST, id=str(n), number=n + 1) for n in range(MACHINES_MAX))
+        save_roster(self.data, Roster("board", "0", records))
+        self.assertEqual(self.admit().reason, Rejection.FULL)
+
+    def test_files_are_private_and_do_not_hold_the_token(self):
+        self.admit()
+        for path in self.data.iterdir():
+            self.assertEqual(path.stat().st_mode & 0o077, 0)
+            self.assertNotIn(self.secret.token.hex(), path.read_text())
+
+    def test_secret_survives_copying_but_a_partial_one_is_refused_without_echo(self):
+        text = self.secret.encode()
+        self.assertEqual(Secret.parse(f"\ufeff {text[:40].upper()}\r\n{text[40:]} "), self.secret)
+        self.assertNotIn(text[:20], str(self.assertRaises(UserError, Secret.parse, text[:-1])))
+
+    def test_damaged_roster_is_named_in_the_error(self):
+        good = (self.data / ROSTER_FILE).read_text()
+        for text in (
+            "",
+            "[]",
+            "{}",
+            good[:-9],
+            good.replace("10.0.0.1", "a b"),
+            good.replace("first", "x", 1),
+        ):
+            (self.data / ROSTER_FILE).write_text(text)
+            self.assertIn(ROSTER_FILE, str(self.assertRaises(UserError, load_roster, self.data)))
