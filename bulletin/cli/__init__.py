@@ -5,6 +5,8 @@
     main, service                          the entry points of ``bulletin`` and ``bulletin-client``
     parser, commands                       how commands are declared; the table of client commands
     login, moderation, webhooks, clocks    the larger commands
+    finding, profile                       search, pins, reply chains and mentions; display names and levels
+    post_warnings                          warns of mentions that reach nobody, and of unprotected inboxes
     command_runner, foreground_job         run one command, and set the exit status
     output, outage_notice                  print results, and report outages
     chat, admin, export                    the chat session; the administration commands; ``export``

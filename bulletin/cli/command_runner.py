@@ -170,7 +170,7 @@ class CommandRunner(Job):
 
     def _show_hint(self, template: str, refused: Refused) -> None:
         """Print a hint, with its placeholders replaced by commands that can be pasted into a shell."""
-        names = {"user": self.board.user, "channel": refused.name}
+        names = {"user": self.board.user, "channel": refused.name or self.options.parameters.get("channel")}
         argv, language = [*invocation.launch_arguments(), *sys.argv[1:]], self.show.language
         before = argv[: -len(self.options.words) - 1]  # keeps the options that select the board
         commands = {}

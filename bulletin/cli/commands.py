@@ -1,5 +1,6 @@
 """The table of the client's commands, and the parser for their global options."""
 
+import shlex
 import sys
 from collections.abc import Awaitable, Callable, Collection, Sequence
 from functools import partial
@@ -9,12 +10,13 @@ from typing import Any, ClassVar, Final
 import attrs
 
 from bulletin import invocation
-from bulletin.cli import login, parser as table, webhooks
+from bulletin.cli import finding, login, parser as table, profile, webhooks
 from bulletin.cli.command_runner import CommandRunner
 from bulletin.cli.moderation import describe_channel, parse_subcommand, subcommand_help
 from bulletin.cli.outage_notice import OutageMonitor
 from bulletin.cli.output import BOARD_RESET_NOTICE, CommandContext, Printer
 from bulletin.cli.parser import JSON, YES, Argument, Command, CommandParser
+from bulletin.cli.post_warnings import warn_about_mentions, warn_about_privacy
 from bulletin.client.connection import NoAnswer, Refused, as_definite
 from bulletin.client.options import CONNECTION_OPTIONS, EXACT, LANG, TEXT, complete_connection_options
 from bulletin.core.board.settings import REMOVED
@@ -125,7 +127,7 @@ command(
     options=(
         Option("password", _PASSWORD_FLAG, N_("prompt for your password, or set one if you have none")),
         Option("new-password", FLAG, N_("change your password; other devices are logged out")),
-        Option("invite", TEXT, N_("the invitation code, if the board requires one")),
+        Option("invite", TEXT, N_("the invitation link or code, if the board requires one")),
     ),
     too_many_arguments=N_(
         "too many arguments for {wanted}. Type the password at the prompt, not on the command line"
@@ -143,6 +145,9 @@ command(
 async def users(client: CommandRunner, *, local: bool) -> None:
     for user in await client.board.users(local=local):
         client.show.result([escape_controls(user)], user=user)
+
+
+command("people", N_("list the users with their display names and status"), "")(profile.people)
 
 
 @command("channels", N_("list the channels, oldest first"), "", options=(LOCAL,))
@@ -173,6 +178,7 @@ async def create(client: CommandRunner, channel: str) -> None:
 async def publish(client: CommandRunner, channel: str, text: str, reply: int | None, **options: Any) -> None:
     post = partial(client.board.publish, channel, text, reply=reply or 0)
     await _post(client, post, channel, N_("Posted in {stream} as #{seq}."), **options)
+    await warn_about_mentions(client.board, client.show, channel, text)
 
 
 @command(
@@ -187,6 +193,12 @@ async def publish(client: CommandRunner, channel: str, text: str, reply: int | N
 async def send(client: CommandRunner, user: str, text: str, reply: int | None, **options: Any) -> None:
     post = partial(client.board.send, user, text, reply=reply or 0)
     await _post(client, post, user, N_("Sent to {stream} as #{seq}."), **options)
+    await _warn_about_privacy(client, user)
+
+
+async def _warn_about_privacy(client: CommandRunner, partner: str | None) -> None:
+    log_in = invocation.command(invocation.CLIENT, "login", shlex.quote(client.board.user), "--password")
+    await warn_about_privacy(client.board, client.show, partner, log_in)
 
 
 async def _post(
@@ -238,6 +250,8 @@ async def history(client: CommandRunner, channel: str, **page: Any) -> None:
 async def inbox(client: CommandRunner, **page: Any) -> None:
     partner = page.pop("with")
     await _show_page(client, partial(client.board.inbox, partner), mixed=partner is not None, **page)
+    if not page["local"]:  # the check needs a quorum
+        await _warn_about_privacy(client, partner)
 
 
 async def _show_page(
@@ -343,30 +357,88 @@ def _show_event(show: Printer, event: Event, *, several: bool) -> None:
                 show.notice(BOARD_RESET_NOTICE)
 
 
-@command(
+OLDER: Final = attrs.evolve(
+    BEFORE, doc=N_("show older results; use the value that the previous search printed")
+)
+
+command(
     "search",
     N_("find posts that contain all these words"),
     N_(
-        "Finds posts that contain all these words, newest last. If you are logged in with a password, "
-        "your private messages are searched too."
+        "Finds posts that contain all these words, newest last. from:USER and in:CHANNEL narrow the search. "
+        "If you are logged in with a password, your private messages are searched too."
     ),
     Argument(N_("WORD"), "words", many=True),
-    options=(
-        Option("channel", TEXT, N_("search only this channel")),
-        attrs.evolve(BEFORE, doc=N_("show older results; use the value that the previous search printed")),
-        limit_option(20),
-        LOCAL,
-    ),
+    options=(Option("channel", TEXT, N_("search only this channel")), OLDER, limit_option(20), LOCAL),
     portuguese="buscar",
+)(finding.search)
+
+
+command(
+    "mentions",
+    N_("show the posts that mention you or reply to you"),
+    N_("Shows the posts that mention you or reply to one of your posts, newest first."),
+    options=(OLDER, limit_option(20)),
+    needs_user=True,
+    portuguese="mencoes",
+)(finding.mentions)
+
+
+command(
+    "thread",
+    N_("show a post with its chain of replies"),
+    N_("Shows a chain of replies from its first post. NUMBER may be any post of the chain."),
+    CHANNEL,
+    NUMBER,
+)(finding.thread)
+
+
+@command(
+    "pin",
+    N_("pin a post, or list the pinned posts"),
+    N_(
+        "Pins a post to the top of its channel. In a channel with an owner, only moderators can. Without "
+        "NUMBER, lists the pinned posts."
+    ),
+    CHANNEL,
+    attrs.evolve(NUMBER, optional=True),
+    options=(Option("remove", FLAG, N_("unpin the post")),),
 )
-async def search(host: CommandContext, words: tuple[str, ...], **options: Any) -> None:
-    page = await host.board.search(" ".join(words), **options)
-    for post in reversed(page.posts):
-        host.show.post(post, stream=True)
-    if page.more and page.posts:
-        host.show.next_page_hint("--before", page.posts[-1].clock)
-    elif not page.posts:
-        host.show.notice(N_("No posts found."))
+async def pin(client: CommandRunner, channel: str, seq: int | None, *, remove: bool) -> None:
+    if seq is not None:
+        assert isinstance(client.options, Options)
+        client.options.require_user()
+    await finding.pin(client, channel, seq, remove=remove)
+
+
+LEVEL: Final = Argument(N_("LEVEL"), "level", profile.LEVEL, optional=True)
+
+command(
+    "notify",
+    N_("choose when a channel notifies you: all, mentions or none"),
+    N_(
+        "Shows or sets your notification level for a channel, on all your devices. all: every post. mentions: "
+        "mentions and replies to you. none: the channel is muted. The default is mentions, or all in an "
+        "announcement channel."
+    ),
+    CHANNEL,
+    LEVEL,
+    needs_user=True,
+)(profile.notify)
+
+
+DISPLAY_NAME: Final = Argument(N_("NAME"), "words", optional=True, many=True)
+
+command(
+    "name",
+    N_("show or change your display name; - removes it"),
+    N_(
+        "Shows or changes the name under which others see you. You keep your user name, password and posts. "
+        "- removes the display name."
+    ),
+    DISPLAY_NAME,
+    needs_user=True,
+)(profile.name)
 
 
 @command(
@@ -600,6 +672,12 @@ class Options(CommandParser):
             if sys.stdin is None:
                 raise stdin_closed_error()
             needs_user = not (is_terminal(sys.stdin) and is_terminal(sys.stdout))
-        if needs_user and self["user"] is None:
+        if needs_user:
+            self.require_user()
+
+    def require_user(self) -> None:
+        """Raise `UsageError` if no user name was given or saved."""
+        assert self.command is not None, "the command line has been parsed"
+        if self["user"] is None:
             login_ = invocation.command(invocation.CLIENT, "login")
-            raise UsageError(self.missing_user_message, command=self.name_of(command), login=login_)
+            raise UsageError(self.missing_user_message, command=self.name_of(self.command), login=login_)

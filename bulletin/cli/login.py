@@ -1,5 +1,6 @@
 """The commands ``login``, ``logout`` and ``devices``, and the password prompts."""
 
+import re
 import termios
 import unicodedata
 from collections.abc import Iterable
@@ -96,7 +97,7 @@ class LoginPrompt:
             self._ask_current_password() if has_password else self._ask_new_password()
         ):
             try:
-                result = await board.login(password, invite=invite)
+                result = await board.login(password, invite=invite and _invitation_key(invite))
             except Refused as refused:
                 code = refused.refusal.code
                 if code not in _REPROMPT_CODES or not prompter.is_interactive:
@@ -145,6 +146,12 @@ class LoginPrompt:
             else:
                 self._prompter.report_error(N_("The passwords do not match."))
         return new
+
+
+def _invitation_key(invitation: str) -> str:
+    """Return the key in an invitation link. An invitation code is returned unchanged."""
+    match = re.fullmatch(r"\s*https?://\S*#invite=([\w-]+)\s*", invitation)
+    return match[1] if match else invitation
 
 
 def _normalize(password: str) -> str:

@@ -11,6 +11,7 @@ from bulletin.client.api import Board
 from bulletin.client.connection import NoAnswer, Refused
 from bulletin.core.board.commands import Value
 from bulletin.core.board.settings import (
+    ANNOUNCEMENTS,
     ARCHIVED,
     KEEP_DAYS,
     KEEP_POSTS,
@@ -42,6 +43,8 @@ CHANNEL_SUBCOMMANDS: Final[dict[str, tuple[tuple[str, ...], str]]] = {
     "delete": ((), N_("delete the channel with all its posts")),
     "private": ((), N_("only members can read and write")),
     "public": ((), N_("everybody can read and write")),
+    "announcements": ((), N_("only owners, moderators and webhooks can post; everybody can react")),
+    "discussion": ((), N_("everybody who can read the channel can post again")),
     "member": (_USER, N_("add a user as a member")),
     "moderator": (_USER, N_("make a user a moderator, who can delete posts, mute users and set the topic")),
     "owner": (_USER, N_("make a user an owner, who can also manage members and roles")),
@@ -70,6 +73,8 @@ _FIXED_VALUES: Final[dict[str, tuple[str, Value]]] = {
     "delete": (REMOVED, True),
     "private": (PRIVATE, True),
     "public": (PRIVATE, None),
+    "announcements": (ANNOUNCEMENTS, True),
+    "discussion": (ANNOUNCEMENTS, None),
     "member": (ROLE, MEMBER),
     "moderator": (ROLE, MODERATOR),
     "owner": (ROLE, OWNER),
@@ -155,18 +160,15 @@ def describe_channel(
     topic = settings[TOPIC] or say(N_("no topic"))
     title = f" ({escape_controls(settings[TITLE])})" if settings.get(TITLE) else ""
     yield f"{escape_controls(channel)}{title}: {escape_controls(topic)}"
-    access = (
-        N_("Private: only members can read and write.")
-        if settings[PRIVATE]
-        else N_("Public: everybody can read and write.")
-    )
-    yield say(N_("Archived: nobody can write.") if settings.get(ARCHIVED) else access)
+    yield say(_describe_access(settings))
     if days := settings.get(KEEP_DAYS):
         yield language.count(
             "Posts are deleted after {number} day.", "Posts are deleted after {number} days.", days
         )
     if posts := settings.get(KEEP_POSTS):
         yield language.count("Only the last post is kept.", "Only the last {number} posts are kept.", posts)
+    if pins := settings.get("fixados"):
+        yield say(N_("Pinned: {numbers}"), numbers=", ".join(f"#{seq}" for seq in pins))
     if OWNER not in settings[ROLE].values():
         yield say(N_("This channel has no owner. An administrator can assign one."))
     for role, message in (
@@ -184,6 +186,20 @@ def describe_channel(
             yield say(N_("Banned: {user}"), user=escape_controls(user))
         elif until > now:
             yield say(N_("Muted until {time}: {user}"), time=format_time(until), user=escape_controls(user))
+
+
+def _describe_access(settings: Mapping[str, Any]) -> str:
+    if settings.get(ARCHIVED):
+        return N_("Archived: nobody can write.")
+    if settings.get(ANNOUNCEMENTS):
+        return (
+            N_("Private announcements: members can read and react, and only moderators can post.")
+            if settings[PRIVATE]
+            else N_("Announcements: everybody can read and react, and only moderators can post.")
+        )
+    if settings[PRIVATE]:
+        return N_("Private: only members can read and write.")
+    return N_("Public: everybody can read and write.")
 
 
 async def report_mute_expiry(board: Board, show: Printer, channel: str, now: float) -> None:

@@ -5,6 +5,7 @@ from collections.abc import Iterable
 from itertools import islice
 from typing import Final
 
+from bulletin.core.board.names import NameIndex
 from bulletin.core.board.validation import visible_form
 from bulletin.core.client.naming import normalize_name
 
@@ -87,9 +88,43 @@ class NameCache:
     def __init__(self) -> None:
         self.channels = KnownNames()
         self.users = KnownNames()
+        self.display_names: dict[str, str] = {}
+        """The display names by user name. Change them with `set_display_name`."""
+        self._mention_index: NameIndex | None = None
+        self._indexed_users = 0
+
+    def set_display_name(self, user: str, display_name: str) -> None:
+        """Record a user, and the user's display name or an empty string."""
+        self.users.add(user)
+        self.display_names.pop(user, None)
+        if display_name:
+            self.display_names[user] = display_name
+        self._mention_index = None
+
+    def user_shown_as(self, typed: str) -> str | None:
+        """Return the user with this display name, ignoring case, or None."""
+        wanted = _folded(normalize_name(typed))
+        return next((user for user, shown in self.display_names.items() if _folded(shown) == wanted), None)
+
+    def users_matching(self, prefix: str, most: int) -> list[str]:
+        """Return up to ``most`` users whose name, or a word of whose display name, starts with a prefix."""
+        wanted = f" {prefix.casefold()}"
+        by_display_name = (
+            user for user, shown in self.display_names.items() if wanted in f" {shown.casefold()}"
+        )
+        return sorted({*self.users.starting_with(prefix, most), *islice(by_display_name, most)})[:most]
+
+    def mention_index(self) -> NameIndex:
+        """Return the known users in the form that `find_mentions` needs."""
+        if self._mention_index is None or self._indexed_users != len(self.users):
+            self._mention_index = NameIndex.of(dict.fromkeys(self.users, "") | self.display_names)
+            self._indexed_users = len(self.users)
+        return self._mention_index
 
     def clear(self) -> None:
         """Forget all names. This is needed when the board was wiped and set up again at the same address."""
         for names in (self.channels, self.users):
             names.clear()
             names.cursor = None
+        self.display_names.clear()
+        self._mention_index = None

@@ -24,7 +24,7 @@ def format_options(table: Sequence[Option], language: Language) -> list[str]:
 
 def wrap_paragraph(text: str) -> list[str]:
     """Wrap a paragraph to the terminal's width."""
-    return textwrap.wrap(text, max(shutil.get_terminal_size().columns, WIDTH_MIN))
+    return textwrap.wrap(text, max(shutil.get_terminal_size().columns, WIDTH_MIN), break_on_hyphens=False)
 
 
 def format_columns(rows: Sequence[tuple[str, str]]) -> list[str]:

@@ -34,6 +34,25 @@ ENTRY_POINTS = {
     "create_webhook": ("create_webhook", "webhook", None),  # a one-time setup, done from a shell
     "webhooks": ("webhooks", "webhook", None),
     "revoke_webhook": ("revoke_webhook", "webhook", None),
+    "people": ("people", "people", "users"),
+    "pin": ("pin", "pin", "pin"),
+    "pins": ("pins", "pin", "pin"),
+    "thread": ("thread", "thread", "thread"),
+    "mentions": ("mentions", "mentions", "mentions"),
+    "check_mentions": ("check_mentions", "publish", "say"),
+    # Links are issued by the administration commands, and opened in a browser.
+    "create_link": ("create_invitation", None, None),
+    "links": ("links", None, None),
+    "revoke_link": ("revoke_link", None, None),
+    "check_link": ("check_link", None, None),
+    "setup": ("set_up", None, None),
+    "reset_password": ("reset_password", None, None),
+    # These fill parts of the web UI that have no counterpart in a terminal.
+    "about": ("about", None, None),
+    "files": ("files", None, None),
+    "reply_counts": ("reply_counts", None, None),
+    "unread": ("unread", None, None),
+    "subscribe_push": (None, None, None),
     "hook": (None, None, None),  # only the web role sends this
 }
 

@@ -9,7 +9,7 @@ There is no password: anyone who can read the server's directory is an administr
 # Importing a module registers its commands, so this order is the order of the help.
 # isort: off
 from bulletin.cli.admin import backup, keys, doctor, servers, machines, settings, webhooks  # noqa: F401
-from bulletin.cli.admin import users, policy, audit_log  # noqa: F401
+from bulletin.cli.admin import links, users, policy, audit_log  # noqa: F401
 
 # isort: on
 from bulletin.cli.admin.command_runner import Options, makeService

@@ -10,6 +10,7 @@ from bulletin.cli.admin.users import DEVICE_NAME
 from bulletin.cli.moderation import BAN_SECONDS
 from bulletin.cli.output import format_time
 from bulletin.core.board import settings
+from bulletin.core.board.links import LinkKind
 from bulletin.core.errors import N_
 from bulletin.i18n import Language
 from bulletin.runtime.escape import escape_controls
@@ -29,6 +30,22 @@ _TEMPLATES: Final[dict[tuple[str, Any], str]] = {
     (settings.PASSWORD, True): N_("{by} reset the password of {whom}"),
     (settings.PASSWORD, False): N_("{by} removed the password of {whom}"),
     (settings.PAGE_URL, True): N_("{by} changed the web UI's URL to {value}"),
+    (settings.SET_UP, True): N_("{by} set up the board"),
+    (settings.BOARD_NAME, True): N_("{by} named the board {value}"),
+    (settings.BOARD_NAME, False): N_("{by} removed the board's name"),
+    (settings.DISPLAY_NAME, True): N_("{by} changed the display name of {whom}"),
+    (settings.DISPLAY_NAME, False): N_("{by} removed the display name of {whom}"),
+    (settings.BANNED, True): N_("{by} removed {whom} from the board"),
+    (settings.BANNED, False): N_("{by} restored {whom}"),
+    (settings.LINK, LinkKind.SETUP): N_("{by} issued a setup link"),
+    (settings.LINK, LinkKind.INVITE): N_("{by} issued an invitation link"),
+    (settings.LINK, LinkKind.RESET): N_("{by} issued a password reset link for {whom}"),
+    (settings.LINK, False): N_("{by} revoked a link"),
+    (settings.PASSWORD_RESET, True): N_("the password of {whom} was reset with a link from {by}"),
+    (settings.PINNED, True): N_("{by} pinned message {whom} in {channel}"),
+    (settings.PINNED, False): N_("{by} unpinned message {whom} in {channel}"),
+    (settings.ANNOUNCEMENTS, True): N_("{by} made {channel} an announcement channel"),
+    (settings.ANNOUNCEMENTS, False): N_("{by} opened {channel} for discussion"),
     (settings.TITLE, True): N_("{by} changed the title of {channel}"),
     (settings.TITLE, False): N_("{by} removed the title of {channel}"),
     (settings.ARCHIVED, True): N_("{by} archived {channel}"),
@@ -101,7 +118,7 @@ def describe_entry(entry: Mapping[str, Any], language: Language) -> str:
         what=action,
         whom=whom,
         channel=channel,
-        value=POLICY_NAMES.get(value, value),
+        value=POLICY_NAMES.get(value, value) if action == settings.POLICY else value,
         time=format_time(value) if action == settings.MUTED and value else "",
     )
     return escape_controls(description)

@@ -1,22 +1,25 @@
-"""The ``users`` command, which manages passwords, bot tokens, administrators and mutes."""
+"""The ``users`` command, which manages passwords, bot tokens, administrators, mutes and removals."""
 
 from base64 import b32encode
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable
 from secrets import token_bytes
 from typing import Any, Final
 
 from bulletin.cli.admin.command_runner import Admin, command
 from bulletin.cli.admin.control_client import fetch_settings, send_request
+from bulletin.cli.admin.links import issue_link
 from bulletin.cli.moderation import parse_duration
 from bulletin.cli.output import format_time
 from bulletin.cli.parser import YES, Argument
 from bulletin.core.board import settings
 from bulletin.core.board.commands import Value
+from bulletin.core.board.links import LinkKind
 from bulletin.core.errors import N_
 from bulletin.core.limits import TOKEN_DAYS_MAX
-from bulletin.core.wire.replies import LoggedIn, UserNames, Webhook, WebhookList
+from bulletin.core.wire.group_replies import People, Person
+from bulletin.core.wire.group_requests import ListPeople
+from bulletin.core.wire.replies import LoggedIn, Webhook, WebhookList
 from bulletin.core.wire.requests import (
-    ListUsers,
     ListWebhooks,
     Login,
     PasswordLogin,
@@ -39,6 +42,9 @@ _SETTING_BY_ACTION: Final = {
     "free": settings.PASSWORD,
     "admin": settings.ADMINISTRATOR,
     "mute": settings.MUTED,
+    "remove": settings.BANNED,
+    "restore": settings.BANNED,
+    "name": settings.DISPLAY_NAME,
 }
 
 
@@ -51,28 +57,36 @@ def _parse_value(action: str | None, argument: str | None) -> Value:
     """Parse the argument of an action such as ``mute`` or ``admin`` into the setting's new value."""
     if action == "mute":
         return None if argument == "no" else parse_duration(argument or "")
+    if action == "name":
+        if argument is None:
+            raise UsageError(N_("name needs the new display name, or - to remove it"))
+        return None if argument.strip() in {"", "-"} else argument.strip()
     if action == "admin" and argument in {None, "no"}:
         return True if argument is None else None
     if argument is not None:
         raise UsageError(
             N_("{action} takes no value, but got {given}"), action=action, given=quote_input(argument)
         )
-    return None
+    return True if action == "remove" else None
 
 
 @command(
     "users",
     N_("list or manage users"),
     N_(
-        "Without NAME, lists the users who have a password or are muted. The actions are: password "
-        "(reset the password), token (print a new token, for a bot's BULLETIN_TOKEN), free (remove the "
-        "password, so that anybody can claim the name), admin (grant administrator rights), admin no "
-        "(revoke them), mute 2h (mute the user for that long; also 30min or 7d), mute no (unmute the "
-        "user)."
+        "Without NAME, lists the users who have a password, or are muted or removed. The actions are: "
+        "reset (print a link with which the user chooses a new password), password (set a random "
+        "password), token (print a new token, for a bot's BULLETIN_TOKEN), free (remove the password, so "
+        "that anybody can claim the name), admin (grant administrator rights), admin no (revoke them), "
+        "mute 2h (mute the user for that long; also 30min or 7d), mute no (unmute the user), remove (end "
+        "the user's logins and roles, and reserve the name), restore (undo that, without the roles), name "
+        "TEXT (change the display name; - removes it)."
     ),
     Argument(N_("NAME"), "name", optional=True),
-    Argument(N_("ACTION"), "action", choice("password", "token", "free", "admin", "mute"), optional=True),
-    Argument(N_("TIME"), "argument", optional=True),
+    Argument(
+        N_("ACTION"), "action", choice("reset", "password", "token", *_SETTING_BY_ACTION), optional=True
+    ),
+    Argument(N_("VALUE"), "argument", optional=True),
     options=(YES,),
     short="user",
 )
@@ -92,6 +106,11 @@ async def users(
         return
     user = await _fetch_user(admin, name)
     match action:
+        case "reset":
+            await issue_link(admin, LinkKind.RESET, user=name)
+            message = N_("Give this link only to {name}. It sets a new password once, and expires in a day.")
+            admin.show.notice(message, name=name)
+            return
         case "password":
             password = new_secret()  # a new password logs out all devices
             await send_request(admin, PasswordLogin(name, None, password, device=DEVICE_NAME, days=1))
@@ -104,10 +123,9 @@ async def users(
             )
             if not yes:
                 await admin.confirm(question, name=name)
-        case "admin":
-            if value and not user["password"]:
-                template = N_("{name} has no password, so anybody can use the name. First run: {command}")
-                raise UserError(template, name=name, command=admin.command("users", name, "password"))
+        case "admin" if value and not user["password"]:
+            template = N_("{name} has no password, so anybody can use the name. First run: {command}")
+            raise UserError(template, name=name, command=admin.command("users", name, "password"))
     if action is not None:
         await send_request(admin, SetSetting("", _SETTING_BY_ACTION[action], "", name, value))
         user = await _fetch_user(admin, name)
@@ -143,12 +161,7 @@ async def _change_webhook_name(
     is_legacy = any(not webhook.channel for webhook in webhooks)
     if is_legacy and free:  # removing the password also revokes the name's tokens
         await send_request(admin, SetSetting("", settings.PASSWORD, "", name, None))
-    if is_legacy:
-        _print_users(admin, [await _fetch_user(admin, name)])
-    else:
-        _print_users(
-            admin, [_user_row(admin, name, False, False, (await fetch_settings(admin))[settings.MUTED])]
-        )
+    _print_users(admin, [await (_fetch_user(admin, name) if is_legacy else _webhook_row(admin, name))])
 
 
 async def _new_token(admin: Admin, name: str, *, yes: bool) -> None:
@@ -164,36 +177,45 @@ async def _new_token(admin: Admin, name: str, *, yes: bool) -> None:
     admin.show.result([login.token], user=name, token=login.token)
 
 
-def _user_row(
-    admin: Admin, name: str, password: bool, administrator: bool, muted: Mapping[str, float]
-) -> UserRow:
-    until = muted.get(name)
-    if until is not None and until <= admin.now().wall:
-        until = None
-    return {"user": name, "password": password, "administrator": administrator, "muted_until": until}
+def _user_row(admin: Admin, person: Person) -> UserRow:
+    return {
+        "user": person.name,
+        "password": person.has_password,
+        "administrator": person.is_administrator,
+        "muted_until": person.muted_until if person.muted_until > admin.now().wall else None,
+        "removed": person.is_removed,
+        "display_name": person.display_name or None,
+    }
+
+
+async def _fetch_people(admin: Admin, *, which: str = "", after: str | None = None) -> People:
+    page = await send_request(admin, ListPeople(ReadLevel.LINEARIZABLE, "", which=which, after=after))
+    assert isinstance(page, People)
+    return page
 
 
 async def _fetch_user(admin: Admin, name: str) -> UserRow:
-    values = await fetch_settings(admin, name)
-    return _user_row(
-        admin, name, values[settings.PASSWORD], values[settings.ADMINISTRATOR], values[settings.MUTED]
-    )
+    await fetch_settings(admin, name)  # suggests a similar name if this one is unknown
+    people = (await _fetch_people(admin, which=name)).people
+    return _user_row(admin, people[0]) if people else await _webhook_row(admin, name)
+
+
+async def _webhook_row(admin: Admin, name: str) -> UserRow:
+    """Return the row for a name that belongs to webhooks, not to a person."""
+    muted_until = (await fetch_settings(admin))[settings.MUTED].get(name, 0.0)
+    return _user_row(admin, Person(name, "", False, False, False, muted_until))
 
 
 async def _list_users(admin: Admin) -> None:
-    muted = (await fetch_settings(admin))[settings.MUTED]
     users: list[UserRow] = []
-    page = UserNames((), more=True)
-    while page.more:
-        answer = await send_request(
-            admin, ListUsers(ReadLevel.LINEARIZABLE, page.names[-1] if page.names else None)
-        )
-        assert isinstance(answer, UserNames)
-        page, accounts, administrators = answer, set(answer.accounts), set(answer.administrators)
-        rows = (
-            _user_row(admin, name, name in accounts, name in administrators, muted) for name in page.names
-        )
-        users += [user for user in rows if user["password"] or user["muted_until"]]
+    after = None
+    while True:
+        page = await _fetch_people(admin, after=after)
+        rows = (_user_row(admin, person) for person in page.people)
+        users += [user for user in rows if user["password"] or user["muted_until"] or user["removed"]]
+        if not (page.more and page.people):
+            break
+        after = page.people[-1].name
     if users:
         _print_users(admin, users)
     else:
@@ -205,6 +227,16 @@ def _print_users(admin: Admin, users: Iterable[UserRow]) -> None:
     for user in users:
         admin.show.record(**user)
         until = "-" if user["muted_until"] is None else format_time(user["muted_until"])
-        yes_or_no = (say(N_("yes") if user[key] else N_("no")) for key in ("password", "administrator"))
-        rows.append((user["user"], *yes_or_no, until))
-    admin.print_table((N_("user"), N_("password"), N_("administrator"), N_("muted until")), rows)
+        password, administrator, removed = (
+            say(N_("yes") if user[key] else N_("no")) for key in ("password", "administrator", "removed")
+        )
+        rows.append((user["user"], password, administrator, until, removed, user["display_name"] or "-"))
+    headings = (
+        N_("user"),
+        N_("password"),
+        N_("administrator"),
+        N_("muted until"),
+        N_("removed"),
+        N_("display name"),
+    )
+    admin.print_table(headings, rows)

@@ -8,6 +8,7 @@
     slash_commands.py   the commands that exist only in sessions
     outbox.py           queues writes until the board acknowledges them
     subscriptions.py    follows channels and the inbox, and tracks read positions
+    people.py           fetches display names and notification levels
     presence.py         tracks who is online
     retrying_client.py  a client that caches names and retries while the board is unreachable
     renderer.py         formats posts, notices and errors

@@ -236,11 +236,11 @@ def partial_name(before: str) -> tuple[str, str] | None:
 def complete(before: str, names: NameCache, language: Language) -> Iterator[Completion]:
     """Yield the completions for the text before the cursor.
 
-    In the text of a post, user names are completed after ``@``. Names with control characters are not
+    In the text of a post, user names are completed after ``@``, also from display names. Names with control characters are not
     offered, because they would be inserted unescaped.
     """
     before = _strip_indent(before)
-    partial, mention = partial_name(before), re.search(r"(?:^|\s)@(\S+)$", before)
+    partial, mention = partial_name(before), re.search(r"(?:^|\s)@(\S*)$", before)
     if re.fullmatch(r"/(?!/)\S*", before):
         commands = commands_by_name()
         listed = sorted(COMMANDS, key=lambda command: not command.listed)
@@ -252,8 +252,8 @@ def complete(before: str, names: NameCache, language: Language) -> Iterator[Comp
                 yield Completion(f"/{word}{suffix}", -len(before), f"/{word}", summary)
     elif partial is not None or mention is not None:
         key, prefix = partial or (None, mention[1] if mention else "")
-        known = names.channels if key == CHANNEL.key else names.users
-        for name in known.starting_with(prefix.removeprefix('"'), COMPLETIONS_MAX):
+        matching = names.channels.starting_with if key == CHANNEL.key else names.users_matching
+        for name in matching(prefix.removeprefix('"'), COMPLETIONS_MAX):
             if escape_controls(name) == name:
                 text = f"{quote_name(name)} " if key == USER.key else name
-                yield Completion(text, -len(prefix), name)
+                yield Completion(text, -len(prefix), name, escape_controls(names.display_names.get(name, "")))

@@ -12,9 +12,11 @@ import attrs
 from twisted.internet.defer import Deferred, succeed
 
 from bulletin.cli.chat.local_state import LocalState, OutboxEntry, QueuedRequest
+from bulletin.cli.chat.people import People
 from bulletin.cli.chat.retrying_client import RetryingClient
 from bulletin.cli.chat.subscriptions import Subscriptions
 from bulletin.cli.moderation import report_mute_expiry
+from bulletin.cli.post_warnings import warn_about_mentions
 from bulletin.client.connection import NoAnswer, Refused, as_definite
 from bulletin.core.board.model import StreamKind
 from bulletin.core.board.validation import visible_form
@@ -35,7 +37,13 @@ class Outbox:
     """
 
     def __init__(
-        self, board: RetryingClient, subscriptions: Subscriptions, state: LocalState, *, exact: bool
+        self,
+        board: RetryingClient,
+        subscriptions: Subscriptions,
+        people: People,
+        state: LocalState,
+        *,
+        exact: bool,
     ) -> None:
         self.channel: str | None = None
         """The current channel, in which typed text is posted."""
@@ -45,6 +53,7 @@ class Outbox:
         """Fires when sending stops: the queue is empty, or a non-interactive session has timed out."""
         self._board = board
         self._subscriptions = subscriptions
+        self._people = people
         self._renderer = board.renderer
         self._state = state
         self._exact = exact
@@ -207,10 +216,12 @@ class Outbox:
                     await self._on_refused(request, outcome)
                 case CreateChannel(_, channel), ChannelCreated(existing):
                     await self._on_created(channel, existing=existing)
-                case Publish(_, channel), Posted(seq=seq):
+                case Publish(_, channel, text), Posted(seq=seq):
                     await self._on_posted(Stream(StreamKind.CHANNEL, channel), seq)
+                    await warn_about_mentions(self._board, self._renderer, channel, text)
                 case Send(_, receiver), Posted(seq=seq):
                     await self._on_posted(Stream(StreamKind.INBOX, receiver), seq)
+                    await self._people.check_privacy(receiver)
 
     async def _on_created(self, channel: str, *, existing: bool) -> None:
         self._board.names.channels.add(channel)

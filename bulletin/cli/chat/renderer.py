@@ -1,6 +1,5 @@
 """Formats posts, results and notices for a terminal, or for a script's standard output and error."""
 
-import re
 import zlib
 from collections.abc import Callable, Iterable
 from enum import StrEnum
@@ -12,12 +11,14 @@ from twisted.internet.defer import Deferred
 from bulletin.cli.chat.line_parser import commands_by_name, quote_name, slash_name, usage
 from bulletin.cli.chat.local_state import QueuedRequest
 from bulletin.cli.output import CONTINUATION_PREFIX, Printer, describe_refusal, escaped_lines, format_time
+from bulletin.cli.profile import with_display_name
 from bulletin.client.connection import Refused
 from bulletin.client.suggestions import NameCache
+from bulletin.core.board.mentions import find_mentions
 from bulletin.core.board.model import StreamKind
+from bulletin.core.board.settings import NOTIFY_ALL, NOTIFY_NONE
 from bulletin.core.clocks import Instant
 from bulletin.core.errors import N_, Code
-from bulletin.core.limits import USERS_MAX
 from bulletin.core.wire.publications import Published
 from bulletin.core.wire.requests import CreateChannel, Publish
 from bulletin.i18n import UserError
@@ -35,13 +36,6 @@ SUMMARY_WIDTH_MAX: Final = 60
 
 INDENT: Final = " " * len(CONTINUATION_PREFIX)
 """The indent of wrapped lines."""
-
-_CODE_OR_LINK: Final = re.compile(
-    r"```.+?```|(?<![^\W_])(?<!`)`[^`\s](?:[^`\n]*[^`\s])?`(?!`)|^(?: {2}|\t)(?![ \t]*(?:-|\d+\.) )[^\n]+"
-    r"|\b(?:https?://|www\.)[^\s<>\"]+",
-    re.DOTALL | re.IGNORECASE | re.MULTILINE,
-)
-"""Matches code and links, in which ``@name`` is not a mention. ``markup.js`` applies the same rule."""
 
 
 class Style(StrEnum):
@@ -117,7 +111,10 @@ class Renderer(Printer):
         """Users whose messages are hidden."""
         self.last_own_post: Published | None = None
         """The user's most recent post among those that were shown."""
+        self.notification_levels: dict[str, str] = {}
+        """The user's notification level in each channel. In all others, mentions notify."""
 
+        self._own_posts: set[tuple[str, int]] = set()
         self._last_revision: Published | None = None
 
     @property
@@ -204,7 +201,7 @@ class Renderer(Printer):
         """Print a post with its channel, number, time and author, unless the author is ignored.
 
         :param full: whether to print a long text without truncating it.
-        :param new: whether the post has just arrived, in which case a mention rings the bell.
+        :param new: whether the post has just arrived, in which case it may ring the bell.
         """
         del stream  # a session always shows the stream
         if post.user in self.ignored or (revised and post == self._last_revision):
@@ -213,6 +210,8 @@ class Renderer(Printer):
             self._last_revision = post
         if post.user == self.user and (self.last_own_post is None or self.last_own_post.clock <= post.clock):
             self.last_own_post = post
+        if post.user == self.user:
+            self._own_posts.add((post.stream, post.seq))
         is_channel, is_for_user = post.kind is StreamKind.CHANNEL, self._is_for_user(post)
         partner = post.stream if post.user == self.user else post.user
         where = (
@@ -226,7 +225,7 @@ class Renderer(Printer):
         header: Row = (
             where,
             (Style.DETAIL, f" #{post.seq} {self.format_timestamp(post.received)}{clock} "),
-            (Style.OWN if post.user == self.user else author_style, escape_controls(post.user)),
+            (Style.OWN if post.user == self.user else author_style, escape_controls(self._author(post))),
             (Style.TEXT, f"{reply_mark}: "),
         )
         lines, is_complete = self._truncate(self.post_text(post), full=full)
@@ -246,7 +245,17 @@ class Renderer(Printer):
             )
             hint = self.translate(N_("(too long; for the whole text, type {command})"), command=command)
             rows.append(((Style.DETAIL, CONTINUATION_PREFIX + hint),))
-        self._print(rows, bell=new and is_for_user)
+        level = self.notification_levels.get(post.stream) if post.user != self.user else NOTIFY_NONE
+        self._print(rows, bell=new and level != NOTIFY_NONE and (is_for_user or level == NOTIFY_ALL))
+
+    def label(self, user: str) -> str:
+        """Return a user's name with the display name. A script gets only the name."""
+        shown = "" if self.screen is None else self.known_names.display_names.get(user, "")
+        return with_display_name(user, shown)
+
+    def _author(self, post: Published) -> str:
+        is_tagged = post.bot and self.screen is not None
+        return f"{post.user} [{self.translate(N_('bot'))}]" if is_tagged else self.label(post.user)
 
     def format_timestamp(self, seconds: float) -> str:
         """Format a timestamp. At a terminal, omit the date if it is today."""
@@ -286,17 +295,16 @@ class Renderer(Printer):
             (self.console.print_error if is_notice else self.console.print_line)(plain(row))
 
     def _is_for_user(self, post: Published) -> bool:
-        """Return whether a post is a private message to the user, or mentions the user."""
+        """Return whether a post is a private message to the user, mentions the user, or replies to the user."""
         if post.user == self.user or post.kind is StreamKind.INBOX:
             return post.user != self.user
-        text = _CODE_OR_LINK.sub(" ", post.message or "")
-        if f"@{self.user}".casefold() not in text.casefold():
+        if (post.stream, post.reply) in self._own_posts:
+            return True
+        if "@" not in (post.message or ""):
             return False
-        # "@ana maria" doesn't mention ana if there is a user "ana maria".
-        users = self.known_names.users.starting_with(self.user, USERS_MAX)
-        names = sorted({self.user, *users}, key=len, reverse=True)
-        mention = rf"(?<![^\W_])@({'|'.join(map(re.escape, names))})(?![^\W_])"
-        return self.user.casefold() in map(str.casefold, re.findall(mention, text, re.IGNORECASE))
+        self.known_names.users.add(self.user)
+        mentions = find_mentions(post.message or "", self.known_names.mention_index())
+        return self.user in mentions.users or (mentions.everyone and post.may_mention_all)
 
     def _truncate(self, text: str, *, full: bool = False) -> tuple[list[str], bool]:
         """Return the lines of a text that a terminal shows, and whether they are the complete text."""

@@ -135,7 +135,10 @@ class RetryingClient(Board):
         """
         if typed not in known and not self.is_unreachable:
             await self.try_refresh_names()
-        return known.resolve(typed) or normalize_name(typed)
+        name = known.resolve(typed)
+        if name is None and known is self.names.users:
+            name = self.names.user_shown_as(typed)
+        return name or normalize_name(typed)
 
     async def resolve_user(self, typed: str) -> str:
         """Return the name of the user that the typed name refers to.

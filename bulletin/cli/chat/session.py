@@ -21,6 +21,7 @@ from bulletin.cli.chat.line_parser import (
 )
 from bulletin.cli.chat.local_state import LocalState
 from bulletin.cli.chat.outbox import Outbox
+from bulletin.cli.chat.people import People
 from bulletin.cli.chat.presence import Presence
 from bulletin.cli.chat.renderer import Renderer, Row, Style
 from bulletin.cli.chat.retrying_client import RetryingClient
@@ -75,8 +76,9 @@ class Session:
         self._token_file = TokenFile(folder, key)
         if client.link.caller.token is None:
             client.link.caller.token = self._token_file.load()
-        self.subscriptions = Subscriptions(self.board, self._state)
-        self.outbox = Outbox(self.board, self.subscriptions, self._state, exact=exact)
+        self.people = People(self.board)
+        self.subscriptions = Subscriptions(self.board, self.people, self._state)
+        self.outbox = Outbox(self.board, self.subscriptions, self.people, self._state, exact=exact)
         self.presence: Presence | None = None
         self.has_quit = False
         """Whether the user has quit."""
@@ -138,6 +140,9 @@ class Session:
             hint = N_("To keep others from using your name, set a password: {password}")
             show.notice(hint, password=show.command("password"))
         await self.board.retry(subscriptions.load_markers)
+        if self.is_interactive:
+            self.client.link.on_change_notice = self.people.on_change_notice
+            await self.people.load()
         await self.board.retry(partial(subscriptions.follow, None))
         for channel in tuple(subscriptions.to_resume):
             try:

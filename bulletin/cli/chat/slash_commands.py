@@ -10,7 +10,7 @@ from contextlib import suppress
 from pathlib import Path
 from typing import Any, Final
 
-from bulletin.cli import commands
+from bulletin.cli import commands, finding, profile
 from bulletin.cli.chat.line_parser import (
     COMMANDS,
     COUNT,
@@ -30,7 +30,7 @@ from bulletin.cli.chat.line_parser import (
 )
 from bulletin.cli.chat.renderer import one_line
 from bulletin.cli.chat.session import Session
-from bulletin.cli.commands import CHANNEL, EMOJI, FILE, NUMBER, USER
+from bulletin.cli.commands import CHANNEL, DISPLAY_NAME, EMOJI, FILE, LEVEL, NUMBER, USER
 from bulletin.cli.moderation import CHANNEL_SUBCOMMANDS, describe_channel, setting_for
 from bulletin.cli.outage_notice import OutageKind
 from bulletin.cli.parser import Argument
@@ -131,7 +131,7 @@ async def channels(session: Session) -> None:
         session.show.notice(template, create=session.show.usage("create"))
 
 
-@command("topico", "topic", N_("show the topic of this channel, or change it"), OPTIONAL_TEXT)
+@command("topico", "topic", N_("show the topic of this channel, or change it"), OPTIONAL_TEXT, listed=False)
 async def topic(session: Session, text: str | None) -> None:
     if not text:
         await _print_settings(session)
@@ -140,6 +140,18 @@ async def topic(session: Session, text: str | None) -> None:
     if not RULES[TOPIC].accepts(text):
         raise UserError(N_("A topic is one line of at most {most} bytes."), most=TOPIC_BYTES_MAX)
     await _change_setting(session, TOPIC, "", None if text == "-" else text)
+
+
+@command(
+    "avisos",
+    "notify",
+    N_("choose when this channel notifies you: all, mentions or none"),
+    LEVEL,
+    listed=False,
+)
+async def notify(session: Session, level: str | None) -> None:
+    await profile.notify(session, session.outbox.require_channel(), level)
+    await session.people.load_levels()
 
 
 async def _print_settings(session: Session) -> None:
@@ -176,6 +188,8 @@ _add_channel_command("unmute", "liberar", "unban")
 _add_channel_command("ban", "banir")
 _add_channel_command("private", "privado")
 _add_channel_command("public", "publico")
+_add_channel_command("announcements", "anuncios")
+_add_channel_command("discussion", "discussao")
 _add_channel_command("member", "membro", "invite", "convidar")
 _add_channel_command("moderator", "moderador", "op")
 _add_channel_command("owner", "dono")
@@ -274,6 +288,7 @@ async def file(session: Session, paths: tuple[Path, ...], text: str | None, part
     if partner:
         posted = await session.board.send(partner, text or "", files=paths)
         session.show.posted(N_("Sent to {stream} as #{seq}."), partner, posted)
+        await session.people.check_privacy(partner)
     else:
         await session.board.publish(session.outbox.require_channel(), text or "", files=paths)
 
@@ -399,6 +414,21 @@ async def _print_revision(session: Session, stream: Stream, seq: int) -> None:
         session.show.post(post, revised=True)
 
 
+@command("fixar", "pin", N_("pin message #NUMBER, or list the pinned messages"), POST, listed=False)
+async def pin(session: Session, seq: int | None) -> None:
+    await finding.pin(session, session.outbox.require_channel(), seq)
+
+
+@command("desafixar", "unpin", N_("unpin message #NUMBER"), NUMBER, listed=False)
+async def unpin(session: Session, seq: int) -> None:
+    await finding.pin(session, session.outbox.require_channel(), seq, remove=True)
+
+
+@command("respostas", "thread", N_("show message #NUMBER with its chain of replies"), NUMBER, listed=False)
+async def thread(session: Session, seq: int) -> None:
+    await finding.thread(session, session.outbox.require_channel(), seq)
+
+
 @command("historico", "history", N_("show the last posts of a channel"), OPTIONAL_CHANNEL, COUNT)
 async def history(session: Session, channel: str | None, number: int | None) -> None:
     typed = channel or session.outbox.channel
@@ -421,6 +451,7 @@ async def history(session: Session, channel: str | None, number: int | None) -> 
 async def inbox(session: Session, user: str | None, number: int | None) -> None:
     partner = await session.board.resolve_user(user) if user else None
     await _print_recent_posts(session, Stream(StreamKind.INBOX, session.board.user), number, partner)
+    await session.people.check_privacy(partner or session.board.user)
 
 
 async def _print_recent_posts(
@@ -455,7 +486,7 @@ async def discard(session: Session) -> None:
 async def who(session: Session) -> None:
     show, channel = session.show, session.outbox.channel
     if session.presence is not None:
-        show.say(N_("Here now: {names}"), names=", ".join(session.presence.online_users()))
+        show.say(N_("Here now: {names}"), names=", ".join(map(show.label, session.presence.online_users())))
     if channel is None:
         return
     latest: dict[str, str] = {}
@@ -463,13 +494,27 @@ async def who(session: Session) -> None:
         latest.setdefault(post.user, show.format_timestamp(post.received))
     if latest:
         show.say(N_("Last messages in {channel}:"), channel=channel)
-        show.print_columns(f"{user} {time}" for user, time in latest.items())
+        show.print_columns(f"{show.label(user)} {time}" for user, time in latest.items())
 
 
-@command("usuarios", "users", N_("list the users"))
+@command("usuarios", "users", N_("list the users"), listed=False)
 async def users(session: Session) -> None:
     await session.board.refresh_names()
+    await session.people.load()
     _print_names(session, session.board.names.users, {})
+
+
+@command(
+    "nome",
+    "name",
+    N_("show or change your display name; - removes it"),
+    DISPLAY_NAME,
+    aliases=("nick", "apelido"),
+    listed=False,
+)
+async def display_name(session: Session, words: tuple[str, ...]) -> None:
+    await profile.name(session, words)
+    await session.people.refresh(session.board.user)
 
 
 @command("ignorar", "ignore", N_("hide somebody's messages, or show them again"), OPTIONAL_USER, listed=False)
@@ -596,7 +641,9 @@ def _not_in_channel_error() -> UserError:
 
 def _print_names(session: Session, names: KnownNames, notes: Mapping[str, str]) -> None:
     shown = names.first(LISTED_NAMES_MAX)
-    session.show.print_columns(f"{name} ({notes[name]})" if name in notes else name for name in shown)
+    session.show.print_columns(
+        f"{name} ({notes[name]})" if name in notes else session.show.label(name) for name in shown
+    )
     more = len(names) - len(shown)
     if more:
         session.show.notice(session.show.language.count("… and {number} more", "… and {number} more", more))

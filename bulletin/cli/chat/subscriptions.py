@@ -6,11 +6,12 @@ from typing import Final
 from twisted.internet.defer import Deferred
 
 from bulletin.cli.chat.local_state import Landmark, LocalState, ReadState
+from bulletin.cli.chat.people import People
 from bulletin.cli.chat.retrying_client import RetryingClient
 from bulletin.cli.output import BOARD_RESET_NOTICE
 from bulletin.client.connection import NoAnswer, Refused, as_definite
 from bulletin.core.board.model import StreamKind
-from bulletin.core.board.settings import READ_MARKER
+from bulletin.core.board.settings import NOTIFY_NONE, READ_MARKER
 from bulletin.core.client.reader import Caught, Delivered, Failed, Revised, WasReset
 from bulletin.core.client.streams import Stream
 from bulletin.core.errors import N_, Code, Refusal
@@ -36,8 +37,9 @@ class Subscriptions:
     :param state: holds the read positions of the last session. A script ignores them.
     """
 
-    def __init__(self, board: RetryingClient, state: LocalState) -> None:
+    def __init__(self, board: RetryingClient, people: People, state: LocalState) -> None:
         self._board = board
+        self._people = people
         self._renderer = board.renderer
         self._state = state
         saved = state.load_read_state() if board.is_interactive else ReadState()
@@ -140,6 +142,8 @@ class Subscriptions:
         self._last_shown[channel] = post.seq, post.id
         self._board.names.users.add(post.user)
         self._renderer.post(post, new=new)
+        if channel is None and self._board.is_interactive and post.user not in self._renderer.ignored:
+            self._board.start(self._people.check_privacy(post.user))
         name = stream.name if channel else post.user
         self._unconfirmed[name] = post.seq
         if post.user == self._board.user:  # writing implies having read the earlier posts
@@ -238,11 +242,12 @@ class Subscriptions:
                 await self._board.set(READ_MARKER, seq, which=name)
 
     async def unread_counts(self) -> dict[str, int]:
-        """Return the number of unread posts in each channel that has any."""
+        """Return the number of unread posts in each channel that has any and is not muted."""
         await self.load_markers()
         heads = await self._board.channels()
         new = {name: (heads.get(name) or 0) - read for name, read in self._markers.items()}
-        new = {name: number for name, number in new.items() if number > 0}
+        levels = self._renderer.notification_levels
+        new = {name: number for name, number in new.items() if number > 0 and levels.get(name) != NOTIFY_NONE}
         for name in tuple(new)[:SCANNED_CHANNELS_MAX]:
             page = await self._board.history(name, since=self._markers[name])
             new[name] -= max(0, page.gone - self._markers[name])

@@ -38,6 +38,11 @@ async def export(host: CommandContext, names: Sequence[str], to: Path) -> None:
     progress = Progress(host)
     try:
         conversations = await (_find_named(host, names) if names else _find_all(host, progress))
+        wants_private = any(each.private for each in conversations) if names else bool(host.board.user)
+        if wants_private and not await host.board.has_password():
+            host.show.notice(
+                N_("You have no password, so your private messages to users who have one cannot be exported.")
+            )
         directory = ExportDirectory(to, ",".join(sorted(host.board.link.settings.brokers)), host.board.user)
         await Exporter(host, directory, progress).write_all(conversations)
     except OSError as error:
@@ -116,6 +121,7 @@ class Exporter:
     async def write_all(self, conversations: Sequence[Conversation]) -> None:
         """Write the conversations, and an index of those that are complete, even after a failure."""
         show, directory = self._host.show, self._directory
+        board_name = await self._load_names()
         try:
             for number, conversation in enumerate(conversations, 1):
                 self._position = f"[{number}/{len(conversations)}] {escape_controls(conversation.label)}"
@@ -133,11 +139,22 @@ class Exporter:
                     self._report(conversation)
         finally:
             directory.save_manifest()
-            title = show.translate(N_("All conversations"))
+            title = board_name or show.translate(N_("All conversations"))
             with directory.replace(PurePosixPath(INDEX)) as index:
                 index.write(
                     render_index(show, title, directory.conversations, self._host.now().wall).encode()
                 )
+
+    async def _load_names(self) -> str:
+        """Fetch the users' display names, and return the board's name or an empty string."""
+        try:
+            people = await self._host.board.people()
+        except Refused as refused:
+            if refused.refusal.code is not Code.UNKNOWN_OPERATION:  # older servers have no such names
+                raise
+            return ""
+        self._display_names = {each.name: each.display_name for each in people if each.display_name}
+        return (await self._host.board.about()).name
 
     def _status(self, conversation: Conversation) -> str:
         return f"{self._position}: {describe_totals(self._host.show.language, conversation)}"

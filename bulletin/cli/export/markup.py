@@ -64,5 +64,12 @@ def format_text(text: str) -> Iterator[Html]:
     yield Html(escape(text[end:]))
 
 
+def without_marks(text: str) -> str:
+    """Return the text of a post without the marks of its formatting, for a quotation."""
+    return _FORMATTED.sub(
+        lambda match: match["block"] or match["code"] or match["label"] or match["marked"] or match[0], text
+    )
+
+
 def _link(url: str) -> Html:
     return element("a", url, href=url, rel="noreferrer", dir="ltr")

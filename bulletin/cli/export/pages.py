@@ -11,7 +11,7 @@ from typing import Final
 from urllib.parse import quote
 
 from bulletin.cli.export.directory import INDEX, Conversation
-from bulletin.cli.export.markup import Html, element, escaped, format_text, start_tag
+from bulletin.cli.export.markup import Html, element, escaped, format_text, start_tag, without_marks
 from bulletin.cli.output import Printer, format_time
 from bulletin.client.attachments import format_size, split_attachment_lines
 from bulletin.core.board.model import File
@@ -98,7 +98,9 @@ class ConversationPage:
             data_initials="".join(word[0] for word in author.split()[:2]).upper(),
             style=f"--hue:{zlib.crc32(post.user.encode()) % 360}",
         )
-        excerpt = text or ", ".join(file.name for file in post.files)
+        excerpt = without_marks(text[: 2 * EXCERPT_CHARACTERS_MAX]) or ", ".join(
+            file.name for file in post.files
+        )
         self._excerpts[cursor] = author, " ".join(excerpt[:EXCERPT_CHARACTERS_MAX].split())
         if len(self._excerpts) > QUOTED_POSTS_MAX:
             self._excerpts.popitem(last=False)
@@ -113,6 +115,7 @@ class ConversationPage:
 
     def _header(self, post: Published, time: str) -> Html:
         details = [f"@{post.user}"] if self._name(post.user) != post.user else []
+        details += [self._show.translate(N_("bot"))] if post.bot else []
         details += [time[:5]] if self._conversation.private else [time[:5], f"#{post.seq}"]
         if post.edited is not None and not post.deleted:
             details.append(self._show.translate(N_("(edited)")))

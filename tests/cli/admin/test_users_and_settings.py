@@ -59,6 +59,64 @@ class AdminCommandTests(SynchronousTestCase):
         admin.startService()
         return statuses[0], [json.loads(line) for line in self.out.getvalue().splitlines()]
 
+    def link_key(self, *words):
+        """Run a command that issues a link, and return the link's key."""
+        status, (issued,) = self.admin(*words)
+        self.assertEqual(status, 0)
+        self.assertRegex(issued["link"], r"^https?://[^#]+/#(setup|invite|reset)=")
+        return issued["link"].partition("=")[2]
+
+    def assert_every_audit_entry_has_its_own_wording(self):
+        for entry in self.admin("log")[1]:
+            fields = dict(zip(FIELDS, (each or "" for each in entry.values()), strict=True))
+            unknown = describe_entry(fields | {FIELDS[2]: "?"}, Language()).removesuffix("?")
+            self.assertFalse(describe_entry(fields, Language()).startswith(unknown), entry)
+
+    def test_only_the_newest_setup_link_works_and_only_once(self):
+        old, new = self.link_key("setup"), self.link_key("setup")
+        form = {"user": "ana", "password": "segredo", "board_name": "Turma", "policy": "convite"}
+        self.assert_refused("link_invalido", "setup", key=old, **form)
+        ana = {"user": "ana", "token": self.assert_succeeds("setup", key=new, **form)["token"]}
+        self.assert_refused("link_invalido", "setup", key=new, **form)
+        self.assertTrue(self.admin("users", "ana")[1][0]["administrator"])
+        self.assert_succeeds("publish", channel="geral", message="oi", **ana)
+        self.assert_succeeds("pin", channel="geral", seq=1, **ana)
+        self.assert_succeeds("pin", channel="geral", seq=1, remove=True, **ana)
+        for value in (True, None):
+            self.assert_succeeds("set", channel="geral", setting="anuncios", value=value, **ana)
+        self.assert_every_audit_entry_has_its_own_wording()
+
+    def test_invitation_link_admits_people_until_it_is_revoked(self):
+        self.admin("policy", "invite")
+        key = self.link_key("invite", "--days", "2")
+        self.assert_succeeds("login", user="caio", password="segredo", invite=key)
+        _, (listed,) = self.admin("invite", "--list")
+        self.assertApproximates(listed["expires"], self.cluster.now.wall + 2 * 86_400, 60)
+        self.assertEqual(self.admin("invite", "--revoke", listed["id"])[0], 0)
+        self.assert_refused("convite_errado", "login", user="duda", password="segredo", invite=key)
+        self.assertEqual(self.admin("invite", "--revoke", listed["id"])[0], 1)
+        self.assert_every_audit_entry_has_its_own_wording()
+
+    def test_reset_link_replaces_the_password(self):
+        self.assert_succeeds("login", user="ana", password="forgotten")
+        self.assert_succeeds(
+            "reset_password", user="ana", key=self.link_key("users", "ana", "reset"), password="new one"
+        )
+        self.assert_refused("senha_errada", "login", user="ana", password="forgotten")
+        self.assertEqual(self.admin("users", "anna", "reset"), (1, []))
+        self.assert_every_audit_entry_has_its_own_wording()
+
+    def test_removed_user_is_listed_and_cannot_post_until_restored(self):
+        self.admin("users", "bia", "name", "Bia Lima")
+        self.admin("users", "bia", "remove")
+        _, (bia,) = self.admin("users")
+        self.assertEqual((bia["removed"], bia["display_name"]), (True, "Bia Lima"))
+        self.assert_refused("usuario_removido", "publish", user="bia", channel="geral", message="oi")
+        self.admin("users", "bia", "restore")
+        self.assertIsNone(self.admin("users", "bia", "name", "-")[1][0]["display_name"])
+        self.assert_succeeds("publish", user="bia", channel="geral", message="oi")
+        self.assert_every_audit_entry_has_its_own_wording()
+
     def test_channel_webhooks_and_legacy_webhooks_can_be_listed_and_revoked_with_an_audit_entry(self):
         key = "bib_" + "k" * 32
         self.assert_succeeds("create_webhook", user="ana", channel="geral", name="alertas", key=key)
@@ -91,6 +149,7 @@ class AdminCommandTests(SynchronousTestCase):
             self.assertEqual(self.admin("users", name, "mute", "no")[0], 0)
             self.assert_succeeds("hook", **post)
             freed = {"user": name, "password": False, "administrator": False, "muted_until": None}
+            freed |= {"removed": False, "display_name": None}
             self.assertEqual(self.admin("users", name, "free", "--yes"), (0, [freed]))
             self.assert_refused("nao_autorizado", "hook", **post)
             self.assert_succeeds("login", user=name)

@@ -22,7 +22,7 @@ from bulletin.i18n import Language
 from bulletin.runtime.escape import escape_controls
 from tests.support.fake_board import CapturedConsole
 from tests.support.fake_terminal import FakeTerminal
-from tests.support.mention_cases import MENTIONS, USERS
+from tests.support.mention_cases import CASES
 
 NOW = 1_700_000_000.0
 
@@ -99,10 +99,15 @@ class RendererTests(SynchronousTestCase):
             return self.screen.bells > before
 
         self.assertTrue(rings_bell(post("@ana maria")))  # no user "ana maria" is known yet
-        self.renderer.known_names.users.add_page(USERS)
-        for text, mentioned in MENTIONS.items():
-            for self.renderer.user in USERS:
-                self.assertEqual(rings_bell(post(text, user="zoe")), self.renderer.user in mentioned, text)
+        for case in CASES:
+            self.renderer.known_names.clear()
+            for user, display_name in case.people.items():
+                self.renderer.known_names.set_display_name(user, display_name)
+            for self.renderer.user in case.people:
+                published, is_named = post(case.text, user="zoe"), self.renderer.user in case.users
+                self.assertEqual(rings_bell(published), is_named, case.text)
+                to_all = attrs.evolve(published, may_mention_all=True)
+                self.assertEqual(rings_bell(to_all), is_named or case.everyone, case.text)
         self.assertTrue(rings_bell(post(kind=StreamKind.INBOX)))
         self.assertFalse(rings_bell(post("@ana", user=self.renderer.user)))
 

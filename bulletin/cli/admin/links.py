@@ -1,0 +1,116 @@
+"""The commands ``setup`` and ``invite``, which issue links that are opened in a browser."""
+
+from typing import Final
+
+from bulletin.cli.admin.command_runner import Admin, command
+from bulletin.cli.admin.control_client import fetch_settings, send_request
+from bulletin.cli.output import format_time
+from bulletin.client.links import link_url, new_link_key
+from bulletin.client.options import TEXT
+from bulletin.core.board.links import LinkKind
+from bulletin.core.board.settings import PAGE_URL
+from bulletin.core.errors import N_
+from bulletin.core.wire.group_replies import About, LinkCreated, LinkList
+from bulletin.core.wire.group_requests import CreateLink, ListLinks, RevokeLink, ShowAbout
+from bulletin.core.wire.requests import ReadLevel
+from bulletin.roles.supervisor.banner import qr_code
+from bulletin.runtime.errors import UsageError
+from bulletin.runtime.option_types import FLAG, Option, integer
+
+DEFAULT_PAGE_URL: Final = "http://127.0.0.1:5559"
+"""The base of a link if the URL of the web UI is not set."""
+
+_KIND_NAMES: Final = {
+    LinkKind.SETUP: N_("setup"),
+    LinkKind.INVITE: N_("invitation"),
+    LinkKind.RESET: N_("reset"),
+}
+
+
+async def issue_link(admin: Admin, kind: LinkKind, *, user: str = "", days: int = 1) -> str:
+    """Issue a link and return it. Only the link goes to standard output, so that a script can capture it.
+
+    :param user: whose password a reset link resets.
+    """
+    page, key = (await fetch_settings(admin))[PAGE_URL], new_link_key()
+    created = await send_request(admin, CreateLink("", kind, key, user, days))
+    assert isinstance(created, LinkCreated)
+    link = link_url(page or DEFAULT_PAGE_URL, kind, key)
+    admin.show.result([link], id=created.id, link=link)
+    if not page:
+        admin.show.notice(
+            N_(
+                "The URL of the web UI is not set. If it is not {address}, replace that part of the link, "
+                "and set it with: {command}"
+            ),
+            address=DEFAULT_PAGE_URL,
+            command=admin.command("page", "https://board.example.org"),
+        )
+    return link
+
+
+@command(
+    "setup",
+    N_("print a link that sets up the board in a browser"),
+    N_(
+        "Prints a link with which you name the board, choose who may join, and become its administrator. "
+        "The link works once, expires after a day, and replaces any earlier setup link."
+    ),
+)
+async def setup(admin: Admin) -> None:
+    about = await send_request(admin, ShowAbout(ReadLevel.LINEARIZABLE))
+    assert isinstance(about, About)
+    await issue_link(admin, LinkKind.SETUP)
+    admin.show.notice(N_("Whoever opens this link first becomes an administrator. It expires in a day."))
+    if about.has_administrator:
+        admin.show.notice(N_("The board already has an administrator, who will remain one."))
+
+
+@command(
+    "invite",
+    N_("print an invitation link, or list and revoke links"),
+    N_(
+        "Prints a link with which any number of people can create an account, even if the access policy "
+        "is invite. At a terminal, it is also shown as a QR code."
+    ),
+    options=(
+        Option("days", integer(1, 365), N_("for how many days the link works"), "7"),
+        Option("list", FLAG, N_("show the setup, invitation and reset links that still work")),
+        Option("revoke", TEXT, N_("revoke the link with this id (see --list)")),
+    ),
+)
+async def invite(admin: Admin, days: int, revoke: str | None, **flags: bool) -> None:
+    if revoke is not None and flags["list"]:
+        raise UsageError(N_("use either --list or --revoke, not both"))
+    if revoke is not None:
+        id_ = revoke.strip().lower()
+        await send_request(admin, RevokeLink("", id_))
+        admin.show.result([admin.show.translate(N_("The link was revoked."))], revoked=id_)
+    elif flags["list"]:
+        await _list_links(admin)
+    else:
+        link = await issue_link(admin, LinkKind.INVITE, days=days)
+        if code := qr_code(link):
+            admin.show.line(code)
+        admin.show.notice(
+            admin.show.language.count(
+                "Anybody who has this link can join for {number} day.",
+                "Anybody who has this link can join for {number} days.",
+                days,
+            )
+        )
+
+
+async def _list_links(admin: Admin) -> None:
+    reply = await send_request(admin, ListLinks(ReadLevel.LINEARIZABLE, ""))
+    assert isinstance(reply, LinkList)
+    rows = []
+    for link in reply.links:
+        user, creator = link.which or None, link.creator or None
+        admin.show.record(id=link.id, kind=link.kind, user=user, creator=creator, expires=link.expires)
+        kind = admin.show.translate(_KIND_NAMES[link.kind])
+        rows.append((link.id, kind, user or "-", creator or "-", format_time(link.expires)))
+    if rows:
+        admin.print_table(("ID", N_("kind"), N_("user"), N_("created by"), N_("expires")), rows)
+    else:
+        admin.show.say(N_("There are no links."))

@@ -1,0 +1,52 @@
+"""Keeps a session's display names and notification levels current, and warns of unprotected conversations."""
+
+from contextlib import suppress
+
+from bulletin.cli.chat.retrying_client import RetryingClient
+from bulletin.cli.post_warnings import warn_about_privacy
+from bulletin.cli.profile import notification_levels
+from bulletin.client.connection import NoAnswer, Refused
+from bulletin.core.wire.publications import ChangeNotice
+
+
+class People:
+    """Fetches what the renderer needs to know about users.
+
+    Failures are ignored, because the chat works with plain user names too.
+    """
+
+    def __init__(self, board: RetryingClient) -> None:
+        self._board = board
+        self._renderer = board.renderer
+        self._checked_partners: set[str] = set()
+
+    async def load(self) -> None:
+        """Fetch all display names, and the user's notification levels."""
+        with suppress(Refused, NoAnswer):
+            for person in await self._board.people():
+                self._board.names.set_display_name(person.name, person.display_name)
+        await self.load_levels()
+
+    async def load_levels(self) -> None:
+        with suppress(Refused, NoAnswer):
+            self._renderer.notification_levels = notification_levels(await self._board.settings())
+
+    def on_change_notice(self, notice: ChangeNotice) -> None:
+        """Fetch again what the board has announced as changed."""
+        for user in notice.people:
+            self._board.start(self.refresh(user))
+        if notice.settings:  # the default level is different in an announcement channel
+            self._board.start(self.load_levels())
+
+    async def refresh(self, user: str) -> None:
+        with suppress(Refused, NoAnswer):
+            if person := await self._board.person(user):
+                self._board.names.set_display_name(user, person.display_name)
+        if user == self._board.user:
+            await self.load_levels()
+
+    async def check_privacy(self, partner: str) -> None:
+        """Warn, once in a session, if anybody can read a side of the conversation with this user."""
+        if partner not in self._checked_partners:
+            self._checked_partners.add(partner)
+            await warn_about_privacy(self._board, self._renderer, partner, self._renderer.command("password"))

@@ -1,0 +1,99 @@
+"""The commands ``people``, ``name`` and ``notify``, for display names and notification levels."""
+
+from collections.abc import Mapping
+from typing import Any, Final
+
+from bulletin.cli.output import CommandContext
+from bulletin.core.board.settings import (
+    ANNOUNCEMENTS,
+    DISPLAY_NAME,
+    NOTIFY,
+    NOTIFY_ALL,
+    NOTIFY_MENTIONS,
+    NOTIFY_NONE,
+)
+from bulletin.core.errors import N_
+from bulletin.runtime.errors import UsageError
+from bulletin.runtime.escape import escape_controls
+from bulletin.runtime.option_types import OptionType
+from bulletin.transport.endpoints import quote_input
+
+LEVEL_NAMES: Final = {NOTIFY_ALL: "all", NOTIFY_MENTIONS: "mentions", NOTIFY_NONE: "none"}
+"""The command-line name of each notification level, by its name on the wire, which is Portuguese."""
+
+_LEVEL_DESCRIPTIONS: Final = {
+    NOTIFY_ALL: N_("all: you are notified of every post in {channel}."),
+    NOTIFY_MENTIONS: N_("mentions: you are notified of mentions and replies in {channel}."),
+    NOTIFY_NONE: N_("none: {channel} is muted."),
+}
+
+
+def _parse_level(text: str) -> str:
+    typed = text.strip().lower().replace("çõ", "co")
+    for level, name in LEVEL_NAMES.items():
+        if typed in {level, name}:
+            return level
+    raise UsageError(N_("{given} is not a level. Choose all, mentions or none"), given=quote_input(text))
+
+
+LEVEL: Final = OptionType(_parse_level)
+
+
+def notification_levels(settings: Mapping[str, Any]) -> dict[str, str]:
+    """Return the level of each channel where it may differ from `NOTIFY_MENTIONS`.
+
+    :param settings: the result of `Board.settings` without a channel.
+    """
+    return dict.fromkeys(settings.get(ANNOUNCEMENTS, ()), NOTIFY_ALL) | dict(settings.get(NOTIFY, {}))
+
+
+def with_display_name(user: str, display_name: str) -> str:
+    """Return ``Ana Silva (ana)``, or only the user name if there is no other display name."""
+    return f"{display_name} ({user})" if display_name not in {"", user} else user
+
+
+async def notify(host: CommandContext, channel: str, level: str | None) -> None:
+    """Set the user's notification level for a channel if one is given, and print the current one."""
+    await host.board.settings(channel)  # finds the board's spelling of the name
+    channel = host.board.spelled(channel)
+    if level is None:
+        level = notification_levels(await host.board.settings()).get(channel, NOTIFY_MENTIONS)
+    else:
+        await host.board.set_notifications(channel, level)
+    host.show.say(_LEVEL_DESCRIPTIONS[level], channel=channel)
+    host.show.record(channel=channel, level=LEVEL_NAMES[level])
+
+
+async def name(host: CommandContext, words: tuple[str, ...]) -> None:
+    """Set the user's display name if one is given, and print the current one. ``-`` or a blank removes it."""
+    board = host.board
+    if words:
+        text = " ".join(words).strip()
+        await board.set_display_name(None if text in {"", "-"} else text)
+    shown = (await board.settings()).get(DISPLAY_NAME)
+    message = N_("{user} is shown as {name}.") if shown else N_("{user} has no display name.")
+    host.show.say(message, user=board.user, name=shown)
+    host.show.record(user=board.user, display_name=shown or None)
+
+
+async def people(host: CommandContext) -> None:
+    """Print all users with their display names and what else is notable about them."""
+    for person in await host.board.people():
+        muted_until = person.muted_until if person.muted_until > host.now().wall else None
+        notes = (
+            (person.is_administrator, N_("administrator")),
+            (not person.has_password, N_("no password")),
+            (muted_until, N_("muted")),
+            (person.is_removed, N_("removed")),
+        )
+        noted = ", ".join(host.show.translate(note) for applies, note in notes if applies)
+        label = escape_controls(with_display_name(person.name, person.display_name))
+        host.show.result(
+            [f"{label}: {noted}" if noted else label],
+            user=person.name,
+            display_name=person.display_name or None,
+            password=person.has_password,
+            administrator=person.is_administrator,
+            muted_until=muted_until,
+            removed=person.is_removed,
+        )

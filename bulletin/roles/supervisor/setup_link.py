@@ -1,0 +1,40 @@
+"""Prints a setup link when a board without an administrator has started."""
+
+from collections.abc import Awaitable, Callable
+
+from twisted.logger import Logger
+
+from bulletin.client.links import link_url, new_link_key
+from bulletin.core.board.links import LinkKind
+from bulletin.core.wire.group_replies import About
+from bulletin.core.wire.group_requests import CreateLink, ShowAbout
+from bulletin.core.wire.replies import Result
+from bulletin.core.wire.requests import Query, ReadLevel, Write
+
+_log = Logger()
+
+
+async def announce(
+    request: Callable[[Query | Write], Awaitable[Result]], page: str, write: Callable[[str], object]
+) -> None:
+    """Issue a setup link and print it, unless the board has an administrator.
+
+    :param request: sends a request through a server's control socket.
+    :param page: the URL of the web UI.
+    :param write: prints a line without logging it, because whoever has the link can take over the board.
+    """
+    try:
+        about = await request(ShowAbout(ReadLevel.LINEARIZABLE))
+        assert isinstance(about, About)
+        if about.has_administrator:
+            return
+        key = new_link_key()
+        await request(CreateLink("", LinkKind.SETUP, key))
+    except Exception:  # noqa: BLE001 - logged and reported; the board works without the link
+        _log.failure("Cannot issue a setup link")
+        write("The setup link could not be issued. If the board has no administrator, run: bulletin setup")
+        return
+    write(
+        "To become this board's administrator, open this link. Keep it to yourself:\n"
+        f"  {link_url(page, LinkKind.SETUP, key)}"
+    )
