@@ -1,0 +1,173 @@
+"""Tests pins, reply chains, mentions, display names and notification levels against the real server logic."""
+
+import json
+
+from bulletin.cli import finding
+from bulletin.core.errors import Code, Refusal
+from bulletin.core.wire.requests import Publish, Send
+from tests.support.command_test_case import CommandTestCase
+from tests.support.core_backed_board import CoreBoard
+from tests.support.fake_terminal import SessionTestCase
+
+
+class CommandTests(CommandTestCase):
+    def setUp(self):
+        super().setUp()
+        self.board = self.sockets.board = CoreBoard()
+        self.tokens = {user: self.board.account(user) for user in ("ana", "bia")}
+        self.board.do("login", user="caio")
+        self.run_as("ana", "create", "geral")
+
+    def run_as(self, user, *words, status=0):
+        self.environment = {"BULLETIN_USER": user, "BULLETIN_TOKEN": self.tokens.get(user, "")}
+        return self.run_command(*words, status=status)
+
+    def values(self, field, user, *words):
+        return [json.loads(line).get(field) for line in self.run_as(user, "--json", *words)]
+
+    def warnings(self, user, *words):
+        self.run_as(user, *words)
+        return self.screen.stderr_lines
+
+    def test_moderator_pins_and_everybody_lists(self):
+        for text in "abc":
+            self.run_as("bia", "publish", "geral", text)
+        self.run_as("bia", "pin", "geral", "1", status=1)
+        self.run_as("", "pin", "geral", "1", status=2)
+        for number in ("3", "#1", "2"):
+            self.run_as("ana", "pin", "GERAL", number)
+        self.run_as("ana", "pin", "geral", "2", "--remove")
+        self.run_as("ana", "pin", "geral", "--remove", status=2)
+        self.assertEqual(self.values("message", "", "pin", "geral"), ["c", "a"])
+        self.assertIn("#1, #3", "".join(self.run_as("bia", "channel", "geral")))
+
+    def test_announcement_channel_refuses_members_posts_and_notifies_of_everything(self):
+        self.run_as("ana", "channel", "geral", "announcements")
+        self.run_as("bia", "publish", "geral", "oi", status=1)
+        self.assertEqual(self.values("level", "bia", "notify", "geral"), ["all"])
+        self.run_as("ana", "channel", "geral", "discussion")
+        self.run_as("bia", "publish", "geral", "oi")
+        self.assertEqual(self.values("level", "bia", "notify", "geral"), ["mentions"])
+
+    def test_notification_level_is_kept_for_each_user(self):
+        for typed, level in (("ALL", "all"), ("menções", "mentions"), ("none", "none")):
+            self.run_as("bia", "notify", "Geral", typed)
+            self.assertEqual(self.values("level", "bia", "notify", "geral"), [level])
+        self.assertEqual(self.values("level", "ana", "notify", "geral"), ["mentions"])
+        self.run_as("bia", "notify", "nowhere", "all", status=1)
+
+    def test_thread_shows_the_whole_chain_and_nothing_else(self):
+        self.patch(finding, "PAGE_POSTS_MAX", 2)
+        self.run_as("ana", "publish", "geral", "question")
+        self.run_as("ana", "publish", "geral", "unrelated")
+        for original in "134":
+            self.run_as("bia", "publish", "--reply", original, "geral", "answer")
+        self.assertEqual(self.values("seq", "caio", "thread", "geral", "4"), [1, 3, 4, 5])
+
+    def test_mentions_and_search_know_display_names(self):
+        self.run_as("ana", "name", "Ana", "Silva")
+        self.run_as("bia", "name", "ana silva", status=1)
+        self.run_as("ana", "publish", "geral", "prova")
+        self.run_as("bia", "publish", "geral", "@Ana Silva prova?")
+        self.run_as("bia", "publish", "geral", "`@ana`")
+        self.run_as("caio", "publish", "--reply", "1", "geral", "ok")
+        self.assertEqual(self.values("seq", "ana", "mentions"), [4, 2])
+        _, before = self.values("before", "ana", "mentions", "--limit", "1")
+        self.assertEqual(self.values("seq", "ana", "mentions", "--before", str(before)), [2])
+        self.assertEqual(self.values("seq", "bia", "search", "prova", 'from:"Ana Silva"', "in:geral"), [1])
+        self.assertEqual(self.values("display_name", "bia", "people"), ["Ana Silva", None, None])
+        self.assertEqual(self.values("display_name", "ana", "name", "-"), [None])
+
+    def test_author_is_told_which_mentions_reach_nobody(self):
+        self.assertEqual(self.warnings("ana", "publish", "geral", "@bia @all x@y.example"), [])
+        self.assertEqual(len(self.warnings("bia", "publish", "geral", "@all")), 1)
+        self.run_as("ana", "channel", "geral", "private")
+        unknown, unreachable = self.warnings("ana", "publish", "geral", "@bia @zeca")
+        self.assertIn("@zeca", unknown)
+        self.assertIn("bia", unreachable)
+
+    def test_both_sides_are_warned_of_an_inbox_without_a_password(self):
+        self.assertEqual(self.warnings("ana", "send", "bia", "9.5"), [])
+        for user, *words in (
+            ("ana", "send", "Caio", "7"),
+            ("ana", "inbox", "--with", "caio"),
+            ("caio", "inbox"),
+        ):
+            (warning,) = self.warnings(user, *words)
+            self.assertIn("caio", warning)
+        self.assertEqual(self.warnings("ana", "--json", "send", "caio", "7"), [])
+
+    def test_posting_succeeds_when_the_facts_for_a_warning_are_unavailable(self):
+        self.board.refuses = lambda request: (
+            not isinstance(request, Publish | Send) and Refusal(Code.UNKNOWN_OPERATION)
+        )
+        self.assertEqual(self.warnings("ana", "publish", "geral", "@zeca"), [])
+        self.assertEqual(self.warnings("ana", "send", "caio", "7"), [])
+
+
+class ChatTests(SessionTestCase):
+    def setUp(self):
+        super().setUp()
+        self.board = self.sockets.board = CoreBoard()
+        self.bia = {"user": "bia", "token": self.board.account("bia")}
+        self.board.do("set", setting="apelido", value="Beatriz Lima", **self.bia)
+        self.begin()
+        self.type("/create geral")
+
+    def deliver(self, service, **data):
+        """Send a request as bia, deliver what the board publishes, and return whether the bell rang."""
+        bells = self.screen.bells
+        self.board.leader.published.clear()
+        self.board.do(service, **self.bia, **data)
+        self.board.settle()
+        self.sockets.publish(*self.board.leader.published)
+        self.pass_time(0.1)
+        return self.screen.bells > bells
+
+    def rings(self, text, **data):
+        return self.deliver("publish", channel="geral", message=text, **data)
+
+    def test_display_names_are_shown_completed_and_kept_current(self):
+        self.rings("oi")
+        self.assertIn("Beatriz Lima (bia): oi", self.lines[-1])
+        self.assertEqual([each.text for each in self.session.completions("oi @lim")], ["bia"])
+        self.assertEqual([each.text for each in self.session.completions("@")], ["ana", "bia"])
+        self.deliver("set", setting="apelido", value="Bê")
+        self.rings("oi")
+        self.assertIn("Bê (bia): oi", self.lines[-1])
+        self.type("/msg bê oi")
+        self.assertEqual(len(self.board.do("history", **self.bia)["messages"]), 1)
+
+    def test_bell_follows_the_notification_level(self):
+        self.type("/name Dona Ana", "mine", seconds=6)
+        self.assertEqual([self.rings(text) for text in ("oi", "@dona ana", "@all")], [False, True, True])
+        self.assertTrue(self.rings("answer", reply=1))
+        self.type("/notify all")
+        self.assertTrue(self.rings("oi"))
+        self.type("/avisos nada")
+        self.assertFalse(self.rings("@ana"))
+        self.assertTrue(self.deliver("message", dst="ana", message="oi"))
+
+    def test_pins_threads_and_mentions_are_listed(self):
+        self.rings("question")
+        self.rings("other")
+        self.rings("@ana answer", reply=1)
+        self.type("/pin #1", "/pin 2", "/unpin #1")
+        for line, texts in (
+            ("/pin", ["other"]),
+            ("/thread #3", ["question", "@ana answer"]),
+            ("/mentions", ["@ana answer"]),
+        ):
+            del self.lines[:]
+            self.type(line)
+            self.assertEqual(self.texts(), texts)
+        self.assertEqual(self.errors, [])
+
+    def test_warnings_about_privacy_come_once_and_about_mentions_each_time(self):
+        self.notices.clear()
+        self.deliver("message", dst="ana", message="9.5")
+        self.type("/msg bia thanks")
+        (warning,) = self.notices
+        self.assertIn("/password", warning)
+        self.type("@zeca", "@zeca", seconds=11)
+        self.assertEqual(sum("@zeca" in notice for notice in self.notices), 2)
