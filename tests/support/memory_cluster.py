@@ -87,6 +87,7 @@ class MemoryServer:
             transport=self,
             derive=self._derive,
             etcd=self.etcd(),
+            push=self.cluster.push_gateway,
         )
         self._tick(self.life)
 
@@ -244,6 +245,7 @@ class MemoryCluster:
 
     make_server: type[MemoryServer] = MemoryServer
     retain_seconds: float = LOG_RETENTION_SECONDS
+    push_gateway: Any = None
 
     def __init__(
         self,

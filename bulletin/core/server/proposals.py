@@ -1,9 +1,9 @@
 """Batches commands into log entries, and completes their requests once the entries are applied."""
 
-from collections.abc import Hashable, Sequence
+from collections.abc import Callable, Hashable, Sequence
 from typing import Any, Final
 
-from bulletin.core.board.model import StreamKind
+from bulletin.core.board.model import Post, StreamKind
 from bulletin.core.board.outcome import ChangedPost, Outcome
 from bulletin.core.board.permissions import is_read_restricted
 from bulletin.core.board.state_machine import StateMachine
@@ -42,6 +42,8 @@ class Proposals:
     def __init__(self, publisher: Publisher, finished: list[tuple[Request, Any]]) -> None:
         self._publisher: Final = publisher
         self._finished: Final = finished
+        self.on_post: Callable[[Post, Instant], None] | None = None
+        """Is told of each post that this server has proposed, once it is applied."""
         self.queued: list[tuple[Request, bytes]] = []
         """The commands for the next log entry, each with its request."""
         self.in_flight: dict[Hashable, Sequence[Request]] = {}
@@ -68,6 +70,8 @@ class Proposals:
         if post is not None:
             is_hidden = settings.has_restrictions and is_read_restricted(settings, post.kind, post.stream)
             self._publisher.publish(post, now, secret=is_hidden)
+            if self.on_post is not None:
+                self.on_post(post, now)
         elif isinstance(operation, EditPost | React) and not outcome.answer.code:
             # Publish even if an earlier attempt made the change: its server may have died before it notified the readers.
             kind = StreamKind.INBOX if operation.inbox else StreamKind.CHANNEL

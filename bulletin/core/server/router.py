@@ -16,6 +16,7 @@ from bulletin.core.server.clock_sync import ClockSync
 from bulletin.core.server.context import ServerContext
 from bulletin.core.server.key_derivation import DerivationQueue
 from bulletin.core.server.passwords import DeriveKey
+from bulletin.core.server.push.operations import AwaitPushService
 from bulletin.core.server.replica import Replica
 from bulletin.core.server.request_steps import Derive, Propose, Read, Request
 from bulletin.core.server.requests import Requests
@@ -164,6 +165,8 @@ class RequestRouter:
                     self._derive(
                         password.encode(), salt, partial(self._context.dispatch, self._on_derived, step)
                     )
+            case AwaitPushService():
+                pass  # the push is on its way, and its answer finishes the step
             case _:
                 assert isinstance(step, Result | Refusal)
                 self._answer(request, step, now)

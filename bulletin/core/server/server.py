@@ -39,6 +39,8 @@ from bulletin.core.server.notices import Notices
 from bulletin.core.server.passwords import DeriveKey, derive_at_once
 from bulletin.core.server.proposals import Proposals
 from bulletin.core.server.publisher import Publisher
+from bulletin.core.server.push.gateway import PushGateway
+from bulletin.core.server.push.pusher import Pusher
 from bulletin.core.server.reference_client import ReferenceClient
 from bulletin.core.server.replica import Replica
 from bulletin.core.server.request_steps import Request
@@ -98,6 +100,7 @@ class ServerCore:
     :param transport: sends the server's messages. It may be set later, but before the first turn.
     :param derive: derives keys from passwords. The default is only suitable for simulations.
     :param etcd: the etcd backend that holds the log, or None if the servers replicate it with Raft.
+    :param push: sends Web Push messages, or None in a simulation.
     """
 
     def __init__(
@@ -113,6 +116,7 @@ class ServerCore:
         transport: ServerTransport | None = None,
         derive: DeriveKey = derive_at_once,
         etcd: "EtcdBackend | None" = None,
+        push: PushGateway | None = None,
     ) -> None:
         self.settings: Final = settings
         self.member: Final = opened.member
@@ -172,6 +176,7 @@ class ServerCore:
         )
         self.blobs: Final = BlobService(self._context)
         self.router: Final = RequestRouter(self._context, self.requests, self.clock_sync, derive, self.blobs)
+        self.pusher: Final = None if push is None else Pusher(self._context, self.time, self.requests, push)
         self._reference: Final = ReferenceClient(
             self._context, self.bootstrap, self.clock_sync, self.time, uses_etcd=etcd is not None
         )
@@ -483,6 +488,8 @@ class ServerCore:
             request = self._retention.start_if_due(replica.board, now)
             if request is not None:
                 self.router.run_step(request, self.requests.resume(request, None), now)
+        if self.pusher is not None and (request := self.pusher.tick(now)) is not None:
+            self.router.run_step(request, self.requests.resume(request, None), now)
         replica.trim_if_due(now)
 
     # Creating and replacing the replica
@@ -562,6 +569,8 @@ class ServerCore:
         if self._status.draining_since is None:
             self._status.draining_since = self.now.monotonic
             self.brokers.advertise(False, 0)
+            if self.pusher is not None:
+                self.pusher.hurry()
             if self.replica is not None:
                 self.replica.log.transfer_leadership(self.replica.peers.stepping_down(self.now))
 
@@ -571,7 +580,8 @@ class ServerCore:
         if since is None:
             return False
         must_transfer = replica is not None and len(replica.membership.voters) > 1 and replica.log.is_leader
-        is_idle = not self.router.in_progress and not must_transfer
+        must_push = self.pusher is not None and not self.pusher.is_idle
+        is_idle = not (self.router.in_progress or must_transfer or must_push)
         return is_idle or now.monotonic - since >= SHUTDOWN_GRACE_SECONDS
 
     def fail(self, message: str) -> None:

@@ -37,7 +37,7 @@ ServerState = dict[str, Any]
 ``servers`` lists the cluster's members, and is empty until this server has joined. Each member has ``behind``
 (the number of log entries that it lacks) and ``silent`` (the seconds since it last answered the leader); both
 are None if no leader answers. ``roles`` lists the connections to brokers, proxies and the reference. ``keys``
-is the path of the board's key file.
+is the path of the board's key file. ``push_failures`` gives the reason for each push service whose latest push failed.
 
 ``files_missing`` maps the members that have reported to the number of files that they lack. ``files_at_risk``
 counts the attachments with fewer copies than a quorum, and ``examples_at_risk`` lists the worst, each with the
@@ -47,7 +47,7 @@ counts the attachments with fewer copies than a quorum, and ``examples_at_risk``
 
 def describe_server(server: ServerRole, answer: Answer) -> ServerState:
     """Return the state of a server, given the leader's answer to `ListServers`."""
-    health = server.health()
+    health, pusher = server.health(), server.core and server.core.pusher
     servers: list[dict[str, Any]] = []
     for row in answer.rows if isinstance(answer, ServerList) else _local_members(server):
         fields = attrs.asdict(row) | {"member": row.member.hex()}
@@ -69,6 +69,7 @@ def describe_server(server: ServerRole, answer: Answer) -> ServerState:
         "files_at_risk": listing.files_at_risk,
         "examples_at_risk": [attrs.asdict(file) for file in listing.examples],
         "roles": server.links.connections() if server.links else [],
+        "push_failures": pusher.dispatcher.failures(server.now()) if pusher else {},
         "keys": None if server.keys is None else str(server.keys.file),
     }
 

@@ -132,6 +132,11 @@ def server_samples(server: ServerCore, store: Store) -> Iterator[Sample]:
         ("clock_rounds_total", "what", rounds, "Clock synchronization rounds, by result."),
     ):
         yield from _labelled_samples(*family)
+    if server.pusher is not None:
+        pushes = server.pusher.dispatcher
+        yield _sample("push_waiting", len(pushes.outbox), "Pushes that wait for a connection or a retry.")
+        for result, count in pushes.counts.items():
+            yield _sample("push_total", count, "Attempts to push, by result.", result=result)
     yield disk_full_sample(full=server.disk.is_full)
     if replica is not None:
         yield from _log_samples(server, replica)

@@ -31,6 +31,7 @@ from bulletin.monitoring.metrics import RecentMaximum, Sample, gauge
 from bulletin.roles.server.metrics import disk_full_sample, server_samples
 from bulletin.roles.server.options import Options
 from bulletin.roles.server.page_address import PageAddress
+from bulletin.roles.server.push_gateway import WebPushGateway
 from bulletin.roles.server.sockets import ServerSockets
 from bulletin.runtime import shutdown
 from bulletin.runtime.escape import escape_controls
@@ -91,6 +92,7 @@ class ServerRole(Role):
         self._password_pool = ThreadPoolExecutor(2, "passwords")
         self._drained: Deferred[None] | None = None
         self._page_address = PageAddress(options["address"])
+        self._push: WebPushGateway | None = None
         self._last_tick = 0.0
         self._tick_gap = RecentMaximum()
         self._store: Store | None = None
@@ -187,6 +189,7 @@ class ServerRole(Role):
             version=version(),
             admin_command=admin_command,
         )
+        self._push = WebPushGateway(self.reactor, options["push-origins"] or (), options["push-relay"])
         self.core = server = core.ServerCore(
             settings,
             store,
@@ -197,6 +200,7 @@ class ServerRole(Role):
             operator_log=self,
             derive=self._derive_in_thread,
             etcd=etcd,
+            push=self._push,
         )
         if self._etcd_client is not None:
             self._etcd_client.answered = server.from_etcd
@@ -221,6 +225,8 @@ class ServerRole(Role):
             self._open_retry.cancel()
         if self.core is not None:
             self.core.close()
+        if self._push is not None:
+            self._push.close()
         self._password_pool.shutdown(wait=False, cancel_futures=True)
         if self._etcd_client is not None:
             self._etcd_client.close()
