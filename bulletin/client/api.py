@@ -9,7 +9,6 @@ import mimetypes
 import os
 import re
 import socket
-from base64 import b64decode
 from collections.abc import AsyncGenerator, AsyncIterator, Callable, Sequence
 from functools import partial
 from hashlib import sha256
@@ -26,6 +25,7 @@ from bulletin.client.attachments import (
     async_reader,
     attachment_line,
     cancel_uploads,
+    download,
     split_attachment_lines,
     upload,
 )
@@ -420,19 +420,14 @@ class Board(GroupOperations):
         post = await self.find_post(channel, seq)
         paths = []
         for file in post.files if post else ():
-            paths.append(await save(self._download_pieces(file.id), Path(folder), file.name))
+            paths.append(await save(self.read_file(file.id), Path(folder), file.name))
             if paths[-1].name != file.name:
                 renamed(file.name, paths[-1])
         return paths
 
-    async def _download_pieces(self, file: str) -> AsyncIterator[bytes]:
-        since, more = 0, True
-        while more:
-            request = requests.Download(ReadLevel.LINEARIZABLE, self.user, file, since)
-            result = await self.ask(request, replies.FileRead)
-            for piece in result.pieces:
-                yield b64decode(piece)
-            since, more = since + len(result.pieces), result.more
+    def read_file(self, file_id: str) -> AsyncIterator[bytes]:
+        """Yield the contents of an attachment piece by piece, given its `File.id`."""
+        return download(partial(self.ask, expected=replies.FileRead), self.user, file_id)
 
     async def react(self, channel: str, seq: int, emoji: str, *, remove: bool = False) -> None:
         """Add an emoji reaction to a post, or remove it.

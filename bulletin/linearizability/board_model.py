@@ -5,12 +5,13 @@ more than :data:`~bulletin.core.limits.DEDUP_WINDOW_OPERATIONS` operations.
 """
 
 import math
+from base64 import b64decode
 from collections.abc import Iterable
 from typing import Any, Final, TypeAlias
 
 import attrs
 
-from bulletin.core.board.attachments import piece_count
+from bulletin.core.board.attachments import blob_hash, piece_count, references_to, split_pieces
 from bulletin.core.board.commands import (
     AuthMethod,
     Command,
@@ -151,8 +152,9 @@ def content_of_request(request: Write) -> RequestContent:  # noqa: C901 - one ca
             return CommandKind.PUBLISH, user, channel, message, _extras(request)
         case Send(user, receiver, message):
             return CommandKind.SEND, user, receiver, message, _extras(request)
-        case Upload(user, file, size, number, data):
-            return CommandKind.UPLOAD, user, file, data, UploadPiece(number, size).pack()
+        case Upload(user, file, size, number):
+            references = references_to(map(blob_hash, split_pieces(request.content())))
+            return CommandKind.UPLOAD, user, file, references, UploadPiece(number, size).pack()
         case CancelUpload(user, file):
             return CommandKind.CANCEL_UPLOAD, user, file, "", None
         case PublishByWebhook(user, channel, message):
@@ -301,7 +303,7 @@ class BoardModel:
         return outcome
 
     def _upload(self, requester: Requester, command: Command) -> WriteOutcome:
-        """Store one piece of a file upload. A repeated piece is accepted; one that skips ahead is refused."""
+        """Store pieces of a file upload. A repeated piece is accepted; one that skips ahead is refused."""
         piece, owner = UploadPiece.unpack(command.payload), _owner(requester)
         file = self._files.get(command.target, ModelFile(owner, piece.size))
         known = len(file.pieces)
@@ -309,8 +311,9 @@ class BoardModel:
             return WriteOutcome(Code.NO_SUCH_FILE)
         if not known and not self._make_room(owner, piece, command):
             return WriteOutcome(Code.NO_SPACE)
-        if piece.number > known:
-            file.pieces.append(command.message)
+        new = command.message.split()[known + 1 - piece.number :]
+        if new:
+            file.pieces += new
             file.touched = max(file.touched, command.time)
         self._files[command.target] = file
         return WriteOutcome(seq=len(file.pieces))
@@ -562,7 +565,7 @@ class BoardModel:
                 left = file.pieces[since or 0 :]
                 if size != file.size:
                     return f"got a file of {size} bytes, expected {file.size}"
-                return _compare_prefix(left, list(pieces), more=more, limit=len(left))
+                return _compare_prefix(left, list(map(_reference_to, pieces)), more=more, limit=len(left))
             case History(_, page), (HistoryPage(posts, more) | PublishedPage(posts, more)):
                 return self._compare_page(page, posts, reader, more=more)
             case Search(), (HistoryPage(posts, more) | PublishedPage(posts, more)):
@@ -669,6 +672,11 @@ _POSTS: Final = {
     CommandKind.SEND: (StreamKind.INBOX, Code.NO_SUCH_USER),
 }
 """For each kind of post, the kind of its stream and the error code if that stream does not exist."""
+
+
+def _reference_to(piece: str | bytes) -> str:
+    """Return the text by which the log names a downloaded piece."""
+    return references_to([blob_hash(piece if isinstance(piece, bytes) else b64decode(piece))])
 
 
 def _owner(requester: Requester) -> str:

@@ -25,6 +25,7 @@ import msgpack
 
 from bulletin.core.board import accounts
 from bulletin.core.board.actor import Actor
+from bulletin.core.board.attachments import split_references
 from bulletin.core.board.audit_log import audit
 from bulletin.core.board.commands import (
     AuthMethod,
@@ -323,9 +324,10 @@ class StateMachine:
         actor = Actor(command.user, auth, command.time, self._clock, command.revision)
         if isinstance(payload, UploadPiece):
             stream = self._handlers.uploads.accept_piece(actor, command.target, payload, position)
-            if payload.number <= stream.seq:  # the piece is already stored
-                return None, None, False, stream.seq
-            return self._append(command, auth, stream, position), None, False, 0
+            last, already_stored = None, stream.seq + 1 - payload.number
+            for text in split_references(command.message)[already_stored:]:
+                last = self._append(attrs.evolve(command, message=text), auth, stream, position)
+            return last, None, False, stream.seq
         if isinstance(payload, PostEdit | Reaction):
             changed = self._change_post(actor, command, payload)
             return None, changed, False, changed.seq

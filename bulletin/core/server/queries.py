@@ -47,7 +47,7 @@ from bulletin.core.board.settings import (
 )
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.errors import Code, Refusal
-from bulletin.core.limits import LIST_BYTES_MAX, PAGE_POSTS_MAX
+from bulletin.core.limits import LIST_BYTES_MAX
 from bulletin.core.server import group_queries
 from bulletin.core.server.group_queries import GroupQuery
 from bulletin.core.server.read_access import check_channel, check_member, forbidden, hidden_channels
@@ -77,6 +77,9 @@ from bulletin.core.wire.requests import (
 
 WEBHOOKS_LISTED_MAX: Final = 2000
 """The maximum number of webhooks in one listing, so that the reply fits into a frame."""
+
+DOWNLOAD_PIECES: Final = 5
+"""The number of pieces in a reply, which is about as large as a page of history."""
 
 TableQuery = PageQuery | SearchQuery
 """A query that cannot be answered from memory and must be run against the database."""
@@ -199,7 +202,7 @@ class QueryResolver:
         if not is_sender and not self._may_read(request, kind, stored.stream):
             raise forbidden(request)
         stream = file_stream_name(download.file)
-        return PageQuery(StreamKind.FILE, stream, None, download.since or 0, None, PAGE_POSTS_MAX)
+        return PageQuery(StreamKind.FILE, stream, None, download.since or 0, None, DOWNLOAD_PIECES)
 
     def _list_users(self, request: Request, names: tuple[str, ...], more: bool) -> UserNames:
         settings = self._board.settings

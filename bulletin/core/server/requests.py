@@ -27,7 +27,6 @@ from bulletin.core.board.commands import (
     PostExtras,
     Reaction,
     SettingChange,
-    UploadPiece,
     WebhookChange,
     encode,
     invite_hash,
@@ -42,6 +41,7 @@ from bulletin.core.board.settings import DISPLAY_NAME, INVITE, PUSH, RULES, TITL
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.clocks import CorrectedClock, Instant, LamportClock
 from bulletin.core.errors import Code, Reason, Refusal
+from bulletin.core.server.blobs.requests import download, upload
 from bulletin.core.server.login import PasswordLogins
 from bulletin.core.server.passwords import (
     SALT_BYTES,
@@ -57,6 +57,7 @@ from bulletin.core.wire.requests import (
     CancelUpload,
     CreateChannel,
     CreateWebhook,
+    Download,
     EditPost,
     History,
     Login,
@@ -331,6 +332,10 @@ class Requests:
         operation = request.operation
         if isinstance(operation, Present):
             return self._announce_presence(request, operation, board)
+        if isinstance(operation, Download):
+            return await download(request, operation)
+        if isinstance(operation, Upload):
+            return await upload(request, operation, self.command, self.now)
         if isinstance(operation, Query):
             request.time = self._time.read(self.now())
             return await Read(operation)
@@ -467,12 +472,6 @@ _PLAIN_WRITES: Final[dict[type, Callable[[Any], tuple[CommandKind, str, str, Pay
     Login: lambda _: (CommandKind.LOGIN, "", "", None),
     CreateChannel: lambda operation: (CommandKind.CREATE_CHANNEL, operation.channel, "", None),
     SetSetting: lambda operation: (CommandKind.SET, "", "", _change_of(operation)),
-    Upload: lambda operation: (
-        CommandKind.UPLOAD,
-        operation.file,
-        operation.data,
-        UploadPiece(operation.number, operation.size),
-    ),
     CancelUpload: lambda operation: (CommandKind.CANCEL_UPLOAD, operation.file, "", None),
     PublishByWebhook: lambda operation: (CommandKind.PUBLISH, operation.channel, operation.message, None),
     CreateWebhook: lambda operation: (

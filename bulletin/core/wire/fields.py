@@ -108,6 +108,10 @@ string: Final = partial(of_type, str)
 """A validator that accepts any string."""
 
 
+def text_or_bytes(raw: object, field: str) -> str | bytes:
+    return raw if type(raw) is bytes else string(raw, field)
+
+
 Schema = tuple[tuple[str, Field], ...]
 """The wire fields of a class, as pairs of attribute name and field."""
 

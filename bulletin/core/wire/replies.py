@@ -82,6 +82,10 @@ tells our tokens apart from those values.
 # Field validators.
 
 
+def _piece(raw: object, field: str) -> str | bytes:
+    return raw if type(raw) is bytes else _text(raw, field)
+
+
 def _text(raw: object, field: str) -> str:
     text = string(raw, field)
     try:
@@ -237,12 +241,12 @@ class PieceStored(Reply):
 
 @value
 class FileRead(Reply):
-    """Consecutive pieces of a file, in base64. ``more`` says whether further pieces follow."""
+    """Consecutive pieces of a file, in base64 or, on request, as bytes. ``more`` says whether further pieces follow."""
 
     name: Annotated[str, Field("nome", _text)]
     type: Annotated[str, Field("tipo type", _text, "", always=True)]
     size: Annotated[int, Field("tamanho size", _COUNT)]
-    pieces: Annotated[tuple[str, ...], Field("partes parts", list_of(_text))]
+    pieces: Annotated[tuple[str | bytes, ...], Field("partes parts", list_of(_piece))]
     more: Annotated[bool, _MORE]
 
 

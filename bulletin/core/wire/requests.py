@@ -18,6 +18,7 @@ from typing import Annotated, Any, ClassVar, Final, TypeVar
 import attrs
 
 from bulletin.core.board import validation
+from bulletin.core.board.attachments import piece_count
 from bulletin.core.board.commands import Value, is_file_id, token_id
 from bulletin.core.board.history import PageQuery
 from bulletin.core.board.model import StreamKind
@@ -64,8 +65,10 @@ from bulletin.core.wire.fields import (
     object_of,
     of_type,
     string,
+    text_or_bytes,
     to_fields,
 )
+from bulletin.core.wire.pacing import CHUNK_PIECES_MAX
 from bulletin.core.wire.replies import (
     RESULTS,
     TOKEN_PREFIX,
@@ -411,16 +414,17 @@ class Send(Write):
 
 
 def _read_upload(fields: Fields) -> "Upload":
-    """Read an upload request, and check the length of its piece.
+    """Read an upload request, and check the length of its data.
 
     Every piece but the last must have the full size, so that a piece's offset follows from its number.
     """
     request = from_fields(Upload, fields)
     try:
-        length = len(b64decode(request.data, validate=True))
+        length = len(request.content())
     except ValueError:
         raise Refusal(Code.INVALID_FIELD, "dados", Reason.WRONG_TYPE) from None
-    if length != min(PIECE_BYTES, request.size - (request.number - 1) * PIECE_BYTES):
+    pieces = min(piece_count(length), CHUNK_PIECES_MAX if isinstance(request.data, bytes) else 1)
+    if length != min(pieces * PIECE_BYTES, request.size - (request.number - 1) * PIECE_BYTES):
         raise Refusal(Code.INVALID_FIELD, "dados", Reason.OUT_OF_RANGE)
     return request
 
@@ -428,17 +432,25 @@ def _read_upload(fields: Fields) -> "Upload":
 @operation("guardar arquivo", "upload", result=PieceStored, read=_read_upload)
 @value
 class Upload(Write):
-    """A request to store one piece of a file (see :mod:`bulletin.core.board.attachments`).
+    """A request to store pieces of a file (see :mod:`bulletin.core.board.attachments`).
 
     :param size: the size of the whole file, in bytes.
-    :param number: the piece's number, starting at 1.
+    :param number: the first piece's number, starting at 1.
+    :param data: one piece in base64, or the bytes of up to ``CHUNK_PIECES_MAX`` consecutive pieces.
     """
 
     user: Annotated[str, USER]
     file: Annotated[str, _FILE]
     size: Annotated[int, number_field("tamanho size", 0, CLOCK_MAX, required=True)]
     number: Annotated[int, number_field("parte part", 1, CLOCK_MAX, required=True)]
-    data: Annotated[str, Field("dados data", string, "")] = ""
+    data: Annotated[str | bytes, Field("dados data", text_or_bytes, "")] = ""
+
+    def content(self) -> bytes:
+        """Return the uploaded bytes.
+
+        :raises ValueError: the data is not valid base64.
+        """
+        return self.data if isinstance(self.data, bytes) else b64decode(self.data, validate=True)
 
 
 @operation("cancelar arquivo", "cancel_upload", result=Noted)
@@ -453,11 +465,15 @@ class CancelUpload(Write):
 @operation("ler arquivo", "download", result=FileRead)
 @value
 class Download(Query):
-    """A request for the next pieces of a file, after the piece number ``since``."""
+    """A request for the next pieces of a file, after the piece number ``since``.
+
+    :param binary: whether a MessagePack reply should have bytes instead of base64.
+    """
 
     user: Annotated[str, OPTIONAL_USER]
     file: Annotated[str, _FILE]
     since: Annotated[int | None, SINCE] = None
+    binary: Annotated[bool, Field("binario binary", lambda raw, _: raw is True, default=False)] = False
 
 
 _PAGE: Final = (("partner", _PARTNER), ("since", SINCE), ("before", BEFORE), ("limit", LIMIT))
