@@ -8,7 +8,7 @@ The router runs each step and passes its result to :meth:`Requests.resume`. Noth
 sockets, the disk or the log.
 """
 
-from collections.abc import Callable
+from collections.abc import Awaitable, Callable
 from typing import Any, Final
 
 import attrs
@@ -52,6 +52,7 @@ from bulletin.core.server.request_steps import CATCH_UP, Propose, Read, Request,
 from bulletin.core.server.similar_names import check_new_names
 from bulletin.core.wire import broker as wire
 from bulletin.core.wire.group_requests import CreateLink, LinkLogin, PinPost, RevokeLink, SubscribePush
+from bulletin.core.wire.push_requests import SendTestPush, ShowPushKey
 from bulletin.core.wire.replies import Noted, Result, refuse, write
 from bulletin.core.wire.requests import (
     CancelUpload,
@@ -133,6 +134,8 @@ class Requests:
         self.board: StateMachine | None = None
         """The current state machine, or None until the server has data."""
         self.counts = RequestCounts()
+        self.push: Callable[[Request], Awaitable[Result | None]] | None = None
+        """Executes or checks the requests for Web Push. It is None in a simulation, which sends no pushes."""
         self._logins = PasswordLogins(time, now, random_bytes(SALT_BYTES), self.command)
         self._salts = b""
         self._salts_used = 0
@@ -347,8 +350,8 @@ class Requests:
             return await self._logins.log_in(request, operation, board)
         if isinstance(operation, LinkLogin):
             return await self._logins.use_link(request, operation, board)
-        if isinstance(operation, SubscribePush):
-            return await self._subscribe(request, operation)
+        if isinstance(operation, ShowPushKey | SubscribePush | SendTestPush):
+            return await self._run_push(request)
         if isinstance(operation, EditPost | React | PinPost):
             return await self._change_post(request, operation, board)
         return await self._propose_plain(request, self.now())
@@ -378,9 +381,19 @@ class Requests:
         self._publisher.publish_presence(operation.user, now)
         return Noted()
 
+    async def _run_push(self, request: Request) -> Result:
+        if isinstance(request.operation, SubscribePush):
+            return await self._subscribe(request, request.operation)
+        result = None if self.push is None else await self.push(request)
+        if result is None:
+            raise Refusal(Code.UNKNOWN_OPERATION)
+        return result
+
     async def _subscribe(self, request: Request, operation: SubscribePush) -> Result:
         if request.auth_method not in (AuthMethod.TOKEN, AuthMethod.INVALID_TOKEN):
             raise Refusal(Code.NOT_AUTHORIZED)
+        if self.push is not None:
+            await self.push(request)
         subscription, stored = operation.subscription, None
         if subscription is not None:
             stored = [*attrs.astuple(subscription), operation.page, operation.language]
