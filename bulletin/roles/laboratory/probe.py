@@ -12,6 +12,7 @@ import attrs
 from bulletin.core.clocks import LamportClock
 from bulletin.core.errors import Refusal
 from bulletin.core.wire import replies, requests
+from bulletin.core.wire.machines import MACHINES_REQUEST
 from bulletin.roles.laboratory.client_check import REMEMBERED_MAX, ClientCheck
 from bulletin.roles.laboratory.descriptions import POSTS, Describer, Event
 from bulletin.transport.connection import Connection
@@ -77,6 +78,10 @@ class SocketTap:
 
     def record(self, type_: str, parts: Sequence[bytes], time: float) -> Event | None:
         """Record that a message was sent, received or lost, and return the event."""
+        if parts[-1] == MACHINES_REQUEST:
+            return (
+                None  # a client's periodic question for other brokers; the answer doesn't decode as a reply
+            )
         try:
             event = (self.outgoing if type_ == "send" else self.incoming)(parts)
         except (Refusal, ValueError):

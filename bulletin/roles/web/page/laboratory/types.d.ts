@@ -1,0 +1,76 @@
+// What api/laboratory sends to the page: see docs/teaching/laboratory.md.
+
+export interface LogState {
+  term: number;
+  leader: string | null;
+  vote: string | null;
+  last: number;
+  commit: number;
+  terms: number[];
+}
+
+export interface TraceEvent {
+  n: number;
+  time: number;
+  process: string;
+  type: 'send' | 'receive' | 'lost' | 'local';
+  kind: string;
+  group: string;
+  name?: string;
+  to?: string;
+  message?: string;
+  clock?: number;
+  carried?: number;
+  skew?: number;
+  inferred?: boolean;
+  term?: number;
+  first?: number;
+  entry?: number;
+  count?: number;
+  keys?: string[];
+  answers?: string;
+  operation?: string;
+  user?: string;
+  channel?: string;
+  seq?: number;
+  error?: string;
+  by?: number;
+  other?: string;
+  fault?: string;
+  on?: boolean;
+  state?: LogState;
+}
+
+/** `end` is missing while the message is under way, and if it never arrived. */
+export interface Message {
+  send: TraceEvent;
+  end?: TraceEvent;
+}
+
+export interface ServerState {
+  name: string;
+  faults: string[];
+  log: LogState | null;
+}
+
+export interface Server extends ServerState {
+  running: boolean;
+  clock: { rounds: number; before: number | null; after: number | null; margin: number | null; offset: number; skew: number } | null;
+}
+
+export interface Client {
+  name: string;
+  requests: number;
+  findings: { rule: string; sent?: number; known?: number }[];
+}
+
+export interface Update {
+  run: number;
+  time: number;
+  last: number;
+  skipped: number;
+  controls: boolean;
+  servers: Server[];
+  clients: Client[];
+  events: TraceEvent[];
+}
