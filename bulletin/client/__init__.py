@@ -17,6 +17,7 @@ their fields. Its modules are internal:
 ::
 
     api, runner               `Board`; `run`
+    group, links              the methods of `Board` for running a group; the keys and URLs of links
     connection, reactor       sockets and timers; the event loop
     config, options           saved settings and tokens; the connection options
     attachments, downloads    uploading files; saving them
@@ -26,16 +27,20 @@ their fields. Its modules are internal:
 
 from bulletin.client.api import Board, NewWebhook
 from bulletin.client.connection import NoAnswer, Refused
+from bulletin.client.links import NewLink
 from bulletin.client.runner import run
+from bulletin.core.board.links import LinkKind
 from bulletin.core.board.model import File, StreamKind
 from bulletin.core.client.caller import Unreachable
 from bulletin.core.client.reader import Caught, Delivered, Event, Failed, Revised, WasReset
 from bulletin.core.client.streams import Stream
 from bulletin.core.errors import Character, Code, Reason, Refusal
+from bulletin.core.wire.group_replies import About, Link, LinkChecked, MentionReport, Person, Unread
 from bulletin.core.wire.publications import Published
 from bulletin.core.wire.replies import LoggedIn, Posted, PublishedPage, Receipt, Webhook
 
 __all__ = [
+    "About",
     "Board",
     "Caught",
     "Character",
@@ -44,9 +49,15 @@ __all__ = [
     "Event",
     "Failed",
     "File",
+    "Link",
+    "LinkChecked",
+    "LinkKind",
     "LoggedIn",
+    "MentionReport",
+    "NewLink",
     "NewWebhook",
     "NoAnswer",
+    "Person",
     "Posted",
     "Published",
     "PublishedPage",
@@ -58,6 +69,7 @@ __all__ = [
     "Stream",
     "StreamKind",
     "Unreachable",
+    "Unread",
     "WasReset",
     "Webhook",
     "run",

@@ -11,12 +11,15 @@ from bulletin.core.board.commands import (
     AuthMethod,
     Command,
     CommandKind,
+    LinkChange,
     NewToken,
+    Pin,
     SettingChange,
     WebhookChange,
     secret_hash,
 )
 from bulletin.core.errors import Code
+from bulletin.linearizability.link_model import Links
 
 TOKENS_MAX: Final = 32
 RANKS: Final = {None: 0, "membro": 1, "moderador": 2, "dono": 3}
@@ -31,8 +34,12 @@ RANKS_NEEDED: Final = {
     "titulo": OWNER,
     "arquivado": OWNER,
     "removido": OWNER,
+    "anuncios": OWNER,
 }
 """The minimum rank needed to change each channel setting."""
+
+OWN_SETTINGS: Final = ("lido", "ficha", "apelido", "avisos", "push")
+"""The settings that belong to the user who changes them."""
 
 
 def auth_method_of(command: Command) -> AuthMethod:
@@ -60,6 +67,7 @@ class Accounts:
     """The model of all settings, and the permission checks that depend on them."""
 
     values: dict[tuple[str, str, str], Any] = attrs.Factory(dict)
+    links: Links = attrs.Factory(Links)
 
     def get(self, setting: str, subject: str = "", which: str = "") -> Any:
         """Return the value stored under ``(setting, subject, which)``, or None if it is not set."""
@@ -68,6 +76,10 @@ class Accounts:
     def of(self, setting: str, subject: str = "") -> dict[str, Any]:
         """Return ``{which: value}`` for all values stored under a key ``(setting, subject, which)``."""
         return {key[2]: value for key, value in self.values.items() if key[:2] == (setting, subject)}
+
+    @property
+    def administrators(self) -> set[str]:
+        return set(self.of("administrador"))
 
     def _rank(self, requester: Requester, channel: str) -> int:
         if requester.auth is AuthMethod.ADMINISTRATOR or (
@@ -112,6 +124,8 @@ class Accounts:
         """
         if requester.auth is AuthMethod.ADMINISTRATOR:
             return None
+        if self.get("banido", "", requester.user):
+            return Code.USER_REMOVED
         is_open = not self.get("senha", requester.user) and self.get("politica") in (None, "aberto")
         if requester.auth is AuthMethod.INVALID_TOKEN or (
             requester.auth is AuthMethod.UNAUTHENTICATED and not is_open
@@ -124,20 +138,19 @@ class Accounts:
             CommandKind.SET,
             CommandKind.CANCEL_UPLOAD,
             CommandKind.WEBHOOK,
+            CommandKind.LINK,
         ):
             return None
         channel = (
             command.target
-            if command.kind in (CommandKind.PUBLISH, CommandKind.EDIT, CommandKind.REACT)
+            if command.kind in (CommandKind.PUBLISH, CommandKind.EDIT, CommandKind.REACT, CommandKind.PIN)
             else ""
         )
         if self._muted(requester.user, channel, command.time):
             return Code.MUTED
-        outside = (
-            self.get("privado", channel)
-            and not self._rank(requester, channel)
-            and requester.auth is not AuthMethod.WEBHOOK
-        )
+        announces = command.kind is CommandKind.PUBLISH and self.get("anuncios", channel)
+        needed = MODERATOR if announces else 1 if self.get("privado", channel) else 0
+        outside = self._rank(requester, channel) < needed and requester.auth is not AuthMethod.WEBHOOK
         return Code.FORBIDDEN if outside or self.get("arquivado", channel) else None
 
     def text_refusal(self, requester: Requester, channel: str, time: float) -> Code | None:
@@ -155,12 +168,60 @@ class Accounts:
 
     def can_manage_webhooks(self, requester: Requester, channel: str) -> bool:
         """Return whether the requester may manage a channel's webhooks. An empty ``channel`` means the board."""
-        is_common = (
+        return self._is_common(channel) or self._rank(requester, channel) == OWNER
+
+    def _is_common(self, channel: str) -> bool:
+        """Return whether everybody manages a channel's webhooks and pins."""
+        return (
             channel != ""
-            and not self.get("privado", channel)
+            and not (self.get("privado", channel) or self.get("anuncios", channel))
             and "dono" not in self.of("papel", channel).values()
         )
-        return is_common or self._rank(requester, channel) == OWNER
+
+    def pin(self, requester: Requester, channel: str, pin: Pin, clock: int) -> Code | None:
+        """Pin or unpin a post that exists. Return the error code of the refusal, or None."""
+        if not self._is_common(channel) and self._rank(requester, channel) < MODERATOR:
+            return Code.FORBIDDEN
+        self.set(SettingChange("fixado", channel, str(pin.seq), None if pin.removes else clock), 0.0)
+        return None
+
+    def change_link(self, requester: Requester, command: Command, users: list[str]) -> Code | None:
+        """Create or revoke a link. Return the error code of the refusal, or None."""
+        change, is_local = LinkChange.unpack(command.payload), requester.auth is AuthMethod.ADMINISTRATOR
+        if self._rank(requester, "") < OWNER or (change.kind == "setup" and not is_local):
+            return Code.FORBIDDEN
+        if change.kind == "reset" and change.user not in users:
+            return Code.NO_SUCH_USER
+        if self.get("banido", "", change.user):
+            return Code.USER_REMOVED
+        return self.links.change(
+            change, "" if is_local else requester.user, command.time, self.administrators
+        )
+
+    def person_refusal(self, requester: Requester, change: SettingChange, time: float) -> Code | None:
+        """Return the error code for a permitted change that the rules about people refuse, or None."""
+        is_local, user = requester.auth is AuthMethod.ADMINISTRATOR, change.which or change.subject
+        if change.setting == "apelido":
+            if not is_local and requester.user == user and self._muted(user, "", time):
+                return Code.MUTED
+            owner = self.display_name_owner(change.value) if isinstance(change.value, str) else None
+            return None if owner in (None, user) else Code.NAME_IN_USE
+        if change.value:
+            if change.setting in ("administrador", "papel") and self.get("banido", "", user):
+                return Code.USER_REMOVED
+            demotes = change.setting == "banido"
+        else:
+            demotes = change.setting in ("administrador", "senha") and self.get("nome") is not None
+        return Code.LAST_ADMINISTRATOR if demotes and not is_local and self.administrators == {user} else None
+
+    def display_name_owner(self, name: str) -> str | None:
+        """Return the user who has this display name, in any case."""
+        owners = (
+            key[1]
+            for key, value in self.values.items()
+            if key[0] == "apelido" and value.lower() == name.lower()
+        )
+        return next(owners, None)
 
     def change_webhook(self, requester: Requester, command: Command) -> Code | None:
         """Create or revoke a webhook in the model. Return None on success, or the error code of the refusal.
@@ -172,7 +233,7 @@ class Accounts:
             return Code.FORBIDDEN
         if change.name:
             refused = self.write_refusal(requester, attrs.evolve(command, kind=CommandKind.PUBLISH))
-            refused = refused or (Code.NAME_IN_USE if self.get("senha", change.name) else None)
+            refused = refused or (Code.NAME_IN_USE if self._is_protected(change.name) else None)
             if refused is None:
                 self.values["gancho", channel, change.id] = change.name
             return refused
@@ -193,6 +254,8 @@ class Accounts:
         :param text: the new text, or an empty string for a deletion.
         :param owned: whether the request carried the post's secret.
         """
+        if text and self.get("anuncios", channel) and self._rank(requester, channel) < MODERATOR:
+            return False
         own = requester.user == author and (requester.auth is AuthMethod.TOKEN or owned)
         return own or (not text and channel != "" and self._rank(requester, channel) >= MODERATOR)
 
@@ -201,11 +264,13 @@ class Accounts:
         channel = change.subject
         if self._rank(requester, "") == OWNER:
             return True
-        if change.setting in ("lido", "ficha"):
-            return requester.is_authenticated and requester.user == change.subject
+        if change.setting in OWN_SETTINGS:
+            needs_token = change.setting not in ("apelido", "avisos")
+            return (requester.is_authenticated or not needs_token) and requester.user == change.subject
         if change.setting not in RANKS_NEEDED or not channel:
             return False
-        if change.setting == "topico" and "dono" not in self.of("papel", channel).values():
+        is_managed = "dono" in self.of("papel", channel).values() or self.get("anuncios", channel)
+        if change.setting == "topico" and not is_managed:
             return not self.get("privado", channel)
         rank = self._rank(requester, channel)
         if change.setting == "silenciado" and rank == MODERATOR:
@@ -223,7 +288,10 @@ class Accounts:
         """Return whether a user may read an inbox."""
         if not reader and self.get("politica") == "convite":
             return False
-        return not self.get("senha", inbox) or reader == inbox
+        return not self._is_protected(inbox) or reader == inbox
+
+    def _is_protected(self, name: str) -> bool:
+        return bool(self.get("senha", name) or self.get("banido", "", name))
 
     # State changes
 
@@ -233,19 +301,35 @@ class Accounts:
             if subject == channel and setting not in ("removido", "apagado_ate"):
                 del self.values[setting, subject, which]
 
-    def apply_login(self, user: str, new_token: NewToken, time: float) -> bool:
-        """Apply a password login that the server has verified.
-
-        Return False if the password has changed since, or if a new user lacks a required invitation.
-        """
+    def apply_login(self, user: str, new_token: NewToken, time: float) -> Code | None:
+        """Apply a password login that the server has verified. Return the error code of the refusal, or None."""
+        link = self.links.of_login(user, new_token, time, self.administrators)
+        if new_token.link and link is None:
+            return Code.INVALID_LINK
+        if self.is_webhook_name(user):
+            return Code.NAME_IN_USE
+        if self.get("banido", "", user):
+            return Code.USER_REMOVED
         verifier = self.get("senha", user)
         if new_token.checked_verifier_hash != (b"" if verifier is None else secret_hash(verifier)):
-            return False
-        if verifier is None and self.get("politica") == "convite" and new_token.invite != self.get("convite"):
-            return False
+            return Code.NOT_AUTHORIZED
+        if link is not None:
+            link.used_by = new_token.request
+        elif verifier is None and not self._is_invited(new_token.invite, time):
+            return Code.WRONG_INVITE
+        self._add_token(user, new_token, time)
+        return None
+
+    def _is_invited(self, invite: str, time: float) -> bool:
+        link = self.links.find(invite, time, self.administrators)
+        has_link = link is not None and link.kind == "invite"
+        return self.get("politica") != "convite" or invite == self.get("convite") or has_link
+
+    def _add_token(self, user: str, new_token: NewToken, time: float) -> None:
         tokens = self.of("ficha", user)
         if new_token.verifier:
             self.values["senha", user, ""] = new_token.verifier
+            self.links.drop_unused("reset", user)
             revoked = list(tokens)
         else:
             oldest_first = sorted(tokens, key=lambda token: (tokens[token][1], token))
@@ -253,19 +337,12 @@ class Accounts:
         for token in revoked:
             del self.values["ficha", user, token]
         self.values["ficha", user, new_token.token] = [new_token.device, time, new_token.expires_at]
-        return True
 
     def set(self, change: SettingChange, time: float) -> None:
         """Apply a change of a setting."""
         key = change.setting, change.subject, change.which
         if change.value is None:
             self.values.pop(key, None)
-            if change.setting == "senha":
-                for setting, subject, which in list(self.values):
-                    if (setting in ("ficha", "lido") and subject == change.subject) or (
-                        setting in ("papel", "administrador") and which == change.subject
-                    ):
-                        del self.values[setting, subject, which]
         elif change.setting == "silenciado":
             for which, until in self.of(change.setting, change.subject).items():
                 if until <= time:
@@ -273,3 +350,18 @@ class Accounts:
             self.values[key] = time + change.value  # type: ignore[operator]
         else:
             self.values[key] = change.value
+        if change.setting == "senha":
+            self._revoke(change.subject, ("ficha", "lido", "avisos"))
+        elif change.setting == "banido" and change.value:
+            self._revoke(change.which, ("ficha",))
+        elif change.setting == "administrador" and change.value:
+            self.links.drop_unused("setup")
+
+    def _revoke(self, user: str, own_settings: tuple[str, ...]) -> None:
+        """Drop a user's roles and links, and the named settings of their own."""
+        self.links.drop_of(user)
+        for setting, subject, which in list(self.values):
+            if (setting in own_settings and subject == user) or (
+                setting in ("papel", "administrador") and which == user
+            ):
+                del self.values[setting, subject, which]

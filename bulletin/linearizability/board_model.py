@@ -16,8 +16,10 @@ from bulletin.core.board.commands import (
     AuthMethod,
     Command,
     CommandKind,
+    LinkChange,
     NewToken,
     OperationId,
+    Pin,
     PostEdit,
     PostExtras,
     Reaction,
@@ -31,6 +33,17 @@ from bulletin.core.board.history import HistoryPage, PageQuery
 from bulletin.core.board.model import Post, StreamKind
 from bulletin.core.errors import Code
 from bulletin.core.limits import SHARED_QUOTA_BYTES, USER_QUOTA_BYTES
+from bulletin.core.wire.group_replies import About, People, ReplyCounts
+from bulletin.core.wire.group_requests import (
+    ChannelQuery,
+    CountReplies,
+    CreateLink,
+    ListPeople,
+    PinPost,
+    RevokeLink,
+    ShowAbout,
+    ShowThread,
+)
 from bulletin.core.wire.publications import Published
 from bulletin.core.wire.replies import (
     ChannelNames,
@@ -64,7 +77,7 @@ from bulletin.core.wire.requests import (
     Upload,
     Write,
 )
-from bulletin.linearizability.account_model import Accounts, Requester, auth_method_of
+from bulletin.linearizability.account_model import OWN_SETTINGS, Accounts, Requester, auth_method_of
 
 
 @attrs.frozen
@@ -167,14 +180,22 @@ def content_of_request(request: Write) -> RequestContent:  # noqa: C901 - one ca
             return CommandKind.REACT, user, stream, "", Reaction(inbox, seq, emoji, removes).pack()
         case EditPost(user, inbox, stream, seq, message):
             return CommandKind.EDIT, user, stream, message, (inbox, seq)
+        case CreateLink(user, kind, key, which, days):
+            link = LinkChange(token_id(key), kind.value, which, days or (7 if kind == "invite" else 1))
+            return CommandKind.LINK, user, "", "", link.pack()
+        case RevokeLink(user, link_id):
+            return CommandKind.LINK, user, "", "", LinkChange(link_id).pack()
+        case PinPost(user, channel, seq, removes):
+            return CommandKind.PIN, user, channel, "", Pin(seq, removes).pack()
         case SetSetting(user, what, channel, which, value):
-            subject = {"lido": user, "ficha": user, "senha": which}.get(what, channel)
+            names_user = what in ("senha", "apelido")
+            subject = (which or user) if names_user else user if what in OWN_SETTINGS else channel
             return (
                 CommandKind.SET,
                 user,
                 "",
                 "",
-                SettingChange(what, subject, "" if what == "senha" else which, value),
+                SettingChange(what, subject, "" if names_user else which, value),
             )
     raise AssertionError(f"the model has no {type(request).__name__}")
 
@@ -236,6 +257,8 @@ class BoardModel:
             CommandKind.UPLOAD: self._upload,
             CommandKind.CANCEL_UPLOAD: self._cancel_upload,
             CommandKind.WEBHOOK: self._webhook,
+            CommandKind.LINK: self._link,
+            CommandKind.PIN: self._pin,
         }
         if command.kind in changes:
             return WriteOutcome(refused) if refused else changes[command.kind](requester, command)
@@ -250,16 +273,10 @@ class BoardModel:
         name_refusal = self._name_refusal(name, kind)
         if name_refusal is not None:
             return WriteOutcome(name_refusal)
-        if (
-            command.kind is CommandKind.LOGIN
-            and command.payload
-            and self.accounts.is_webhook_name(command.user)
-        ):
-            refused = Code.NAME_IN_USE
-        elif command.kind is CommandKind.LOGIN and command.payload:
-            new_token = NewToken.unpack(command.payload)
-            is_accepted = self.accounts.apply_login(command.user, new_token, command.time)
-            refused = None if is_accepted else Code.NOT_AUTHORIZED
+        if command.kind is CommandKind.LOGIN and command.payload:
+            return self._log_in(command)
+        if command.kind is CommandKind.SEND and self.accounts.get("banido", "", command.target):
+            refused = refused or Code.USER_REMOVED
         extras = (
             PostExtras.unpack(command.payload) if command.kind in _POSTS and command.payload else PostExtras()
         )
@@ -270,6 +287,45 @@ class BoardModel:
         if creates and not existing and auth_method_of(command) is AuthMethod.TOKEN:
             self.accounts.values["papel", name, command.user] = "dono"
         return self._post(command, extras) if command.kind in _POSTS else WriteOutcome(existing=existing)
+
+    def _log_in(self, command: Command) -> WriteOutcome:
+        """Apply a password login. With an unused setup link, its user also becomes the founder."""
+        accounts, user, login = self.accounts, command.user, NewToken.unpack(command.payload)
+        link = accounts.links.of_login(user, login, command.time, accounts.administrators)
+        setup = login.setup if link is not None and not link.used_by else ()
+        refused = None
+        if setup:
+            refused = (
+                Code.NAME_IN_USE if setup[2] == user else self._name_refusal(setup[2], StreamKind.CHANNEL)
+            )
+        refused = refused or accounts.apply_login(user, login, command.time)
+        if refused is not None:
+            return WriteOutcome(refused)
+        existing = self._register(user, StreamKind.INBOX)
+        if setup:
+            name, policy, channel = setup
+            self._register(channel, StreamKind.CHANNEL)
+            accounts.values |= {
+                ("nome", "", ""): name,
+                ("politica", "", ""): policy,
+                ("administrador", "", user): True,
+                ("papel", channel, user): "dono",
+            }
+        return WriteOutcome(existing=existing)
+
+    def _link(self, requester: Requester, command: Command) -> WriteOutcome:
+        return WriteOutcome(self.accounts.change_link(requester, command, self.users))
+
+    def _pin(self, requester: Requester, command: Command) -> WriteOutcome:
+        pin, channel = Pin.unpack(command.payload), command.target
+        if not self._has_post(channel, pin.seq):
+            return WriteOutcome(Code.NO_SUCH_POST)
+        refused = self.accounts.pin(requester, channel, pin, self.clock)
+        return WriteOutcome(refused, seq=0 if refused else pin.seq)
+
+    def _has_post(self, channel: str, seq: int) -> bool:
+        is_channel = self._kind_of(channel) is StreamKind.CHANNEL
+        return is_channel and self._removed_through(channel) < seq <= len(self._posts[channel])
 
     def _extras_refusal(self, requester: Requester, command: Command, extras: PostExtras) -> Code | None:
         """Return an error code if a new post replies to a missing post or has an invalid attachment.
@@ -355,7 +411,10 @@ class BoardModel:
         return WriteOutcome(self.accounts.change_webhook(requester, command))
 
     def _drop_files(self, stream: str, seqs: range) -> None:
-        """Remove the attachments of removed posts."""
+        """Remove the attachments and pins of removed posts."""
+        for pinned in self.accounts.of("fixado", stream):
+            if int(pinned) in seqs:
+                del self.accounts.values["fixado", stream, pinned]
         for file in self._files.values():
             if file.stream == stream and file.seq in seqs:
                 file.gone = True
@@ -374,6 +433,8 @@ class BoardModel:
         existing_kind = self._kinds.get(name)
         if existing_kind is not None:
             return None if existing_kind is kind else Code.NAME_IN_USE
+        if kind is StreamKind.INBOX and self.accounts.display_name_owner(name):
+            return Code.NAME_IN_USE
         names, most = (
             (self.users, self.users_max) if kind is StreamKind.INBOX else (self.channels, self.channels_max)
         )
@@ -443,21 +504,33 @@ class BoardModel:
 
     def _setting_refusal(self, requester: Requester, change: SettingChange, command: Command) -> Code | None:
         """Return the error code with which a change of a setting must be refused, or None if it is allowed."""
-        of_user = change.setting in ("lido", "ficha", "senha")
+        of_user = change.setting in (*OWN_SETTINGS, "senha")
         if change.subject and not of_user and self._kind_of(change.subject) is not StreamKind.CHANNEL:
             return Code.NO_SUCH_CHANNEL
-        referenced = [change.which] if change.setting in ("papel", "silenciado", "administrador") else []
+        referenced = (
+            [change.which] if change.setting in ("papel", "silenciado", "administrador", "banido") else []
+        )
         is_muted = change.which in self.accounts.of("silenciado", change.subject)
         if change.setting == "silenciado" and (is_muted or self.accounts.is_webhook_name(change.which)):
             referenced = []
         for user in [change.subject] * of_user + referenced:
             if self._kinds.get(user) is not StreamKind.INBOX:
                 return Code.NO_SUCH_USER
+        if (
+            change.setting == "avisos"
+            and change.value
+            and self._kind_of(change.which) is not StreamKind.CHANNEL
+        ):
+            return Code.NO_SUCH_CHANNEL
         if not self.accounts.can_set(requester, change):
             return Code.FORBIDDEN
         is_text = command.revision and change.setting in ("topico", "titulo")
         refused = self.accounts.text_refusal(requester, change.subject, command.time) if is_text else None
-        return refused or self._value_refusal(change)
+        return (
+            refused
+            or self.accounts.person_refusal(requester, change, command.time)
+            or self._value_refusal(change)
+        )
 
     def _value_refusal(self, change: SettingChange) -> Code | None:
         value: Any = change.value
@@ -488,8 +561,8 @@ class BoardModel:
         :param reader: the authenticated user, or an empty string.
         """
         forbidden = Code.FORBIDDEN if reader else Code.NOT_AUTHORIZED
-        channel = query.channel if isinstance(query, ShowSettings | Search) else None
-        invited = bool(reader) or self.accounts.get("politica") != "convite"
+        channel = query.channel if isinstance(query, ShowSettings | Search | ChannelQuery) else None
+        invited = bool(reader) or self.accounts.get("politica") != "convite" or isinstance(query, ShowAbout)
         if isinstance(query, ShowSettings | ListWebhooks) and not invited:
             return Code.NOT_AUTHORIZED
         if isinstance(query, ListWebhooks):
@@ -575,11 +648,58 @@ class BoardModel:
                     more=more,
                     limit=query.limit,
                 )
+            case ShowAbout() | ListPeople() | CountReplies() | ShowThread(), _:
+                return self._compare_group_read(query, result, reader)
             case ShowSettings(), SettingsShown(settings):
                 expected = self._settings(query, reader)
                 wrong = {what for what, value in expected.items() if settings.get(what) != value}
                 return f"got {settings}, expected {expected}" if wrong else None
         return f"a {type(result).__name__} is not a valid reply to a {type(query).__name__}"
+
+    def _compare_group_read(self, query: Query, result: Result, reader: str) -> str | None:
+        get, administrators = self.accounts.get, self.accounts.administrators
+        actual: object = result
+        expected: object = None
+        match query, result:
+            case ShowAbout(), _:
+                expected = About(get("nome") or "", get("politica") or "aberto", bool(administrators))
+            case ListPeople(), People(people):
+                actual = [
+                    attrs.astuple(person)[:-1] for person in people
+                ]  # a mute depends on the server's clock
+                expected = [
+                    (
+                        name,
+                        get("apelido", name) or "",
+                        bool(get("senha", name)),
+                        bool(reader) and name in administrators,
+                        bool(get("banido", "", name)),
+                    )
+                    for name in self.users
+                    if not self.accounts.is_webhook_name(name)
+                ]
+            case CountReplies(channel=channel), _:
+                threads = self._threads(channel)
+                sizes = {
+                    seq: sum(post.message is not None for post in posts[1:]) for seq, posts in threads.items()
+                }
+                expected = ReplyCounts({seq: size for seq, size in sizes.items() if size})
+            case ShowThread(channel=channel, seq=seq), PublishedPage(posts, more):
+                threads = self._threads(channel)
+                thread = next(
+                    thread for thread in threads.values() if any(post.seq == seq for post in thread)
+                )
+                return _compare_prefix(thread, list(map(_to_model_post, posts)), more=more, limit=query.limit)
+        return None if actual == expected else f"got {actual}, expected {expected}"
+
+    def _threads(self, channel: str) -> dict[int, list[ModelPost]]:
+        """Group the posts of a channel without a retention limit by the first post of their thread."""
+        roots: dict[int, int] = {}
+        threads: dict[int, list[ModelPost]] = {}
+        for post in self._posts.get(channel, []):
+            roots[post.seq] = roots.get(post.reply, post.seq)
+            threads.setdefault(roots[post.seq], []).append(post)
+        return threads
 
     def _compare_listing(
         self, names: list[str], kind: StreamKind, after: str | None, listed: tuple[str, ...], *, more: bool
@@ -599,6 +719,10 @@ class BoardModel:
                 "privado": get("privado", channel) is True,
                 "papel": of("papel", channel),
                 "silenciado": of("silenciado", channel),
+                "anuncios": get("anuncios", channel) is True,
+                "fixados": [
+                    int(seq) for seq, _ in sorted(of("fixado", channel).items(), key=lambda pin: -pin[1])
+                ],
             }
         user = query.user or reader
         expected = {
@@ -607,9 +731,9 @@ class BoardModel:
             "senha": get("senha", user) is not None,
         }
         if reader == user:
-            expected["lido"] = of("lido", user)
+            expected["lido"], expected["avisos"] = of("lido", user), of("avisos", user)
         elif expected["senha"]:
-            expected["lido"] = expected["ficha"] = None
+            expected["lido"] = expected["ficha"] = expected["avisos"] = None
         return expected
 
     def _search(self, query: Search, reader: str) -> list[ModelPost]:

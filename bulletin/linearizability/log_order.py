@@ -23,6 +23,8 @@ from bulletin.core.board.commands import (
 from bulletin.core.board.history import HistoryPage
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.log.interface import index_of
+from bulletin.core.wire.group_replies import LinkCreated
+from bulletin.core.wire.group_requests import LinkLogin, PinPost
 from bulletin.core.wire.replies import (
     Amended,
     ChannelCreated,
@@ -41,6 +43,7 @@ from bulletin.core.wire.requests import (
     Query,
     React,
     ReadLevel,
+    SetSetting,
     Write,
 )
 from bulletin.linearizability import anomaly
@@ -243,7 +246,7 @@ class _Replay:
     def check_write(self, call: WriteCall) -> None:
         """Compare a write's reply with the outcome of its operation in the model."""
         what = f"{type(call.request).__name__} {call.operation.id}"
-        if isinstance(call.request, PasswordLogin):
+        if isinstance(call.request, PasswordLogin | LinkLogin):
             self._check_login(call, call.request, what)
             return
         key = call.operation, content_of_request(call.request)
@@ -269,7 +272,7 @@ class _Replay:
             is_from_log = _is_from_log(call.request, answer)
             # One attempt may have looked for the post before it or its stream existed, and another one later.
             missing = answer.code in {Code.NO_SUCH_POST, Code.NO_SUCH_CHANNEL, Code.NO_SUCH_USER}
-            early = isinstance(call.request, EditPost | React) and missing
+            early = isinstance(call.request, EditPost | React | PinPost) and missing
             wrong = answer.code is not outcome.refused and not early
             if answer.definite and wrong and (is_from_log or not outcome.refused):
                 kind = anomaly.Kind.WRONG_ANSWER if outcome.refused else anomaly.Kind.REFUSED_WRITE
@@ -294,7 +297,7 @@ class _Replay:
             what = f"{type(request).__name__} {id_} at {position}"
             self._report(anomaly.Kind.WRONG_ANSWER, f"{what}: {wrong}")
 
-    def _check_login(self, call: WriteCall, request: PasswordLogin, what: str) -> None:
+    def _check_login(self, call: WriteCall, request: PasswordLogin | LinkLogin, what: str) -> None:
         """Check that the token returned by a successful password login was recorded in the log.
 
         The login is looked up by its token, because each attempt has a different operation id.
@@ -342,9 +345,13 @@ def _is_from_log(request: Write, refusal: Refusal) -> bool:
     """Return whether this refusal proves that the write was committed to the log and rejected there.
 
     That is never certain for an edit or a reaction: the server first reads the target post, and that read can
-    fail with the same error codes.
+    fail with the same error codes. The same holds for a pin, and for a display name, which the server compares
+    with the other names first.
     """
-    return refusal.code in _STATE_CODES and not isinstance(request, EditPost | React)
+    is_checked_first = isinstance(request, EditPost | React | PinPost) or (
+        isinstance(request, SetSetting) and request.what == "apelido"
+    )
+    return refusal.code in _STATE_CODES and not is_checked_first
 
 
 def _compare_success(answer: Result, outcome: WriteOutcome, position: int, id_: str) -> str | None:
@@ -356,7 +363,7 @@ def _compare_success(answer: Result, outcome: WriteOutcome, position: int, id_: 
             return None if existing is outcome.existing else f"got existing={existing}"
         case PieceStored(seq) | Amended(seq) if outcome.seq:
             return None if seq == outcome.seq else f"got seq {seq}, expected {outcome.seq}"
-        case Noted() | WebhookCreated() if not outcome.seq:
+        case Noted() | WebhookCreated() | LinkCreated() if not outcome.seq:
             return None
         case Posted(reply_id, seq, receipt) if outcome.seq:
             actual = (reply_id, seq, receipt.index)

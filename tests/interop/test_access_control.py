@@ -8,8 +8,8 @@ from tests.interop.base import BoardTestCase
 from tests.interop.plain_client import JSON, REQ, SERVICE, WireFormat, unique_name
 
 TEXT = "o cofre abre com 4711"
-ACCESS_ERRORS = {"nao_autorizado", "sem_permissao", "senha_errada", "muitas_tentativas"}
-PUBLIC_OPERATIONS = {"search", "settings", "users", "channels"}
+ACCESS_ERRORS = {"nao_autorizado", "sem_permissao", "senha_errada", "muitas_tentativas", "link_invalido"}
+PUBLIC_OPERATIONS = {"search", "settings", "users", "channels", "about", "people"}
 
 
 class AccessControlTests(BoardTestCase):
@@ -45,6 +45,7 @@ class AccessControlTests(BoardTestCase):
     def attempts(self):
         """Return unauthorized requests, keyed by operation."""
         ana, bia, caio, public, private = self.ana, self.bia, self.caio, self.public, self.private
+        key = "k" * 22
         return {
             "login": (
                 {"user": ana},
@@ -103,9 +104,30 @@ class AccessControlTests(BoardTestCase):
                 {"user": caio, "setting": "senha", "which": ana},
                 {"user": caio, "setting": "administrador", "which": caio, "value": True},
                 {"user": caio, "setting": "politica", "value": "convite"},
+                {"user": caio, "setting": "nome", "value": "falso"},
+                {"user": caio, "setting": "banido", "which": ana, "value": True},
+                {"user": caio, "setting": "apelido", "which": ana},
+                {"user": ana, "setting": "avisos", "which": public, "value": "nada"},
+                {"user": caio, "channel": public, "setting": "anuncios", "value": True},
             ),
             "settings": ({"channel": private}, {"user": ana}),
             "present": ({"user": ana},),
+            **dict.fromkeys(("pins", "files", "reply_counts"), ({"channel": private},)),
+            "thread": ({"channel": private, "seq": 1},),
+            "check_mentions": ({"channel": private, "text": "@all"},),
+            **dict.fromkeys(("mentions", "unread", "subscribe_push"), ({"user": ana},)),
+            "pin": ({"user": ana, "channel": public, "seq": 1}, {"user": caio, "channel": public, "seq": 1}),
+            "create_link": (
+                {"user": caio, "kind": "reset", "which": ana, "key": key},
+                {"kind": "setup", "key": key},
+            ),
+            "links": ({},),
+            "revoke_link": ({"link": "0" * 32},),
+            "check_link": ({"key": key},),
+            "reset_password": ({"user": ana, "key": key, "password": "x"},),
+            "setup": ({"user": ana, "key": key, "password": "x", "board_name": "falso", "policy": "aberto"},),
+            "about": ({},),
+            "people": ({},),
             "users": ({},),
             "channels": ({},),
         }

@@ -165,7 +165,7 @@ class Requests:
         )
         if is_authenticated and type(operation) in _PLAIN_WRITES:
             assert isinstance(operation, Write)
-            return check_new_names(board, operation) or self._propose_plain(request, now)
+            return _check_names(board, request, operation) or self._propose_plain(request, now)
         request.steps = self._run(request, board, is_authenticated=is_authenticated)
         return self.resume(request, None)
 
@@ -343,7 +343,7 @@ class Requests:
             request.time = self._time.read(self.now())
             return await Read(operation)
         assert isinstance(operation, Write)
-        refused = check_new_names(board, operation)
+        refused = _check_names(board, request, operation)
         if refused is not None:
             raise refused
         if isinstance(operation, PasswordLogin):
@@ -444,6 +444,18 @@ class Requests:
         author = "" if post.auth == AuthMethod.WEBHOOK and post.user == operation.user else post.user
         edit = PostEdit(operation.inbox, operation.seq, author, is_owned)
         return await self.command(request, now, CommandKind.EDIT, operation.stream, operation.message, edit)
+
+
+def _check_names(board: StateMachine, request: Request, operation: Write) -> Refusal | None:
+    """Refuse look-alike names, except in a retry: it must get its original answer, whatever names exist by now."""
+    refusal, id_ = check_new_names(board, operation), request.incoming.header.id
+    is_retry = (
+        refusal is not None
+        and isinstance(operation, SetSetting)
+        and id_ is not None
+        and board.has_operation(operation.user, id_)
+    )
+    return None if is_retry else refusal
 
 
 def _change_of(operation: SetSetting) -> SettingChange:

@@ -10,7 +10,9 @@ from bulletin.core.board.commands import (
     AuthMethod,
     CommandKind,
     IdScope,
+    LinkChange,
     NewToken,
+    Pin,
     PostEdit,
     PostExtras,
     Reaction,
@@ -33,6 +35,13 @@ PAYLOADS = (
     (LOGIN, CommandKind.SET, SettingChange("topico", "geral", "", "Oi")),
     (POST, CommandKind.UPLOAD, UploadPiece(1, 3)),
     (POST, CommandKind.REACT, Reaction(False, 3, "👍")),
+    (
+        LOGIN,
+        CommandKind.LOGIN,
+        NewToken(b"", b"v", "t", "", 9.5, "", "link", b"r", ["Turma", "contas", "geral"]),
+    ),
+    (LOGIN, CommandKind.LINK, LinkChange("link", "reset", "bia", 1)),
+    (POST, CommandKind.PIN, Pin(3, removes=True)),
 )
 """Examples of payloads, each as (base command, kind to give it, payload)."""
 

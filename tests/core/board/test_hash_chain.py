@@ -30,6 +30,7 @@ NOT_COVERED = {
     "chain",
     "edited",
     "deleted",
+    "may_mention_all",
     "reply",
     "secret",
     "files",

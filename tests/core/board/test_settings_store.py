@@ -6,9 +6,9 @@ from random import Random
 from attrs import evolve
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.core.board import accounts, handlers
+from bulletin.core.board import accounts, audit_log, handlers
 from bulletin.core.board.commands import AuthMethod, CommandKind, NewToken, PostEdit, SettingChange
-from bulletin.core.board.settings import RULES, SettingScope
+from bulletin.core.board.settings import DISPLAY_NAME, RULES, SettingScope
 from bulletin.core.board.state_machine import StateMachine
 from tests.core.board.command_builders import Driver, MemoryTables, create, login, publish
 
@@ -62,7 +62,8 @@ class CommandGenerator:
             SettingScope.CHANNEL: channel,
             SettingScope.CHANNEL_OR_BOARD: pick(("", channel)),
         }.get(rule.scope, user)
-        which = pick(USERS) if rule.is_per_user else pick(CHANNELS) if rule.scope is SettingScope.OWN else ""
+        is_keyed = rule.scope is SettingScope.OWN and what != DISPLAY_NAME
+        which = pick(USERS) if rule.is_per_user else pick(CHANNELS) if is_keyed else ""
         value = pick([value for value in VALUES if value is None or rule.accepts(value)])
         return SettingChange(what, subject, which, value)
 
@@ -72,7 +73,7 @@ class SettingsTests(SynchronousTestCase):
         self.patch(handlers, "VALUES_PER_SETTING_MAX", 2)
         self.patch(handlers, "SETTINGS_MAX", 20)
         self.patch(accounts, "TOKENS_MAX", 2)
-        self.patch(handlers, "AUDIT_LOG_ENTRIES_MAX", 3)
+        self.patch(audit_log, "AUDIT_LOG_ENTRIES_MAX", 3)
 
     def test_board_reloaded_from_storage_at_any_point_answers_later_commands_like_the_original(self):
         answers = Counter()

@@ -81,7 +81,8 @@ class SubscriptionTests(GroupTestCase):
 
     def notified(self, stream="geral", replied_to=""):
         """Return who is notified of the last post of a channel or an inbox."""
-        self.done("history", channel="geral")  # waits until the tables have the post
+        leader = self.cluster.leader.replica
+        self.cluster.until(lambda: leader.written == leader.applied)
         kind = StreamKind.CHANNEL if self.board.has_channel(stream) else StreamKind.INBOX
         numbers = {stream: self.board.head(kind, stream).number}
         page = read_page(

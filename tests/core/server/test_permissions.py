@@ -14,6 +14,8 @@ from tests.support.memory_cluster import MemoryCluster
 CHANNEL = "sala"
 TEXT, TITLE, TOPIC, FILE_NAME, LETTER = "cofre 4711", "Demissões", "Quem sai", "lista.txt", "só para você"
 FILE, KEY, OTHER_KEY = "f" * 32, "bib_" + "k" * 32, "bib_" + "o" * 32
+LINK_KEY = "l" * 22
+"""The key of a link that resets the password of a user who is not among the callers."""
 
 # The kinds of callers. Each kind is also the name of its user.
 
@@ -32,7 +34,9 @@ WEBHOOK, LEGACY = {"webhook"}, {"legacy_webhook"}
 """Callers who use the key of the channel's webhook, or a member's token with the device ``webhook``."""
 IMPOSTORS = {"no_token", "made_up_token", "revoked_token"}
 """Callers who claim the owner's name without a valid token."""
-CALLERS = PEOPLE | WEBHOOK | LEGACY | IMPOSTORS
+REMOVED = {"removed"}
+"""A moderator and administrator who was removed from the board, and still sends their token."""
+CALLERS = REMOVED | PEOPLE | WEBHOOK | LEGACY | IMPOSTORS
 NOBODY: set[str] = set()
 
 STATES = {
@@ -40,6 +44,7 @@ STATES = {
     "ownerless": ({"setting": "papel", "which": "owner", "channel": CHANNEL},),
     "private": ({"setting": "privado", "value": True, "channel": CHANNEL},),
     "archived": ({"setting": "arquivado", "value": True, "channel": CHANNEL},),
+    "announcements": ({"setting": "anuncios", "value": True, "channel": CHANNEL},),
     "accounts": ({"setting": "politica", "value": "contas"},),
     "invite": ({"setting": "politica", "value": "convite"},),
 }
@@ -83,7 +88,14 @@ INSIDERS = (MEMBERS | ADMINISTRATOR) - SILENCED
 LIST = allow(READERS, invite=ACCOUNTS)
 READ = in_channel(READERS, private=MEMBERS, private_archived=MEMBERS, invite=ACCOUNTS)
 WRITE = writing(WRITERS, private=INSIDERS, accounts=WRITERS - STRANGER, invite=WRITERS - STRANGER)
-HOOK = writing(WRITERS - STRANGER | WEBHOOK | LEGACY, private=INSIDERS | WEBHOOK | LEGACY)
+POST = WRITE | {"announcements": MODERATORS}
+HOOK = writing(
+    WRITERS - STRANGER | WEBHOOK | LEGACY,
+    private=INSIDERS | WEBHOOK | LEGACY,
+    announcements=MODERATORS | WEBHOOK,
+)
+PIN = writing(MODERATORS, ownerless=WRITERS)
+ANYBODY = allow(READERS)
 OWN = in_channel(OWNERS, ownerless=ADMINISTRATOR, ownerless_archived=ADMINISTRATOR)
 MODERATE = in_channel(MODERATORS, ownerless=MODERATORS - {"owner"}, ownerless_archived=MODERATORS - {"owner"})
 ADMINISTER = allow(ADMINISTRATOR)
@@ -125,6 +137,33 @@ TABLE = (
             Row("channels", level, READ, TITLE),
         )
     ),
+    Row("search", {"text": f"in:{CHANNEL} from:bystander"}, READ, TEXT),
+    Row("pins", HERE, READ, TEXT),
+    Row("files", HERE, READ, FILE_NAME),
+    Row("thread", {"seq": 1} | HERE, READ, TEXT),
+    Row("reply_counts", HERE, READ),
+    Row("check_mentions", {"text": "@owner"} | HERE, READ),
+    Row("mentions", {}, {state: callers - ANONYMOUS for state, callers in READ.items()}, TEXT),
+    Row("unread", {}, {state: callers - ANONYMOUS for state, callers in READ.items()}, CHANNEL),
+    Row("mentions", {"user": "member"}, allow({"member"})),
+    Row("unread", {"user": "member"}, allow({"member"})),
+    Row("people", {}, LIST),
+    Row("about", {}, ANYBODY),
+    Row("check_link", {"key": LINK_KEY}, ANYBODY),
+    Row("links", {}, ADMINISTER, token_id(LINK_KEY)),
+    Row("create_link", {"kind": "invite", "key": "i" * 22}, ADMINISTER),
+    Row("create_link", {"kind": "reset", "key": "r" * 22, "which": "bystander"}, ADMINISTER),
+    Row("create_link", {"kind": "setup", "key": "s" * 22}, allow(NOBODY)),
+    Row(
+        "setup",
+        {"key": LINK_KEY, "password": "segredo", "board_name": "Meu", "policy": "aberto"},
+        allow(NOBODY),
+    ),
+    Row("reset_password", {"key": LINK_KEY, "password": "nova"}, allow(NOBODY)),
+    Row("revoke_link", {"link": token_id(LINK_KEY)}, ADMINISTER),
+    Row("subscribe_push", {}, allow(ACCOUNTS)),
+    Row("pin", {"seq": 1} | HERE, PIN),
+    Row("pin", {"seq": 1, "remove": True} | HERE, PIN),
     Row("users", {}, LIST),
     Row("channels", {}, LIST),
     Row("settings", {}, LIST),
@@ -138,11 +177,11 @@ TABLE = (
     Row("upload", {"file": "e" * 32, "size": 0, "part": 1}, named(PEOPLE - {"muted_everywhere"})),
     Row("cancel_upload", {"file": "e" * 32}, named(PEOPLE)),
     Row("cancel_upload", {"file": FILE}, allow(NOBODY) | {"deleted": PEOPLE}),
-    Row("publish", {"message": "oi"} | HERE, WRITE),
+    Row("publish", {"message": "oi"} | HERE, POST),
     Row("hook", {"message": "oi"} | HERE, HOOK),
     Row("hook", {"message": "oi", "channel": "geral"}, allow(ACCOUNTS - {"muted_everywhere"} | LEGACY)),
     Row("react", {"seq": 1, "emoji": "👍"} | HERE, WRITE),
-    Row("edit", {"seq": ..., "message": "oi", "secret": "s"} | HERE, WRITE),
+    Row("edit", {"seq": ..., "message": "oi", "secret": "s"} | HERE, POST),
     Row("edit", {"seq": 1, "message": "oi", "secret": "s"} | HERE, allow(NOBODY)),
     Row("delete", {"seq": ..., "secret": "s"} | HERE, WRITE),
     Row("delete", {"seq": 1} | HERE, writing(MODERATORS, ownerless=MODERATORS - {"owner"})),
@@ -164,6 +203,10 @@ TABLE = (
     setting("guardar_dias", 30, OWN, **HERE),
     setting("guardar_posts", 1000, OWN, **HERE),
     setting("lido", 1, allow(ACCOUNTS), which=CHANNEL),
+    setting("avisos", "nada", named(PEOPLE), which="geral"),
+    setting("apelido", "Outra Pessoa", named(PEOPLE - {"muted_everywhere"})),
+    setting("apelido", None, ADMINISTER, which="bystander"),
+    setting("nome", "Turma 5", ADMINISTER),
     setting("ficha", None, allow(ACCOUNTS), which="0" * 32),
     setting("silenciado", 1, ADMINISTER, which="bystander"),
     setting("administrador", True, ADMINISTER, which="bystander"),
@@ -172,13 +215,23 @@ TABLE = (
     setting("convite", "código", ADMINISTER),
     *(setting(limit, 1 << 30, ADMINISTER) for limit in ("arquivo_max", "espaco_conta", "espaco_aberto")),
     # These change the state, so they are last.
+    setting("banido", True, ADMINISTER, which="bystander"),
+    setting("anuncios", True, OWN, **HERE),
     setting("privado", True, OWN, **HERE),
     setting("arquivado", True, OWN, **HERE),
     setting("removido", True, OWN, **HERE),
     setting("politica", "contas", ADMINISTER),
 )
 
-REFUSALS = {"nao_autorizado", "sem_permissao", "silenciado", "canal_inexistente", "arquivo_inexistente"}
+REFUSALS = {
+    "nao_autorizado",
+    "sem_permissao",
+    "silenciado",
+    "canal_inexistente",
+    "arquivo_inexistente",
+    "usuario_removido",
+    "link_invalido",
+}
 
 
 class TableTests(SynchronousTestCase):
@@ -201,7 +254,8 @@ class PermissionTests(AccountsTestCase):
     def prepare(self, caller, state):
         """Fill the board, and return the caller's credentials."""
         tokens = {
-            user: self.token(user) for user in sorted({"owner", "member", "bystander"} | {caller} & ACCOUNTS)
+            user: self.token(user)
+            for user in sorted({"owner", "member", "bystander"} | {caller} & (ACCOUNTS | REMOVED))
         }
         tokens["legacy_webhook"] = self.token("legacy_webhook", device="webhook")
         self.spare_legacy_token = self.token("legacy_webhook", device="webhook")
@@ -209,7 +263,11 @@ class PermissionTests(AccountsTestCase):
         self.done("channel", channel="geral")
         self.done("channel", **HERE, **owner)
         self.done("upload", file=FILE, size=0, part=1, **bystander)
-        self.done("publish", message=TEXT, files=[{"id": FILE, "name": FILE_NAME}], **HERE, **bystander)
+        attached = [{"id": FILE, "name": FILE_NAME}]
+        self.done("publish", message=f"{TEXT} @{caller}", files=attached, **HERE, **bystander)
+        self.done("pin", seq=1, **HERE, **owner)
+        self.done("login", user="forgetful")
+        self.administer("create_link", kind="reset", key=LINK_KEY, which="forgetful")
         self.done("message", to="member", message=LETTER, **owner)
         for key in (KEY, OTHER_KEY):
             self.done("create_webhook", name="webhook", key=key, **HERE, **owner)
@@ -237,6 +295,11 @@ class PermissionTests(AccountsTestCase):
             "banned": [member, mute | HERE | {"value": 1e10}],
             "muted_everywhere": [member, mute],
             "administrator": [{"setting": "administrador", "which": caller, "value": True}],
+            "removed": [
+                member | {"value": "moderador"},
+                {"setting": "administrador", "which": caller, "value": True},
+                {"setting": "banido", "which": caller, "value": True},
+            ],
         }
         texts = {"setting": "titulo", "value": TITLE} | HERE, {"setting": "topico", "value": TOPIC} | HERE
         for fields in (*texts, *own_settings.get(caller, ()), *STATES[state]):

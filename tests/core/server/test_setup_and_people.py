@@ -171,6 +171,13 @@ class NameTests(GroupTestCase):
             self.audited()[1:], [("ana", "configurar", "ana", "aberto"), ("ana", "apelido", "caio", None)]
         )
 
+    def test_retry_gets_its_original_answer_after_somebody_else_took_the_display_name(self):
+        self.change(self.bia, "apelido", "Monitora", id="a")
+        self.change(self.bia, "apelido", None)
+        self.change(self.caio, "apelido", "Monitora")
+        self.change(self.bia, "apelido", "Monitora", id="a")
+        self.assertEqual(self.person("bia")["display_name"], "")
+
     def test_careful_login_asks_about_a_name_that_differs_in_accents(self):
         self.done("login", user="João Pedro")
         answer = self.ask("login", user="Joao Pedro", conferir=True)

@@ -8,11 +8,25 @@ from hypothesis import given, settings, strategies as st
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.board.history import HistoryPage
+from bulletin.core.board.links import LinkKind
 from bulletin.core.board.outcome import Answer
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.limits import CLOCK_MAX
 from bulletin.core.wire import replies, requests
 from bulletin.core.wire.envelope import Dialect, Encoding, Header, fallback_header
+from bulletin.core.wire.group_replies import (
+    About,
+    Link,
+    LinkChecked,
+    LinkCreated,
+    LinkList,
+    MentionReport,
+    People,
+    Person,
+    ReplyCounts,
+    Unread,
+    UnreadChannels,
+)
 from bulletin.core.wire.publications import to_flat_fields
 from bulletin.core.wire.replies import (
     Amended,
@@ -57,6 +71,16 @@ EXAMPLES = {
         (Webhook("0f" * 16, "geral", "alertas", "ana", 1.5), Webhook("1e" * 16, "", "antigo", "", 2.5))
     ),
     SettingsShown: SettingsShown({"topico": "Avisos", "papel": {"ana": "dono"}}),
+    About: About("Turma 5", "convite", has_administrator=True),
+    People: People(
+        (Person("ana", "Profa. Ana", True, True, False, 0.0), Person("bia", "", False, False, True, 1.5))
+    ),
+    LinkCreated: LinkCreated("0f" * 16),
+    LinkChecked: LinkChecked(LinkKind.RESET, "bia", 1.5),
+    LinkList: LinkList((Link("0f" * 16, LinkKind.INVITE, "", "ana", 1.5),)),
+    ReplyCounts: ReplyCounts({12: 3}),
+    UnreadChannels: UnreadChannels((Unread("geral", 89, (7, 12)),)),
+    MentionReport: MentionReport(("ana",), ("bia",), ("caio",), all_denied=True),
 }
 RESULTS = {name: EXAMPLES[result] for name, result in replies.RESULTS.items()}
 

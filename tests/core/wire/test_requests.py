@@ -21,6 +21,7 @@ from bulletin.core.wire.requests import (
     ListUsers,
     Login,
     Publish,
+    Query,
     ReadLevel,
     Search,
     Send,
@@ -160,11 +161,16 @@ class OperationTests(RequestsCase):
                 self.assertEqual(incoming.header.name, "login")
 
 
+def subclasses(cls):
+    return [each for child in cls.__subclasses__() for each in (child, *subclasses(child))]
+
+
 class QueryDetectionTests(SynchronousTestCase):
     def test_may_be_query_tells_read_requests_from_writes_by_their_raw_bytes(self):
+        queries = {cls.operation for cls in subclasses(Query) if hasattr(cls, "operation")}
         for dialect, encoding, name in itertools.product(Dialect, Encoding, OPERATIONS_BY_NAME):
             body = encode_envelope(Header(dialect, encoding, name), {"user": "ana"}, 1, 1.0)
-            is_query = OPERATIONS_BY_NAME[name].safe or name in {"presente", "present"}
+            is_query = OPERATIONS_BY_NAME[name] in queries
             with self.subTest(name=name):
                 self.assertEqual(may_be_query(body), is_query)
 

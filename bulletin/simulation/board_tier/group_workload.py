@@ -1,0 +1,82 @@
+"""The part of the board tier's workload that runs a group: links, removals, display names, pins and threads."""
+
+from collections.abc import Sequence
+from random import Random
+from typing import Final
+
+from bulletin.core.board.commands import token_id
+from bulletin.core.board.links import LinkKind
+from bulletin.core.board.settings import (
+    ADMINISTRATOR,
+    ANNOUNCEMENTS,
+    BANNED,
+    DISPLAY_NAME,
+    NOTIFY,
+    NOTIFY_NONE,
+    OPEN,
+)
+from bulletin.core.wire.group_requests import (
+    CountReplies,
+    CreateLink,
+    ListPeople,
+    PinPost,
+    ResetPassword,
+    RevokeLink,
+    SetUp,
+    ShowAbout,
+    ShowThread,
+)
+from bulletin.core.wire.requests import Query, ReadLevel, SetSetting, Write
+
+LINKS_PER_KIND: Final = 3
+"""All clients draw keys from a small pool, so that they race to use and revoke the same links."""
+
+
+def _key(rng: Random, kind: LinkKind) -> str:
+    return f"{kind}{rng.randrange(LINKS_PER_KIND):_<22}"
+
+
+def group_administration(
+    rng: Random, accounts: Sequence[str], others: Sequence[str], user: str = ""
+) -> Write:
+    """Return a random request that needs an administrator.
+
+    :param accounts: the users with a password.
+    :param others: the users without one.
+    :param user: the requesting user; empty for a request through a server's control socket.
+    """
+    kind = rng.choice(list(LinkKind))
+    return rng.choice(
+        (
+            CreateLink(user, kind, _key(rng, kind), rng.choice(accounts) if kind is LinkKind.RESET else ""),
+            CreateLink(user, LinkKind.SETUP, _key(rng, LinkKind.SETUP)),
+            RevokeLink(user, token_id(_key(rng, kind))),
+            SetSetting(
+                user, BANNED, "", rng.choice((*accounts, others[-1])), rng.choice((True, None, None, None))
+            ),
+            SetSetting(user, ADMINISTRATOR, "", rng.choice(accounts), rng.choice((True, None))),
+        )
+    )
+
+
+def group_request(
+    rng: Random, level: ReadLevel, accounts: Sequence[str], others: Sequence[str], channel: str
+) -> Write | Query:
+    """Return a random request of a client. Passwords never change, so that all clients can still log in."""
+    account, user, seq = rng.choice(accounts), rng.choice((*accounts, *others)), rng.randrange(1, 8)
+    password = f"senha de {account}"
+    return rng.choice(
+        (
+            group_administration(rng, accounts, others, account),
+            SetUp(account, _key(rng, LinkKind.SETUP), password, "", "Turma", OPEN, channel),
+            ResetPassword(account, _key(rng, LinkKind.RESET), password, ""),
+            SetSetting(user, DISPLAY_NAME, "", "", rng.choice(("Profe", "profe", None))),
+            SetSetting(user, NOTIFY, "", channel, rng.choice((NOTIFY_NONE, None))),
+            SetSetting(account, ANNOUNCEMENTS, channel, "", rng.choice((True, None, None))),
+            PinPost(user, channel, seq, rng.random() < 0.3),
+            ShowAbout(level),
+            ListPeople(level),
+            CountReplies(level, "", channel),
+            ShowThread(ReadLevel.LINEARIZABLE, "", channel, 1),
+        )
+    )
