@@ -278,6 +278,12 @@ def _check_local_servers(cluster: ClusterView) -> Iterator[Finding]:
         name = state["name"]
         if name not in known and not state["ready"]:
             yield Finding("server_not_ready", name, N_("{server}: {problem}"), {"problem": state["reason"]})
+        for service, reason in state.get("push_failures", {}).items():
+            template = N_(
+                "{server} could not send a push notification through {service} ({reason}). Check that its "
+                "machine, or the push relay, can reach that service."
+            )
+            yield Finding("push", service, template, {"server": name, "service": service, "reason": reason})
         for role in state["roles"]:
             if role["wrong_key"]:
                 yield Finding("wrong_key", name, WRONG_KEYS, role)
