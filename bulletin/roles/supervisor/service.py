@@ -364,7 +364,7 @@ class Supervisor(Service):
         self.report(banner.next_steps(self._options, link, addresses))
         if self._laboratory is not None:
             secret = self._laboratory.session.secret
-            self.report(f"The laboratory, with its buttons:  {link}laboratory#secret={secret}")
+            self._write(f"The laboratory, with its buttons:  {link}laboratory#secret={secret}")
 
     async def _update_page_setting(self) -> None:
         """Store the web page's URL in the board's settings, where it is the base of attachment links.
