@@ -29,7 +29,7 @@ from bulletin.monitoring import http_client
 from bulletin.monitoring.health import Health
 from bulletin.roles.machine.roster import Roster
 from bulletin.roles.machine.roster_file import load_roster
-from bulletin.roles.supervisor import banner, logs, machine_changes
+from bulletin.roles.supervisor import banner, logs, machine_changes, setup_link
 from bulletin.roles.supervisor.child import REQUEST_TIMEOUT_SECONDS, Child, format_role_table
 from bulletin.roles.supervisor.fork import import_all, run_role
 from bulletin.roles.supervisor.layout import (
@@ -328,6 +328,8 @@ class Supervisor(Service):
                 "with the 'page' command",
             )
             Deferred.fromCoroutine(self._update_page_setting()).addErrback(failed)
+            # Not `report`, which also writes to the log.
+            Deferred.fromCoroutine(setup_link.announce(self._request, self._page_url(), self._write))
 
     def _addresses(self) -> list[str]:
         """Return the addresses at which other machines reach the page, best first."""
