@@ -14,6 +14,7 @@ class SimulatedBlobs:
         self.contents: Final[dict[bytes, bytes]] = {}
         self.is_shared = False
         self.is_full = False
+        self.on_removed: Callable[[], object] = lambda: None
 
     def put(self, blobs: Mapping[bytes, bytes]) -> None:
         if blobs and self.is_full:
@@ -39,6 +40,7 @@ class SimulatedBlobs:
     def remove(self, hashes: Sequence[bytes]) -> None:
         for hash_ in hashes:
             self.contents.pop(hash_, None)
+        self.on_removed()
 
 
 class SimulatedBlobStore:

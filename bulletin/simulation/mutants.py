@@ -6,7 +6,7 @@ python -m bulletin.simulation.mutants --only 6 B22 --seeds 1000 --jobs 2
 
 import argparse
 import sys
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from contextlib import contextmanager
 from functools import partial
 from types import ModuleType
@@ -26,6 +26,10 @@ from bulletin.core.raft.leader import Leader
 from bulletin.core.raft.node import Node
 from bulletin.core.raft.state import RaftState
 from bulletin.core.raft.write_ahead_log import Journal
+from bulletin.core.server.blob_census import Census
+from bulletin.core.server.blobs import uploads
+from bulletin.core.server.blobs.collector import Collector
+from bulletin.core.server.blobs.local import LocalBlobs
 from bulletin.core.server.reads import Reads
 from bulletin.core.server.request_steps import Read, Request
 from bulletin.simulation.campaign import process_pool, run_seed
@@ -382,6 +386,16 @@ def _without_settings(
     begin(settings, (), rows)
 
 
+def _store_without_pinning(_: object, local: LocalBlobs, hashes: Iterable[bytes]) -> None:
+    local._pinned_until.update(dict.fromkeys(hashes, 0.0))
+
+
+def _collect_without_barrier(begin: Callable[..., None], collector: Collector, *arguments: Any) -> None:
+    begin(collector, *arguments)
+    assert collector._batch is not None
+    collector._batch = attrs.evolve(collector._batch, barrier=0)
+
+
 BOARD_BUGS: Final = (
     Bug("B2", "a retried request is applied twice", DedupWindow, "find", _skip_deduplication, "board"),
     Bug("B11", "a reader delivers some posts twice", Reader, "_deliver", _deliver_again, "board"),
@@ -409,6 +423,24 @@ BOARD_BUGS: Final = (
         _without_settings,
         "board",
     ),
+    Bug("F1", "an upload is acknowledged with one copy", uploads, "is_quorum", lambda *_: True, "board"),
+    Bug(
+        "F2",
+        "a blob is removed while its upload is in flight",
+        LocalBlobs,
+        "_pin",
+        _store_without_pinning,
+        "board",
+    ),
+    Bug(
+        "F3",
+        "a lagging server removes a blob that a newer file has",
+        Collector,
+        "_begin_batch",
+        _collect_without_barrier,
+        "board",
+    ),
+    Bug("F4", "a server gets a vote before it has the files", Census, "allows", lambda *_: True, "board"),
 )
 
 BUGS: Final = {bug.number: bug for bug in (*LOG_BUGS, *BOARD_BUGS)}

@@ -141,11 +141,18 @@ class UploadProgress:
     posted: bool = False
 
     def next(self) -> Upload:
-        """Return the request that uploads the next piece."""
-        begin = self.stored * PIECE_BYTES
-        data = f"{self.stored}{self.id:.31}".encode() * (PIECE_BYTES // 32)
-        piece = b64encode(data[: self.size - begin]).decode()
-        return Upload(self.user, self.id, self.size, self.stored + 1, piece)
+        """Return the request that uploads the next piece in base64, or the next two as bytes.
+
+        The id decides which. Many files have equal contents, so that uploads race with the deletion of their blobs.
+        """
+        seed = self.id[0] if self.id[0] < "8" else self.id
+        is_binary = self.id[1] < "8"
+        numbers = range(self.stored, self.stored + 1 + is_binary)
+        data = b"".join(f"{number}{seed:.<31.31}".encode() * (PIECE_BYTES // 32) for number in numbers)
+        data = data[: self.size - self.stored * PIECE_BYTES]
+        return Upload(
+            self.user, self.id, self.size, self.stored + 1, data if is_binary else b64encode(data).decode()
+        )
 
     def attached(self) -> Attachment:
         """Return the attachment that refers to this file in a post."""
@@ -170,6 +177,8 @@ class ClientCluster(FaultTarget, Protocol):
     def now(self) -> Instant: ...
 
     def send(self, sender: Machine, recipient: Machine, *parts: bytes) -> None: ...
+
+    def on_uploaded(self, upload: Upload) -> None: ...
 
     def on_delivered(self, stream: Stream, post: Published) -> None:
         """Report that a client received a post of a stream that it follows."""
@@ -301,6 +310,7 @@ class SimulatedClient(Machine):
                 self._tokens.pop(call.reader, None)
             case PieceStored(pieces) if isinstance(request, Upload):
                 self._files[request.file].stored = pieces
+                self._cluster.on_uploaded(request)
             case Posted() if isinstance(request, Publish | Send):
                 for file in request.files:
                     self._files[file.id].posted = True
@@ -335,6 +345,8 @@ class SimulatedClient(Machine):
             self.administer(self.rng.choice(self._cluster.servers), self._admin_setting())
         if self._file is not None and self.rng.random() < 0.6:
             request, id_ = self._next_file_request(self._file), None
+        elif self._cluster.options.favours_files and self.rng.random() < 0.5:
+            request, id_ = self._file_request(), None
         else:
             request, id_ = self._random_request()
         if id_ in self.pending or (
@@ -421,7 +433,7 @@ class SimulatedClient(Machine):
         Occasionally a request is deliberately sent too early.
         """
         rng = self.rng
-        if rng.random() < 0.05:
+        if rng.random() < (0.3 if self._cluster.options.favours_files else 0.05):
             self._file = None
             return CancelUpload(rng.choice((file.user, *ALL_USERS)), file.id)
         if file.stored < piece_count(file.size) and rng.random() < 0.9:
@@ -430,7 +442,9 @@ class SimulatedClient(Machine):
             return self._post(file.user, file.attached())
         self._file = None
         level = rng.choice((ReadLevel.LOCAL, ReadLevel.LINEARIZABLE))
-        return Download(level, rng.choice(ALL_USERS), file.id, rng.choice((None, None, 1)))
+        return Download(
+            level, rng.choice(ALL_USERS), file.id, rng.choice((None, None, 1)), rng.random() < 0.5
+        )
 
     def _reaction_or_edit(self) -> Write:
         """Return a random request to react to a post, or to edit or delete one.

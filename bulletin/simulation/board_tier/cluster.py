@@ -76,6 +76,7 @@ class BoardCluster(Run):
         self.clients.append(self.auditor)
         self.is_load_running = True
         self.calls: list[Call] = []
+        self.damaged_blobs: set[bytes] = set()
         self.read_at: dict[bytes, int] = {}
         """For each read request, by id: the index of the last log entry that its reply reflects."""
         self.reply_indexes: dict[bytes, int] = {}
@@ -102,11 +103,15 @@ class BoardCluster(Run):
         if recipient.is_running and recipient.incarnation == sent.life:
             recipient.later(0, recipient.received, sender, *sent.parts)  # type: ignore[attr-defined]
 
+    def on_blobs_removed(self) -> None:
+        """Called whenever a server has removed blobs."""
+
     def repair(self, machines: Iterable[Machine]) -> None:
         for machine in machines:
             machine.repair()
             if isinstance(machine, SimulatedServer):
                 machine.core.update_disk_space(2**40, 0)
+                machine.disk.blobs.is_full = False
 
     def wait_until(self, condition: Callable[[], object], seconds: float, what: str) -> None:
         until = self.time.now + seconds

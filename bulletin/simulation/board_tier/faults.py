@@ -49,3 +49,18 @@ class BoardFaults(MachineFaults):
         if victim.is_running:
             victim.core.update_disk_space(0, 0)
             self._undo_later(lambda: victim.core.update_disk_space(2**40, 0))
+
+    def _bad_blob(self) -> None:
+        """Damage one copy of a blob of which no other copy was damaged."""
+        cluster = self._cluster
+        contents = self._victim().disk.blobs.contents
+        intact = sorted(contents.keys() - cluster.damaged_blobs)
+        if intact and len(cluster.servers) > 1:
+            hash_ = self._rng.choice(intact)
+            contents[hash_] = b"?" + contents[hash_]
+            cluster.damaged_blobs.add(hash_)
+
+    def _no_room_for_blobs(self) -> None:
+        blobs = self._victim().disk.blobs
+        blobs.is_full = True
+        self._undo_later(partial(setattr, blobs, "is_full", False))

@@ -10,7 +10,7 @@ from bulletin.simulation.machine_faults import MachineFaults
 
 KINDS: Final = tuple(
     kind
-    for kind in (*MachineFaults.KINDS, "restart", "full_disk", "outage")
+    for kind in (*MachineFaults.KINDS, "restart", "full_disk", "outage", "bad_blob", "no_room_for_blobs")
     if kind not in {"duplication", "straggling"}
 )
 """The kinds of fault that this simulation injects.
@@ -26,7 +26,19 @@ In these runs, servers retain one log entry, and there is at most one kind of fa
 more faults, the logs would grow too slowly to be trimmed.
 """
 
-REQUIRED_EVENTS: Final = ("calls", "reads", "delivered", "copied", "resent", "damage_found")
+FILES_SHARE: Final = 0.3
+"""The fraction of runs in which half of the requests concern files. They end with the replacement of all servers."""
+
+REQUIRED_EVENTS: Final = (
+    "calls",
+    "reads",
+    "delivered",
+    "copied",
+    "resent",
+    "damage_found",
+    "uploaded",
+    "all_replaced",
+)
 """Events that must occur in a campaign."""
 
 
@@ -42,6 +54,7 @@ class BoardOptions:
     :param pauses: upper bounds for a client's think time, in seconds; each request picks one.
     :param retained: the number of log entries that a server keeps.
     :param round_trip: the round-trip time between two servers, in seconds.
+    :param favours_files: see :data:`FILES_SHARE`.
     :param skip: the sequence numbers of injections to leave out.
     """
 
@@ -54,6 +67,7 @@ class BoardOptions:
     pauses: tuple[float, ...] = (0.0, 0.05)
     retained: int = 65_536
     round_trip: float = 0.0
+    favours_files: bool = False
     skip: frozenset[int] = attrs.field(default=frozenset(), repr=False)
 
     @classmethod
@@ -70,6 +84,7 @@ class BoardOptions:
             brokers=rng.choice((1, 2)),
             retained=rng.choice((1, 50, 65_536)),
             round_trip=rng.choice(ROUND_TRIPS_SECONDS),
+            favours_files=rng.random() < FILES_SHARE,
         )
         if rng.random() < SNAPSHOTS_SHARE:
             return attrs.evolve(options, faults=(("outage", 1.0), *options.faults[:1]), retained=1)

@@ -60,6 +60,8 @@ class RoleCluster(FaultTarget, Protocol):
 
     def on_turn(self, server: "SimulatedServer") -> None: ...
 
+    def on_blobs_removed(self) -> None: ...
+
 
 class RecordingStore(SimulatedStore):
     """A store that sets ``read_at`` to the last log index in its database at each page read or search."""
@@ -141,8 +143,15 @@ class SimulatedServer(ServerMachine):
         super().__init__(cluster, number, rng)
         self.name = f"s{number}"
         self.endpoint = f"tcp://127.0.0.1:{number + 1}"
-        self.disk = SimulatedDisk(rng.randbytes(16))
+        self.insert_new_disk()
+        self.has_lost_disk = False
         self.core: InstrumentedServer
+
+    def insert_new_disk(self) -> None:
+        """Give the server an empty disk, and with it a new member id."""
+        self.disk = SimulatedDisk(self._rng.randbytes(16))
+        self.disk.blobs.on_removed = self._cluster.on_blobs_removed
+        self.has_lost_disk = True
 
     def _begin(self) -> None:
         cluster = self._cluster
@@ -163,6 +172,7 @@ class SimulatedServer(ServerMachine):
             retained=options.retained,
             retain_seconds=0.5 if options.retained < 65_536 else LOG_RETENTION_SECONDS,
             retention_scan_seconds=1.0,
+            blob_pin_seconds=1.5 + 12 * options.round_trip,
         )
         self.core = InstrumentedServer(
             cluster,
@@ -183,7 +193,7 @@ class SimulatedServer(ServerMachine):
         """Replace a corrupt disk with an empty one that has a new member id, as the real store does."""
         assert self.log_files.is_corrupt, f"S15: a torn write was mistaken for corruption: {reason}"
         self._cluster.count_event("damage_found")
-        self.disk = SimulatedDisk(self._rng.randbytes(16))
+        self.insert_new_disk()
 
     @property
     def log_files(self) -> SimulatedFiles:

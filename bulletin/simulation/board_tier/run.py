@@ -7,9 +7,12 @@ from bulletin.core.client.streams import Stream
 from bulletin.core.log.interface import Entry
 from bulletin.core.log.membership import Membership
 from bulletin.core.server import replica
+from bulletin.core.server.blobs import inventory
 from bulletin.core.wire.publications import Published
+from bulletin.core.wire.requests import Upload
 from bulletin.simulation.board_tier.cluster import BoardCluster
 from bulletin.simulation.board_tier.faults import BoardFaults
+from bulletin.simulation.board_tier.files import FileChecks
 from bulletin.simulation.board_tier.liveness import check_quorum, check_recovery
 from bulletin.simulation.board_tier.options import BoardOptions
 from bulletin.simulation.board_tier.roles import SimulatedServer
@@ -24,10 +27,15 @@ class BoardRun(BoardCluster):
     def __init__(self, seed: int, options: BoardOptions | None = None, *, trace: bool = False) -> None:
         super().__init__(seed, options, trace=trace)
         self.safety = BoardSafety(self)
+        self.files = FileChecks(self)
         self.faults = BoardFaults(self, Random(self._seeds.random()))
         self.rng = Random(self._seeds.random())
 
     def _run(self) -> None:
+        with patch.object(inventory, "PAUSE_SECONDS_MIN", 4.0), patch.object(inventory, "PAUSE_FACTOR", 0):
+            self._run_and_check()
+
+    def _run_and_check(self) -> None:
         for machine in self.machines:
             machine.start()
         self.wait_until(self.is_ready, 30.0, "L1: the cluster did not bootstrap")
@@ -47,6 +55,9 @@ class BoardRun(BoardCluster):
         self.repair(self.machines)
         if has_quorum:
             check_recovery(self)
+            self.files.check_repair()
+            if self.options.favours_files:
+                self.files.replace_all_servers()
         else:
             self.count_event("quorum_lost")
             self.time.run_until(self.time.now + 6.0)  # the cluster may be unavailable, but must lose nothing
@@ -57,6 +68,13 @@ class BoardRun(BoardCluster):
 
     def on_turn(self, server: SimulatedServer) -> None:
         self.safety.check_turn(server)
+        self.files.on_turn(server)
+
+    def on_uploaded(self, upload: Upload) -> None:
+        self.files.on_acknowledged(upload)
+
+    def on_blobs_removed(self) -> None:
+        self.files.check_copies()
 
     def on_delivered(self, stream: Stream, post: Published) -> None:
         self.safety.check_delivered(stream, post)
