@@ -12,6 +12,7 @@ from bulletin.core import codec
 from bulletin.core.board import commands
 from bulletin.core.board.dedup import operation_record, pack_operations, pack_sessions
 from bulletin.core.board.history import PageQuery
+from bulletin.core.board.links import LinkKind
 from bulletin.core.board.model import StreamKind
 from bulletin.core.board.outcome import Answer
 from bulletin.core.board.rows import AppliedState, OperationRow, SessionsRow
@@ -21,7 +22,7 @@ from bulletin.core.raft.write_ahead_log import Journal, pack_record
 from bulletin.core.reference.registration import ReferenceRecord
 from bulletin.core.store import records
 from bulletin.core.store.snapshots import SnapshotChunk
-from bulletin.core.wire import broker, peers, publications, reference, replies, requests
+from bulletin.core.wire import broker, group_requests, peers, publications, reference, replies, requests
 from bulletin.core.wire.envelope import Header
 from bulletin.core.wire.publications import Head
 from bulletin.core.wire.requests import ReadLevel
@@ -67,6 +68,27 @@ OUR_REQUESTS: tuple[requests.Write | requests.Query, ...] = (
     requests.ListWebhooks(ReadLevel.LOCAL, "ana", "geral"),
     requests.RevokeWebhook("ana", "geral", FILE),
     requests.PublishByWebhook("alertas", "geral", "oi"),
+    requests.SetSetting("ana", "apelido", "", "bia", "Bia Lima"),
+    requests.SetSetting("ana", "avisos", "", "geral", "tudo"),
+    group_requests.ShowAbout(ReadLevel.LOCAL),
+    group_requests.ListPeople(ReadLevel.LOCAL, "ana", "bia", "ana"),
+    group_requests.CreateLink("ana", LinkKind.RESET, FILE, "bia", 2),
+    group_requests.ListLinks(ReadLevel.LOCAL, "ana"),
+    group_requests.RevokeLink("ana", FILE),
+    group_requests.CheckLink(ReadLevel.LOCAL, FILE),
+    group_requests.ResetPassword("bia", FILE, "nova", "celular"),
+    group_requests.SetUp("ana", FILE, "segredo", "", "Turma 5", "convite", "avisos"),
+    group_requests.PinPost("ana", "geral", 3, removes=True),
+    group_requests.ListPins(ReadLevel.LOCAL, "ana", "geral"),
+    group_requests.ListFiles(ReadLevel.LOCAL, "ana", "geral", 9, 5),
+    group_requests.CountReplies(ReadLevel.LOCAL, "ana", "geral", 1, 9),
+    group_requests.ShowThread(ReadLevel.LOCAL, "ana", "geral", 3, 4, 5),
+    group_requests.ListMentions(ReadLevel.LOCAL, "ana", 9, 5),
+    group_requests.CountUnread(ReadLevel.LOCAL, "ana"),
+    group_requests.CheckMentions(ReadLevel.LOCAL, "ana", "geral", "@bia `@all`"),
+    group_requests.SubscribePush(
+        "ana", group_requests.Subscription("https://a.example/b", "k", "a"), "https://c.example", "pt"
+    ),
 )
 OUTBOX = b"""{"id": "k:1", "user": "ana", "channel": "geral", "message": "oi"}
 {"id": "k:2", "user": "ana", "receiver": "bia", "message": "a\\nb"}

@@ -41,6 +41,7 @@ from bulletin.core.clocks import Instant
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.limits import PIECE_BYTES
 from bulletin.core.wire import replies, requests
+from bulletin.core.wire.group_requests import LinkLogin
 from bulletin.core.wire.publications import Published
 from bulletin.core.wire.replies import LoggedIn, PieceStored, Posted
 from bulletin.core.wire.requests import (
@@ -69,6 +70,7 @@ from bulletin.core.wire.requests import (
     Upload,
     Write,
 )
+from bulletin.simulation.board_tier.group_workload import group_administration, group_request
 from bulletin.simulation.fault_scheduler import FaultTarget
 from bulletin.simulation.machine import Machine
 
@@ -343,6 +345,10 @@ class SimulatedClient(Machine):
             return
         if self.rng.random() < 0.03:
             self.administer(self.rng.choice(self._cluster.servers), self._admin_setting())
+        if self.rng.random() < 0.02:
+            self.administer(
+                self.rng.choice(self._cluster.servers), group_administration(self.rng, PASSWORD_USERS, USERS)
+            )
         if self._file is not None and self.rng.random() < 0.6:
             request, id_ = self._next_file_request(self._file), None
         elif self._cluster.options.favours_files and self.rng.random() < 0.5:
@@ -357,7 +363,7 @@ class SimulatedClient(Machine):
         if isinstance(request, ShowSettings | Search | Download | ListWebhooks):
             reader = request.user
         token = self._tokens.get(reader, "") if self.rng.random() < 0.95 else ""
-        if isinstance(request, PasswordLogin) or not token:
+        if isinstance(request, PasswordLogin | LinkLogin) or not token:
             reader = token = ""
         if isinstance(request, PublishByWebhook) and request.user == WEBHOOK_NAME:
             token = _webhook_key(request.channel if self.rng.random() < 0.9 else OWNED_CHANNEL)
@@ -389,6 +395,10 @@ class SimulatedClient(Machine):
             return self._account_request(), None
         if roll < 0.72:
             return rng.choice((self._file_request, self._reaction_or_edit, self._webhook_request))(), None
+        if roll < 0.78:
+            return group_request(
+                rng, self._level(), PASSWORD_USERS, USERS, rng.choice((OWNED_CHANNEL, CHANNELS[2]))
+            ), None
         return self._post(rng.choice(ALL_USERS)), None
 
     def _webhook_request(self) -> Write | Query:
