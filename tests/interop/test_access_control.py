@@ -9,7 +9,7 @@ from tests.interop.plain_client import JSON, REQ, SERVICE, WireFormat, unique_na
 
 TEXT = "o cofre abre com 4711"
 ACCESS_ERRORS = {"nao_autorizado", "sem_permissao", "senha_errada", "muitas_tentativas", "link_invalido"}
-PUBLIC_OPERATIONS = {"search", "settings", "users", "channels", "about", "people"}
+PUBLIC_OPERATIONS = {"search", "settings", "users", "channels", "about", "people", "push_key"}
 
 
 class AccessControlTests(BoardTestCase):
@@ -115,7 +115,7 @@ class AccessControlTests(BoardTestCase):
             **dict.fromkeys(("pins", "files", "reply_counts"), ({"channel": private},)),
             "thread": ({"channel": private, "seq": 1},),
             "check_mentions": ({"channel": private, "text": "@all"},),
-            **dict.fromkeys(("mentions", "unread", "subscribe_push"), ({"user": ana},)),
+            **dict.fromkeys(("mentions", "unread", "subscribe_push", "test_push"), ({"user": ana},)),
             "pin": ({"user": ana, "channel": public, "seq": 1}, {"user": caio, "channel": public, "seq": 1}),
             "create_link": (
                 {"user": caio, "kind": "reset", "which": ana, "key": key},
@@ -127,6 +127,7 @@ class AccessControlTests(BoardTestCase):
             "reset_password": ({"user": ana, "key": key, "password": "x"},),
             "setup": ({"user": ana, "key": key, "password": "x", "board_name": "falso", "policy": "aberto"},),
             "about": ({},),
+            "push_key": ({},),
             "people": ({},),
             "users": ({},),
             "channels": ({},),

@@ -2,6 +2,7 @@
 
 from bulletin.core.board.commands import token_id
 from bulletin.core.board.links import find_link
+from bulletin.core.wire import publications
 from tests.core.server.case import AccountsTestCase
 from tests.core.server.group_case import OTHER_KEY, SETUP, SETUP_KEY, THIRD_KEY, GroupTestCase
 
@@ -195,3 +196,29 @@ class NameTests(GroupTestCase):
         self.assertEqual(people, [("ana", True, False), ("bia", True, False), ("caio", False, False)])
         self.assertTrue(self.person("ana")["administrator"])
         self.assertIs(self.page()[0]["bot"], True)
+
+
+class ChangeNoticeTests(GroupTestCase):
+    def notices(self, service, **fields):
+        """Send a request, and return the channels, the people and the board flag of its change notices."""
+        published = self.cluster.leader.published
+        published.clear()
+        self.done(service, **fields)
+        notices = [
+            publications.read(*frames) for frames in published if frames[0] == publications.CHANGES_TOPIC
+        ]
+        return [(notice.settings, notice.people, notice.board) for notice in notices if not notice.heads]
+
+    def test_subscribers_learn_of_changed_people_pins_and_the_boards_name(self):
+        post = {"channel": "geral", "seq": self.say(self.ana, "exam"), **self.ana}
+        for service, fields, expected in (
+            ("login", {"user": "dora"}, ((), ("dora",), False)),
+            ("login", {"user": "dora", "password": "x"}, ((), ("dora",), False)),
+            ("set", {"setting": "apelido", "value": "Bia L.", **self.bia}, ((), ("bia",), False)),
+            ("set", {"setting": "banido", "which": "bia", "value": True, **self.ana}, ((), ("bia",), False)),
+            ("set", {"setting": "nome", "value": "Turma 6", **self.ana}, ((), (), True)),
+            ("pin", post, (("geral",), (), False)),
+            ("delete", post, (("geral",), (), False)),
+        ):
+            self.assertEqual(self.notices(service, **fields), [expected], fields)
+        self.assertEqual(self.notices("set", setting="lido", which="geral", value=1, **self.ana), [])

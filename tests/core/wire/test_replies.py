@@ -28,6 +28,7 @@ from bulletin.core.wire.group_replies import (
     UnreadChannels,
 )
 from bulletin.core.wire.publications import to_flat_fields
+from bulletin.core.wire.push_requests import PushKey, PushTested
 from bulletin.core.wire.replies import (
     Amended,
     ChannelCreated,
@@ -80,6 +81,8 @@ EXAMPLES = {
     LinkList: LinkList((Link("0f" * 16, LinkKind.INVITE, "", "ana", 1.5),)),
     ReplyCounts: ReplyCounts({12: 3}),
     UnreadChannels: UnreadChannels((Unread("geral", 89, (7, 12)),)),
+    PushKey: PushKey("BAAA"),
+    PushTested: PushTested(410, "gone"),
     MentionReport: MentionReport(("ana",), ("bia",), ("caio",), all_denied=True),
 }
 RESULTS = {name: EXAMPLES[result] for name, result in replies.RESULTS.items()}

@@ -4,7 +4,7 @@ from bulletin.core.board.model import StreamKind
 from bulletin.core.client.reader import IDLE_POLL_SECONDS
 from bulletin.core.client.streams import Stream
 from bulletin.core.errors import Code, Refusal
-from bulletin.core.wire.publications import write_post
+from bulletin.core.wire.publications import ChangeNotice, write, write_post
 from bulletin.core.wire.replies import ChannelNames
 from bulletin.core.wire.requests import ListChannels
 from bulletin.roles.web.events import UNREAD_BYTES_MAX
@@ -58,6 +58,11 @@ class EventStreamTests(WebTestCase):
         self.pass_time(3)
         self.assertEqual([name for name, _ in listener.events][:1], ["heads"])
         self.assertEqual(self.flushLoggedErrors(), [])
+
+    def test_every_listener_learns_of_changed_people_and_of_a_changed_board(self):
+        listener = self.listen(channel=["jogos"])
+        self.sockets.publish(write(ChangeNotice((), 1, 1.0, people=("bia",), board=True)))
+        self.assertEqual(listener.events[1:], [("person", {"user": "bia"}), ("board", {})])
 
     def test_listener_gets_only_the_channels_it_asked_for(self):
         listener = self.listen(channel=["jogos", "vazio"])

@@ -1,0 +1,82 @@
+"""Measure the queries for reply counts, threads and mentions on a large board.
+
+    python -m benchmarks.threads --posts 1000000 [DIRECTORY]
+
+A fifth of the channel posts reply to one of the channel's 20 latest posts, and a tenth mention a random user.
+"""
+
+import argparse
+import statistics
+import tempfile
+import time
+from functools import partial
+from pathlib import Path
+
+import attrs
+
+from benchmarks.database_filler import USERS
+from benchmarks.search import SEARCHES, TextFiller, build
+from bulletin.core.board.commands import CommandKind, PostExtras
+from bulletin.core.board.model import StreamKind
+from bulletin.core.board.search import SearchQuery
+from bulletin.core.board.selections import ForUser, Thread, ThreadSizes
+from bulletin.storage.store import StoreTuning
+
+
+class DiscussionFiller(TextFiller):
+    """Fills the database with posts that reply to others and mention users."""
+
+    def post(self):
+        command, rng = super().post(), self._random
+        if command.kind is not CommandKind.PUBLISH:
+            return command
+        if rng.random() < 0.1:
+            command = attrs.evolve(command, message=f"@user{rng.randrange(USERS)} {command.message}")
+        parent = self.board.last_seq(command.target) - rng.randrange(20)
+        is_reply = parent > 0 and rng.random() < 0.2
+        return attrs.evolve(command, payload=PostExtras(parent).pack()) if is_reply else command
+
+
+def measure(directory):
+    """Print the latency of each kind of query."""
+    filler = TextFiller(directory)
+    board = filler.board
+    head = board.head(StreamKind.CHANNEL, "channel1")
+    for_user = partial(ForUser, "user1", frozenset({"user1"}), board.names)
+    markers = frozenset((channel.number, channel.seq - 100) for channel in board.heads())
+    for label, selection, limit in (
+        ("reply counts of 50 posts", ThreadSizes(head.number, head.seq - 50, None), 1000),
+        ("a thread", Thread(head.number, head.seq // 2, 0), 50),
+        ("50 mentions", for_user(), 50),
+        ("unread mentions, 100 posts behind", for_user(markers), 1000),
+        ("unread mentions, nothing read", for_user(frozenset()), 1000),
+    ):
+        query = SearchQuery("", None, frozenset(), "", None, limit, selection=selection)
+        latencies = []
+        for _ in range(SEARCHES):
+            clock = time.perf_counter()
+            page = filler.wait(partial(filler.store.search, query))
+            latencies.append((time.perf_counter() - clock) * 1e3)
+        results = len(getattr(page, "counts", page.posts))
+        print(f"{label:34} {statistics.median(latencies):10.1f} ms; {results} results", flush=True)
+    filler.close()
+
+
+def main():
+    parser = argparse.ArgumentParser(
+        description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter
+    )
+    parser.add_argument("directory", nargs="?")
+    parser.add_argument("--posts", type=int, default=1_000_000)
+    options = parser.parse_args()
+    with tempfile.TemporaryDirectory(dir=options.directory) as root:
+        directory = Path(root) / "server1"
+        filler = DiscussionFiller(directory, tuning=StoreTuning(search=False))
+        filler.fill(options.posts)
+        filler.close()
+        build(directory)
+        measure(directory)
+
+
+if __name__ == "__main__":
+    main()
