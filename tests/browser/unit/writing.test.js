@@ -45,6 +45,11 @@ test('an excerpt has no formatting marks', () => {
   assert.equal(excerpt({ message }, 100), 'Prova amanhã cap. 3 • lista x = 2*3*4');
 });
 
+test('the excerpt of a reply leaves out its leading mention', () => {
+  assert.equal(excerpt({ type: 'channel', responde: 1, message: '@João Pedro sim, @jp' }, 100), 'sim, @jp');
+  assert.equal(excerpt({ type: 'channel', message: '@jp sim' }, 100), '@jp sim');
+});
+
 test('avatars have two initials where two fit', () => {
   const expected = { 'Ana da Silva': 'AS', ana: 'An', 'joão.pedro': 'JP', '(Érica)': 'Ér', x: 'X', 山田太郎: '山', '👩‍🔬 lab': '👩‍🔬', '???': '?' };
   for (const [name, letters] of Object.entries(expected)) assert.equal(initials(name), letters);

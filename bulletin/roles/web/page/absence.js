@@ -108,9 +108,9 @@ export class Absence {
     for (let more = true; more || this.peopleExpired; ) {
       if (this.peopleExpired) this.lastUser = null;
       this.peopleExpired = false;
-      const page = await insist(() => read('users', this.lastUser === null ? {} : { desde: this.lastUser }));
-      this.#learn(page.users.map((name) => ({ name })));
-      this.lastUser = page.users.at(-1) ?? this.lastUser;
+      const page = await insist(() => read('people', this.lastUser === null ? {} : { since: this.lastUser }));
+      this.#learn(page.people);
+      this.lastUser = page.people.at(-1)?.name ?? this.lastUser;
       more = page.more;
     }
   }
@@ -126,8 +126,7 @@ export class Absence {
     for (const { name, display_name: shown, removed } of people) {
       board.people.add(name);
       board.removed[removed ? 'add' : 'delete'](name);
-      if (shown) displayNames.set(name, shown);
-      else displayNames.delete(name);
+      displayNames.set(name, shown || name);
     }
     setDisplayNames(Object.fromEntries(displayNames));
   }

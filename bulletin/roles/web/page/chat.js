@@ -549,7 +549,10 @@ export class Chat {
     } catch (error) {
       if (!(error instanceof Refused)) throw error;
       if (!conversation.open) return;
-      this.problem = error.message;
+      if (conversation.chain) {
+        toast(error.message);
+        location.replace(address(conversation.name));
+      } else this.problem = error.message;
       this.show();
     }
   }

@@ -109,7 +109,8 @@ export function rows(posts, { me, readTo, waiting, isChain }) {
     const begins = !line && kind === 'post' && isNew(rest.post, readTo, me);
     if (begins) result.push({ kind: 'new', key: 'new' });
     line ||= begins;
-    const first = begins || !sameDay || previous.author !== author || previous.bot !== rest.post?.bot || time - previous.time > GROUP;
+    const isReply = Boolean(rest.post?.responde ?? rest.entry?.reply);
+    const first = begins || isReply || !sameDay || previous.author !== author || previous.bot !== rest.post?.bot || time - previous.time > GROUP;
     result.push({ kind, key, author, time, first, ...rest });
     previous = { author, time, day, bot: rest.post?.bot };
   };

@@ -29,9 +29,14 @@ export class Settings {
     this.about = new About(this.dialog, board, topic.pins);
     this.dialog.addEventListener('click', ({ target }) => target.closest('.text a:not([target])') && this.close());
     find('settings-open').onclick = () => this.#open();
+    const edit = () => {
+      find('settings-form').scrollIntoView();
+      find('settings-topic').focus();
+    };
+    find('settings-edit').onclick = edit;
     find('topic').onclick = () => {
       this.#open();
-      if (!topic.settings.topico) find('settings-topic').focus();
+      if (!topic.settings.topico) edit();
     };
     find('muted').querySelector('select').append(...Object.entries(TIMES).map(([name, value]) => element('option', { value }, say(name))));
     for (const field of this.dialog.querySelectorAll('[list]')) field.oninput = () => this.#offer(field.value);
@@ -74,7 +79,8 @@ export class Settings {
     const { owns, moderates, describes, hasOwner, settings } = this.topic;
     find('settings-note').textContent = hasOwner || owns ? '' : say('noOwner');
     this.about.show(this.topic.channel, settings);
-    find('settings-form').hidden = !describes;
+    find('settings-form').hidden = find('settings-edit').hidden = !describes;
+    find('settings-edit').textContent = say(owns ? 'editChannel' : 'editTopic');
     for (const each of this.dialog.querySelectorAll('.for-owners')) each.hidden = !owns;
     const now = Date.now() / 1000;
     const rank = ([, role]) => Object.keys(ROLES).indexOf(role);

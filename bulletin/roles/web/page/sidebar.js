@@ -9,8 +9,6 @@ import { say } from './sentences.js';
 import { unreadCue } from './sidebar/unread-cue.js';
 import { choose } from './text.js';
 
-export { address };
-
 const FEW = 10; // with fewer names, a filter only takes up room
 const MOST = 100; // names in each list: with more, the filter is quicker than scrolling
 const SIGNS = {

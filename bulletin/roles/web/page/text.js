@@ -14,12 +14,6 @@ export function beginning(text, length) {
   return text.slice(0, characters.segment(text).containing(length).index);
 }
 
-/** The letter or the emoji that stands for a person. */
-export function initial(name) {
-  const all = characters ? Array.from(characters.segment(name), ({ segment }) => segment) : [...name];
-  return (all.find((each) => /[\p{L}\p{N}\p{RI}\p{Extended_Pictographic}]/u.test(each)) ?? all[0]).toUpperCase();
-}
-
 /** A colour for a person: always the same angle on the colour wheel, in steps that look different. */
 export function hue(name) {
   let sum = 7;

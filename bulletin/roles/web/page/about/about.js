@@ -33,7 +33,8 @@ export class About {
       pins.open(post);
     });
     this.webhooks = new Webhooks(board);
-    dialog.querySelector('header')?.after(this.#topic, this.#facts, element('section', {}, element('h3', {}, say('pins')), pins.list()), this.files.section);
+    dialog.querySelector('header')?.after(this.#topic, this.#facts);
+    dialog.querySelector('#members')?.before(element('section', {}, element('h3', {}, say('pins')), pins.list()), this.files.section);
     dialog.append(this.webhooks.section);
     dialog.addEventListener('close', () => this.webhooks.close());
   }

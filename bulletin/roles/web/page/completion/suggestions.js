@@ -35,7 +35,7 @@ const SUGGESTERS = {
     const found = new Set(complete([...users.keys()], typed).map((/** @type {string} */ name) => users.get(name)));
     return [...found].map((user) => {
       const label = displayName(user);
-      return { text: `@${label}`, label, user, detail: label === user ? '' : user };
+      return { text: `@${namesOf(user).at(-1)}`, label, user, detail: label === user ? '' : user };
     });
   },
   '#': (typed, { channels }) => complete(channels(), typed).map((/** @type {string} */ label) => ({ text: `#${label}`, label, sign: '#' })),

@@ -3,6 +3,7 @@
 
 import { inWords } from '../files.js';
 import { blocks, parts } from '../markup.js';
+import { withoutMention } from '../replies/mention.js';
 import { beginning } from '../text.js';
 
 /**
@@ -23,5 +24,6 @@ export function withoutMarks(text) {
  * @param {number} length
  */
 export function excerpt(post, length) {
-  return beginning(withoutMarks(inWords(post)).replace(/\s+/g, ' ').trim(), length);
+  const message = post.responde && post.type === 'channel' ? withoutMention(post.message) : post.message;
+  return beginning(withoutMarks(inWords({ ...post, message })).replace(/\s+/g, ' ').trim(), length);
 }

@@ -1,6 +1,9 @@
 // @ts-check
 // The display names of the board's users. Requests and addresses always use the user name.
 
+/** Mentions of everybody. A user name takes precedence over them, but a display name doesn't. */
+const EVERYBODY = /^(?:all|todos|channel|here)$/i;
+
 /** @type {Map<string, string>} */
 let displayNames = new Map();
 
@@ -12,7 +15,7 @@ export function onNamesChanged(listener) {
   listeners.push(listener);
 }
 
-/** @param {Record<string, string>} names The display name of every user who has one. */
+/** @param {Record<string, string>} names The display name of each user. */
 export function setDisplayNames(names) {
   const entries = Object.entries(names);
   if (entries.length === displayNames.size && entries.every(([user, name]) => displayNames.get(user) === name)) return;
@@ -26,8 +29,14 @@ export function setDisplayNames(names) {
  */
 export const displayName = (user) => displayNames.get(user) ?? user;
 
+/** Returns the names of all known users. */
+export const knownUsers = () => [...displayNames.keys()];
+
 /**
- * Returns the user name, followed by the display name if there is one. A mention may use either.
+ * Returns the names by which a user can be mentioned: the user name, followed by the display name if there is one.
  * @param {string} user
  */
-export const namesOf = (user) => [...new Set([user, displayName(user)])];
+export function namesOf(user) {
+  const shown = displayName(user);
+  return shown === user || EVERYBODY.test(shown) ? [user] : [user, shown];
+}

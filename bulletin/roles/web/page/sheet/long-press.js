@@ -18,15 +18,18 @@ export function onLongPress(area, pressed) {
     clearTimeout(timer);
     start = null;
   };
+  const fire = () => {
+    clearTimeout(timer);
+    if (fired || !(start?.target instanceof Element)) return;
+    fired = true;
+    pressed(start.target);
+  };
   area.addEventListener('touchstart', ({ touches, target }) => {
     cancel();
     fired = false;
     if (touches.length > 1 || !(target instanceof Element) || target.closest('.text a, video, audio')) return;
     [start] = touches;
-    timer = setTimeout(() => {
-      fired = true;
-      pressed(target);
-    }, DURATION);
+    timer = setTimeout(fire, DURATION);
   }, { passive: true });
   area.addEventListener('touchmove', ({ touches: [now] }) => {
     if (start && Math.hypot(now.clientX - start.clientX, now.clientY - start.clientY) > TOLERANCE) cancel();
@@ -36,5 +39,9 @@ export function onLongPress(area, pressed) {
     cancel();
   });
   area.addEventListener('touchcancel', cancel);
-  area.addEventListener('contextmenu', (event) => start && event.preventDefault());
+  area.addEventListener('contextmenu', (event) => {
+    if (!start) return; // a mouse
+    event.preventDefault();
+    fire(); // Android's own threshold may be shorter
+  });
 }

@@ -1,0 +1,17 @@
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import test from 'node:test';
+
+import { timesCalled } from '../../../bulletin/roles/web/page/markup.js';
+import { setDisplayNames } from '../../../bulletin/roles/web/page/names/directory.js';
+
+const TABLE = JSON.parse(readFileSync(new URL('../../support/mention_cases.json', import.meta.url)));
+
+test('the page finds the same mentions of users as the board', () => {
+  for (const { text, users, people: extra } of TABLE.cases) {
+    const people = Object.entries({ ...TABLE.people, ...extra });
+    setDisplayNames(Object.fromEntries(people.map(([user, shown]) => [user, shown || user])));
+    const names = people.map(([user]) => user);
+    assert.deepEqual(names.filter((user) => timesCalled(text, user, names)).sort(), [...users].sort(), text);
+  }
+});
