@@ -83,7 +83,9 @@ def _predecessors(roster: Roster) -> list[Machine]:
 
 def _choose_donors(roster: Roster, members: Sequence[Member]) -> tuple[str, ...]:
     voters = {
-        machine: [each for each in members if each.votes and each.name in machine.server_names]
+        machine: [
+            each for name in machine.server_names for each in members if each.votes and each.name == name
+        ]
         for machine in roster.machines
         if machine.id != roster.own_id
     }
