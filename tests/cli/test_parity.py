@@ -53,6 +53,8 @@ ENTRY_POINTS = {
     "reply_counts": ("reply_counts", None, None),
     "unread": ("unread", None, None),
     "subscribe_push": (None, None, None),
+    "push_key": (None, None, None),
+    "test_push": (None, None, None),
     "hook": (None, None, None),  # only the web role sends this
 }
 

@@ -242,7 +242,7 @@ class Exporter:
             return path
         try:
             with self._directory.replace(path) as target:
-                async for piece in self._host.board._download_pieces(file.id):  # noqa: SLF001
+                async for piece in self._host.board.read_file(file.id):
                     target.write(piece)
                     fraction = target.tell() / max(file.size, 1)
                     self._progress.update(f"{self._status(conversation)}, {fraction:.0%} {file.name}")
