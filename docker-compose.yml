@@ -60,8 +60,11 @@ services:
       - --broker=tcp://broker:5556
       - --proxy=tcp://proxy:5557
       - --reference=tcp://referencia:5560
+      - --push-relay=push:5554
       - --http=*:8080
     environment:
+      BULLETIN_ADDRESS: ${BULLETIN_ADDRESS:-}
+      BULLETIN_PUSH_ORIGINS: ${BULLETIN_PUSH_ORIGINS:-}
       BULLETIN_PREFIX: docker compose exec servidor  # prefix for the commands that messages suggest
     deploy: {replicas: 3}
     volumes: ["servidor:/var/lib/bulletin"]
@@ -72,6 +75,14 @@ services:
       broker: {condition: service_started}
       proxy: {condition: service_started}
       referencia: {condition: service_started}
+
+  # The servers' only way out: it connects them to the push services, and to nothing else.
+  push:
+    <<: *role
+    command: ["bulletin-push", "--listen", "*:5554", "--http", "*:8080"]
+    environment:
+      BULLETIN_PUSH_ORIGINS: ${BULLETIN_PUSH_ORIGINS:-}
+    networks: [clients, servers]
 
   # http://127.0.0.1:5559/
   web:
@@ -84,12 +95,37 @@ services:
       - --reference=tcp://referencia:5560
       - --http=*:8080
     environment:
+      BULLETIN_ADDRESS: ${BULLETIN_ADDRESS:-}
       BULLETIN_HOSTNAMES: ${BULLETIN_HOSTNAMES:-}
     ports: ["${BULLETIN_PUBLISH:-127.0.0.1}:5559:5559"]
     networks: [clients, servers]
     depends_on: &when_served
       broker: {condition: service_healthy}
       proxy: {condition: service_healthy}
+
+  # BULLETIN_ADDRESS=board.example.org docker compose --profile https up -d --build --wait
+  caddy:
+    <<: *container
+    profiles: [https]
+    image: caddy:2
+    pull_policy: missing
+    user: "0:0"  # the image's volumes belong to root
+    cap_add: [NET_BIND_SERVICE]
+    restart: unless-stopped
+    # Caddy would take a final slash for a path.
+    command:
+      - sh
+      - -ec
+      - |
+        : "$${BULLETIN_ADDRESS:?set it to the host name of the board, such as board.example.org}"
+        BULLETIN_ADDRESS=$${BULLETIN_ADDRESS%/} exec caddy run --config /etc/caddy/Caddyfile
+    environment:
+      BULLETIN_ADDRESS: ${BULLETIN_ADDRESS:-}
+    ports: ["80:80", "443:443", "443:443/udp"]
+    volumes: ["./deploy/caddy:/etc/caddy:ro", "caddy:/data"]
+    tmpfs: [/config]
+    networks: [clients]
+    depends_on: [web]
 
   # docker compose attach cliente, or docker compose run --rm cliente history geral
   cliente:
@@ -127,3 +163,4 @@ volumes:
   referencia:
   servidor:
   cliente:
+  caddy:

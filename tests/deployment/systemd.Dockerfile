@@ -1,7 +1,7 @@
 # A machine for the units of deploy/systemd: Debian with systemd.
 FROM python:3.11-slim
 RUN apt-get update -qq \
-    && apt-get install -y -qq --no-install-recommends dbus python3-venv sudo systemd systemd-timesyncd > /dev/null \
+    && apt-get install -y -qq --no-install-recommends dbus iproute2 python3-venv sudo systemd systemd-timesyncd > /dev/null \
     && echo 'APT::Get::Assume-Yes "true";' > /etc/apt/apt.conf.d/yes
 STOPSIGNAL SIGRTMIN+3
 CMD ["/lib/systemd/systemd"]

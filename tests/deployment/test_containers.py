@@ -11,6 +11,7 @@ from urllib.request import urlopen
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.torture.waiting import until
+from tests.deployment import push_probe
 from tests.deployment.docker_engine import ROOT, documented_commands, require_docker, run, with_retries
 
 ADDRESS = "127.0.0.55"
@@ -61,6 +62,20 @@ class DefinitionTests(ContainerCase):
             {("broker", "127.0.0.1", "5555"), ("proxy", "127.0.0.1", "5558"), ("web", "127.0.0.1", "5559")},
         )
 
+    def test_one_variable_gives_caddy_and_the_board_their_address(self):
+        self.environment["BULLETIN_ADDRESS"] = "board.example.org"
+        services = json.loads(self.sh("docker compose --profile https config --format json"))["services"]
+        for name in ("caddy", "web", "servidor"):
+            self.assertEqual(services[name]["environment"]["BULLETIN_ADDRESS"], "board.example.org", name)
+        self.assertEqual({port["published"] for port in services["caddy"]["ports"]}, {"80", "443"})
+        self.assertNotIn("servers", services["caddy"]["networks"])
+
+    def test_servers_and_reference_are_only_on_an_internal_network(self):
+        definition = json.loads(self.sh("docker compose config --format json"))
+        for name in ("servidor", "referencia"):
+            self.assertEqual(list(definition["services"][name]["networks"]), ["servers"])
+        self.assertTrue(definition["networks"]["servers"]["internal"])
+
 
 class BoardTests(ContainerCase):
     def history(self):
@@ -84,8 +99,30 @@ class BoardTests(ContainerCase):
         """Return how often Docker has restarted the first server."""
         return int(self.sh("docker inspect --format '{{.RestartCount}}' $COMPOSE_PROJECT_NAME-servidor-1"))
 
+    def trust_mock_push_service(self):
+        """Allow the probe's push service, and make the servers trust its certificate."""
+        self.sh(push_probe.MAKE_CERTIFICATE)
+        server = {
+            "environment": {"SSL_CERT_FILE": "/push.pem"},
+            "volumes": [f"{self.folder}/push.pem:/push.pem:ro"],
+        }
+        override = Path(self.folder, "trust.json")
+        override.write_text(json.dumps({"services": {"servidor": server}}))
+        self.environment["COMPOSE_FILE"] += f":{override}"
+        self.environment["BULLETIN_PUSH_ORIGINS"] = push_probe.ORIGIN
+
+    def check_push(self):
+        """Check that a push reaches a service outside the servers' network."""
+        self.sh(
+            f"docker run --rm --user 0 --network {self.project}_clients --network-alias {push_probe.HOST} "
+            f"-v {ROOT}/tests:/probe/tests:ro -v {self.folder}:/keys:ro --workdir /probe --entrypoint python "
+            "bulletinboard -m tests.deployment.push_probe http://web:5559 /keys"
+        )
+
     def test_compose_board_survives_scaling_crashes_and_restore(self):
         self.addCleanup(self.sh, "docker compose --profile bot down --volumes --timeout 0")
+        self.trust_mock_push_service()
+        self.environment["BULLETIN_ADDRESS"] = "http://web:5559"
         self.sh("docker compose up -d --build --wait")
         for service in ("broker", "servidor", "web", "cliente"):
             self.sh(f"docker compose exec -T {service} sh -ec '{CHECK_CONFINEMENT}'")
@@ -98,6 +135,8 @@ class BoardTests(ContainerCase):
         self.assertIn(b"<html", self.http_get(""))
         doctor = "docker compose exec -T servidor twistd bulletin-admin --data /var/lib/bulletin doctor"
         self.sh(with_retries(doctor))  # the last heartbeats may be from before the election
+        self.check_push()
+        self.assertEqual(json.loads(self.http_get("api/settings"))["settings"]["pagina"], "http://web:5559")
 
         self.sh("docker compose up -d --wait --scale servidor=4")  # the fourth server joins the cluster
         self.sh("docker compose up -d --wait --scale servidor=3")

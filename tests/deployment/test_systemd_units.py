@@ -7,6 +7,7 @@ from pathlib import Path
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.torture.waiting import until
+from tests.deployment import push_probe
 from tests.deployment.docker_engine import ROOT, documented_commands, require_docker, run, with_retries
 
 DOCKERFILE = Path(__file__).with_name("systemd.Dockerfile")
@@ -41,6 +42,16 @@ print(urlopen("http://127.0.0.1:5559/api/history?channel=geral", timeout=60).rea
 """A shell command that reads the channel's history over HTTP from inside the container."""
 
 CLIENT = "/opt/bulletin/venv/bin/twistd bulletin-client --user ana --timeout 60"
+
+PUBLIC_ADDRESS = "203.0.113.9"
+"""Stands in for the internet. It is reserved for documentation, and assigned to the container's own loopback."""
+
+CONNECT_TO_SERVER = """/opt/bulletin/venv/bin/python -c '
+import socket
+with socket.socket() as client:
+    client.settimeout(1)
+    client.bind(("{source}", 0))
+    print(client.connect_ex(("127.0.0.1", 5561)) == 0)'"""
 
 
 class SystemdUnitTests(SynchronousTestCase):
@@ -82,6 +93,21 @@ class SystemdUnitTests(SynchronousTestCase):
             "printf '[Service]\\nWatchdogSec=5s\\n' > /etc/systemd/system/bulletin-server@one.service.d/watchdog.conf\n"
             "systemctl daemon-reload"
         )
+        self.sh(
+            f"ip address add {PUBLIC_ADDRESS} dev lo && echo {PUBLIC_ADDRESS} {push_probe.HOST} >> /etc/hosts\n"
+            f"{push_probe.MAKE_CERTIFICATE}\n"
+            f"cat >> server.env << END\nBULLETIN_PUSH_ORIGINS={push_probe.ORIGIN}\n"
+            "SSL_CERT_FILE=/etc/bulletin/push.pem\nEND",
+            folder="/etc/bulletin",
+        )
+
+    def check_push_and_guarded_ports(self):
+        """Check that a push reaches a public address, from which the servers' ports can't be reached."""
+        self.sh(
+            "/opt/bulletin/venv/bin/python -m tests.deployment.push_probe http://127.0.0.1:5559 /etc/bulletin"
+        )
+        self.assertEqual(self.sh(CONNECT_TO_SERVER.format(source="127.0.0.1")), "True\n")
+        self.assertEqual(self.sh(CONNECT_TO_SERVER.format(source=PUBLIC_ADDRESS)), "False\n")
 
     def wait_for_restart(self, unit):
         """Wait until systemd has restarted the unit once and it is active again."""
@@ -112,7 +138,7 @@ class SystemdUnitTests(SynchronousTestCase):
 
         services = " ".join(f"{unit}.service" for unit in UNITS)
         self.assertEqual(self.sh(f"systemd-analyze verify bulletin.target {services} 2>&1"), "")
-        self.sh(f"systemd-analyze security --threshold={EXPOSURE_MAX} {services}")
+        self.sh(f"systemd-analyze security --threshold={EXPOSURE_MAX} {services} bulletin-push.service")
 
         self.configure()
         self.sh(f"systemctl enable bulletin.target {services}")
@@ -123,6 +149,7 @@ class SystemdUnitTests(SynchronousTestCase):
         for line in documented_commands("operating/monitoring.md", "servers/two doctor").splitlines():
             self.sh(with_retries(line))  # the last heartbeats may be from before the election
 
+        self.check_push_and_guarded_ports()
         self.enable_tls()
 
         self.sh("systemctl kill --signal STOP bulletin-server@one")
@@ -133,7 +160,7 @@ class SystemdUnitTests(SynchronousTestCase):
         self.assertIn("Fatal Python error: Aborted", self.sh("journalctl --unit bulletin-server@one"))
 
         self.sh("systemctl stop 'bulletin*'")
-        for unit in UNITS:
+        for unit in (*UNITS, "bulletin-push"):
             self.assertEqual(
                 (self.unit_property(unit, "ActiveState"), self.unit_property(unit, "Result")),
                 ("inactive", "success"),

@@ -1,0 +1,133 @@
+"""Web Push from end to end: a real Firefox subscribes at a push service on loopback, and its page is then closed.
+
+Never switch push on in Chromium: it would subscribe at Google.
+"""
+
+import shutil
+import tempfile
+from pathlib import Path
+
+from selenium import webdriver
+from selenium.webdriver.common.keys import Keys
+from twisted.trial.unittest import SynchronousTestCase
+
+from bulletin.torture.cluster import ProcessCluster
+from bulletin.torture.waiting import until
+from tests.browser.driver import WAIT_TIMEOUT_SECONDS, WebRole
+from tests.browser.firefox_push_service import DELIVERED, FirefoxPushService
+from tests.browser.test_firefox_and_webkit import FirefoxPerson
+
+MISSING = ", ".join(name for name in ("firefox-esr", "geckodriver") if not shutil.which(name))
+
+ALERTS = "[...Services.wm.getEnumerator('alert:alert')].filter((alert) => !alert.closed)"
+"""Firefox's own notification windows, for scripts with the browser's privileges."""
+
+
+class PushPerson(FirefoxPerson):
+    def __init__(self, page, name, service):
+        self.preferences = service.preferences()
+        super().__init__(page, name, "en-US")
+
+    def start_browser(self, language):
+        options = webdriver.FirefoxOptions()
+        options.binary_location = shutil.which("firefox-esr")
+        options.add_argument("-headless")
+        for name, value in {"intl.accept_languages": language, **self.preferences}.items():
+            options.set_preference(name, value)
+        service = webdriver.FirefoxService(
+            shutil.which("geckodriver"), service_args=["--allow-system-access"]
+        )
+        return webdriver.Firefox(options, service)
+
+    def run_privileged(self, script):
+        with self.driver.context(self.driver.CONTEXT_CHROME):
+            return self.run(script)
+
+    def notifications(self):
+        """Return the title and the text of each notification on the screen."""
+        labels = "['alertTitleLabel', 'alertTextLabel'].map((id) => alert.document.getElementById(id)).map((label) => label?.value || label?.textContent)"
+        shown = self.run_privileged(f"return {ALERTS}.map((alert) => {labels})")
+        return [[(text or "").translate({0x2068: None, 0x2069: None}) for text in texts] for texts in shown]
+
+    def wait_for_notifications(self, *expected):
+        until(
+            lambda: self.notifications() == list(expected), lambda: f"{expected}, not {self.notifications()}"
+        )
+
+    def click_notification(self):
+        self.run_privileged(f"{ALERTS}[0].onAlertClick()")
+
+    def switch_is_on(self):
+        return self.menu_entry("#push-switch").get_attribute("aria-checked") == "true"
+
+
+class FirefoxPushTests(SynchronousTestCase):
+    skip = f"not installed: {MISSING}" if MISSING else None
+    timeout = 300
+
+    def setUp(self):
+        folder = tempfile.TemporaryDirectory(prefix="bulletin-push-")
+        self.addCleanup(folder.cleanup)
+        self.service = FirefoxPushService()
+        self.addCleanup(self.service.close)
+        board = ProcessCluster(Path(folder.name), servers=1)
+        self.addCleanup(board.destroy)
+        board.servers[0].command += ["--push-origins", self.service.origin]
+        self.page = WebRole(board)
+        board.start()
+        self.ana = PushPerson(self.page, "ana", self.service)
+        self.addCleanup(self.ana.quit)
+
+    def wait_for_delivery(self):
+        self.assertEqual(self.service.acknowledgements.get(timeout=WAIT_TIMEOUT_SECONDS), DELIVERED)
+
+    def choose_password(self):
+        self.ana.menu_entry("#password").click()
+        self.ana.find("#question input[type=password]")
+        for field in self.ana.find_all("#question input[type=password]"):
+            field.send_keys("um segredo")
+        field.send_keys(Keys.ENTER)
+        self.ana.wait_until_gone("#question")
+
+    def test_closed_page_is_notified_once_and_a_click_opens_the_post(self):
+        ana = self.ana
+        self.page.write("login", user="bia")
+        self.page.write("channel", channel="sala três")
+        ana.log_in()
+        ana.wait_until(lambda: "password" in ana.menu_entry("#push-hint").text, "told to choose a password")
+        self.choose_password()
+        ana.wait_until(
+            lambda: ana.menu_entry("#push-switch").get_attribute("aria-disabled") == "false", "the switch"
+        )
+        ana.menu_entry("#push-switch").click()
+        ana.menu_entry("#push-test").click()
+        self.wait_for_delivery()
+        ana.wait_for_notifications(["BulletInBoard", "Notifications work on this device."])
+        ana.click_notification()
+        ana.wait_for_notifications()
+        (device,) = self.service.devices.values()
+
+        ana.driver.get("about:blank")
+        for text in ("para todos", "Olá, @ana 👋"):
+            self.page.write("publish", user="bia", channel="sala três", message=text)
+        self.wait_for_delivery()
+        ana.wait_for_notifications(["bia · #sala três", "Olá, @ana 👋"])
+        blank = ana.driver.current_window_handle
+        ana.click_notification()
+        (opened,) = until(lambda: set(ana.driver.window_handles) - {blank}, "a new tab")
+        ana.driver.switch_to.window(opened)
+        ana.wait_for_posts(["Olá, @ana 👋"])
+        first_url = ana.run("return performance.getEntriesByType('navigation')[0].name")
+        self.assertEqual(first_url, f"{self.page.address}/#sala%20tr%C3%AAs/2")
+
+        # A retry whose first attempt had arrived after all. The test that follows shows when it has been handled.
+        trial, mention = device.bodies
+        for body in (mention, trial):
+            device.receive(body)
+            self.wait_for_delivery()
+        ana.wait_for_notifications(["BulletInBoard", "Notifications work on this device."])
+
+        self.assertTrue(ana.switch_is_on())
+        ana.menu_entry("#leave").click()
+        ana.find("#login-name")
+        until(lambda: not self.service.devices, "logging out ends the subscription")

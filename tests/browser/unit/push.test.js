@@ -1,0 +1,85 @@
+// Tests of the service worker's decisions, in a mock of its global scope, and of the explanations where push can't work.
+
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { test } from 'node:test';
+import { runInNewContext } from 'node:vm';
+
+import { obstacleTo } from '../../../bulletin/roles/web/page/push/obstacle.js';
+
+const SOURCE = readFileSync(new URL('../../../bulletin/roles/web/page/push/worker.js', import.meta.url), 'utf8');
+const PAGE = 'https://board.test/turma/';
+const AN_HOUR_AGO = Date.now() / 1000 - 3600;
+
+/** Starts a worker. `answer` stands in for the board's settings, and `tabs` for the open windows. */
+function startWorker({ answer = () => Promise.reject(new TypeError('offline')), endpoint = 'https://push.test/a', tabs = [] } = {}) {
+  const [listeners, shown, opened, stored] = [{}, [], [], new Set()];
+  const cache = { match: async (key) => stored.has(key), put: async (key) => stored.add(key), keys: async () => [...stored], delete: async (key) => stored.delete(key) };
+  const self = {
+    registration: { scope: PAGE, pushManager: { getSubscription: async () => ({ endpoint }) }, showNotification: async (title, options) => shown.push(options) },
+    clients: { matchAll: async () => tabs, openWindow: async (url) => opened.push(url) },
+    addEventListener: (type, listener) => (listeners[type] = listener),
+  };
+  runInNewContext(SOURCE, { self, caches: { open: async () => cache }, fetch: answer, console: { warn() {} }, URL, URLSearchParams, Response, AbortSignal });
+  const dispatch = (type, event) => new Promise((resolve) => listeners[type]({ ...event, waitUntil: resolve }));
+  const push = (seq, time = Date.now() / 1000) => {
+    const notification = { title: 'bia', body: `${seq}`, tag: '#geral', navigate: `https://elsewhere.test/#geral/${seq}`, data: { user: 'ana', seq, clock: seq, time } };
+    return dispatch('push', { data: { json: () => ({ notification }) } });
+  };
+  return { shown, opened, push, click: () => dispatch('notificationclick', { notification: { ...shown.at(-1), close() {} } }) };
+}
+
+const settings = (values) => async () => Response.json({ settings: { lido: {}, canais: {}, privados: [], ...values } });
+
+test('a push that comes twice at once is shown once', async () => {
+  const { shown, push } = startWorker();
+  const time = Date.now() / 1000;
+  await Promise.all([push(1, time), push(1, time), push(2, time)]);
+  assert.deepEqual(shown.map(({ body }) => body), ['1', '2']);
+});
+
+test('a late push is shown only if the post is unread and still readable', async () => {
+  for (const [answer, count] of [
+    [settings({ lido: { geral: 4 } }), 1],
+    [settings({ lido: { geral: 5 } }), 0],
+    [settings({ privados: ['geral'], canais: { geral: 5 } }), 1],
+    [settings({ privados: ['geral'] }), 0],
+    [settings({ canais: undefined }), 0],
+    [async () => new Response('', { status: 401 }), 0],
+    [async () => new Response('', { status: 503 }), 1],
+    [undefined, 1],
+  ]) {
+    const { shown, push } = startWorker({ answer });
+    await push(5, AN_HOUR_AGO);
+    assert.equal(shown.length, count);
+  }
+});
+
+test('Safari shows even an unwanted push, but silently', async () => {
+  const { shown, push } = startWorker({ endpoint: 'https://web.push.apple.com/a', answer: settings({ lido: { geral: 5 } }) });
+  await push(5, AN_HOUR_AGO);
+  assert.deepEqual(shown.map(({ silent, renotify }) => [silent, renotify]), [[true, false]]);
+});
+
+test('a click goes to an open tab of this board, or else opens one', async () => {
+  const told = [];
+  const tab = (url) => ({ url, focus: async () => {}, postMessage: ({ hash }) => told.push(url + hash) });
+  const others = [tab(`${PAGE}cluster`), tab('https://board.test/outra/')];
+  for (const [tabs, urls] of [[others, [`${PAGE}#geral/7`]], [[...others, tab(PAGE)], []]]) {
+    const { opened, push, click } = startWorker({ tabs });
+    await push(7);
+    await click();
+    assert.deepEqual(opened, urls);
+  }
+  assert.deepEqual(told, [`${PAGE}#geral/7`]);
+});
+
+test('the obstacle to remove first is named', () => {
+  const fine = { isSecure: true, hasPushApi: true, isIosBrowser: false, hasPassword: true, isBlocked: false };
+  assert.equal(obstacleTo(fine), null);
+  assert.equal(obstacleTo({ ...fine, isSecure: false, hasPushApi: false, isIosBrowser: true }), 'needsHttps');
+  assert.equal(obstacleTo({ ...fine, hasPushApi: false, isIosBrowser: true, hasPassword: false }), 'needsHomeScreen');
+  assert.equal(obstacleTo({ ...fine, hasPushApi: false }), 'unsupported');
+  assert.equal(obstacleTo({ ...fine, hasPassword: false, isBlocked: true }), 'needsPassword');
+  assert.equal(obstacleTo({ ...fine, isBlocked: true }), 'blocked');
+});

@@ -1,0 +1,275 @@
+"""Tests of who is pushed what, and when, on an in-memory board with a scripted push service."""
+
+import json
+from collections import defaultdict
+
+from bulletin.core.server.push.gateway import NO_ANSWER, PushResponse
+from bulletin.core.server.push.outbox import IN_FLIGHT_PER_SERVICE_MAX
+from bulletin.core.server.push.payload import PAYLOAD_BYTES_MAX
+from bulletin.core.server.push.services import Origin
+from bulletin.roles.server.push_gateway import WebPushGateway
+from tests.core.server.case import AccountsTestCase
+from tests.support.memory_cluster import MemoryCluster
+from tests.support.push_service import Device
+
+SERVICE, DEAD_SERVICE = "https://push.test", "https://dead.test"
+KEYS = Device("").subscription["keys"]
+PAGE = "https://board.test/turma/"
+
+
+class ScriptedGateway(WebPushGateway):
+    """Has real keys, but no network. Each device gets its scripted answers, and then 201."""
+
+    def __init__(self, cluster):
+        super().__init__(None, [Origin("https", host, 443) for host in ("push.test", "dead.test")], None)
+        self.cluster = cluster
+        self.answers, self.sent = defaultdict(list), defaultdict(list)
+
+    def send(self, request, done):
+        device = request.endpoint.path[1:]
+        self.sent[device].append((self.cluster.time, request.payload))
+        if request.endpoint.service == DEAD_SERVICE:
+            self.cluster.after(10, done, PushResponse(NO_ANSWER, "timed out"))
+        else:
+            answers = self.answers[device]
+            self.cluster.after(0.05, done, answers.pop(0) if answers else PushResponse(201))
+
+
+class PushCase(AccountsTestCase):
+    """A board on which ana has a subscribed device, and bia posts."""
+
+    def setUp(self):
+        self.cluster = MemoryCluster(7)
+        self.cluster.push_gateway = self.gateway = ScriptedGateway(self.cluster)
+        self.cluster.form()
+        self.bia = {"user": "bia", "token": self.token("bia")}
+        self.done("channel", channel="geral", **self.bia)
+        self.ana = self.subscribe("ana", "phone")
+
+    def subscribe(self, user, device, service=SERVICE):
+        login = {"user": user, "token": self.token(user)}
+        subscription = {"endpoint": f"{service}/{device}", "keys": KEYS}
+        self.done("subscribe_push", subscription=subscription, page=PAGE, **login)
+        return login
+
+    def post(self, text, channel="geral", **fields):
+        return self.done("publish", channel=channel, message=text, **self.bia | fields)["seq"]
+
+    def notifications(self, device="phone", seconds=15):
+        """Let time pass, and return all that was ever sent to a device."""
+        self.cluster.run(seconds)
+        return [json.loads(payload)["notification"] for _, payload in self.gateway.sent[device]]
+
+    def bodies(self, device="phone", seconds=15):
+        return [notification["body"] for notification in self.notifications(device, seconds)]
+
+    def wait_for_first_attempt(self):
+        self.cluster.until(lambda: self.gateway.sent["phone"])
+
+    def failures(self):
+        return self.cluster.leader.core.pusher.dispatcher.failures(self.cluster.now)
+
+
+class DecisionTests(PushCase):
+    def test_mention_reaches_each_device_once_with_a_link_to_the_post(self):
+        self.subscribe("ana", "laptop")
+        self.subscribe("caio", "other")
+        self.post("para ninguém")
+        for _ in range(2):  # the second is a retry
+            self.post("oi, @ana", id="1")
+        self.post("para ninguém")
+        for device in ("phone", "laptop"):
+            (notification,) = self.notifications(device)
+            self.assertEqual(
+                (notification["body"], notification["navigate"]), ("oi, @ana", f"{PAGE}#geral/2")
+            )
+        self.assertEqual(self.bodies("other"), [])
+
+    def test_private_messages_from_two_people_are_both_pushed(self):
+        self.done("login", user="caio")
+        for login in (self.bia, {"user": "caio"}):
+            self.done("message", dst="ana", message="psiu", **login)
+        clocks = [post["clock"] for post in self.done("history", **self.ana)["messages"]]
+        self.assertEqual(
+            {notification["navigate"] for notification in self.notifications()},
+            {f"{PAGE}#@bia/{clocks[0]}", f"{PAGE}#@caio/{clocks[1]}"},
+        )
+
+    def test_reply_is_pushed_to_the_author_of_its_parent(self):
+        self.post("resposta", reply=self.post("pergunta, @ana?", **self.ana))
+        self.post("outro assunto")
+        self.assertEqual(self.bodies(), ["resposta"])
+
+    def test_busy_channel_is_pushed_every_few_seconds_up_to_its_last_post(self):
+        self.done("set", setting="avisos", which="geral", value="tudo", **self.ana)
+        for number in range(40):
+            self.post(str(number))
+            self.cluster.run(0.5)
+        bodies = self.bodies()
+        self.assertEqual(bodies[-1], "39")
+        self.assertLessEqual(len(bodies), 6)
+
+    def test_muted_channel_is_not_pushed(self):
+        self.done("set", setting="avisos", which="geral", value="nada", **self.ana)
+        self.post("@ana")
+        self.assertEqual(self.bodies(), [])
+
+    def test_post_that_is_read_meanwhile_is_not_pushed(self):
+        seq = self.post("@ana")
+        self.cluster.run(4)
+        self.done("set", setting="lido", which="geral", value=seq, **self.ana)
+        self.assertEqual(self.bodies(), [])
+
+    def test_push_has_the_edited_text_and_skips_a_deleted_post(self):
+        first, second = self.post("@ana, erado"), self.post("@ana, segredo")
+        self.done("edit", channel="geral", seq=first, message="@ana, certo", **self.bia)
+        self.done("delete", channel="geral", seq=second, **self.bia)
+        self.assertEqual(self.bodies(), ["@ana, certo"])
+
+    def test_nothing_is_pushed_from_a_channel_that_became_private_or_was_deleted(self):
+        for setting in ("privado", "removido"):
+            self.done("channel", channel=setting, **self.bia)
+            self.post("@ana", channel=setting)
+            self.done("set", setting=setting, channel=setting, value=True, **self.bia)
+        self.post("@ana, aqui")
+        self.assertEqual(self.bodies(), ["@ana, aqui"])
+
+    def test_revoked_login_gets_nothing(self):
+        self.post("@ana")
+        self.token("ana", new_password="outra senha")
+        self.assertEqual(self.bodies(), [])
+
+    def test_longest_names_and_texts_fit_into_a_push(self):
+        channel = "👋" * 16
+        self.done("channel", channel=channel, **self.bia)
+        self.post("@ana " + "👋" * 3000, channel=channel)
+        self.assertTrue(self.bodies()[0].startswith("@ana 👋👋"))
+        self.assertLessEqual(len(self.gateway.sent["phone"][0][1]), PAYLOAD_BYTES_MAX)
+
+
+class AnswerTests(PushCase):
+    def test_gone_subscription_is_removed_on_all_servers(self):
+        self.subscribe("ana", "laptop")
+        self.gateway.answers["phone"].append(PushResponse(410))
+        self.post("@ana, um")
+        self.cluster.run(10)
+        self.cluster.leader.kill()
+        self.cluster.settle()
+        self.post("@ana, dois")
+        self.assertEqual((self.bodies(), self.bodies("laptop")), (["@ana, um"], ["@ana, um", "@ana, dois"]))
+
+    def test_temporary_failures_are_retried_no_sooner_than_the_service_asks(self):
+        self.gateway.answers["phone"] += [
+            PushResponse(429, retry_after=20),
+            PushResponse(500),
+            PushResponse(NO_ANSWER),
+        ]
+        self.post("@ana")
+        self.assertEqual(self.bodies(seconds=200), ["@ana"] * 4)
+        (first, _), (second, _), *_ = self.gateway.sent["phone"]
+        self.assertGreaterEqual(second - first, 20)
+        self.assertEqual(self.failures(), {})
+
+    def test_retries_end(self):
+        self.gateway.answers["phone"] += [PushResponse(503)] * 9
+        self.post("@ana")
+        self.assertEqual(len(self.bodies(seconds=300)), 5)
+        self.assertEqual(self.failures(), {SERVICE: "HTTP 503"})
+
+    def test_refusal_or_redirect_is_not_retried_and_keeps_the_subscription(self):
+        self.gateway.answers["phone"] += [PushResponse(403), PushResponse(307)]
+        for text in ("@ana 1", "@ana 2", "@ana 3"):
+            self.post(text)
+            self.cluster.run(20)
+        self.assertEqual(self.bodies(), ["@ana 1", "@ana 2", "@ana 3"])
+
+    def test_retry_is_dropped_if_the_post_was_read_or_deleted_meanwhile(self):
+        for change in (
+            lambda seq: self.done("set", setting="lido", which="geral", value=seq, **self.ana),
+            lambda seq: self.done("delete", channel="geral", seq=seq, **self.bia),
+        ):
+            self.gateway.sent.clear()
+            self.gateway.answers["phone"].append(PushResponse(500))
+            seq = self.post("@ana")
+            self.wait_for_first_attempt()
+            change(seq)
+            self.assertEqual(self.bodies(), ["@ana"])
+
+    def test_dead_service_delays_only_its_own_devices(self):
+        devices = [f"d{number}" for number in range(IN_FLIGHT_PER_SERVICE_MAX + 2)]
+        for device in devices:
+            self.subscribe("adão", device, DEAD_SERVICE)
+        self.post("@adão @ana")
+        self.assertEqual(self.bodies(seconds=6), ["@adão @ana"])
+        self.assertEqual(sum(len(self.gateway.sent[device]) for device in devices), IN_FLIGHT_PER_SERVICE_MAX)
+        self.cluster.run(15)
+        self.assertTrue(all(self.gateway.sent[device] for device in devices))
+
+
+class FailoverTests(PushCase):
+    def test_restart_repeats_no_push_and_keeps_the_key(self):
+        key = self.done("push_key")["key"]
+        self.post("@ana, um")
+        self.cluster.run(10)
+        for server in self.cluster.servers:
+            server.kill()
+        self.cluster.form()
+        self.post("@ana, dois")
+        self.assertEqual(self.bodies(), ["@ana, um", "@ana, dois"])
+        self.assertEqual(self.done("push_key")["key"], key)
+
+    def test_leader_that_is_stopped_cleanly_pushes_first(self):
+        self.post("@ana")
+        leader = self.cluster.leader
+        leader.input(leader.core.drain)
+        self.cluster.until(lambda: leader.core.is_drained(self.cluster.now))
+        leader.kill()
+        self.assertEqual(self.bodies(), ["@ana"])
+
+    def test_deposed_leader_pushes_only_what_is_still_unread(self):
+        self.subscribe("caio", "other")
+        seq, leader = self.post("@ana @caio"), self.cluster.leader
+        self.cluster.cut = {frozenset((leader.name, name)) for name in (*self.cluster.names, "broker")}
+        self.cluster.run(8)
+        self.done("set", setting="lido", which="geral", value=seq, **self.ana)
+        self.cluster.cut = set()
+        self.assertEqual((self.bodies(), self.bodies("other")), ([], ["@ana @caio"]))
+
+
+class RequestTests(PushCase):
+    def test_subscription_needs_a_token_an_allowed_service_and_valid_keys(self):
+        good = {"endpoint": f"{SERVICE}/new", "keys": KEYS}
+        self.done("login", user="caio")
+        self.refused("nao_autorizado", "subscribe_push", user="caio", subscription=good)
+        for bad in ({"endpoint": "https://other.test/new"}, {"keys": KEYS | {"p256dh": "BAAA"}}):
+            self.refused("campo_invalido", "subscribe_push", subscription=good | bad, **self.ana)
+        self.post("@ana")
+        self.assertEqual((self.bodies(), self.bodies("new")), (["@ana"], []))
+
+    def test_test_goes_to_the_calling_device_and_reports_the_answer(self):
+        self.subscribe("ana", "laptop")
+        self.gateway.answers["phone"].append(PushResponse(500, "busy"))
+        answers = [self.done("test_push", **self.ana) for _ in range(2)]
+        self.assertEqual(
+            [(each["http_status"], each["detail"]) for each in answers], [(500, "busy"), (201, "")]
+        )
+        self.assertEqual((len(self.bodies()), self.bodies("laptop")), (2, []))
+
+    def test_test_of_a_dead_service_is_answered_in_time_and_sent_once(self):
+        login = self.subscribe("caio", "other", DEAD_SERVICE)
+        self.assertEqual(self.done("test_push", **login)["http_status"], 0)
+        self.assertEqual(len(self.bodies("other")), 1)
+
+    def test_test_needs_a_token_and_a_subscription(self):
+        self.refused("nao_autorizado", "test_push", user="ana")
+        self.refused("campo_invalido", "test_push", **self.bia)
+
+    def test_concurrent_first_requests_get_one_key(self):
+        cluster = MemoryCluster(1)
+        cluster.push_gateway = ScriptedGateway(cluster)
+        cluster.form()
+        calls = [cluster.send("push_key", user="ninguém") for _ in range(5)]
+        cluster.until(lambda: all(call.ok for call in calls))
+        self.assertEqual({len(key) for key in {call.data["key"] for call in calls}}, {87})
+        self.assertEqual(len({call.data["key"] for call in calls}), 1)
+        self.assertEqual(cluster.ask("users")["users"], [])

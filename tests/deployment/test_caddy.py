@@ -1,0 +1,162 @@
+"""Tests the Caddyfile of the Compose profile ``https`` on loopback, with pebble as the certificate authority."""
+
+import contextlib
+import json
+import os
+import shutil
+import socket
+import ssl
+import subprocess
+import sys
+import tempfile
+from http.client import HTTPConnection, HTTPSConnection
+from pathlib import Path
+from urllib.request import urlopen
+
+from twisted.trial.unittest import SynchronousTestCase
+
+from bulletin.torture.cluster import free_base_port
+from bulletin.torture.waiting import until
+from tests.deployment.docker_engine import ROOT, run
+
+HOST = "board.example.test"
+MISSING = ", ".join(
+    name for name in ("caddy", "pebble", "pebble-challtestsrv", "openssl") if not shutil.which(name)
+)
+
+CADDY_OPTIONS = """{{
+    admin off
+    http_port {http}
+    https_port {https}
+    default_bind 127.0.0.1
+    skip_install_trust
+    cert_issuer acme {{
+        dir https://127.0.0.1:{acme}/dir
+        trusted_roots pebble.pem
+    }}
+}}
+"""
+"""Keeps Caddy on loopback, and makes pebble its only issuer."""
+
+
+class CaddyTests(SynchronousTestCase):
+    skip = f"not installed: {MISSING}" if MISSING else None
+    timeout = 300
+
+    def setUp(self):
+        folder = tempfile.TemporaryDirectory(prefix="bulletin-caddy-")
+        self.addCleanup(folder.cleanup)
+        self.folder = Path(folder.name)
+        self.base = free_base_port()
+        names = ("http", "https", "acme", "management", "dns", "dns_management")
+        self.ports = {name: self.base + 10 + offset for offset, name in enumerate(names)}
+        self.address = f"https://{HOST}:{self.ports['https']}"
+
+    def start(self, *command, **variables):
+        """Start a program, and return the path of its output."""
+        log = self.folder / f"{Path(command[0]).name}.log"
+        environment = {name: text for name, text in os.environ.items() if not name.lower().endswith("_proxy")}
+        home = dict.fromkeys(("HOME", "XDG_DATA_HOME", "XDG_CONFIG_HOME"), str(self.folder))
+        with log.open("wb") as output:
+            process = subprocess.Popen(
+                command, cwd=self.folder, env=environment | home | variables, stdout=output, stderr=output
+            )
+        self.addCleanup(process.wait)
+        self.addCleanup(process.terminate)
+        return log
+
+    def start_pebble(self):
+        """Start the certificate authority and its DNS server. Return a TLS context that trusts only its root."""
+        ports = self.ports
+        run(
+            *(
+                "openssl",
+                "req",
+                "-x509",
+                "-newkey",
+                "rsa:2048",
+                "-nodes",
+                "-days",
+                "2",
+                "-subj",
+                "/CN=pebble",
+            ),
+            *("-addext", "subjectAltName=IP:127.0.0.1", "-keyout", "pebble.key", "-out", "pebble.pem"),
+            folder=self.folder,
+        )
+        settings = {
+            "listenAddress": f"127.0.0.1:{ports['acme']}",
+            "managementListenAddress": f"127.0.0.1:{ports['management']}",
+            "certificate": "pebble.pem",
+            "privateKey": "pebble.key",
+            "httpPort": ports["http"],
+            "tlsPort": ports["https"],
+        }
+        (self.folder / "pebble.json").write_text(json.dumps({"pebble": settings}))
+        dns = f"127.0.0.1:{ports['dns']}"
+        self.start(
+            *("pebble-challtestsrv", "-dns01", dns, "-management", f"127.0.0.1:{ports['dns_management']}"),
+            *("-http01=", "-https01=", "-tlsalpn01=", "-defaultIPv6="),
+        )
+        self.start(
+            "pebble",
+            "-config",
+            "pebble.json",
+            "-dnsserver",
+            dns,
+            PEBBLE_VA_NOSLEEP="1",
+            PEBBLE_WFE_NONCEREJECT="0",
+        )
+        trust_pebble = ssl.create_default_context(cafile=self.folder / "pebble.pem")
+
+        def fetch_root():
+            with (
+                contextlib.suppress(OSError),
+                urlopen(f"https://127.0.0.1:{ports['management']}/roots/0", context=trust_pebble) as response,
+            ):
+                return response.read().decode()
+
+        return ssl.create_default_context(cadata=until(fetch_root, "pebble has started"))
+
+    def connect(self):
+        connection = HTTPSConnection(HOST, self.ports["https"], timeout=30)
+        plain = socket.create_connection(("127.0.0.1", self.ports["https"]), 30)
+        connection.sock = self.trust.wrap_socket(plain, server_hostname=HOST)
+        return contextlib.closing(connection)
+
+    def has_certificate(self):
+        with contextlib.suppress(OSError), self.connect():
+            return True
+
+    def call(self, operation, **fields):
+        """Call the API as the page does, and return the response and its JSON."""
+        with self.connect() as connection:
+            connection.request("POST", f"/api/{operation}", json.dumps(fields), {"Origin": self.address})
+            response = connection.getresponse()
+            answer = json.load(response)
+        self.assertEqual(response.status, 200, answer)
+        return response, answer
+
+    def test_one_address_gives_a_certificate_and_all_links(self):
+        twistd = Path(sys.executable).with_name("twistd")
+        board = ("bulletin-board", "--servers", "1", "--base-port", str(self.base))
+        output = self.start(twistd, "-n", *board, BULLETIN_ADDRESS=self.address)
+        self.trust = self.start_pebble()
+        site = (ROOT / "deploy/caddy/Caddyfile").read_text().replace("web:5559", f"127.0.0.1:{self.base + 4}")
+        (self.folder / "Caddyfile").write_text(CADDY_OPTIONS.format(**self.ports) + site)
+        caddy_log = self.start("caddy", "run", "--config", "Caddyfile", BULLETIN_ADDRESS=self.address)
+        until(self.has_certificate, caddy_log.read_text)
+        until(lambda: f"{self.address}/" in output.read_text(), output.read_text)
+
+        response, _ = self.call("login", user="ana", password="um segredo")
+        self.assertIn("Secure", response.getheader("Set-Cookie"))
+        until(lambda: self.call("settings")[1]["settings"]["pagina"] == self.address, "the address is stored")
+        self.call("channel", channel="geral")
+        with self.connect() as connection:
+            connection.request("GET", "/api/events?channel=geral")
+            events = connection.getresponse()
+            self.assertIn(b"retry", events.readline())  # Caddy doesn't buffer the stream
+
+        with contextlib.closing(HTTPConnection("127.0.0.1", self.ports["http"], timeout=30)) as plain:
+            plain.request("GET", "/", headers={"Host": HOST})
+            self.assertTrue(plain.getresponse().getheader("Location").startswith(f"https://{HOST}"))

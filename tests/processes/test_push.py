@@ -1,0 +1,73 @@
+"""Web Push on real processes, through the HTTP API, with mock push services on loopback."""
+
+import json
+import tempfile
+from pathlib import Path
+from urllib.error import HTTPError
+from urllib.request import urlopen
+
+from twisted.trial.unittest import SynchronousTestCase
+
+from bulletin.torture.cluster import ProcessCluster
+from bulletin.torture.forked import run
+from bulletin.torture.waiting import until
+from tests.browser.driver import WebRole
+from tests.support.push_service import MockPushService
+
+
+class PushTests(SynchronousTestCase):
+    timeout = 300
+
+    def setUp(self):
+        folder = tempfile.TemporaryDirectory(prefix="bulletin-push-")
+        self.addCleanup(folder.cleanup)
+        self.service, self.redirecting, self.forbidden = services = [MockPushService() for _ in range(3)]
+        for service in services:
+            self.addCleanup(service.close)
+        self.board = ProcessCluster(Path(folder.name))
+        self.addCleanup(self.board.destroy)
+        for server in self.board.servers:
+            server.command += ["--push-origins", f"{self.service.origin},{self.redirecting.origin}"]
+        self.web = WebRole(self.board)
+        self.board.start()
+        with urlopen(f"{self.web.address}/api/push", timeout=60) as response:
+            self.service.board_key = self.redirecting.board_key = json.load(response)["key"]
+
+    def subscribe(self, service, *answers):
+        device = service.new_device()
+        device.answers += answers
+        token = self.web.write("login", user="ana", password="um segredo")["token"]
+        self.web.write("push", user="ana", token=token, subscription=device.subscription)
+        return device
+
+    def send_and_wait(self, text, *devices):
+        self.web.write("message", src="bia", dst="ana", message=text)
+        for device in devices:
+            self.assertEqual(device.notifications.get(timeout=60)["body"], text)
+
+    def test_answers_of_push_services_are_obeyed_across_a_failover(self):
+        gone = self.subscribe(self.service, (410, {}))
+        limited = self.subscribe(self.service, (429, {"Retry-After": "3"}))
+        failing = self.subscribe(self.service, (500, {}))
+        redirected = self.subscribe(self.redirecting, (307, {"Location": f"{self.forbidden.origin}/push"}))
+        with self.assertRaises(HTTPError) as refusal:
+            self.subscribe(self.forbidden)
+        self.assertEqual(refusal.exception.status, 400)
+        self.web.write("login", user="bia")
+
+        self.send_and_wait("um", limited, failing)
+        self.assertGreaterEqual(limited.attempts[1] - limited.attempts[0], 3)
+        leader = self.board.leader()
+        until(lambda: 'bulletin_push_total{result="accepted"} 2' in leader.get("/metrics")[1], "the metric")
+        doctor = run("bulletin-admin", "--data", self.board.folder, "--json", "doctor")
+        findings = [json.loads(line) for line in doctor.stdout.splitlines()]
+        self.assertEqual(
+            [each["about"] for each in findings if each["code"] == "push"], [self.redirecting.origin]
+        )
+
+        leader.kill()
+        until(self.board.leader, "a new leader")
+        self.send_and_wait("dois", limited, failing, redirected)
+        self.assertEqual([len(each.attempts) for each in (gone, limited, failing, redirected)], [1, 3, 3, 2])
+        self.assertEqual(self.forbidden.requests, [])
+        self.assertNotIn("/push/", leader.log.read_text())  # an endpoint is a secret
