@@ -16,6 +16,7 @@
 namespaces, so that everything it creates disappears when it exits; ``signal_forwarding`` passes interruptions
 on. ``slow_link`` and ``flood`` are helper processes, and ``disk.c`` is preloaded into servers to inject disk
 faults. ``raw_client`` is a minimal ZeroMQ client, and ``waiting`` polls for conditions.
+``files`` is a separate campaign against attachments.
 ``workload_client`` is the base class of the workload's clients, ``forked`` starts roles, and ``etcd`` runs etcd.
 
 Principles:

@@ -62,6 +62,16 @@ def server_samples(server: ServerCore, store: Store) -> Iterator[Sample]:
             replica is None,
             "1 while the server is waiting for bootstrap or installing a snapshot.",
         ),
+        (
+            "blobs_missing",
+            server.blobs.inventory.missing_count,
+            "Pieces of files that this server lacks, or has damaged.",
+        ),
+        (
+            "blob_bytes_fetched_total",
+            counters.blob_bytes_fetched,
+            "Bytes of files fetched from other servers.",
+        ),
         ("server_clock", server.lamport.value, "The server's Lamport clock."),
         (
             "server_reference_heard",

@@ -8,7 +8,7 @@ from collections.abc import Callable, Iterable, Sequence
 from functools import partial
 from hashlib import sha256
 from itertools import islice
-from typing import Any, Final
+from typing import Final
 
 import attrs
 
@@ -69,7 +69,7 @@ class Inventory:
         self._local: Final = local
         self._on_surplus: Final = on_surplus
         self.fetcher: Final = Fetcher(context, send)
-        self._written = written
+        self._written = self._written_at_last_report = written
         self._missing: Final[BlobUsers] = {}
         self._unsettled: Final[dict[bytes, int]] = {}
         """The blobs that may be missing and have not been asked for, each with an index at which it was not yet needed."""
@@ -177,7 +177,7 @@ class Inventory:
         self._local.run(lambda blobs: blobs.between(after, last), on_listed)
 
     def _verify(self, users: BlobUsers, last: bytes) -> None:
-        def on_read(intact: Any) -> None:
+        def on_read(intact: set[bytes] | BlobsUnavailable) -> None:
             if not isinstance(intact, BlobsUnavailable) and len(intact) < len(users):
                 self.suspect(sorted(users.keys() - intact))
             self._scrub.advance(last, self._context.clock().monotonic)
@@ -234,8 +234,13 @@ class Inventory:
         return len(self._missing)
 
     def report(self) -> BlobReport:
-        """Return what the leader needs to know about this server's blobs."""
-        files = sorted({file for files in self._missing.values() for file in files})
+        """Return what the leader needs to know about this server's blobs.
+
+        Files that are newer than the previous report don't count as incomplete yet.
+        """
+        known, self._written_at_last_report = self._written_at_last_report, self._written
+        overdue = (files for hash_, files in self._missing.items() if self._unsettled.get(hash_, 0) < known)
+        files = sorted({file for files in overdue for file in files})
         settled = min(self._unsettled.values(), default=self._written) if self._has_scanned else 0
         lost = sha256(b"".join(sorted(self._lost))).digest() if self._lost else b""
         return BlobReport(settled, lost, len(files), files[:REPORTED_FILES_MAX])
