@@ -42,7 +42,8 @@ class ServerRow:
     :param problem: the reason that it gives for not being ready. Even a server that doesn't respond to the
         leader may report one, such as a full disk or a stale data directory.
     :param free: the free space on its disk, in bytes.
-    :param used: the size of its data, in bytes.
+    :param used: the size of its data without attachments, in bytes.
+    :param files_missing: the number of attachments that it lacks.
     """
 
     member: str
@@ -57,6 +58,7 @@ class ServerRow:
     version: str | None = None
     free: int | None = None
     used: int | None = None
+    files_missing: int | None = None
 
 
 @attrs.frozen
@@ -127,6 +129,7 @@ def _server_row(
     """Build a server's row from what the local servers know, and fill the gaps from the reference."""
     name, silent = entry["name"], entry["silent"]
     fields = dict(entry, answers=None if silent is None else silent < HEARTBEAT_TIMEOUT_SECONDS, problem=None)
+    fields["files_missing"] = local_servers[0].get("files_missing", {}).get(entry["member"])
     if not any(server["leads"] for server in local_servers[0]["servers"]):
         fields["leads"] = name == find_leader(rows)[1]
     # During a replacement two servers may share a name, and only one of them is alive.

@@ -5,6 +5,7 @@ from typing import Any, Final
 
 import attrs
 
+from bulletin.cli.admin.attachment_copies import copy_problems
 from bulletin.cli.admin.cluster_view import (
     NO_REFERENCE,
     WRONG_KEYS,
@@ -40,6 +41,8 @@ _CODES_BY_SEVERITY: Final = (
     "machine_silent",
     "server_silent",
     "server_not_ready",
+    "files_lost",
+    "files_at_risk",
     "no_vote",
 )
 """The sort order of the doctor's findings, most severe first. Findings with other codes follow these."""
@@ -130,6 +133,7 @@ def diagnose(cluster: ClusterView, reports: Sequence[HealthReport]) -> list[Find
         *_check_roles(cluster, reports),
         *_check_local_servers(cluster),
         *(finding for server in cluster.servers for finding in _check_server(cluster, server)),
+        *(Finding(*problem) for problem in copy_problems(cluster)),
         *_check_clocks(cluster),
         *_check_versions([*reports, *cluster.servers]),
     ]

@@ -9,6 +9,7 @@ from typing import Final
 import attrs
 from twisted.internet.task import deferLater
 
+from bulletin.cli.admin.attachment_copies import copy_problems
 from bulletin.cli.admin.cluster_view import (
     NO_REFERENCE,
     ClusterView,
@@ -66,6 +67,8 @@ async def servers(admin: Admin) -> None:
         if server.problem is not None:
             problem = translate_problem(server.problem, admin.show.language)
             admin.print_item(N_("{server}: {problem}"), server=server.name, problem=problem)
+    for shortage in copy_problems(cluster):
+        admin.print_item(shortage.template, **shortage.values)
     say_tolerance(admin, cluster)
     if cluster.clocks is None:
         admin.show.notice(NO_REFERENCE, address=cluster.reference)
