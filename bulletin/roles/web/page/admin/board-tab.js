@@ -38,7 +38,7 @@ export function boardTab(admin) {
     event.preventDefault();
     admin.attempt(async () => {
       const chosen = { name: name.value.trim(), policy: chosenPolicy() };
-      if (chosen.name !== stored.name) await admin.set('nome', chosen.name || null);
+      if (chosen.name !== stored.name) await admin.set('nome', chosen.name);
       if (chosen.policy !== stored.policy) await admin.set('politica', chosen.policy);
       stored = chosen;
       admin.account.policy = chosen.policy; // the next tab may be opened before the account has been reloaded
@@ -53,7 +53,7 @@ export function boardTab(admin) {
       if (form.firstChild) return; // a reload must not overwrite what is being typed
       const [about, people] = await Promise.all([read('about'), fetchPeople()]);
       stored = about;
-      name.value = about.name;
+      Object.assign(name, { value: about.name, required: Boolean(about.name) });
       withoutPassword = people.filter((person) => !person.has_password && !person.removed).length;
       form.append(labelled(sayEntry('boardName'), name), policyChoice(about.policy), warning, element('div', { className: 'controls' }, element('button', {}, sayCommon('save')), saved));
     },
