@@ -180,6 +180,11 @@ def content_of_request(request: Write) -> RequestContent:  # noqa: C901 - one ca
             return CommandKind.REACT, user, stream, "", Reaction(inbox, seq, emoji, removes).pack()
         case EditPost(user, inbox, stream, seq, message):
             return CommandKind.EDIT, user, stream, message, (inbox, seq)
+    return _content_of_setting_request(request)
+
+
+def _content_of_setting_request(request: Write) -> RequestContent:
+    match request:
         case CreateLink(user, kind, key, which, days):
             link = LinkChange(token_id(key), kind.value, which, days or (7 if kind == "invite" else 1))
             return CommandKind.LINK, user, "", "", link.pack()
@@ -648,13 +653,11 @@ class BoardModel:
                     more=more,
                     limit=query.limit,
                 )
-            case ShowAbout() | ListPeople() | CountReplies() | ShowThread(), _:
-                return self._compare_group_read(query, result, reader)
             case ShowSettings(), SettingsShown(settings):
                 expected = self._settings(query, reader)
                 wrong = {what for what, value in expected.items() if settings.get(what) != value}
                 return f"got {settings}, expected {expected}" if wrong else None
-        return f"a {type(result).__name__} is not a valid reply to a {type(query).__name__}"
+        return self._compare_group_read(query, result, reader)
 
     def _compare_group_read(self, query: Query, result: Result, reader: str) -> str | None:
         get, administrators = self.accounts.get, self.accounts.administrators
@@ -690,6 +693,8 @@ class BoardModel:
                     thread for thread in threads.values() if any(post.seq == seq for post in thread)
                 )
                 return _compare_prefix(thread, list(map(_to_model_post, posts)), more=more, limit=query.limit)
+            case _:
+                return f"a {type(result).__name__} is not a valid reply to a {type(query).__name__}"
         return None if actual == expected else f"got {actual}, expected {expected}"
 
     def _threads(self, channel: str) -> dict[int, list[ModelPost]]:

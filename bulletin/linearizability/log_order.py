@@ -43,7 +43,6 @@ from bulletin.core.wire.requests import (
     Query,
     React,
     ReadLevel,
-    SetSetting,
     Write,
 )
 from bulletin.linearizability import anomaly
@@ -344,14 +343,10 @@ def _is_empty_page(answer: Result | Refusal) -> bool:
 def _is_from_log(request: Write, refusal: Refusal) -> bool:
     """Return whether this refusal proves that the write was committed to the log and rejected there.
 
-    That is never certain for an edit or a reaction: the server first reads the target post, and that read can
-    fail with the same error codes. The same holds for a pin, and for a display name, which the server compares
-    with the other names first.
+    That is never certain for an edit, a pin or a reaction: the server first reads the target post, and that read can
+    fail with the same error codes.
     """
-    is_checked_first = isinstance(request, EditPost | React | PinPost) or (
-        isinstance(request, SetSetting) and request.what == "apelido"
-    )
-    return refusal.code in _STATE_CODES and not is_checked_first
+    return refusal.code in _STATE_CODES and not isinstance(request, EditPost | React | PinPost)
 
 
 def _compare_success(answer: Result, outcome: WriteOutcome, position: int, id_: str) -> str | None:

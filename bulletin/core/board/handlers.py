@@ -111,6 +111,9 @@ class CommandHandlers:
         if actor.revision >= 1 and change.setting in (TOPIC, TITLE):
             self._check_topic_permission(actor, change.subject)
         check_an_administrator_remains(self._settings, actor, change)
+        self._apply_change(actor, change)
+
+    def _apply_change(self, actor: Actor, change: SettingChange) -> None:
         setting, subject, value = change.setting, change.subject, change.value
         if setting == PURGED:
             stream = self._streams.by_name[subject]

@@ -343,6 +343,9 @@ class Requests:
             request.time = self._time.read(self.now())
             return await Read(operation)
         assert isinstance(operation, Write)
+        return await self._run_write(request, operation, board)
+
+    async def _run_write(self, request: Request, operation: Write, board: StateMachine) -> Result:
         refused = _check_names(board, request, operation)
         if refused is not None:
             raise refused

@@ -86,8 +86,8 @@ def _check_against_people(board: StateMachine, name: str, field: str, *, asks: b
 def _check_display_name(board: StateMachine, request: SetSetting) -> Refusal | None:
     """Refuse a display name that imitates another user's name or display name, or a webhook."""
     name, user = request.value, request.which or request.user
-    if not isinstance(name, str):
-        return None
+    if not isinstance(name, str) or board.settings.user_by_display_name(name) not in (None, user):
+        return None  # The state machine refuses an equal display name, and remembers that for retries.
     form = skeleton(name)
     if any(other != user for other in board.names.resembling(name)) or any(
         skeleton(webhook) == form for webhook in board.settings.webhook_names()

@@ -76,7 +76,7 @@ def group_request(
             PinPost(user, channel, seq, rng.random() < 0.3),
             ShowAbout(level),
             ListPeople(level),
-            CountReplies(level, "", channel),
+            CountReplies(ReadLevel.LINEARIZABLE, "", channel),
             ShowThread(ReadLevel.LINEARIZABLE, "", channel, 1),
         )
     )

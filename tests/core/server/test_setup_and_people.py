@@ -175,7 +175,7 @@ class NameTests(GroupTestCase):
     def test_retry_gets_its_original_answer_after_somebody_else_took_the_display_name(self):
         self.change(self.bia, "apelido", "Monitora", id="a")
         self.change(self.bia, "apelido", None)
-        self.change(self.caio, "apelido", "Monitora")
+        self.change(self.caio, "apelido", "Monitora!")
         self.change(self.bia, "apelido", "Monitora", id="a")
         self.assertEqual(self.person("bia")["display_name"], "")
 
