@@ -129,7 +129,7 @@ class Site:
 
     def type(self, machine, *words):
         """Run a command as the operator."""
-        self.typed.append(f"{machine.name}$ bulletin {' '.join(word[:12] for word in words)}")
+        self.typed.append(f"{machine.name}$ bulletin {shlex.join(words).partition(' --secret')[0]}")
         return machine.start(*words[1:]) if words[0] == "start" else machine.command(*words)
 
     def join(self, machine, inviter):
@@ -156,17 +156,20 @@ class Site:
         first = len(self.acknowledged_at)
         fault()
         began = time.monotonic()
-        self.acknowledged[self.person("post", "geral", what)[0]["seq"]] = what
+        began_wall = time.time()
+        seq = self.person("post", "geral", what)[0]["seq"]
         command = time.monotonic() - began
+        self.acknowledged[seq] = what
         wait_for(lambda: sum(at > began for at in self.acknowledged_at) >= 5, f"posts after: {what}")
-        self.waits[what] = command, longest_pause(self.acknowledged_at[first - 1 :])
+        pause = longest_pause(self.acknowledged_at[first - 1 :])
         last = max(self.acknowledged)
         wait_for(lambda: len(self.delivered) >= last, f"delivery after: {what}")
+        self.waits[what] = command, self.delivered[seq - 1].timestamp - began_wall, pause
 
     async def write_and_read(self, board):
         async def read():
             async for post in board.follow("geral", since=0):
-                self.delivered.append((post.seq, post.message))
+                self.delivered.append(post)
 
         reading = asyncio.create_task(read())
         while not self.is_over.is_set():
@@ -263,16 +266,19 @@ def scenario(site, *, short):
     while page := [line for line in site.person(*reading, f"--since={len(history)}") if "seq" in line]:
         history += [(post["seq"], post["message"]) for post in page]
     assert history == sorted(site.acknowledged.items()), "the history differs from the acknowledged posts"
-    assert site.delivered == history[: len(site.delivered)], "the reader saw other posts"
+    delivered = [(post.seq, post.message) for post in site.delivered]
+    assert delivered == history[: len(delivered)], "the reader saw other posts"
 
 
 def report(site):
     print(*site.typed, f"The operator typed {len(site.typed)} commands.", sep="\n")
     print(f"growing to three machines: Board paused for {site.growth_pause:.2f} s")
-    for what, (command, board) in site.waits.items():
-        print(f"{what}: a new command posted after {command:.2f} s, and Board paused for {board:.2f} s")
+    for what, (command, startup, board) in site.waits.items():
+        print(
+            f"{what}: a command took {command:.2f} s ({startup:.2f} s to start); Board paused {board:.2f} s"
+        )
     print(f"All {len(site.acknowledged)} acknowledged posts were kept.")
-    assert max(max(pair) for pair in site.waits.values()) <= site.limit, f"a wait exceeded {site.limit} s"
+    assert max(map(max, site.waits.values())) <= site.limit, f"a wait exceeded {site.limit} s"
 
 
 def main():

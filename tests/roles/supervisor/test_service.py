@@ -10,7 +10,9 @@ from twisted.internet.error import ConnectionRefusedError as Refused
 from twisted.internet.task import Clock
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.core.board.settings import PAGE_URL
+from bulletin.core.board.settings import OPEN, PAGE_URL
+from bulletin.core.wire.group_replies import About
+from bulletin.core.wire.group_requests import ShowAbout
 from bulletin.core.wire.replies import Noted, SettingsShown, write
 from bulletin.core.wire.requests import SetSetting, read
 from bulletin.monitoring import http_client
@@ -105,6 +107,8 @@ class SupervisorTests(SynchronousTestCase):
         result = SettingsShown({PAGE_URL: self.page})
         if isinstance(incoming.request, SetSetting):
             self.page, result = incoming.request.value, Noted()
+        elif isinstance(incoming.request, ShowAbout):
+            result = About("", OPEN, has_administrator=True)
         return succeed(http_client.Response(200, (), write(incoming.header, result, 0, 0.0).decode()))
 
     def stop(self):
