@@ -393,13 +393,14 @@ class SimulatedClient(Machine):
             return History(self._level(), self._query()), None
         if roll < 0.60:
             return self._account_request(), None
-        if roll < 0.72:
-            return rng.choice((self._file_request, self._reaction_or_edit, self._webhook_request))(), None
-        if roll < 0.78:
-            return group_request(
-                rng, self._level(), PASSWORD_USERS, USERS, rng.choice((OWNED_CHANNEL, CHANNELS[2]))
-            ), None
+        if roll < 0.76:
+            kinds = self._file_request, self._reaction_or_edit, self._webhook_request, self._group_request
+            return rng.choice(kinds)(), None
         return self._post(rng.choice(ALL_USERS)), None
+
+    def _group_request(self) -> Write | Query:
+        channel = self.rng.choice((OWNED_CHANNEL, CHANNELS[2]))
+        return group_request(self.rng, self._level(), PASSWORD_USERS, USERS, channel)
 
     def _webhook_request(self) -> Write | Query:
         rng = self.rng
