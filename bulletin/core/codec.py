@@ -27,6 +27,8 @@ _NON_CONTAINER_BYTES: Final = bytes(
 """All byte values that don't start a MessagePack map or array."""
 
 _unpackb: Final = msgpack.unpackb
+_pack: Final = msgpack.Packer().pack
+"""One packer keeps its buffer, whereas growing a new one would double the cost of encoding a piece of a file."""
 
 
 _DECLARED_LENGTH_ERROR: Final = re.compile(r"(\d+) exceeds max_(array|map)_len")
@@ -111,7 +113,7 @@ def pack(value: Any) -> bytes:
     :raises ValueError: a str contains lone surrogates.
     :raises OverflowError: an integer needs more than 64 bits.
     """
-    packed: bytes = msgpack.packb(value)
+    packed: bytes = _pack(value)
     return packed
 
 

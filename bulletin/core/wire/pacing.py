@@ -3,8 +3,13 @@
 from math import inf
 from typing import Final
 
-CHUNK_PIECES_MAX: Final = 8
-"""The maximum number of pieces in one message. They fit into a request of 1 MiB."""
+CHUNK_PIECES_MAX: Final = 10
+"""The maximum number of pieces in an upload, or in a message between servers. They fit into a request of 1 MiB."""
+
+DOWNLOAD_PIECES: Final = 3
+"""The number of pieces in the reply to a download, unless the request has a limit."""
+
+DOWNLOAD_PIECES_MAX: Final = 20
 
 DELAY_TARGET_SECONDS: Final = 0.06
 """Chunks grow while they take at most this much longer than the fastest one, and shrink at twice as much."""
@@ -18,17 +23,22 @@ class Pacer:
 
     It judges the time that a chunk takes beyond the fastest one, so a distant but fast link gets large chunks.
     All times are in monotonic seconds.
+
+    :param first: the size of a chunk while the link's speed is unknown.
+    :param most: the maximum size of a chunk.
     """
 
-    def __init__(self) -> None:
-        self._pieces = 1
+    def __init__(self, first: int = 1, most: int = CHUNK_PIECES_MAX) -> None:
+        self._first: Final = first
+        self._most: Final = most
+        self._pieces = first
         self._fastest = inf
         self._sent_at = self._answered_at = -inf
 
     def begin(self, now: float) -> int:
         """Note that a chunk is sent now, and return how many pieces it may have."""
         if now - self._answered_at >= IDLE_SECONDS:
-            self._pieces, self._fastest = 1, inf
+            self._pieces, self._fastest = self._first, inf
         self._sent_at = now
         return self._pieces
 
@@ -40,4 +50,4 @@ class Pacer:
         if delay > 2 * DELAY_TARGET_SECONDS:
             self._pieces = max(1, self._pieces // 2)
         elif delay <= DELAY_TARGET_SECONDS and pieces >= self._pieces:
-            self._pieces = min(CHUNK_PIECES_MAX, 2 * self._pieces)
+            self._pieces = min(self._most, 2 * self._pieces)

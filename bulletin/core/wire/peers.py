@@ -10,6 +10,7 @@ import attrs
 import msgpack
 
 from bulletin.core.board.hash_chain import HASH_BYTES
+from bulletin.core.codec import pack
 from bulletin.core.limits import CLOCK_MAX, PIECE_BYTES
 from bulletin.core.log import messages
 from bulletin.core.log.membership import ID_BYTES
@@ -229,7 +230,7 @@ class Frame:
 
 
 def encode(frame: Frame) -> bytes:
-    packed: bytes = msgpack.packb(
+    packed: bytes = pack(
         (
             frame.cluster,
             frame.sender,

@@ -31,8 +31,8 @@ from bulletin.core.wire.peers import (
     PeerMessage,
 )
 
-LOADS_MAX: Final = 64
-"""The maximum number of downloads that wait for blobs. Further ones are refused, which bounds their memory."""
+LOADING_BLOBS_MAX: Final = 512
+"""The maximum number of blobs that downloads wait for. Further downloads are refused, which bounds their memory."""
 
 
 class BlobService:
@@ -47,7 +47,7 @@ class BlobService:
         self._incoming: Final = IncomingUploads(context, self._local, self._send)
         self._read_fetcher: Final = Fetcher(context, self._send)
         self.inventory = self._new_inventory(0)
-        self._loads = 0
+        self._loading = 0
         self._reported: tuple[bytes, BlobReport] | None = None
         """The last report, and the leader that it went to."""
         self._reported_at = self._report_checked_at = -inf
@@ -92,17 +92,17 @@ class BlobService:
         """Start a step. The request resumes when it has ended."""
         if isinstance(step, ReplicateBlobs):
             self._outgoing.begin(request, step.contents)
-        elif self._loads >= LOADS_MAX:
+        elif self._loading >= LOADING_BLOBS_MAX:
             self._context.finished.append((request, request.refusal(Code.OVERLOADED)))
         else:
-            self._loads += 1
+            self._loading += len(step.hashes)
             self._local.get(step.hashes, partial(self._on_read, request, step.hashes))
 
     def _on_read(self, request: Request, hashes: list[bytes], own: dict[bytes, bytes]) -> None:
         lacking = [hash_ for hash_ in hashes if hash_ not in own]
 
         def finish(fetched: dict[bytes, bytes]) -> None:
-            self._loads -= 1
+            self._loading -= len(hashes)
             self._context.finished.append((request, own | fetched))
             if fetched:
                 self._local.put(fetched, lambda _: None)
