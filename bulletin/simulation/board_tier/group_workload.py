@@ -41,6 +41,9 @@ def group_administration(
 ) -> Write:
     """Return a random request that needs an administrator.
 
+    Only users with a password are removed. Removing another hides their side of a conversation, and a local read
+    may combine that permission with older posts, whereas the model has a single state for both.
+
     :param accounts: the users with a password.
     :param others: the users without one.
     :param user: the requesting user; empty for a request through a server's control socket.
@@ -51,10 +54,8 @@ def group_administration(
             CreateLink(user, kind, _key(rng, kind), rng.choice(accounts) if kind is LinkKind.RESET else ""),
             CreateLink(user, LinkKind.SETUP, _key(rng, LinkKind.SETUP)),
             RevokeLink(user, token_id(_key(rng, kind))),
-            SetSetting(
-                user, BANNED, "", rng.choice((*accounts, others[-1])), rng.choice((True, None, None, None))
-            ),
-            SetSetting(user, ADMINISTRATOR, "", rng.choice(accounts), rng.choice((True, None))),
+            SetSetting(user, BANNED, "", rng.choice(accounts), rng.choice((True, None, None, None))),
+            SetSetting(user, ADMINISTRATOR, "", rng.choice((*accounts, others[0])), rng.choice((True, None))),
         )
     )
 

@@ -9,6 +9,7 @@ from bulletin.core.board.commands import token_id
 from bulletin.core.board.settings import RULES, PermissionLevel
 from bulletin.core.wire.requests import OPERATIONS_BY_NAME
 from tests.core.server.case import AccountsTestCase
+from tests.core.server.test_push import KEYS, SERVICE, ScriptedGateway
 from tests.support.memory_cluster import MemoryCluster
 
 CHANNEL = "sala"
@@ -161,7 +162,9 @@ TABLE = (
     ),
     Row("reset_password", {"key": LINK_KEY, "password": "nova"}, allow(NOBODY)),
     Row("revoke_link", {"link": token_id(LINK_KEY)}, ADMINISTER),
-    Row("subscribe_push", {}, allow(ACCOUNTS)),
+    Row("push_key", {}, allow(CALLERS - LEGACY)),
+    Row("subscribe_push", {"subscription": {"endpoint": f"{SERVICE}/phone", "keys": KEYS}}, allow(ACCOUNTS)),
+    Row("test_push", {}, allow(ACCOUNTS)),
     Row("pin", {"seq": 1} | HERE, PIN),
     Row("pin", {"seq": 1, "remove": True} | HERE, PIN),
     Row("users", {}, LIST),
@@ -249,6 +252,7 @@ class PermissionTests(AccountsTestCase):
 
     def setUp(self):
         self.cluster = MemoryCluster(7, size=1)
+        self.cluster.push_gateway = ScriptedGateway(self.cluster)
         self.cluster.form()
 
     def prepare(self, caller, state):
