@@ -1,0 +1,138 @@
+"""Switches a server from blobs in its data directory to blobs in a bucket, and refuses any other switch."""
+
+import shlex
+import time
+from collections.abc import Callable, Mapping, Sequence
+from typing import Final
+
+from bulletin.core.store.blobs import FIRST_HASH, LAST_HASH, BlobsUnavailable
+from bulletin.core.store.errors import StoreError
+from bulletin.storage.blob_directory import BlobDirectory
+from bulletin.storage.s3_address import record_address, recorded_address
+from bulletin.storage.s3_blobs import S3Blobs
+from bulletin.storage.s3_bucket import PARALLEL_REQUESTS, Bucket
+from bulletin.storage.server_directory import ServerDirectory
+
+MOVE_PAUSE_SECONDS: Final = 30.0
+"""The pause before looking for local blobs again, after a complete pass or a failure."""
+
+
+def check_switch(directory: ServerDirectory, bucket: Bucket | None) -> None:
+    """Check that a server may start with this ``--files``, and record it.
+
+    Only a new address is tried out, so that a server also starts while its store is down.
+
+    :raises StoreError: the blobs are somewhere else.
+    :raises BlobsUnavailable: the new address doesn't work.
+    """
+    recorded = recorded_address(directory.path, directory.files)
+    if recorded is not None and (bucket is None or bucket.address.location != recorded.location):
+        raise StoreError(
+            f"This board keeps its attachments in S3. Start it with --files {shlex.quote(str(recorded))}. To "
+            "move them elsewhere, make a backup and restore it."
+        )
+    if bucket is not None and bucket.address != recorded:
+        _try_out(bucket)
+        record_address(directory.path, bucket.address, directory.files)
+
+
+def _try_out(bucket: Bucket) -> None:
+    key = f"probe-{time.time_ns()}"
+    bucket.put(key, b"probe")
+    works = bucket.get(key, len(b"probe")) == b"probe" and bool(list(bucket.objects(key)))
+    bucket.delete(key)
+    if not works:
+        raise BlobsUnavailable(f"{bucket.address} does not return what was stored there. Check --files.")
+
+
+class SwitchingBlobs:
+    """Implements :class:`bulletin.core.store.blobs.Blobs` in a bucket, and moves the server's local blobs there.
+
+    Blobs are local after a switch, a restore or a migration. They stay readable while they wait for their turn.
+
+    :param notify: receives notices for the operator.
+    """
+
+    is_shared: Final = True
+
+    def __init__(
+        self,
+        bucket: Bucket,
+        local: BlobDirectory,
+        notify: Callable[[str], object],
+        monotonic: Callable[[], float],
+    ) -> None:
+        self._bucket: Final = bucket
+        self._local: Final = local
+        self._notify: Final = notify
+        self._monotonic: Final = monotonic
+        self._board_blobs: S3Blobs | None = None
+        self._listed_up_to = FIRST_HASH
+        self._waiting: list[bytes] = []
+        self._moved = 0
+        self._move_at = 0.0
+
+    def begin(self, board: bytes) -> None:
+        """Use the prefix of this board. An empty server learns the id only when it joins."""
+        self._board_blobs = S3Blobs(self._bucket, board)
+
+    @property
+    def _remote(self) -> S3Blobs:
+        if self._board_blobs is None:
+            raise BlobsUnavailable
+        return self._board_blobs
+
+    def put(self, blobs: Mapping[bytes, bytes]) -> None:
+        self._remote.put(blobs)
+
+    def get(self, hashes: Sequence[bytes]) -> dict[bytes, bytes]:
+        found = self._local.get(hashes)
+        return found | self._remote.get([hash_ for hash_ in hashes if hash_ not in found])
+
+    def keep(self, hashes: Sequence[bytes]) -> set[bytes]:
+        kept = self._local.keep(hashes)
+        return kept | self._remote.keep([hash_ for hash_ in hashes if hash_ not in kept])
+
+    def present(self, hashes: Sequence[bytes]) -> set[bytes]:
+        return self._local.present(hashes) | self._remote.present(hashes)
+
+    def between(self, after: bytes, last: bytes) -> set[bytes]:
+        return self._local.between(after, last) | self._remote.between(after, last)
+
+    def remove(self, hashes: Sequence[bytes]) -> None:
+        self._remote.remove(hashes)
+        self._local.remove(hashes)
+
+    def move_some(self) -> float:
+        """Move a few local blobs into the bucket, between operations. Return the seconds until the next call."""
+        if self._monotonic() >= self._move_at:
+            try:
+                has_more = self._move_batch()
+            except BlobsUnavailable as error:
+                has_more = False
+                if str(error):
+                    self._notify(str(error))
+            if not has_more:
+                self._move_at = self._monotonic() + MOVE_PAUSE_SECONDS
+        return max(0.0, self._move_at - self._monotonic())
+
+    def _move_batch(self) -> bool:
+        while not self._waiting and self._listed_up_to != LAST_HASH:
+            after = self._listed_up_to
+            self._listed_up_to = bytes([after[0] + 1 if after else 0]) + LAST_HASH[1:]  # one folder
+            self._waiting = sorted(self._local.between(after, self._listed_up_to))
+        if not self._waiting:
+            if self._moved:
+                self._notify(f"This server's attachments have been moved to {self._bucket.address.location}.")
+            self._listed_up_to, self._moved = FIRST_HASH, 0
+            return False
+        hashes = self._waiting[:PARALLEL_REQUESTS]
+        stored = self._remote.keep(hashes)  # Other servers move the same blobs.
+        intact = self._local.get([hash_ for hash_ in hashes if hash_ not in stored])
+        self._remote.put(intact)
+        self._local.remove([*stored, *intact])
+        if not self._moved and (stored or intact):
+            self._notify(f"Moving this server's attachments to {self._bucket.address.location}.")
+        self._moved += len(stored) + len(intact)
+        del self._waiting[: len(hashes)]
+        return True
