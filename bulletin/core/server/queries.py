@@ -78,9 +78,6 @@ from bulletin.core.wire.requests import (
 WEBHOOKS_LISTED_MAX: Final = 2000
 """The maximum number of webhooks in one listing, so that the reply fits into a frame."""
 
-DOWNLOAD_PIECES: Final = 5
-"""The number of pieces in a reply, which is about as large as a page of history."""
-
 TableQuery = PageQuery | SearchQuery
 """A query that cannot be answered from memory and must be run against the database."""
 
@@ -202,7 +199,7 @@ class QueryResolver:
         if not is_sender and not self._may_read(request, kind, stored.stream):
             raise forbidden(request)
         stream = file_stream_name(download.file)
-        return PageQuery(StreamKind.FILE, stream, None, download.since or 0, None, DOWNLOAD_PIECES)
+        return PageQuery(StreamKind.FILE, stream, None, download.since or 0, None, download.limit)
 
     def _list_users(self, request: Request, names: tuple[str, ...], more: bool) -> UserNames:
         settings = self._board.settings

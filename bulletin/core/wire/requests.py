@@ -68,7 +68,7 @@ from bulletin.core.wire.fields import (
     text_or_bytes,
     to_fields,
 )
-from bulletin.core.wire.pacing import CHUNK_PIECES_MAX
+from bulletin.core.wire.pacing import CHUNK_PIECES_MAX, DOWNLOAD_PIECES, DOWNLOAD_PIECES_MAX
 from bulletin.core.wire.replies import (
     RESULTS,
     TOKEN_PREFIX,
@@ -468,12 +468,16 @@ class Download(Query):
     """A request for the next pieces of a file, after the piece number ``since``.
 
     :param binary: whether a MessagePack reply should have bytes instead of base64.
+    :param limit: the maximum number of pieces in the reply.
     """
 
     user: Annotated[str, OPTIONAL_USER]
     file: Annotated[str, _FILE]
     since: Annotated[int | None, SINCE] = None
     binary: Annotated[bool, Field("binario binary", lambda raw, _: raw is True, default=False)] = False
+    limit: Annotated[int, number_field("limite limit", 1, DOWNLOAD_PIECES_MAX, DOWNLOAD_PIECES)] = (
+        DOWNLOAD_PIECES
+    )
 
 
 _PAGE: Final = (("partner", _PARTNER), ("since", SINCE), ("before", BEFORE), ("limit", LIMIT))
