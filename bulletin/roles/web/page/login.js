@@ -4,6 +4,7 @@ import { device, endLogins, requireCookies } from './account.js';
 import { Refused, Unavailable, insist, pause, read, write } from './ask.js';
 import { isKnown } from './board.js';
 import { find } from './dom.js';
+import { newPasswordField } from './entry/fields.js';
 import { parseLink } from './entry/links.js';
 import { say as sayEntry } from './entry/sentences.js';
 import { hasPassword, objection } from './passwords.js';
@@ -52,11 +53,9 @@ export function login(again = '', invitation = '') {
     if (!greeting()) return;
     form.querySelector('.muted').textContent = sayEntry(greeting());
     secrets[0].parentElement.hidden = false;
-    if (invitation) Object.assign(secrets[0], { required: true, autocomplete: 'new-password', placeholder: sayEntry('passwordHint') });
   };
   const explain = (error, user) => {
     if (error.code === 'senha_errada' && invitation) return sayEntry('nameHasPassword', { name: user });
-    if (error.code === 'senha_errada' && about.has_administrator) return `${error.message} ${sayEntry('forgotPassword')}`;
     return error.code === 'convite_errado' && invitation ? sayEntry('inviteDead') : error.message;
   };
   const offer = (similar) => {
@@ -69,6 +68,7 @@ export function login(again = '', invitation = '') {
 
   find('login').hidden = false;
   insist(endLogins);
+  if (invitation) secrets[0].parentElement.replaceWith(newPasswordField(say('password'), secrets[0]));
   greet();
   insist(() => read('about')).then((answer) => {
     about = answer;

@@ -1,5 +1,5 @@
 // @ts-check
-// Form fields of the setup screen, the reset screen and the board's settings.
+// Form fields of the screens that a link opens, and of the board's settings.
 
 import { element, icon } from '../dom.js';
 import { say } from './sentences.js';
@@ -16,19 +16,18 @@ export const labelled = (label, input, ...buttons) =>
   element('div', { className: 'labelled' }, element('label', { htmlFor: input.id }, label), input, ...buttons);
 
 /**
- * A field for a new password. A button reveals it, so it need not be typed twice.
- * @param {string} id
+ * Makes an input ask for a new password, and returns it with its label. A button reveals the password, so it need not be typed twice.
  * @param {string} label
- * @returns {[HTMLElement, HTMLInputElement]}
+ * @param {HTMLInputElement} input
  */
-export function newPasswordField(id, label) {
-  const input = element('input', { id, type: 'password', required: true, placeholder: say('passwordHint'), autocomplete: 'new-password', autocapitalize: 'off', spellcheck: false });
+export function newPasswordField(label, input) {
+  Object.assign(input, { type: 'password', required: true, placeholder: say('passwordHint'), autocomplete: 'new-password', autocapitalize: 'off', spellcheck: false });
   const reveal = element('button', { type: 'button', className: 'plain icon', title: say('showPassword'), 'aria-label': say('showPassword'), 'aria-pressed': 'false' }, icon(EYE));
   reveal.onclick = () => {
     input.type = input.type === 'password' ? 'text' : 'password';
     reveal.setAttribute('aria-pressed', input.type === 'text');
   };
-  return [labelled(label, input, reveal), input];
+  return labelled(label, input, reveal);
 }
 
 /** @param {string} chosen The access policy that is selected at first. */

@@ -2,7 +2,7 @@
 // The screens that a link opens in place of the login form: setup, a new password, and "this link no longer works".
 
 import { device, endLogins, requireCookies } from '../account.js';
-import { Refused, insist, random, read, write } from '../ask.js';
+import { Refused, ignoreRefusal, insist, random, read, write } from '../ask.js';
 import { element, find } from '../dom.js';
 import { address } from '../links/address.js';
 import { hasPassword, objection } from '../passwords.js';
@@ -78,6 +78,12 @@ async function redeem(operation, fields) {
   await insist(() => write(operation, request));
 }
 
+/** Returns the channel that the founder will own: the board's oldest public one, or else a new one. */
+async function firstChannel() {
+  const { channels = [], seqs = [], arquivados: archived = [] } = (await insist(() => read('channels')).catch(ignoreRefusal)) ?? {};
+  return channels.find((/** @type {string} */ name, /** @type {number} */ index) => seqs[index] !== null && !archived.includes(name)) ?? sayCommon('firstChannel');
+}
+
 /**
  * Sets the board up, and returns the founder's name.
  * @param {Link} link
@@ -87,12 +93,12 @@ export async function setUp({ key }, knownUser) {
   const about = await insist(() => read('about'));
   const board = Object.assign(boardNameField('setup-board', about.name), { required: true });
   const name = element('input', { id: 'setup-name', value: knownUser, required: true, dir: 'auto', maxLength: 64, autocomplete: 'username', autocapitalize: 'off', spellcheck: false });
-  const [passwordField, password] = newPasswordField('setup-password', say('yourPassword'));
+  const password = element('input', { id: 'setup-password' });
   const policy = about.has_administrator || about.policy !== 'aberto' ? about.policy : 'convite'; // "aberto" is what a new board has, not a choice
   /** @param {HTMLFormElement} form */
   const submit = async (form) => {
     const user = name.value === knownUser ? knownUser : name.value.trim().normalize();
-    const channel = sayCommon('firstChannel');
+    const channel = await firstChannel();
     if (objection(password.value) && !(await hasPassword(user))) throw blame(password, objection(password.value));
     try {
       await redeem('setup', { key, user, password: password.value, board_name: board.value.trim(), policy: new FormData(form).get('policy'), channel, conferir: true });
@@ -105,7 +111,8 @@ export async function setUp({ key }, knownUser) {
     history.replaceState(null, '', address(`#${channel}`));
     return user;
   };
-  const fields = [labelled(say('boardName'), board), labelled(say('yourName'), name), passwordField, policyChoice(policy)];
+  const founder = element('div', { className: 'pair' }, labelled(say('yourName'), name), newPasswordField(say('yourPassword'), password));
+  const fields = [labelled(say('boardName'), board), founder, policyChoice(policy)];
   return showScreen({ id: 'setup', title: say('setupTitle'), help: say('setupHelp'), fields, action: say('setUp'), mayCancel: Boolean(knownUser), submit });
 }
 
@@ -117,14 +124,14 @@ export async function setUp({ key }, knownUser) {
 export async function resetPassword({ key }, user) {
   showBoardName((await insist(() => read('about'))).name);
   const name = element('input', { id: 'reset-name', value: user, readOnly: true, dir: 'auto', autocomplete: 'username' });
-  const [passwordField, password] = newPasswordField('reset-password', say('newPassword'));
+  const password = element('input', { id: 'reset-password' });
   const submit = async () => {
     if (objection(password.value)) throw blame(password, objection(password.value));
     await redeem('reset_password', { key, user, password: password.value });
     return user;
   };
-  const help = say('resetHelp', { board: boardName(), name: user });
-  const fields = [labelled(say('yourName'), name), passwordField];
+  const help = say('resetHelp', { board: boardName() });
+  const fields = [labelled(say('yourName'), name), newPasswordField(say('newPassword'), password)];
   return showScreen({ id: 'reset', title: say('resetTitle'), help, fields, action: say('saveAndLogIn'), mayCancel: true, submit });
 }
 
