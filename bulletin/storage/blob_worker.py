@@ -8,6 +8,9 @@ from bulletin.core.store.blobs import Blobs, BlobsUnavailable, attempt
 from bulletin.storage.server_directory import is_out_of_descriptors
 from bulletin.storage.worker import Worker
 
+QUEUE_SECONDS_MAX: Final = 3.0
+"""An operation on a shared store fails if it has waited this long, so a slow store causes no growing backlog."""
+
 
 class BlobWorker:
     """Implements :class:`bulletin.core.store.blobs.BlobStore`.
@@ -15,7 +18,10 @@ class BlobWorker:
     :param start_worker: starts the thread, when the first operation needs it.
     """
 
-    def __init__(self, blobs: Blobs, start_worker: Callable[[], Worker]) -> None:
+    def __init__(
+        self, blobs: Blobs, start_worker: Callable[[], Worker], monotonic: Callable[[], float]
+    ) -> None:
+        self._monotonic: Final = monotonic
         self._blobs: Final = blobs
         self._start_worker: Final = start_worker
         self._worker: Worker | None = None
@@ -24,9 +30,13 @@ class BlobWorker:
     def run(self, operation: Callable[[Blobs], object], done: Callable[..., object]) -> None:
         if self._worker is None:
             self._worker = self._start_worker()
-        self._worker.submit(partial(self._attempt, operation), done)
+        self._worker.submit(partial(self._attempt, operation, self._monotonic()), done)
 
-    def _attempt(self, operation: Callable[[Blobs], object]) -> object:
+    def _attempt(self, operation: Callable[[Blobs], object], queued_at: float) -> object:
+        if self.is_shared and self._monotonic() - queued_at > QUEUE_SECONDS_MAX:
+            return BlobsUnavailable(
+                "The store for attachments (--files) is too slow. Check it and the network."
+            )
         try:
             return attempt(operation, self._blobs)
         except OSError as error:

@@ -6,6 +6,7 @@
     log.1, log.2, …    the Raft log
     board.sqlite       the tables, with SQLite's journal files next to it
     files              a directory that holds the contents of files
+    files.s3           the address of the bucket that holds them instead, if any
     search.sqlite      the full-text index
     copy.sqlite        a snapshot being sent to another server
     incoming.sqlite    a snapshot being received; renamed to snapshot.sqlite when complete

@@ -29,7 +29,7 @@ from bulletin.core.board.search import SearchQuery
 from bulletin.core.limits import BALLAST_BYTES, DEDUP_WINDOW_OPERATIONS, MIB
 from bulletin.core.log.membership import ID_BYTES, BootstrapDocument, Membership
 from bulletin.core.raft.write_ahead_log import Journal
-from bulletin.core.store.blobs import Blobs, BlobsUnavailable, BlobUsers, NoRoomForBlobs
+from bulletin.core.store.blobs import BlobsUnavailable, BlobUsers, NoRoomForBlobs
 from bulletin.core.store.errors import StoreBusy, StoreDamaged, StoreError, StoreFull
 from bulletin.core.store.interface import OpenedStore
 from bulletin.core.store.records import RowDamaged
@@ -41,6 +41,8 @@ from bulletin.storage.environment import CallFromThread, ClosingLogFiles, StoreE
 from bulletin.storage.history import read_page
 from bulletin.storage.log_reader import read_log
 from bulletin.storage.migrations import import_legacy_log, load_legacy_log, remove_legacy_log, upgrade
+from bulletin.storage.s3_bucket import Bucket
+from bulletin.storage.s3_switch import SwitchingBlobs, check_switch
 from bulletin.storage.search import Searcher
 from bulletin.storage.server_directory import BLOBS_DIRECTORY, WAL_SUFFIX, ServerDirectory, is_disk_full
 from bulletin.storage.snapshots import (
@@ -103,7 +105,7 @@ class SqliteStore:
     :param failed: called in the reactor thread with an error after which the server must exit.
     :param notify: called in the reactor thread with notices for the operator.
     :param has_journal: False if the log is kept in etcd.
-    :param blobs: where the contents of files are kept, if not in the data directory.
+    :param bucket: where the contents of files are kept, if not in the data directory.
     """
 
     def __init__(
@@ -117,7 +119,7 @@ class SqliteStore:
         tuning: StoreTuning | None = None,
         environment: StoreEnvironment | None = None,
         has_journal: bool = True,
-        blobs: Blobs | None = None,
+        bucket: Bucket | None = None,
     ) -> None:
         self._tuning: Final = tuning or StoreTuning()
         self._environment: Final = environment or StoreEnvironment()
@@ -130,9 +132,16 @@ class SqliteStore:
         self._blob_directory: Final = BlobDirectory(
             directory / BLOBS_DIRECTORY, self._environment.files, BLOB_RESERVE_FACTOR * self._tuning.reserve
         )
-        self._blobs: Final = blobs or self._blob_directory
+        self._bucket: Final = bucket
+        monotonic = self._environment.monotonic
+        self._bucket_blobs: Final = bucket and SwitchingBlobs(
+            bucket, self._blob_directory, partial(call_from_thread, notify), monotonic
+        )
+        idle = self._bucket_blobs.move_some if self._bucket_blobs else lambda: None
         self.blobs: Final = BlobWorker(
-            self._blobs, partial(self._start_worker, "bulletin-blobs", lambda: None)
+            self._bucket_blobs or self._blob_directory,
+            partial(self._start_worker, "bulletin-blobs", idle),
+            monotonic,
         )
         self._released: list[bytes] = []
         self._journal: Journal | None = None
@@ -162,6 +171,7 @@ class SqliteStore:
         directory.acquire(partial(remove_stale_snapshots, directory))
         try:
             directory.finish_quarantine()
+            check_switch(directory, self._bucket)
             finish_install(directory)
             directory.remove_obsolete()
             self._blob_directory.remove_drafts()
@@ -173,6 +183,7 @@ class SqliteStore:
                     reason = str(error)
             self._refuse_if_only_voter(reason)
             self._notes.append(directory.quarantine(reason))
+            check_switch(directory, self._bucket)  # The record of the bucket was moved away too.
             return self._open()
         except BaseException as error:
             directory.release()
@@ -266,8 +277,7 @@ class SqliteStore:
         used = (connection.pragma("page_count") - connection.pragma("freelist_count")) * connection.pragma(
             "page_size"
         )
-        blobs = 0 if self._blobs.is_shared else inline * 3 // 4
-        needed = blobs + max(0, used - inline) + BLOB_RESERVE_FACTOR * self._tuning.reserve
+        needed = inline * 3 // 4 + max(0, used - inline) + BLOB_RESERVE_FACTOR * self._tuning.reserve
         free = self._directory.files.free(self._directory.path)
         if free < needed:
             raise StoreFull(
@@ -285,7 +295,7 @@ class SqliteStore:
         compacts = inline_pieces.needs_compaction(connection)
         if compacts:
             connection.pragma("secure_delete", "fast")  # Overwriting is useless, since the file is replaced.
-        inline_pieces.move_inline_pieces(connection, self._blobs)
+        inline_pieces.move_inline_pieces(connection, self._blob_directory)
         if compacts:
             stage_compact_copy(connection, self._directory)
         return compacts
@@ -349,6 +359,8 @@ class SqliteStore:
         if opened.board is not None and opened.document is not None:
             self._stream_numbers.clear()
             self._stream_numbers.update((stream.name, stream.number) for stream in opened.board.streams)
+            if self._bucket_blobs is not None:
+                self._bucket_blobs.begin(opened.document.cluster)
             if self._searcher is not None:
                 self._searcher.begin(opened.document.cluster)
 
@@ -434,7 +446,8 @@ class SqliteStore:
             return writes, []
         batches = [applied for applied, *_ in writes]
         released = write_rows(self._connection, batches, writes[-1][1], self._tuning.window)
-        inline_pieces.move_inline_pieces(self._connection, self._blobs)  # Old log entries still have them.
+        # Old log entries still have inline pieces.
+        inline_pieces.move_inline_pieces(self._connection, self._blob_directory)
         before, self._erased = self._erased, writes[-1][0].applied_state.erased_index
         if self._erase_at is None and self._erased != before:
             self._erase_at = self._environment.monotonic() + ERASE_DELAY_SECONDS

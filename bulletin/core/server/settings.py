@@ -28,6 +28,7 @@ class ServerSettings:
     :param dedup_window: the size of the deduplication window, in operations. It must be the same on all servers; simulations use small ones.
     :param retention_scan_seconds: the interval between two scans for expired posts.
     :param blob_pin_seconds: how long a new blob is kept although no file has it. It must be the same on all servers.
+    :param blob_location: names the shared store for blobs, if there is one. It should be the same on all servers.
     :param admin_command: how the operator types the admin command for this server, for use in messages.
     """
 
@@ -45,4 +46,5 @@ class ServerSettings:
     dedup_window: int = DEDUP_WINDOW_OPERATIONS
     retention_scan_seconds: float = SCAN_INTERVAL_SECONDS
     blob_pin_seconds: float = 15.0
+    blob_location: str = ""
     admin_command: str = "bulletin"

@@ -124,12 +124,14 @@ class BlobReport:
     :param settled: up to this log index, the server has every blob except those that no peer has supplied.
     :param lost: a hash over those exceptions; empty if there are none.
     :param incomplete: the number of files of which the server lacks a blob.
-    :param files: the lowest stream numbers of those files, up to :data:`REPORTED_FILES_MAX`.
+    :param location: names the shared store that the server uses; empty if there is none.
+    :param files: the lowest stream numbers of the incomplete files, up to :data:`REPORTED_FILES_MAX`.
     """
 
     settled: int
     lost: bytes
     incomplete: int
+    location: bytes
     files: list[int]
 
 

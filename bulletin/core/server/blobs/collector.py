@@ -25,6 +25,9 @@ from bulletin.core.store.blobs import BlobsUnavailable, BlobUsers
 
 BATCH_BLOBS: Final = 1024
 
+SHARED_BATCH_BLOBS: Final = 32
+"""Removal from a shared store must be brief: it delays uploads, and a new leader may store the same blobs again."""
+
 BARRIER_TIMEOUT_SECONDS: Final = 10.0
 
 
@@ -91,7 +94,8 @@ class Collector:
             self.abandon_batch()
 
     def _begin_batch(self, replica: Replica, now: float) -> None:
-        batch = self._batch = _Batch(set(islice(self._candidates, BATCH_BLOBS)), now)
+        size = SHARED_BATCH_BLOBS if self._local.is_shared else BATCH_BLOBS
+        batch = self._batch = _Batch(set(islice(self._candidates, size)), now)
         for hash_ in batch.hashes:
             del self._candidates[hash_]
         replica.log.barrier(partial(setattr, batch, "barrier"))
@@ -101,7 +105,11 @@ class Collector:
             return
         batch.hashes -= users.keys()
         garbage = sorted(batch.hashes)
-        self._local.run(lambda blobs: blobs.remove(garbage), partial(self._on_removed, batch))
+        self._local.run(
+            # The batch may be abandoned while it waits for the store, because another server has become leader.
+            lambda blobs: blobs.remove(garbage if batch is self._batch else []),
+            partial(self._on_removed, batch),
+        )
 
     def _on_removed(self, batch: _Batch, error: BlobsUnavailable | None) -> None:
         if error is not None:

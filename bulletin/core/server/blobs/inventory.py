@@ -27,6 +27,9 @@ PAUSE_SECONDS_MIN: Final = 60.0
 PAUSE_FACTOR: Final = 20
 """After a scan or a scrub, the next one waits this many times as long as it took."""
 
+SHARED_PAUSE_SECONDS_MIN: Final = 900.0
+"""A shared store is scanned less often, because providers charge for each request."""
+
 FETCH_BLOBS: Final = 32
 """The number of missing blobs that are fetched, and then stored together."""
 
@@ -41,13 +44,14 @@ class _Sweep:
     due_at: float
     after: bytes = FIRST_HASH
     is_busy: bool = False
+    pause_min: float = PAUSE_SECONDS_MIN
 
     def advance(self, last: bytes, now: float) -> None:
         """Finish a step that went up to the hash ``last``."""
         self.is_busy, self.after = False, last
         if last == LAST_HASH:
             self.after = FIRST_HASH
-            self.due_at = now + max(PAUSE_SECONDS_MIN, PAUSE_FACTOR * (now - self.due_at))
+            self.due_at = now + max(self.pause_min, PAUSE_FACTOR * (now - self.due_at))
 
 
 class Inventory:
@@ -76,7 +80,9 @@ class Inventory:
         self._lost: Final[dict[bytes, float]] = {}
         """The missing blobs that no peer has supplied, each with the time of the next attempt, earliest first."""
         now = context.clock().monotonic
-        self._scan: Final = _Sweep(now)
+        self._scan: Final = _Sweep(
+            now, pause_min=SHARED_PAUSE_SECONDS_MIN if local.is_shared else PAUSE_SECONDS_MIN
+        )
         self._scrub: Final = _Sweep(now + PAUSE_SECONDS_MIN)
         self._has_scanned = local.is_shared
         self._is_fetching = False
@@ -208,8 +214,7 @@ class Inventory:
         if not isinstance(intact, BlobsUnavailable):
             self.forget(intact)  # Perhaps an operator has put them back.
         absent = [hash_ for hash_ in hashes if hash_ in self._missing]
-        peers = () if self._local.is_shared else self._peers
-        self.fetcher.fetch(absent, peers, partial(self._on_fetched, absent))
+        self.fetcher.fetch(absent, self._peers, partial(self._on_fetched, absent))
 
     def _on_fetched(self, hashes: list[bytes], found: dict[bytes, bytes]) -> None:
         retry_at = self._context.clock().monotonic + RETRY_SECONDS
@@ -243,4 +248,5 @@ class Inventory:
         files = sorted({file for files in overdue for file in files})
         settled = min(self._unsettled.values(), default=self._written) if self._has_scanned else 0
         lost = sha256(b"".join(sorted(self._lost))).digest() if self._lost else b""
-        return BlobReport(settled, lost, len(files), files[:REPORTED_FILES_MAX])
+        location = self._context.settings.blob_location.encode()
+        return BlobReport(settled, lost, len(files), location, files[:REPORTED_FILES_MAX])

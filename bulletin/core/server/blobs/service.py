@@ -79,8 +79,11 @@ class BlobService:
         return [replica.log.membership, *([] if planned is None else [planned])]
 
     def _peers(self) -> list[bytes]:
-        """Return the other members. The leader comes last, to spare its link."""
-        if self._replica is None or self._local.is_shared:
+        """Return the other members. The leader comes last, to spare its link.
+
+        They are asked even if the store is shared, since some may not have moved their blobs there yet.
+        """
+        if self._replica is None:
             return []
         log = self._replica.log
         peers = [member.id for member in log.membership.members if member.id != self._context.member]
@@ -127,6 +130,19 @@ class BlobService:
                     fetcher.on_data(peer, message)
             case BlobReport() if replica.log.membership.find(peer) is not None:
                 replica.membership_manager.census.record(peer, message, now.monotonic)
+                location = message.location.decode(errors="replace")
+                self._check_location(replica.peers.name_of(peer), location, now)
+
+    def _check_location(self, peer: str | None, location: str, now: Instant) -> None:
+        own = self._context.settings.blob_location
+        if location != own:
+            self._context.notices.add_rate_limited(
+                f"blob location {peer}",
+                f"Server {peer} keeps attachments in {location or 'its data directory'}, and this server in "
+                f"{own or 'its data directory'}. Start all servers with the same --files.",
+                now,
+                urgent=True,
+            )
 
     def _serve(self, peer: bytes, request: BlobRequest) -> None:
         in_memory = self._outgoing.in_memory(request.hashes)
