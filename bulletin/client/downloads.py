@@ -2,7 +2,7 @@
 
 import os
 import re
-from collections.abc import AsyncIterator
+from collections.abc import AsyncIterator, Callable
 from contextlib import suppress
 from itertools import count
 from pathlib import Path
@@ -35,16 +35,21 @@ def safe_name(name: str) -> str:
     return f"_{name}" if not name or name.startswith((".", "-", "~")) else name
 
 
-async def save(pieces: AsyncIterator[bytes], folder: Path, name: str) -> Path:
+async def save(
+    pieces: AsyncIterator[bytes], folder: Path, name: str, progress: Callable[[int], object] = lambda _: None
+) -> Path:
     """Write a file under its sanitized name, and return its path.
 
     If the name is taken, a number is added, as in ``name (2).pdf``.
+
+    :param progress: called with the number of bytes written so far.
     """
     with _create_unique(folder, safe_name(name)) as file:
         path = Path(file.name)
         try:
             async for piece in pieces:
                 file.write(piece)
+                progress(file.tell())
         except BaseException:
             path.unlink()  # noqa: ASYNC240 - blocks only briefly
             raise
