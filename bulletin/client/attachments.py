@@ -11,7 +11,7 @@ from bulletin.client.connection import BoardConnection
 from bulletin.core.board.attachments import piece_count
 from bulletin.core.board.model import File
 from bulletin.core.limits import PIECE_BYTES
-from bulletin.core.wire.pacing import Pacer
+from bulletin.core.wire.pacing import DOWNLOAD_PIECES, DOWNLOAD_PIECES_MAX, Pacer
 from bulletin.core.wire.replies import FileRead
 from bulletin.core.wire.requests import CancelUpload, Download, ReadLevel, Upload
 
@@ -48,9 +48,26 @@ async def upload(
         progress(min(size, sent * PIECE_BYTES))
 
 
-def download_request(user: str, id_: str, since: int) -> Download:
-    """Return the request for the pieces of a file that follow piece number ``since``."""
-    return Download(ReadLevel.LINEARIZABLE, user, id_, since, binary=True)
+class FileReader:
+    """Fetches the pieces of one file, as many at a time as the link carries without delay.
+
+    :param ask: sends a request to the board, with retries.
+    """
+
+    def __init__(self, ask: Callable[[Download], Awaitable[FileRead]], user: str, id_: str) -> None:
+        self._ask: Final = ask
+        self._user: Final = user
+        self._id: Final = id_
+        self._pacer: Final = Pacer(DOWNLOAD_PIECES, DOWNLOAD_PIECES_MAX)
+        self._level = ReadLevel.LINEARIZABLE
+
+    async def read(self, since: int) -> FileRead:
+        """Return the pieces that follow piece number ``since``."""
+        limit = self._pacer.begin(time.monotonic())
+        reply = await self._ask(Download(self._level, self._user, self._id, since, binary=True, limit=limit))
+        self._pacer.end(len(reply.pieces), time.monotonic())
+        self._level = ReadLevel.LOCAL  # The contents never change, so any server that knows the file will do.
+        return reply
 
 
 def pieces_of(reply: FileRead) -> list[bytes]:
@@ -65,9 +82,9 @@ async def download(
 
     :param ask: sends a request to the board, with retries.
     """
-    since, more = 0, True
+    reader, since, more = FileReader(ask, user, id_), 0, True
     while more:
-        reply = await ask(download_request(user, id_, since))
+        reply = await reader.read(since)
         for piece in pieces_of(reply):
             yield piece
         since, more = since + len(reply.pieces), reply.more

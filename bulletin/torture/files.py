@@ -257,7 +257,7 @@ def _eventually(condition: Callable[[], bool]) -> bool:
 def main(argv: list[str] | None = None) -> int:
     """Run the command. Return 0 if every check holds, and 1 otherwise."""
     parser = Parser("python -m bulletin.torture.files", __doc__)
-    parser.add_argument("--seconds", type=positive_number, default=60.0, help="duration of the kills (60)")
+    parser.add_argument("--seconds", type=positive_number(), default=60.0, help="duration of the kills (60)")
     parser.add_argument("--seed", type=integer(0), default=0, help="determines the faults (0)")
     bugs = "; ".join(f"{number}: {BUGS[number].name}" for number in PLANTABLE)
     parser.add_argument("--plant", choices=PLANTABLE, help=f"plant a bug that the checks must find. {bugs}")

@@ -6,6 +6,7 @@ audio and video to be shown inline, and forbid content sniffing and scripts.
 
 import re
 from collections.abc import Awaitable, Callable
+from functools import partial
 from typing import Final
 from urllib.parse import quote
 
@@ -14,7 +15,7 @@ from twisted.internet.defer import Deferred
 from twisted.internet.interfaces import IPushProducer
 from zope.interface import implementer
 
-from bulletin.client.attachments import download_request, pieces_of
+from bulletin.client.attachments import FileReader, pieces_of
 from bulletin.client.connection import BoardConnection, NoAnswer, Refused
 from bulletin.core.limits import PIECE_BYTES
 from bulletin.core.wire.replies import FileRead
@@ -82,13 +83,10 @@ def user_and_token(request: StreamingRequest) -> tuple[str, str | None]:
 
 
 async def download(link: BoardConnection, request: StreamingRequest) -> HttpResponse | None:
-    """Stream a file, or the requested range of it, one piece at a time to keep memory use constant."""
+    """Stream a file, or the requested range of it, a few pieces at a time to keep memory use constant."""
     user, token = user_and_token(request)
     id_ = request.path.decode("latin-1").split("/")[3]
-
-    async def read(since: int) -> FileRead:
-        return await link.ask(download_request(user, id_, since), FileRead, token=token)
-
+    read = FileReader(partial(link.ask, expected=FileRead, token=token), user, id_).read
     try:
         file = await read(0)
         span = _parse_range(header(request, "range"), file.size)

@@ -64,3 +64,14 @@ class BoardFaults(MachineFaults):
         blobs = self._victim().disk.blobs
         blobs.is_full = True
         self._undo_later(partial(setattr, blobs, "is_full", False))
+
+    def _lagging_holder(self) -> None:
+        """Let uploads depend on one follower, and stall its disk until its pins have expired."""
+        cluster = self._cluster
+        followers = [server for server in cluster.servers if not server.is_leader]
+        if len(followers) == len(cluster.servers) - 1 == 2:
+            holder, other = self._rng.sample(followers, 2)
+            seconds = holder.core.settings.blob_pin_seconds + 2.0
+            other.disk.blobs.is_full = True
+            cluster.time.after(seconds + 1.0, partial(setattr, other.disk.blobs, "is_full", False))
+            cluster.time.after(0.3, partial(setattr, holder, "stalled_until", cluster.time.now + seconds))

@@ -10,7 +10,15 @@ from bulletin.simulation.machine_faults import MachineFaults
 
 KINDS: Final = tuple(
     kind
-    for kind in (*MachineFaults.KINDS, "restart", "full_disk", "outage", "bad_blob", "no_room_for_blobs")
+    for kind in (
+        *MachineFaults.KINDS,
+        "restart",
+        "full_disk",
+        "outage",
+        "bad_blob",
+        "no_room_for_blobs",
+        "lagging_holder",
+    )
     if kind not in {"duplication", "straggling"}
 )
 """The kinds of fault that this simulation injects.

@@ -42,9 +42,9 @@ class _Sweep:
     """The progress of a recurring pass over all blobs, in the order of their hashes."""
 
     due_at: float
+    pause_min: float
     after: bytes = FIRST_HASH
     is_busy: bool = False
-    pause_min: float = PAUSE_SECONDS_MIN
 
     def advance(self, last: bytes, now: float) -> None:
         """Finish a step that went up to the hash ``last``."""
@@ -80,11 +80,9 @@ class Inventory:
         self._lost: Final[dict[bytes, float]] = {}
         """The missing blobs that no peer has supplied, each with the time of the next attempt, earliest first."""
         now = context.clock().monotonic
-        self._scan: Final = _Sweep(
-            now, pause_min=SHARED_PAUSE_SECONDS_MIN if local.is_shared else PAUSE_SECONDS_MIN
-        )
-        self._scrub: Final = _Sweep(now + PAUSE_SECONDS_MIN)
-        self._has_scanned = local.is_shared
+        self._scan: Final = _Sweep(now, SHARED_PAUSE_SECONDS_MIN if local.is_shared else PAUSE_SECONDS_MIN)
+        self._scrub: Final = _Sweep(now + PAUSE_SECONDS_MIN, PAUSE_SECONDS_MIN)
+        self._has_scanned = False
         self._is_fetching = False
         self._fetch_at = now
         self._peers: Sequence[bytes] = ()

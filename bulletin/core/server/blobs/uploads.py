@@ -21,8 +21,11 @@ OFFER_RETRY_SECONDS: Final = 0.5
 OFFER_SECONDS: Final = 3.0
 """A follower gives up on an offer after this long. It fetches the blobs later, in the background."""
 
-UPLOADS_MAX: Final = 256
-"""The maximum number of uploads that wait for a quorum. Further ones are refused."""
+WAITING_BLOBS_MAX: Final = 512
+"""The maximum number of blobs that wait for a quorum, and of those that wait for the disk. Further uploads are refused."""
+
+OFFERS_MAX: Final = 64
+"""The maximum number of offers that a follower works on. It ignores further ones until the leader repeats them."""
 
 PIN_SAFETY_FACTOR: Final = 3
 """Pins last this many times as long as an upload may take, so the servers' clocks may run at different rates."""
@@ -63,15 +66,18 @@ class OutgoingUploads:
         self._send: Final = send
         self._memberships: Final = memberships
         self._uploads: Final[dict[int, _Upload]] = {}
+        self._unstored = 0
 
     def begin(self, request: Request, contents: dict[bytes, bytes]) -> None:
         """Replicate blobs. The request resumes with the result of :class:`~bulletin.core.server.blobs.requests.ReplicateBlobs`."""
-        if len(self._uploads) >= UPLOADS_MAX:
+        waiting = sum(len(upload.contents) for upload in self._uploads.values())
+        if max(waiting, self._unstored) >= WAITING_BLOBS_MAX:
             self._context.finished.append((request, request.refusal(Code.OVERLOADED)))
             return
         now, number = self._context.clock().monotonic, self._context.rng.getrandbits(62)
         upload = self._uploads[number] = _Upload(request, contents, now, now)
-        self._local.put(contents, partial(self._on_stored, number))
+        self._unstored += len(contents)
+        self._local.put(contents, partial(self._on_stored, number, len(contents)))
         self._offer(number, upload)
 
     def in_memory(self, hashes: Iterable[bytes]) -> dict[bytes, bytes]:
@@ -90,7 +96,8 @@ class OutgoingUploads:
         for peer in sorted(keepers - upload.holders - upload.full - {self._context.member}):
             self._send(peer, BlobOffer(number, list(upload.contents)))
 
-    def _on_stored(self, number: int, error: BlobsUnavailable | None) -> None:
+    def _on_stored(self, number: int, blobs: int, error: BlobsUnavailable | None) -> None:
+        self._unstored -= blobs
         if error is None:
             self.on_reply(self._context.member, BlobOfferReply(number, is_stored=True))
         elif number in self._uploads:
@@ -148,7 +155,7 @@ class IncomingUploads:
         self._in_progress: Final[set[int]] = set()
 
     def on_offer(self, leader: bytes, offer: BlobOffer) -> None:
-        if offer.number not in self._in_progress and len(self._in_progress) < UPLOADS_MAX:
+        if offer.number not in self._in_progress and len(self._in_progress) < OFFERS_MAX:
             self._in_progress.add(offer.number)
             self._local.keep(offer.hashes, partial(self._fetch_rest, leader, offer))
 

@@ -1,0 +1,29 @@
+"""Tests of the sizes that the pacer chooses for different links."""
+
+from twisted.trial.unittest import SynchronousTestCase
+
+from bulletin.core.limits import PIECE_BYTES
+from bulletin.core.wire.pacing import CHUNK_PIECES_MAX, Pacer
+
+
+def chunk_seconds(pacer, now, round_trip, mbit):
+    """Send chunks over a link. Return the size and the duration of each."""
+    chunks = []
+    for _ in range(20):
+        pieces = pacer.begin(now)
+        seconds = round_trip + pieces * PIECE_BYTES * 8 / (mbit * 1e6)
+        now += seconds
+        pacer.end(pieces, now)
+        chunks.append((pieces, seconds))
+    return chunks
+
+
+class PacerTests(SynchronousTestCase):
+    def test_fast_link_gets_full_chunks_however_distant_it_is(self):
+        for round_trip in (0.001, 0.5):
+            self.assertEqual(chunk_seconds(Pacer(), 0.0, round_trip, 1000)[-1][0], CHUNK_PIECES_MAX)
+
+    def test_no_chunk_blocks_a_link_of_10_mbit_for_long_even_if_it_was_fast_earlier(self):
+        pacer = Pacer()
+        chunk_seconds(pacer, 0.0, 0.001, 1000)
+        self.assertLess(max(seconds for _, seconds in chunk_seconds(pacer, 60.0, 0.001, 10)), 0.2)
