@@ -47,6 +47,7 @@ from bulletin.runtime.option_types import (
 from bulletin.runtime.options import ProgramOptions, read_variable
 from bulletin.runtime.web_options import PUSH_ORIGINS
 from bulletin.storage.directory_lock import DirectoryLock, lock_file
+from bulletin.storage.s3_bucket import check_requirements
 
 
 def _per_server(kind: OptionType) -> OptionType:
@@ -113,7 +114,7 @@ class Options(ProgramOptions):
         *(
             attrs.evolve(option, default=None)
             for option in ServerOptions.table
-            if option.name == "retain-seconds"
+            if option.name in {"retain-seconds", "files"}
         ),
         Option(
             "laboratory",
@@ -166,6 +167,7 @@ class Options(ProgramOptions):
         is_new = self._load_layout()
         self._load_roster()
         shared = self._complete_shared_options()
+        self._check_files()
         if self["keys"] is None and (self.roster is not None or (directory / layout.KEYS_FILE).exists()):
             self["keys"] = read_key_file(directory / layout.KEYS_FILE)
         if self["encrypted-only"] and self["keys"] is None:
@@ -259,6 +261,10 @@ class Options(ProgramOptions):
             )
         if self["advertise"] not in {None, roster.own.host}:
             self.roster = update_roster(directory, lambda latest: latest.with_own(host=self["advertise"]))
+
+    def _check_files(self) -> None:
+        if self["files"] is not None:
+            check_requirements(self.environment)
 
     def _complete_shared_options(self) -> dict[str, str]:
         """On a board that spans machines, fill in the remembered options. Return all shared ones as text."""
