@@ -110,7 +110,7 @@ class RefreshTests(BrowserCase):
         self.wait_for_texts("#answering span", ["corrected"])
         self.wait_for_texts(".reactions button", ["🎉1"])
         self.wait_for_texts("#topic", ["A new topic"])
-        self.assertEqual(ana.find("#settings-topic").get_property("value"), "A new topic")
+        self.assertEqual(ana.find("#settings .whole-topic").text, "A new topic")
         ana.find("#settings header button").click()
 
     def check_search_results_and_channels(self, word, outage):

@@ -64,4 +64,5 @@ test('search hits are word prefixes without regard to case and accents, and filt
 test('a hit far into a long post is brought into view', () => {
   const shown = fromFirstHit(`${'word '.repeat(500)}needle`, ['needle']);
   assert.match(shown, /^… (word ){5,15}needle$/);
+  assert.equal(fromFirstHit('a\nb\nc\nthe needle', ['needle']), '… the needle');
 });

@@ -38,7 +38,10 @@ export function highlighted(text, terms) {
  */
 export function fromFirstHit(text, terms) {
   const [first, second] = highlighted(text, terms);
-  if (!second || first.hit || first.text.length <= 2 * LEAD) return text;
-  const blank = first.text.indexOf(' ', first.text.length - LEAD);
-  return `… ${text.slice(blank < 0 ? first.text.length : blank + 1)}`;
+  if (!second || first.hit) return text;
+  const lines = first.text.split('\n');
+  const line = lines[lines.length - 1];
+  const blank = line.length > 2 * LEAD ? line.indexOf(' ', line.length - LEAD) + 1 || line.length : 0;
+  const start = first.text.length - line.length + blank;
+  return blank || lines.length > 2 ? `… ${text.slice(start)}` : text;
 }

@@ -40,7 +40,7 @@ export function preview(post, { me, open, place, terms = [] }) {
   /** @param {string} text */
   const marked = (text) => highlighted(text, terms).map((piece) => (piece.hit ? element('mark', {}, piece.text) : piece.text));
   const author = post.src ?? post.user;
-  const text = beginning(fromFirstHit(withoutMarks(captionOf(post)).replace(/\s+/g, ' ').trim(), terms), LENGTH);
+  const text = beginning(fromFirstHit(withoutMarks(captionOf(post)).replace(/\n\s*/g, '\n').trim(), terms), LENGTH);
   const files = (post.arquivos ?? []).map((file) => element('span', {}, thumbnail(file, me), element('bdi', {}, ...marked(file.nome))));
   return element('button', { type: 'button', className: 'plain preview', onclick: open },
     avatar(author),
