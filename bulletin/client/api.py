@@ -408,6 +408,7 @@ class Board(GroupOperations):
         folder: str | Path = ".",
         *,
         renamed: Callable[[str, Path], object] = lambda _name, _path: None,
+        progress: Callable[[str, int, int], object] = lambda *_: None,
     ) -> list[Path]:
         """Save the attachments of a post under their own names, and return their paths.
 
@@ -416,11 +417,13 @@ class Board(GroupOperations):
         :param channel: as for `find_post`.
         :param renamed: called with the original name and the path of each file that is saved under another
             name.
+        :param progress: called with a file's name, its size, and the number of bytes received so far.
         """
         post = await self.find_post(channel, seq)
         paths = []
         for file in post.files if post else ():
-            paths.append(await save(self.read_file(file.id), Path(folder), file.name))
+            received = partial(progress, file.name, file.size)
+            paths.append(await save(self.read_file(file.id), Path(folder), file.name, received))
             if paths[-1].name != file.name:
                 renamed(file.name, paths[-1])
         return paths
