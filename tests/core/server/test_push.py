@@ -6,6 +6,7 @@ from collections import defaultdict
 from bulletin.core.server.push.gateway import NO_ANSWER, PushResponse
 from bulletin.core.server.push.outbox import IN_FLIGHT_PER_SERVICE_MAX
 from bulletin.core.server.push.payload import PAYLOAD_BYTES_MAX
+from bulletin.core.server.push.pusher import POSTS_PER_READ
 from bulletin.core.server.push.services import Origin
 from bulletin.roles.server.push_gateway import WebPushGateway
 from tests.core.server.case import AccountsTestCase
@@ -38,8 +39,10 @@ class ScriptedGateway(WebPushGateway):
 class PushCase(AccountsTestCase):
     """A board on which ana has a subscribed device, and bia posts."""
 
+    servers = 1
+
     def setUp(self):
-        self.cluster = MemoryCluster(7)
+        self.cluster = MemoryCluster(7, size=self.servers)
         self.cluster.push_gateway = self.gateway = ScriptedGateway(self.cluster)
         self.cluster.form()
         self.bia = {"user": "bia", "token": self.token("bia")}
@@ -55,7 +58,7 @@ class PushCase(AccountsTestCase):
     def post(self, text, channel="geral", **fields):
         return self.done("publish", channel=channel, message=text, **self.bia | fields)["seq"]
 
-    def notifications(self, device="phone", seconds=15):
+    def notifications(self, device="phone", seconds=12):
         """Let time pass, and return all that was ever sent to a device."""
         self.cluster.run(seconds)
         return [json.loads(payload)["notification"] for _, payload in self.gateway.sent[device]]
@@ -109,6 +112,12 @@ class DecisionTests(PushCase):
         self.assertEqual(bodies[-1], "39")
         self.assertLessEqual(len(bodies), 6)
 
+    def test_mention_is_found_among_a_flood_of_posts(self):
+        self.post("@ana")
+        for _ in range(2 * POSTS_PER_READ):
+            self.cluster.send("publish", channel="geral", message="@bia", **self.bia)
+        self.assertEqual(self.bodies(), ["@ana"])
+
     def test_muted_channel_is_not_pushed(self):
         self.done("set", setting="avisos", which="geral", value="nada", **self.ana)
         self.post("@ana")
@@ -148,16 +157,6 @@ class DecisionTests(PushCase):
 
 
 class AnswerTests(PushCase):
-    def test_gone_subscription_is_removed_on_all_servers(self):
-        self.subscribe("ana", "laptop")
-        self.gateway.answers["phone"].append(PushResponse(410))
-        self.post("@ana, um")
-        self.cluster.run(10)
-        self.cluster.leader.kill()
-        self.cluster.settle()
-        self.post("@ana, dois")
-        self.assertEqual((self.bodies(), self.bodies("laptop")), (["@ana, um"], ["@ana, um", "@ana, dois"]))
-
     def test_temporary_failures_are_retried_no_sooner_than_the_service_asks(self):
         self.gateway.answers["phone"] += [
             PushResponse(429, retry_after=20),
@@ -165,7 +164,7 @@ class AnswerTests(PushCase):
             PushResponse(NO_ANSWER),
         ]
         self.post("@ana")
-        self.assertEqual(self.bodies(seconds=200), ["@ana"] * 4)
+        self.assertEqual(self.bodies(seconds=80), ["@ana"] * 4)
         (first, _), (second, _), *_ = self.gateway.sent["phone"]
         self.assertGreaterEqual(second - first, 20)
         self.assertEqual(self.failures(), {})
@@ -173,7 +172,7 @@ class AnswerTests(PushCase):
     def test_retries_end(self):
         self.gateway.answers["phone"] += [PushResponse(503)] * 9
         self.post("@ana")
-        self.assertEqual(len(self.bodies(seconds=300)), 5)
+        self.assertEqual(len(self.bodies(seconds=200)), 5)
         self.assertEqual(self.failures(), {SERVICE: "HTTP 503"})
 
     def test_refusal_or_redirect_is_not_retried_and_keeps_the_subscription(self):
@@ -207,6 +206,18 @@ class AnswerTests(PushCase):
 
 
 class FailoverTests(PushCase):
+    servers = 3
+
+    def test_gone_subscription_is_removed_on_all_servers(self):
+        self.subscribe("ana", "laptop")
+        self.gateway.answers["phone"].append(PushResponse(410))
+        self.post("@ana, um")
+        self.cluster.run(10)
+        self.cluster.leader.kill()
+        self.cluster.settle()
+        self.post("@ana, dois")
+        self.assertEqual((self.bodies(), self.bodies("laptop")), (["@ana, um"], ["@ana, um", "@ana, dois"]))
+
     def test_restart_repeats_no_push_and_keeps_the_key(self):
         key = self.done("push_key")["key"]
         self.post("@ana, um")

@@ -18,7 +18,6 @@ from bulletin.core.board.notifications import recipients
 from bulletin.core.board.settings import PUSH
 from bulletin.core.clocks import CorrectedClock, Instant
 from bulletin.core.errors import Refusal
-from bulletin.core.limits import PAGE_POSTS_MAX
 from bulletin.core.server.context import ServerContext
 from bulletin.core.server.push.dispatcher import Dispatcher
 from bulletin.core.server.push.gateway import PushGateway
@@ -33,6 +32,9 @@ from bulletin.core.wire.requests import DecodedRequest, History, ReadLevel, SetS
 
 DELAY_SECONDS: Final = 5.0
 """The time that a user has to read a post before it is pushed. It is also the least time between a stream's rounds."""
+
+POSTS_PER_READ: Final = 50
+"""Bounds the work between two reads, during which the server answers no requests."""
 
 STEP_TIMEOUT_SECONDS: Final = 3.0
 
@@ -124,19 +126,7 @@ class Pusher:
         backlog = self._backlogs[stream]
         # Posts between these may be another leader's, which has pushed them.
         due = {seq for due_at, seq in backlog.posts if due_at <= horizon}
-        newest: dict[tuple[str, str], Audience] = {}
-        plain_authors: set[str] = set()
-        for post in reversed(await self._read(stream, min(due), max(due))):
-            if post.seq not in due or post.deleted:
-                continue
-            if not post.reply and "@" not in post.message:
-                if post.user in plain_authors:
-                    continue  # the author's newer post reaches everybody whom this one would
-                plain_authors.add(post.user)
-            audience = await self._audience_of(post)
-            for user in sorted(audience.users):
-                newest.setdefault((user, conversation_of(post)), audience)
-        for (user, _), audience in newest.items():
+        for (user, _), audience in (await self._newest_audiences(stream, due)).items():
             for device in self.dispatcher.devices_of(user):
                 self.dispatcher.enqueue(user, device, audience)
         for _ in due:
@@ -145,6 +135,24 @@ class Pusher:
             backlog.due_at = self._requests.now().monotonic + DELAY_SECONDS
         else:
             del self._backlogs[stream]
+
+    async def _newest_audiences(self, stream: Stream, seqs: set[int]) -> dict[tuple[str, str], Audience]:
+        """Return, for each user and conversation, the newest of these posts that concerns the user."""
+        newest: dict[tuple[str, str], Audience] = {}
+        plain_authors: set[str] = set()
+        first = min(seqs)
+        for last in range(max(seqs), first - 1, -POSTS_PER_READ):
+            for post in reversed(await self._read(stream, max(first, last - POSTS_PER_READ + 1), last)):
+                if post.seq not in seqs or post.deleted:
+                    continue
+                if not post.reply and "@" not in post.message:
+                    if post.user in plain_authors:
+                        continue  # the author's newer post reaches everybody whom this one would
+                    plain_authors.add(post.user)
+                audience = await self._audience_of(post)
+                for user in sorted(audience.users):
+                    newest.setdefault((user, conversation_of(post)), audience)
+        return newest
 
     async def _refresh(self, audience: Audience) -> None:
         post = audience.post
@@ -167,7 +175,7 @@ class Pusher:
         posts: list[Post] = []
         since: int | None = first - 1
         while since is not None:
-            query = PageQuery(*stream, None, since, last + 1, PAGE_POSTS_MAX)
+            query = PageQuery(*stream, None, since, last + 1, POSTS_PER_READ)
             self._start_step()
             try:
                 page = await Read(History(ReadLevel.LINEARIZABLE, query), trusted=True)
