@@ -22,6 +22,9 @@ class TutorialTests(BoardTestCase):
     def test_tutorial_client_has_twenty_lines(self):
         self.assertEqual(len(self.program.splitlines()), 20)
 
+    def test_portuguese_lesson_has_the_same_client(self):
+        self.assertIn(self.program, TUTORIAL.with_name("lesson.pt-BR.md").read_text())
+
     def test_tutorial_client_posts_and_prints_other_users_posts(self):
         client, channel = self.client(), unique_name("geral")
         client.call("channel", {"channel": channel})
@@ -29,7 +32,7 @@ class TutorialTests(BoardTestCase):
         for original, replacement in (
             ('"tcp://127.0.0.1:5555"', repr(self.board.broker_endpoint)),
             ('"tcp://127.0.0.1:5558"', repr(self.board.proxy_endpoint)),
-            ('"geral"', repr(channel)),
+            ('"laboratory"', repr(channel)),
         ):
             self.assertIn(original, program)
             program = program.replace(original, replacement)
@@ -40,4 +43,4 @@ class TutorialTests(BoardTestCase):
         )
         items, _ = fetch_page(client, "history", {"canal": channel})
         own = [item["message"] for item in items if item["user"] == "caio"]
-        self.assertEqual(own, ["Escrevi um cliente!"])
+        self.assertEqual(own, ["Olá!", "Escrevi um cliente!"])

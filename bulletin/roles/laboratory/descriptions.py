@@ -100,7 +100,9 @@ class Describer:
         """Describe a server's message to a broker. ``sender`` is the server's name, if the message has it."""
         message = broker.TO_BROKER.decode(frame)
         if isinstance(message, broker.Replies):
-            return self._replies([each.body for each in message.replies]) | {"carried": message.clock}
+            event = self._replies([each.body for each in message.replies]) | {"carried": message.clock}
+            is_declined = all(each.result == broker.RETRY_ELSEWHERE for each in message.replies)
+            return event | ({"kind": "declined"} if is_declined else {})
         event = {"kind": "heartbeat", "group": HEARTBEATS, "carried": message.clock}
         return event | ({"sender": message.name} if isinstance(message, broker.ServerHeartbeat) else {})
 

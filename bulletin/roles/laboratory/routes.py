@@ -65,9 +65,14 @@ class LaboratoryRoutes:
         if now >= self._permitted_until.get(login, 0.0):
             fields = {"user": user, "leitura": "local"}
             response = await call_operation(self._web.link, "channels", request, fields)
-            if response.status != 200:
+            # A member may go on watching while all servers are down.
+            if response.status != 200 and not (response.status >= 500 and login in self._permitted_until):
+                self._permitted_until.pop(login, None)
                 return response
-            remember(self._permitted_until, login, now + PERMISSION_SECONDS, CONNECTIONS_MAX)
+            if login[
+                1
+            ]:  # a server that lags behind may still answer strangers, just after the policy changed
+                remember(self._permitted_until, login, now + PERMISSION_SECONDS, CONNECTIONS_MAX)
         return None
 
     async def _set_fault(self, request: StreamingRequest) -> HttpResponse:

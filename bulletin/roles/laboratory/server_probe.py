@@ -75,8 +75,11 @@ class Skew:
         return jump
 
 
-def transitions(name: str, old: Event, new: Event) -> list[Event]:
-    """Return the events that lead from one state of a server's log to the next, in the order of their causes."""
+def transitions(name: str, old: Event, new: Event, newer_from: int) -> list[Event]:
+    """Return the events that lead from one state of a server's log to the next, in the order of their causes.
+
+    :param newer_from: the first index whose entry is of a later term than the old log's last, or the next index.
+    """
     elections: list[Event] = []
     is_new_term = new["term"] != old["term"]
     if old["leader"] == name != new["leader"]:
@@ -89,14 +92,8 @@ def transitions(name: str, old: Event, new: Event) -> list[Event]:
     if new["leader"] and (is_new_term or new["leader"] != old["leader"]):
         is_own = new["leader"] == name
         elections.append({"kind": "elected"} if is_own else {"kind": "follows", "other": new["leader"]})
-    terms = dict(zip(range(new["last"], 0, -1), reversed(new["terms"]), strict=False))
-    discarded = [
-        index
-        for index, term in zip(range(old["last"], 0, -1), reversed(old["terms"]), strict=False)
-        if index > new["last"] or terms.get(index, term) != term
-    ]
-    if discarded:
-        elections.append({"kind": "discarded", "entry": min(discarded)})
+    if newer_from <= old["last"]:
+        elections.append({"kind": "discarded", "entry": newer_from})
     steps = [
         {"kind": kind, "group": POSTS, "entry": new[field]}
         for kind, field in (("written", "last"), ("synced", "synced"), ("committed", "commit"))
@@ -208,7 +205,14 @@ class ServerProbe(Probe):
         if new is None or new == old:
             return
         self._state = new
-        for event in () if old is None else transitions(self.name, old, new):
+        if old is None:
+            return
+        assert self._role.core is not None
+        assert self._role.core.replica is not None
+        log, newer_from = self._role.core.replica.log, new["last"] + 1
+        if isinstance(log, RaftState) and old["terms"]:
+            newer_from = log.journal.first_index_of_term(old["terms"][-1] + 1)
+        for event in transitions(self.name, old, new, newer_from):
             self.record(event | {"type": "local", "state": new}, self.session.now())
 
     def _log_state(self) -> Event | None:

@@ -37,7 +37,7 @@ export function shape(name, attributes = {}, ...children) {
 
 /** @param {Scene} scene */
 export function columns({ width, lanes, timed }) {
-  const margin = timed && width > 560 ? 72 : 0;
+  const margin = timed && width > 560 ? 78 : 0;
   const step = (width - margin) / lanes.length;
   return { margin, step, xOf: (/** @type {string} */ lane) => margin + step * (lanes.indexOf(lane) + 0.5) };
 }
@@ -54,10 +54,11 @@ export function drawHeader(scene, roles = {}) {
   const { step, xOf } = columns(scene);
   const heads = scene.lanes.map((lane) => {
     const sign = { leader: '★', killed: '✕', paused: '‖' }[roles[lane]] ?? '';
-    const room = Math.max(3, Math.floor((step - 6) / (step < 66 ? 6.2 : 7.3)));
+    const room = Math.max(3, Math.floor(step < 66 ? (step - 3) / 6.2 : (step - 4) / 7));
     const full = laneName(lane);
-    const name = [...(sign + full)].length > room && lane.startsWith('server') ? full.replace('server', 's') : full;
-    const text = [...name].length > room ? `${[...name].slice(0, room - 1).join('')}.` : name;
+    const isCramped = [...full].length + (lane.startsWith('server') ? 1 : 0) > room; // a server may get a sign
+    const name = isCramped ? ({ web: 'web', reference: 'ref.' }[lane] ?? full.replace(/^server(?=\d)/, 's')) : full;
+    const text = [...name].length > room ? `${[...name].slice(0, room - 1).join('')}…` : name;
     const width = Math.min(step - 3, 110);
     const box = shape('rect', { x: xOf(lane) - width / 2, y: 4, width, height: HEADER - 8, rx: 7 });
     const kind = `head ${roles[lane] ?? ''} ${step < 66 ? 'narrow' : ''}`;
@@ -159,6 +160,7 @@ function drawEvent(scene, event, y, state) {
   const isLeft = other > x === fits;
   const offset = state === 'chosen' ? 13 : 8;
   const role = scene.tags ? 'tag' : !message ? 'step' : event.clock === undefined ? 'passed' : 'clock';
+  if (role === 'passed' && !fits) return group;
   group.append(shape('text', { class: role, x: isLeft ? -offset : offset, y: fits ? 0 : 12, 'text-anchor': isLeft ? 'end' : 'start' }, text));
   return group;
 }

@@ -104,7 +104,9 @@ export function leaderTask(events, names, random) {
     if (logs.length === names.length) moments.set(logs.map(({ log }) => `${log.last} ${log.terms.at(-1)}`).join(), logs);
   }
   if (!moments.size) return null;
-  const servers = pick([...moments.values()].slice(-30), random);
+  const recent = [...moments.values()].slice(-30);
+  const uneven = recent.filter((logs) => logs.some(({ log }) => !isUpToDate(log, logs[0].log) || !isUpToDate(logs[0].log, log)));
+  const servers = pick(uneven.length ? uneven : recent, random); // with equal logs, there is little to decide
   const leader = servers.find(({ name, log }) => log.leader === name)?.name ?? names[0];
   const down = pick([[leader], [leader], [], [...new Set([leader, pick(names, random)])]], random);
   const alive = servers.filter(({ name }) => !down.includes(name));

@@ -14,7 +14,7 @@ const FRACTION = new Intl.NumberFormat(language, { minimumFractionDigits: 3, max
 export const timeText = (time, exact = false) => TIME.format(1000 * time) + (exact ? FRACTION.format(Math.floor(1000 * (time % 1)) / 1000).slice(1) : '');
 
 /** @param {number} seconds */
-export const signed = (seconds) => `${seconds < 0 ? '−' : '+'}${duration(Math.abs(seconds))}`;
+export const signed = (seconds) => `${Math.abs(seconds) < 5e-6 ? '' : seconds < 0 ? '−' : '+'}${duration(Math.abs(seconds))}`;
 
 /** @param {string} lane a process, or a client's name after an @ */
 export const laneName = (lane) => (lane[0] === '@' ? lane.slice(1) : has(`lane.${lane}`) ? say(`lane.${lane}`) : lane);

@@ -55,6 +55,7 @@ export function place(events, messages, laneOf, uncorrected) {
     y = Math.max(
       y + 1 + 13 * Math.log10(1 + Math.min(pause, 10) / 0.02),
       (lastOfLane.get(laneOf(event)) ?? -Infinity) + ROW + room + lift,
+      (lastOfLane.get(event.type === 'send' ? event.to : null) ?? -Infinity) + ROW, // a label may reach the receiver's line
       hasLabel ? lastLabel + ROW + room : ((send && ys.get(send)) ?? -Infinity) + SLOPE,
     );
     ys.set(event, y);

@@ -29,11 +29,14 @@ export function showHeadline(servers) {
   const up = servers.filter((server) => !['killed', 'paused', 'starting'].includes(roleOf(server)));
   const connected = up.filter(({ faults }) => !faults.includes('cut'));
   const missing = servers.filter((server) => !connected.includes(server)).map(({ name }) => name);
-  const leader = connected.find((server) => roleOf(server) === 'leader')?.name;
+  const leaders = up.filter((server) => roleOf(server) === 'leader').sort((one, other) => (other.log?.term ?? 0) - (one.log?.term ?? 0));
+  const leader = leaders.find((server) => connected.includes(server))?.name;
+  const stale = leaders.find(({ name }) => name !== leader)?.name;
   const [count, needed] = [servers.length, Math.floor(servers.length / 2) + 1];
   let [tone, text] = ['good', clusterSay('fine', { leader })];
   if (connected.length < needed) [tone, text] = ['bad', say('noQuorum', { alive: connected.length, count, needed })];
   else if (!leader) [tone, text] = ['warning', clusterSay('electing')];
+  else if (stale) [tone, text] = ['warning', say('twoLeaders', { leader, stale })];
   else if (missing.length) [tone, text] = ['warning', say('without', { leader, names: list(missing) })];
   byId('headline').dataset.tone = tone;
   setText(byId('headline'), text);
@@ -47,7 +50,7 @@ export function showHeadline(servers) {
 export function logSquares(log, end) {
   const first = Math.max(2, end - SQUARES + 1); // entry 1 is the board's creation, which no log holds
   const squares = Array.from({ length: SQUARES }, (_, at) => {
-    const index = first + at;
+    const index = at === 0 && log?.terms.length ? Math.min(first, log.last) : first + at; // a log that is far behind shows where it ends
     const term = log && index <= log.last ? log.terms[log.terms.length - 1 - (log.last - index)] : undefined;
     const entry = index > end ? 'free' : !log || index > log.last ? 'missing' : index <= log.commit ? 'committed' : 'written';
     const shown = index > 999 ? `…${`${index}`.slice(-2)}` : `${index}`;
@@ -140,9 +143,9 @@ export function showPosts(view) {
   if (!path || !chosen || byId('path').dataset.key === `${chosen.n}`) return;
   byId('path').dataset.key = `${chosen.n}`;
   setText(byId('path-title'), title(chosen));
-  const rows = path.steps.map(({ step, event }, index) => {
+  const rows = path.steps.map(({ step, event, took }) => {
     const text = say(`step.${step}`, { name: processName(event), entry: event.entry ?? 0, error: event.error ?? '' });
-    const times = [event.time - (path.steps[index - 1]?.event ?? chosen).time, event.time - chosen.time];
+    const times = [took, event.time - chosen.time];
     return element('tr', { 'data-step': step }, element('th', { scope: 'row' }, text), ...times.map((time) => element('td', {}, duration(time))));
   });
   byId('steps').replaceChildren(...rows);

@@ -67,5 +67,13 @@ export function pathOf(request, events, messages) {
     add('published', publications.filter((event) => event.process !== 'proxy'));
     add('delivered', publications.filter((event) => event.process === 'proxy'));
   }
-  return { steps: steps.sort((one, other) => one.event.time - other.event.time), members };
+  steps.sort((one, other) => one.event.time - other.event.time);
+  // Steps overlap. Each begins with the previous step of the process that performs it.
+  const timed = steps.map(({ step, event }) => {
+    const start = messages.get(event)?.send ?? event;
+    const cause = steps.filter((other) => other.event.process === start.process && other.event.time < start.time).at(-1)?.event;
+    const write = step === 'synced' && cause?.process === written?.process ? written : undefined;
+    return { step, event, took: event.time - (write ?? cause ?? start).time };
+  });
+  return { steps: timed, members };
 }

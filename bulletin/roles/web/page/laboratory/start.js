@@ -121,7 +121,6 @@ function openTab(chosen) {
     tab.tabIndex = tab === chosen ? 0 : -1;
     byId(tab.getAttribute('aria-controls') ?? '').hidden = tab !== chosen;
   }
-  if (chosen.id === 'tab-story') byId('panel-story').scrollTop = byId('panel-story').scrollHeight;
   if (chosen.id === 'tab-exercises' && byId('check').hidden) newTask(view);
 }
 
@@ -153,6 +152,7 @@ function save(format) {
 }
 
 function wireControls() {
+  new ResizeObserver(([{ target }]) => (target.scrollTop = target.scrollHeight)).observe(byId('panel-story'));
   byId('freeze').onclick = () => view.freeze(view.frozenAt === null);
   byId('repair').onclick = () => changeFaults({ on: 'false' });
   byId('post').onclick = () => {

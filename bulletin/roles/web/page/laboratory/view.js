@@ -57,7 +57,8 @@ export class View {
   /** @param {() => void} changed called when the moment on view, or the choice, has changed */
   constructor(changed) {
     this.#changed = changed;
-    new ResizeObserver(() => this.arrange()).observe(this.#scroller);
+    // A longer caption makes the diagram lower, which must not end a replay.
+    new ResizeObserver(() => (this.replay && this.scene.width === this.#scroller.clientWidth / unit() ? this.#draw() : this.arrange())).observe(this.#scroller);
     this.#scroller.addEventListener('scroll', () => Math.abs(this.#window().top - this.#drawnTop) > 150 && this.#draw());
     this.#scroller.addEventListener('click', (event) => this.#click(event));
     this.#scroller.addEventListener('keydown', (event) => {
@@ -77,7 +78,8 @@ export class View {
     if (skipped) this.#skippedAt = time;
     const isNew = servers.length !== this.servers.length;
     this.servers = servers.map(({ name }) => name);
-    const added = frozenAt === null ? events : events.filter((event) => event.time <= frozenAt);
+    // A frozen picture still gets the history of a group that was just switched on.
+    const added = frozenAt === null ? events : events.filter((event) => event.time <= frozenAt && !this.replay);
     if (frozenAt === null) this.events = this.#latest;
     else if (added.length) this.events = merged(added, this.events);
     if (added.length || isNew || (frozenAt === null && (wasSampling || this.#isSampled))) this.arrange();
@@ -105,6 +107,7 @@ export class View {
     this.arrange();
     const y = this.chosen && this.scene.ys.get(this.chosen);
     const { top, bottom } = this.#window();
+    if (y && !asPost) byId('frame').scrollIntoView({ block: 'nearest' }); // on a phone, the lists are below the diagram
     if (y && (asPost || y < top + 20 || y > bottom - 20)) this.#scrollTo(y - (asPost ? 40 : (bottom - top) / 3));
   }
 
@@ -148,20 +151,21 @@ export class View {
   /** The event up to which the picture shows the board, or null if that is the present. */
   get moment() {
     if (this.replay) return [...this.scene.ys.keys()][Math.floor(this.replay.position)];
-    return this.frozenAt === null ? null : (this.chosen ?? this.events.at(-1) ?? null);
+    return this.frozenAt === null ? null : (this.path?.steps.at(-1)?.event ?? this.chosen ?? this.events.at(-1) ?? null);
   }
 
   /** Lays out the events anew, and draws them. */
   arrange() {
     const old = { ys: this.scene.ys, ...this.#window() };
     const width = this.#scroller.clientWidth / unit();
+    if (!width) return; // the page is still hidden
     const messages = messagesOf(this.events);
     const all = drawable(this.events.filter((event) => this.groups.has(event.group)), messages);
     const drawn = (this.drawn = this.frozenAt === null ? sample(all, messages) : all);
     /** @param {TraceEvent[]} events */
     const recent = (events) => events.filter((event) => event.time > this.#time - 5).length;
     this.#isSampled = this.frozenAt === null && (recent(drawn) < recent(all) || this.#time - this.#skippedAt < 5);
-    const { lanes, laneOf } = chooseLanes(this.frozenAt === null ? drawn.slice(-300) : drawn, this.servers, width < 560 ? 1 : 3, this.followed);
+    const { lanes, laneOf } = chooseLanes(this.frozenAt === null ? drawn.slice(-300) : drawn, this.servers, width < 560 ? 1 : width < 720 ? 2 : 3, this.followed);
     const { ys, height } = place(drawn, messages, laneOf, this.uncorrected);
     if (this.chosen && !ys.has(this.chosen)) this.chosen = this.path = null;
     const path = this.path && new Map([...this.path.members].map((event) => [event, 'path']));

@@ -1,0 +1,361 @@
+"""Goes through the lesson with a real laboratory: a teacher at a projector, and a student on a phone.
+
+With ``LABORATORY_SCREENSHOTS=DIRECTORY``, it saves a picture of each part, and the exports.
+"""
+
+import json
+import os
+import re
+import shutil
+import tempfile
+import time
+from pathlib import Path
+from xml.etree import ElementTree as ET
+
+from selenium.webdriver.common.keys import Keys
+from selenium.webdriver.support.select import Select
+from twisted.trial.unittest import SynchronousTestCase
+
+from bulletin.roles.laboratory.server_probe import DELAY_SECONDS
+from bulletin.torture.waiting import until
+from tests.browser.driver import AXE, MISSING
+from tests.browser.laboratory_board import LaboratoryBoard, Visitor
+
+SCREENSHOTS = os.environ.get("LABORATORY_SCREENSHOTS")
+PROJECTOR, PHONE = (1280, 720), (390, 844)
+
+
+def is_subsequence(wanted, items):
+    rest = iter(items)
+    return all(each in rest for each in wanted)
+
+
+class LessonTests(SynchronousTestCase):
+    skip = MISSING
+    timeout = 400
+
+    def setUp(self):
+        folder = tempfile.TemporaryDirectory(prefix="bulletin-laboratory-")
+        self.addCleanup(folder.cleanup)
+        self.folder = Path(folder.name)
+        self.board = LaboratoryBoard(self.folder / "class")
+        self.addCleanup(self.board.stop)
+        self.teacher = self.visitor("teacher", "en", PROJECTOR)
+        self.student = self.visitor("student", "pt-BR", PHONE)
+        self.board.wait_until_ready()
+
+    def visitor(self, name, language, size):
+        visitor = Visitor(self.board, name, language, size)
+        self.addCleanup(visitor.quit)
+        return visitor
+
+    def look(self, visitor, name, *, audit=False):
+        """Check that the page fits the screen, and with ``audit`` that it is accessible in both colour schemes."""
+        size = PHONE if visitor is self.student else PROJECTOR
+        self.assertLessEqual(visitor.run("return document.documentElement.scrollWidth"), size[0], name)
+        for dark in (True, False) if audit or SCREENSHOTS else ():
+            visitor.set_viewport(*size, dark)
+            if AXE.exists():
+                self.assertEqual(visitor.accessibility_violations(), {}, name)
+            if SCREENSHOTS:
+                visitor.save_screenshot(Path(SCREENSHOTS, f"{name}-{visitor.name}{'-dark' * dark}.png"))
+
+    def await_story(self, start, *wanted):
+        """Wait until the story has these lines in this order, after the line ``start``."""
+        teacher = self.teacher
+        teacher.wait_until(lambda: is_subsequence([start, *wanted], teacher.story()), [start, *wanted])
+
+    def await_election(self, start):
+        """Wait for an election after a line of the story, check that it is told in order, and return the winner."""
+
+        def elected():
+            story = self.teacher.story()
+            later = story[story.index(start) :] if start in story else []
+            return [name for kind, name in later if kind == "elected"]
+
+        winner = self.teacher.wait_until(elected, "an election")[-1]
+        (voter,) = {"server1", "server2", "server3"} - {winner, start[1]}
+        self.await_story(
+            start, ("candidate", winner), ("voted", voter), ("elected", winner), ("follows", voter)
+        )
+        return winner
+
+    def test_every_step_of_the_lesson_works(self):
+        """The parts share one board, as they do in the class."""
+        self.teacher.open(f"/laboratory#secret={self.board.secret}")
+        self.student.open("/laboratory")
+        self.part_1_a_board()
+        self.part_2_lamport_clocks()
+        self.student.driver.get("about:blank")  # saves processor time
+        self.part_3_physical_clocks()
+        self.part_4_the_leader_dies()
+        self.part_5_the_history()
+        self.student.open("/laboratory")
+        self.solve_leader_exercise()
+        self.part_6_a_client()
+        self.part_7_the_end()
+        self.check_that_nothing_private_is_shown()
+        self.check_who_may_watch_and_break()
+        self.teacher.press("Pause", "server1")
+        self.teacher.find("[data-server=server1][data-role=paused]")
+        self.assertEqual(self.board.stop(), 0)
+        self.assertNotIn("did not stop in time", "\n".join(self.board.program.lines))
+        for log in (self.folder / "class/logs").iterdir():
+            self.assertNotIn("Traceback", log.read_text(), log.name)
+
+    def part_1_a_board(self):
+        teacher = self.teacher
+        teacher.settled()
+        self.assertNotIn(self.board.secret, teacher.driver.current_url)
+        teacher.post()
+        teacher.find("#picture .event.receive ~ .event.receive")
+        teacher.wait_until(lambda: "publication" in teacher.find("#picture").text, "the delivery")
+        self.look(teacher, "1-live")
+        teacher.press("Freeze")
+        teacher.click_in_diagram("[data-post]")
+        teacher.find("#steps tr")
+        steps = [row.get_attribute("data-step") for row in teacher.find_all("#steps tr")]
+        wanted = ["request", "dispatch", "written", "append", "synced", "accepted", "committed"]
+        for end in (["reply", "acknowledged"], ["published", "delivered"]):
+            self.assertTrue(is_subsequence(wanted + end, steps), steps)
+        self.look(teacher, "1-path", audit=True)
+        teacher.press("1/1000")
+        captions = set()
+        teacher.wait_until(lambda: captions.add(teacher.find("#caption").text) or len(captions) > 1, "replay")
+        teacher.find("#veil")
+        self.look(teacher, "1-replay")
+        teacher.press("Go live")
+        teacher.press("Heartbeats")
+        teacher.find("#picture .label.heartbeats")
+        teacher.find("#caption[data-sampled=true]")
+        self.look(teacher, "1-heartbeats")
+        teacher.press("Heartbeats")
+        teacher.wait_until_gone("#picture .label.heartbeats")
+
+    def part_2_lamport_clocks(self):
+        student = self.student
+        student.post()
+        student.wait_until(lambda: len(student.find_all("#posts li")) >= 2, "both posts")
+        self.look(student, "2-live")
+        student.click_in_diagram(".event.local.posts .point")
+        student.find("#relations")
+        for _ in range(30):  # the proxy and the broker get their messages concurrently, at the latest
+            if all(student.find_all(f"#picture .event.{each}") for each in ("before", "after", "concurrent")):
+                break
+            student.find("#diagram").send_keys(Keys.ARROW_UP)
+        else:
+            self.fail("no event has causes, effects and concurrent events")
+        self.look(student, "2-causality", audit=True)
+        student.press("Ao vivo")
+        student.press("Exercícios")
+        spoken = student.find("#question svg").get_attribute("aria-label")
+        spoken = re.sub("[\u2068\u2069]", "", spoken)
+        clocks = {name: int(clock) for name, clock in re.findall(r"(\w+) começa em (\d+)", spoken)}
+        carried, answers = {}, []
+        for name, verb, message in re.findall(r"[A-F] (\w+) (envia|recebe) a mensagem (\d)", spoken):
+            if verb == "envia":
+                carried[message] = clocks[name] + 1
+            clocks[name] = max(clocks[name], carried[message])
+            answers.append(clocks[name])
+        for given, rule in (([0, *answers[1:]], "ruleSend"), (answers, "right")):
+            for field, answer in zip(student.find_all(".numbers input"), given, strict=True):
+                field.clear()
+                field.send_keys(answer)
+            student.press("Conferir")
+            student.find(f"#verdict[data-rule={rule}]")
+            self.look(student, f"2-lamport-{rule}", audit=rule != "right")
+        Select(student.find("#task-kind")).select_by_value("order")
+        verdicts = []
+        for option in student.find_all("#question input"):
+            option.click()
+            student.press("Conferir")
+            verdicts.append(student.find("#verdict").get_attribute("data-rule"))
+        self.assertEqual(verdicts.count("right"), 1, verdicts)
+        self.look(student, "2-order")
+
+    def part_3_physical_clocks(self):
+        teacher = self.teacher
+        teacher.press("Clocks")
+        teacher.press("Clock rounds")
+        teacher.wait_until(lambda: "adjust" in teacher.find("#picture").text, "a Berkeley round")
+        self.look(teacher, "3-rounds")
+        teacher.press("Clock rounds")
+        leader, follower, _ = teacher.settled()
+        teacher.press("Clock +5 s", leader)
+        self.await_story(("ahead on", leader), ("clockWrong", leader))
+        teacher.press("Uncorrected clocks")
+        teacher.post()
+        teacher.find("#picture .label.backwards")
+        self.look(teacher, "3-backwards")
+        teacher.press("Repair everything")
+        teacher.press("Uncorrected clocks")
+        teacher.press("Clock +2%", follower)
+        before = f"#rounds [data-server={follower}] td:nth-of-type(2)"
+        teacher.wait_until(lambda: re.match(r"\+[1-9]\d(\.\d)? ms", teacher.find(before).text), "a gain")
+        teacher.press("Repair everything")
+        self.await_story(("ahead on", leader), ("clockWrong", leader), ("clockRight", leader))
+        teacher.press("Story")
+        self.look(teacher, "3-story")
+
+    def part_4_the_leader_dies(self):
+        teacher = self.teacher
+        teacher.press("Keep posting")
+        first = teacher.settled()[0]
+        teacher.press("Kill", first)
+        self.await_election(("killed on", first))
+        self.look(teacher, "4-killed")
+        teacher.find_all("#story .candidate button")[-1].click()
+        teacher.wait_until(lambda: "leader" not in teacher.roles().values(), "the state during the election")
+        self.look(teacher, "4-election")
+        teacher.press("1/100")
+        teacher.wait_until(lambda: "leader" in teacher.roles().values(), "the replay reaches the new leader")
+        self.assertEqual(teacher.roles()[first], "killed")
+        teacher.press("Start", first)
+        self.await_story(("killed", first), ("caughtUp", first))
+
+        second = teacher.settled()[0]
+        teacher.press("Cut off", second)
+        self.await_election(("cut on", second))
+        teacher.find("#picture .label.lost")
+        self.look(teacher, "4-cut")
+        teacher.press("Reconnect", second)
+        self.await_story(("cut", second), ("follows", second))
+        teacher.wait_until_gone(f"[data-server={second}] [data-entry=written]")
+        teacher.press("Keep posting")
+        teacher.post()
+        self.look(teacher, "4-reconnected")
+
+        for follower in teacher.settled()[1:]:
+            teacher.press("Pause", follower)
+        teacher.find("#headline[data-tone=bad]")
+        teacher.post("unknown")
+        self.look(teacher, "4-no-quorum", audit=True)
+        teacher.press("Repair everything")
+        teacher.settled()
+        self.assertEqual(teacher.find("#post").text, "Retry")
+        teacher.post()
+
+    def solve_leader_exercise(self):
+        student = self.student
+        student.press("Exercícios")
+        Select(student.find("#task-kind")).select_by_value("leader")
+        boxes = {box.get_attribute("value"): box for box in student.find_all("#question input")}
+        for _ in range(len(boxes) + 1):  # each verdict names one server that is marked wrongly
+            student.press("Conferir")
+            verdict = student.find("#verdict")
+            if verdict.get_attribute("data-rule") == "right":
+                return
+            self.look(student, "4-exercise")
+            boxes[re.search(r"server\d", verdict.text)[0]].click()
+        self.fail("following the verdicts didn't lead to the right answer")
+
+    def part_5_the_history(self):
+        teacher = self.teacher
+        follower = teacher.settled()[1]
+        missing = f"[data-server={follower}] [data-entry=missing]"
+        teacher.press("Pause", follower)
+        teacher.find(f"[data-server={follower}][data-role=paused]")
+        for _ in range(3):
+            teacher.post()
+        teacher.wait_until(lambda: len(teacher.find_all(missing)) >= 3, "the log falls behind")
+        self.look(teacher, "5-behind")
+        teacher.press("Continue", follower)
+        teacher.wait_until_gone(missing)
+        leader = teacher.settled()[0]
+        teacher.press("Slow down", leader)
+        self.await_story(("slow on", leader))
+        started = time.monotonic()
+        self.assertEqual(self.board.call("/api/login", {"user": "caio"})[0], 200)
+        self.assertGreater(time.monotonic() - started, 2 * DELAY_SECONDS)  # to a follower, and to the broker
+        teacher.press("Full speed", leader)
+        posts = json.loads(self.board.call("/api/history?channel=laboratory&limite=500")[1])["messages"]
+        numbers = [int(post["message"].split()[1]) for post in posts if "Experiment " in post["message"]]
+        self.assertEqual(numbers, list(range(1, len(numbers) + 1)))
+        self.student.log_in("/#laboratory")
+        self.student.wait_for_posts([post["message"] for post in posts[-10:]])
+
+    def part_6_a_client(self):
+        student = self.student
+        student.press("Clientes")
+        clients = {
+            "caio": ("none", "", ""),
+            "ana": ("clockNotIncremented", "    clock += 1\n", ""),
+            "bia": ("replyIgnored", '    clock = max(clock, reply["clock"])\n', ""),
+            "davi": ("idReused", "uuid.uuid4().hex", '"1"'),
+        }
+        for name, (rule, wrong, instead) in clients.items():
+            self.board.run_client(name, wrong, instead)
+            student.find(f"[data-client={name}] [data-rule={rule}]")
+        self.assertEqual(len(student.find_all("#clients .verdict")), len(clients))
+        student.run("document.getElementById('clients').scrollIntoView({ block: 'center' })")
+        self.look(student, "6-clients")
+        student.find("[data-client=caio] button").click()
+        student.find("#lanes [data-lane='@caio']")
+        self.look(student, "6-line")
+        self.teacher.press("Clients")
+        self.look(self.teacher, "6-clients")
+        self.board.run_client("ana")
+        student.find("[data-client=ana] [data-rule=none]")
+
+    def part_7_the_end(self):
+        teacher, downloads = self.teacher, self.folder / "downloads"
+        behaviour = {"behavior": "allow", "downloadPath": str(downloads)}
+        teacher.driver.execute_cdp_cmd("Browser.setDownloadBehavior", behaviour)
+
+        def save(text, name):
+            teacher.press("Save")
+            teacher.press(text)
+            return until(lambda: (downloads / name).exists() and (downloads / name).read_text(), name)
+
+        picture = save("Picture (SVG)", "laboratory.svg")
+        self.assertIn("server1", ET.fromstring(picture).itertext())
+        events = [json.loads(line) for line in save("Messages (JSON Lines)", "laboratory.jsonl").splitlines()]
+        self.assertLessEqual({"requestVote", "vote", "append"}, {event["kind"] for event in events})
+        log = save("Log for ShiViz", "laboratory.shiviz.log").splitlines()[2:]
+        self.assertEqual([line.split()[0] for line in log[::2]], [event["process"] for event in events])
+        if SCREENSHOTS:
+            shutil.copytree(downloads, SCREENSHOTS, dirs_exist_ok=True)
+        teacher.press("Go live")
+        # The browser logs the board's refusals: of the missing channel, and of the post without a quorum.
+        self.assertEqual([each for each in teacher.console_errors() if "api/publish" not in each], [])
+
+    def check_that_nothing_private_is_shown(self):
+        def call(operation, **fields):
+            status, body = self.board.call(f"/api/{operation}", fields)
+            self.assertEqual(status, 200, body)
+            return json.loads(body)
+
+        token = call("login", user="eva", password="a-long-password")["ficha"]
+        eva = {"user": "eva", "ficha": token}
+        call("channel", channel="hideout", **eva)
+        call("set", channel="hideout", setting="privado", value=True, **eva)
+        call("publish", channel="hideout", message="a-private-text", **eva)
+        call("message", src="ulrike", dst="davi", message="a-private-text")
+        last = call("publish", user="lab", channel="laboratory", message="a-public-text")["recibo"]["indice"]
+
+        def trace():
+            body = self.board.call("/api/laboratory?groups=reads,clocks,heartbeats")[1]
+            return body if any(event.get("entry") == last for event in json.loads(body)["events"]) else None
+
+        body = until(trace, "the last post is recorded")
+        for secret in ("a-long-password", token, "hideout", "-text", "ulrike", self.board.secret):
+            self.assertNotIn(secret, body)
+
+    def check_who_may_watch_and_break(self):
+        board, right = self.board, {"Laboratory-Secret": self.board.secret}
+        self.assertEqual([each for each in self.student.find_all(".buttons") if each.is_displayed()], [])
+        kill = "/api/laboratory/faults?server=server1&fault=killed&on=true"
+        for headers in ({}, {"Laboratory-Secret": "wrong"}):
+            self.assertEqual(board.call(kill, {}, headers)[0], 403)
+        self.assertEqual(board.call(kill.replace("server1", "broker"), {}, right)[0], 400)
+        for port in json.loads((self.folder / "class/pages.json").read_text()).values():
+            status = board.call(f"http://127.0.0.1:{port}/laboratory", {"secret": "wrong"})[0]
+            self.assertEqual(status, 403)
+        board.set_policy("invite")
+        until(lambda: board.call("/api/laboratory")[0] == 401, "strangers can't watch any more")
+        self.assertEqual(board.call("/api/laboratory", None, right)[0], 200)
+        login = {"user": "eva", "password": "a-long-password"}
+        token = json.loads(board.call("/api/login", login)[1])["ficha"]
+        self.assertEqual(
+            board.call("/api/laboratory?user=eva", None, {"Authorization": f"Bearer {token}"})[0], 200
+        )

@@ -1,0 +1,171 @@
+"""What the broker's probe and the timeline make of clients' messages, without sockets."""
+
+import json
+from types import SimpleNamespace
+
+import msgpack
+from twisted.trial.unittest import SynchronousTestCase
+
+from bulletin.core.errors import Code, Refusal
+from bulletin.core.log.messages import AppendAccepted, AppendEntries
+from bulletin.core.wire import peers, replies, requests
+from bulletin.roles.laboratory.descriptions import GROUPS, Describer
+from bulletin.roles.laboratory.probe import BrokerProbe, Session
+from bulletin.roles.laboratory.timeline import GROUP_EVENTS, Timeline
+from bulletin.transport import tap
+
+
+class BrokerCase(SynchronousTestCase):
+    """A broker's client port with a probe. The channel ``geral`` is public."""
+
+    def setUp(self):
+        self.time = 100.0
+        self.socket_type = "REQ"
+        session = Session("the-secret", Describer(b"salt"), lambda: self.time)
+        self.probe = BrokerProbe("broker", session)
+        frame = SimpleNamespace(get=lambda _: self.socket_type)
+        self.socket = SimpleNamespace(_send=lambda *_, **__: None, messageReceived=list, _frame=frame)
+        tap.install_tap(self.socket, self.probe.tap_for("clients", self.socket))
+        self.timeline = Timeline(session.describer)
+        self.timeline.set_public_channels(["geral"])
+
+    def request(self, service="publish", client=b"1", **fields):
+        self.time += 0.01
+        data = {"user": "ana", "channel": "geral", "message": "oi"} | fields
+        body = msgpack.packb({"service": service, "data": data})
+        self.socket.messageReceived([client, b"", body])
+        return requests.read(body).header
+
+    def reply(self, header, clock, refusal=Code.NO_LEADER, client=b"1"):
+        self.time += 0.01
+        self.socket._send(client, b"", replies.refuse(header, Refusal(refusal), clock, self.time))
+
+    def events(self):
+        self.timeline.add(json.loads(self.probe.answer(b'{"secret": "the-secret"}'))["events"])
+        return json.loads(self.timeline.since(0, GROUPS, GROUP_EVENTS)[0])
+
+    def rules(self):
+        self.events()
+        return [each["rule"] for client in self.timeline.verdicts() for each in client["findings"]]
+
+
+class PrivacyTests(BrokerCase):
+    def test_a_public_post_is_on_its_clients_line_without_its_text(self):
+        self.reply(self.request(clock=7, message="the-text"), 9)
+        events = self.events()
+        ends = [(event.get("name", event["process"]), event["type"], event.get("clock")) for event in events]
+        self.assertEqual(
+            ends,
+            [
+                ("ana", "send", 7),
+                ("broker", "receive", None),
+                ("broker", "send", None),
+                ("ana", "receive", 9),
+            ],
+        )
+        self.assertEqual(events[0]["channel"], "geral")
+        self.assertNotIn("the-text", json.dumps(events))
+
+    def test_no_operation_reveals_a_field_other_than_its_sender(self):
+        names = "channel dst with message password new_password invite token segredo id text value setting"
+        fields = {name: f"hidden-{name}" for name in names.split()}
+        for name in (*requests.OPERATIONS_BY_NAME, "hidden-operation"):
+            self.reply(self.request(name, clock=1, **fields), 2)
+        events = self.events()
+        self.assertEqual(len(events), 4 * (len(requests.OPERATIONS_BY_NAME) + 1))
+        self.assertNotIn("hidden", json.dumps(events))
+        self.assertLessEqual(
+            {event.get("operation") for event in events}, {None, "login", "users", "channels"}
+        )
+
+    def test_private_requests_of_a_known_client_cannot_be_traced_to_it(self):
+        self.reply(self.request(clock=1), 2)
+        known = len(self.events())
+        for service, fields in (
+            ("message", {"src": "ana", "dst": "bia"}),
+            ("publish", {"channel": "private"}),
+            ("history", {"channel": "private"}),
+            ("history", {"channel": None}),
+        ):
+            self.reply(self.request(service, clock=777, **fields), 778)
+        events = self.events()[known:]
+        self.assertEqual({event["process"] for event in events}, {"others", "broker"})
+        for event in events:
+            self.assertEqual(event.keys() & {"name", "user", "channel", "clock", "carried", "error"}, set())
+
+    def test_a_message_between_servers_without_a_description_reveals_nothing(self):
+        frame = peers.Frame(*[bytes(16)] * 3, 5, False, 0, b"", [peers.AdminRequest(1, b"hidden")])
+        described = self.probe.describer.between_servers(peers.encode(frame), {})
+        self.assertEqual(described, {"kind": "other", "group": "reads", "carried": 5})
+
+    def test_events_need_the_secret(self):
+        for body in (b"", b"[]", b"{}", b'{"secret": "wrong"}', '{"secret": "é"}'.encode(), b"[" * 100_000):
+            self.assertIsNone(self.probe.answer(body))
+
+
+class TimelineTests(BrokerCase):
+    def test_bytes_that_are_no_request_are_still_delivered(self):
+        self.socket.messageReceived([b"1", b"", b"\xc1 junk"])
+        self.assertEqual([event["process"] for event in self.events()], ["others", "broker"])
+
+    def test_only_news_between_servers_is_not_a_heartbeat(self):
+        acknowledged = {}
+
+        def kind(*messages):
+            frame = peers.encode(peers.Frame(*[bytes(16)] * 3, 5, False, 0, b"", list(messages)))
+            return self.probe.describer.between_servers(frame, acknowledged)["kind"]
+
+        empty, full = (AppendEntries(2, 4, 2, 4, 4, 0, records) for records in ([], [b"entry"]))
+        kinds = [
+            kind(empty),
+            kind(empty, full),
+            kind(AppendAccepted(2, 5)),
+            kind(AppendAccepted(2, 5)),
+            kind(),
+        ]
+        self.assertEqual(kinds, ["heartbeat", "append", "accepted", "heartbeat", "heartbeat"])
+
+    def test_a_flood_is_cut_short_and_displaces_no_election(self):
+        groups = ["elections", *["posts"] * 3 * GROUP_EVENTS]
+        self.timeline.add(
+            [{"process": "a", "time": time, "group": group} for time, group in enumerate(groups)]
+        )
+        body, skipped = self.timeline.since(0, GROUPS, 2)
+        self.assertEqual([event["n"] for event in json.loads(body)], [1, len(groups) - 1, len(groups)])
+        self.assertGreater(skipped, 0)
+
+
+class ClientCheckTests(BrokerCase):
+    def test_each_mistake_breaks_its_own_rule(self):
+        for number, (second, rules) in enumerate(
+            (
+                (51, []),
+                (50, ["clockNotIncremented"]),
+                (1, ["clockNotIncremented"]),
+                (2, ["replyIgnored"]),
+                (None, ["clockMissing"]),
+                ("51", ["clockMissing"]),
+            )
+        ):
+            client = str(number).encode()  # each run is a new connection, and replaces the verdict
+            self.reply(self.request(client=client, clock=1), 50, client=client)
+            self.request(client=client, clock=second)
+            self.assertEqual(self.rules(), rules, second)
+
+    def test_a_reused_id_is_reported_when_the_board_refuses_it(self):
+        self.reply(self.request(clock=1, id="a"), 50, Code.ID_REUSED)
+        self.assertEqual(self.rules(), ["idReused"])
+
+    def test_a_retry_may_repeat_its_clock(self):
+        for _ in range(2):
+            self.reply(self.request(clock=1, id="a"), 50)
+        self.assertEqual(self.rules(), [])
+
+    def test_a_pipelining_client_gets_time_to_read_a_reply(self):
+        self.socket_type = "DEALER"
+        self.reply(self.request(clock=1), 50)
+        self.request(clock=2)
+        self.assertEqual(self.rules(), [])
+        self.time += 1.5
+        self.request(clock=3)
+        self.assertEqual(self.rules(), ["replyIgnored"])
