@@ -5,20 +5,23 @@ the contents of the files (see :mod:`bulletin.storage.backup_blobs`).
 """
 
 import os
-from collections.abc import Iterator, Sequence
-from contextlib import ExitStack, closing, contextmanager, suppress
+from collections.abc import Callable, Iterator, Sequence
+from contextlib import closing, contextmanager, suppress
 from pathlib import Path
 from typing import Final
 
+import apsw
 import attrs
 
 from bulletin.core.errors import N_
+from bulletin.core.store.blobs import Blobs
 from bulletin.core.store.errors import StoreBusy
 from bulletin.core.store.records import RowDamaged
 from bulletin.i18n import UserError
 from bulletin.storage import database
-from bulletin.storage.backup_blobs import FETCH_WAIT_SECONDS, BlobAppender, copy_blobs
-from bulletin.storage.blob_directory import BlobDirectory, prevent_removal
+from bulletin.storage.backup_blobs import FETCH_WAIT_SECONDS, Batch, BlobAppender, copy_blobs
+from bulletin.storage.blob_directory import BlobDirectory
+from bulletin.storage.blob_sources import hold_blob_sources
 from bulletin.storage.directory_lock import (
     lock_file,
     sync,
@@ -26,7 +29,12 @@ from bulletin.storage.directory_lock import (
 )
 from bulletin.storage.log_replay import PostSummary
 from bulletin.storage.offline_copy import ProgressCallback, copy_and_verify
-from bulletin.storage.offline_errors import DAMAGED_SERVER_MESSAGE, report_damage, report_io_errors
+from bulletin.storage.offline_errors import (
+    DAMAGED_SERVER_MESSAGE,
+    report_damage,
+    report_io_errors,
+    require_free_space,
+)
 from bulletin.storage.offline_reader import open_offline_data
 from bulletin.storage.server_directory import BLOBS_DIRECTORY, JOURNAL_SUFFIXES
 
@@ -44,31 +52,62 @@ def back_up(
     :param others: the directories of other servers, which supply the blobs that this one lacks.
     :raises UserError: the backup failed. No file is left behind.
     """
-    with (
-        report_io_errors(file),
-        report_damage(directory, DAMAGED_SERVER_MESSAGE),
-        _atomic_backup_file(file) as draft,
-        ExitStack() as locks,
-    ):
-        sources = [BlobDirectory(server / BLOBS_DIRECTORY) for server in dict.fromkeys((directory, *others))]
-        for source in sources:
-            locks.enter_context(prevent_removal(source.path.parent))
-        with open_offline_data(directory) as offline_data:
-            if offline_data.unreadable_entries:
-                raise RowDamaged("invalid end of the log")
-            connection, contents = copy_and_verify(offline_data, draft, progress, sources[0].size())
-        with closing(connection):
-            connection.pragma("application_id", database.BACKUP_APPLICATION_ID)
+    with report_io_errors(file), atomic_backup_file(file) as draft:
+        size = BlobDirectory(directory / BLOBS_DIRECTORY).size()
+        with copy_server(directory, others, draft, progress, size) as copy:
+            copy.tables.pragma("application_id", database.BACKUP_APPLICATION_ID)
             with draft.open("ab") as file_end:
                 appender = BlobAppender(file_end)
-                wait_seconds = FETCH_WAIT_SECONDS if offline_data.is_running else 0.0
-                missing = copy_blobs(connection, sources, appender.write, progress, wait_seconds)
+
+                def write(batch: Batch) -> None:
+                    require_free_space(draft, sum(map(len, batch.values())))  # `size` omits a bucket's blobs
+                    appender.write(batch)
+
+                contents = copy.copy_blobs(write, progress)
                 appender.finish()
-    return attrs.evolve(contents, files_missing=missing)
+    return contents
+
+
+@attrs.frozen
+class ServerCopy:
+    """A verified copy of a server's tables, and the places that have the blobs which they name."""
+
+    tables: apsw.Connection
+    contents: PostSummary
+    sources: Sequence[Blobs]
+    is_running: bool
+
+    def copy_blobs(
+        self,
+        write: Callable[[Batch], object],
+        progress: ProgressCallback,
+        already_copied: Callable[[Sequence[bytes]], set[bytes]] = lambda _: set(),
+    ) -> PostSummary:
+        """Pass the blobs to ``write``, and return the summary of the whole backup."""
+        wait_seconds = FETCH_WAIT_SECONDS if self.is_running else 0.0
+        missing = copy_blobs(self.tables, self.sources, write, progress, wait_seconds, already_copied)
+        return attrs.evolve(self.contents, missing_files=missing)
 
 
 @contextmanager
-def _atomic_backup_file(file: Path) -> Iterator[Path]:
+def copy_server(
+    directory: Path, others: Sequence[Path], draft: Path, progress: ProgressCallback, blob_bytes: int
+) -> Iterator[ServerCopy]:
+    """Copy a server's tables to ``draft``. Their blobs stay available until the block ends.
+
+    :param blob_bytes: the space that must remain free next to the draft.
+    """
+    with report_damage(directory, DAMAGED_SERVER_MESSAGE), hold_blob_sources(directory, others) as sources:
+        with open_offline_data(directory) as offline_data:
+            if offline_data.unreadable_entries:
+                raise RowDamaged("invalid end of the log")
+            connection, contents = copy_and_verify(offline_data, draft, progress, blob_bytes)
+        with closing(connection):
+            yield ServerCopy(connection, contents, sources, offline_data.is_running)
+
+
+@contextmanager
+def atomic_backup_file(file: Path) -> Iterator[Path]:
     """Yield a locked temporary file, and rename it to ``file`` once it is complete and synced."""
     draft = file.with_name(file.name + PARTIAL_SUFFIX)
     _require_absent(file)

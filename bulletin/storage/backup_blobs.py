@@ -11,15 +11,17 @@ import struct
 import time
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from pathlib import Path
-from typing import BinaryIO, Final
+from typing import Any, BinaryIO, Final
 
 import apsw
 
-from bulletin.core.board.attachments import blob_hash
+from bulletin.core.board.attachments import StoredFile, blob_hash, file_id_of
+from bulletin.core.board.rows import SettingRow
+from bulletin.core.board.settings import FILE
 from bulletin.core.errors import N_
 from bulletin.core.limits import PIECE_BYTES
 from bulletin.core.store.blobs import FIRST_HASH, Blobs
-from bulletin.core.store.records import RowDamaged
+from bulletin.core.store.records import RowDamaged, decode_setting, decode_stream, setting_key
 from bulletin.storage.blob_tables import blob_users, list_blobs
 from bulletin.storage.offline_copy import ProgressCallback
 
@@ -57,24 +59,27 @@ def copy_blobs(
     write: Callable[[Batch], object],
     progress: ProgressCallback,
     wait_seconds: float = 0.0,
-) -> int:
+    already_copied: Callable[[Sequence[bytes]], set[bytes]] = lambda _: set(),
+) -> tuple[str, ...]:
     """Copy every blob that the tables name, from the first source that has it intact.
 
     :param wait_seconds: how long to wait for absent blobs while none of them appears.
-    :returns: the number of files of which a blob was not found.
+    :param already_copied: returns those of some blobs that the destination has intact.
+    :returns: the files of which a blob was not found; see :func:`describe_files`.
     """
     total, done = count_blobs(tables), 0
 
     def copy(batches: Iterable[list[bytes]]) -> list[bytes]:
         nonlocal done
         absent = []
-        for hashes in batches:
+        for batch in batches:
+            hashes = sorted(set(batch) - already_copied(batch))
             found: Batch = {}
             for source in sources:
                 found |= source.get([hash_ for hash_ in hashes if hash_ not in found])
             write(found)
             absent += [hash_ for hash_ in hashes if hash_ not in found]
-            done += len(found)
+            done += len(batch) - len(hashes) + len(found)
             progress(FILES_STEP, done, total)
         return absent
 
@@ -85,12 +90,22 @@ def copy_blobs(
         if len(left) < len(absent):
             deadline = time.monotonic() + wait_seconds
         absent = left
-    return count_files(tables, absent)
+    return describe_files(tables, absent)
 
 
-def count_files(tables: apsw.Connection, hashes: Sequence[bytes]) -> int:
-    """Return the number of files that have any of these blobs."""
-    return len({file for files in blob_users(tables, hashes).values() for file in files})
+def describe_files(tables: apsw.Connection, hashes: Sequence[bytes]) -> tuple[str, ...]:
+    """Name the files that have any of these blobs, as in ``general #3 plan.pdf``. One without a post has only its id."""
+    numbers = {number for users in blob_users(tables, hashes).values() for number in users}
+    return tuple(_describe_file(tables, number) for number in sorted(numbers))
+
+
+def _describe_file(tables: apsw.Connection, number: int) -> str:
+    stream: Any = tables.execute("SELECT body FROM streams WHERE number = ?", (number,)).get
+    id_ = file_id_of(decode_stream(number, stream, None).name)
+    key = setting_key(SettingRow(FILE, id_, "", None))
+    body = tables.execute("SELECT body FROM settings WHERE key = ?", (key,)).get
+    file = None if body is None else StoredFile(*decode_setting(key, body).value)
+    return f"{file.stream} #{file.seq} {file.name}" if file is not None and file.stream else id_
 
 
 class BlobAppender:
@@ -114,11 +129,11 @@ class BackupTruncated(Exception):
 
 
 def read_appended_blobs(path: Path, start: int, progress: ProgressCallback) -> Iterator[Batch]:
-    """Yield the blobs of a backup file in batches, verified by their hashes.
+    """Yield the blobs of a backup file in batches, leaving out those that don't match their hashes.
 
     :param start: the size of the database in the file.
     :raises BackupTruncated: the file ends too early.
-    :raises RowDamaged: a blob is damaged.
+    :raises RowDamaged: a length is damaged, so the following blobs cannot be found.
     """
     total, count = path.stat().st_size - start, 0
     batch: Batch = {}
@@ -129,9 +144,11 @@ def read_appended_blobs(path: Path, start: int, progress: ProgressCallback) -> I
             if hash_ == _END and length == count:
                 yield batch
                 return
-            if length > PIECE_BYTES or blob_hash(data := _read_exactly(file, length)) != hash_:
+            if length > PIECE_BYTES or hash_ == _END:
                 raise RowDamaged(f"blob {count + 1} of the attachments")
-            batch[hash_], count = data, count + 1
+            data, count = _read_exactly(file, length), count + 1
+            if blob_hash(data) == hash_:
+                batch[hash_] = data
             if len(batch) == BATCH_BLOBS:
                 yield batch
                 batch = {}

@@ -19,12 +19,12 @@ class PostSummary:
 
     :param posts: the number of posts, including private messages.
     :param last: when the last post was received, in seconds since the epoch, or 0 if there is none.
-    :param files_missing: the number of files that a copy of the board lacks in whole or in part.
+    :param missing_files: describes each file that a copy of the board lacks in whole or in part.
     """
 
     posts: int
     last: float
-    files_missing: int = 0
+    missing_files: tuple[str, ...] = ()
 
 
 def summarise_posts(board: StateMachine) -> PostSummary:

@@ -8,12 +8,14 @@ were acknowledged, so all of them are used.
 """
 
 import errno
+import os
 import time
 from collections.abc import Iterator, Sequence
-from contextlib import closing, contextmanager
+from contextlib import ExitStack, closing, contextmanager
 from itertools import takewhile
 from pathlib import Path
 from typing import Final
+from urllib.parse import quote
 
 import apsw
 import attrs
@@ -36,6 +38,7 @@ from bulletin.storage.offline_errors import (
     report_io_errors,
 )
 from bulletin.storage.server_directory import DATABASE_FILE, QUARANTINE_DIRECTORY, ServerDirectory
+from bulletin.storage.snapshots import STAGED_FILE
 from bulletin.storage.tables import log_continues_from, read_bootstrap_document
 
 CATCH_UP_TIMEOUT_SECONDS: Final = 2.0
@@ -74,9 +77,13 @@ class OfflineData:
 
 def find_server_directories(directory: Path) -> list[Path]:
     """Find the servers' data directories at or below a directory, skipping those that were moved aside."""
-    found = [
-        path.parent for depth in ("", "*/", "*/*/") for path in sorted(directory.glob(depth + DATABASE_FILE))
-    ]
+    found = dict.fromkeys(
+        path.parent
+        for depth in ("", "*/", "*/*/")
+        for path in sorted(
+            path for name in (DATABASE_FILE, STAGED_FILE) for path in directory.glob(depth + name)
+        )
+    )
     skipped_suffixes = (RETIRED_SUFFIX, QUARANTINE_DIRECTORY)
     return [
         path
@@ -92,15 +99,13 @@ def find_newest_server(directory: Path) -> Path:
     """
     found = []
     for server in find_server_directories(directory):
-        with report_io_errors(server), report_damage(server, DAMAGED_SERVER_MESSAGE):
-            connection = database.open_reader(server / DATABASE_FILE, SYSTEM_FILES)
-            with closing(connection):
-                connection.set_busy_timeout(_BUSY_TIMEOUT_MILLISECONDS)
-                database.check_version(connection, server / DATABASE_FILE)
-                index, term = (
-                    (0, 0) if read_bootstrap_document(connection) is None else last_entry(connection)
-                )
-                found.append((max((term, index), _log_end(server, connection)), server))
+        with (
+            report_io_errors(server),
+            report_damage(server, DAMAGED_SERVER_MESSAGE),
+            closing(_open_tables(server)) as connection,
+        ):
+            index, term = (0, 0) if read_bootstrap_document(connection) is None else last_entry(connection)
+            found.append((max((term, index), _log_end(server, connection)), server))
     if not found:
         raise no_data_error(directory)
     return max(found)[1]
@@ -116,14 +121,51 @@ def open_offline_data(directory: Path) -> Iterator[OfflineData]:
     lock = DirectoryLock(directory)
     with report_io_errors(directory), report_damage(directory, DAMAGED_SERVER_MESSAGE):
         is_running = not _try_lock(lock)
-        try:
+        with ExitStack() as unlock:
+            unlock.callback(lock.release)
             offline_data = _open_data(directory, is_running=is_running)
-        finally:
-            lock.release()
+            if (directory / STAGED_FILE).exists():
+                unlock.pop_all()  # A starting server would rename and change the file under the reader.
     try:
         yield offline_data
     finally:
         offline_data.connection.close()
+        lock.release()
+
+
+def read_board_id(directory: Path) -> bytes:
+    """Return the cluster id in a server's data directory.
+
+    :raises UserError: the server has no data yet.
+    """
+    with closing(_open_tables(directory)) as connection:
+        return _require_document(directory, connection).cluster
+
+
+def open_immutable(path: Path) -> apsw.Connection:
+    """Open a database that nobody changes, without creating journal files."""
+    uri = f"file:{quote(os.fsencode(path))}?immutable=1"
+    return apsw.Connection(uri, flags=apsw.SQLITE_OPEN_READONLY | apsw.SQLITE_OPEN_URI)
+
+
+def _open_tables(directory: Path, *, is_running: bool = False) -> apsw.Connection:
+    """Open a server's database, or the snapshot that was about to replace it when the server stopped."""
+    is_staged = not is_running and (directory / STAGED_FILE).exists()
+    path = directory / (STAGED_FILE if is_staged else DATABASE_FILE)
+    database.check_header(path, SYSTEM_FILES)
+    connection = open_immutable(path) if is_staged else database.open_reader(path, SYSTEM_FILES)
+    with database.close_on_failure(connection):
+        connection.set_busy_timeout(_BUSY_TIMEOUT_MILLISECONDS)
+        database.check_version(connection, path)
+    return connection
+
+
+def _require_document(directory: Path, connection: apsw.Connection) -> BootstrapDocument:
+    document = read_bootstrap_document(connection)
+    if document is None:
+        message = N_("The server in {directory} has no data yet. Choose another --data.")
+        raise UserError(message, directory=directory)
+    return document
 
 
 def _try_lock(lock: DirectoryLock) -> bool:
@@ -139,19 +181,12 @@ def _try_lock(lock: DirectoryLock) -> bool:
 
 
 def _open_data(directory: Path, *, is_running: bool) -> OfflineData:
-    path = directory / DATABASE_FILE
-    database.check_header(path, SYSTEM_FILES)
-    connection = database.open_reader(path, SYSTEM_FILES)
+    connection = _open_tables(directory, is_running=is_running)
     with database.close_on_failure(connection):
-        connection.set_busy_timeout(_BUSY_TIMEOUT_MILLISECONDS)
-        database.check_version(connection, path)
         if is_running and read_bootstrap_document(connection) is not None:
             _wait_for_catch_up(directory, connection)
         connection.execute("BEGIN")
-        document = read_bootstrap_document(connection)
-        if document is None:
-            message = N_("The server in {directory} has no data yet. Choose another --data.")
-            raise UserError(message, directory=directory)
+        document = _require_document(directory, connection)
         offline_data = OfflineData(connection, document, last_entry(connection), is_running=is_running)
         return offline_data if is_running else _with_unapplied_entries(directory, offline_data)
 

@@ -12,6 +12,7 @@ from bulletin.core.store.errors import StoreBusy
 from bulletin.i18n import UserError
 from bulletin.storage.backup_blobs import copy_blobs
 from bulletin.storage.blob_directory import BlobDirectory
+from bulletin.storage.blob_sources import hold_blob_sources
 from bulletin.storage.directory_lock import (
     DirectoryLock,
     sync_parent,
@@ -23,6 +24,7 @@ from bulletin.storage.offline_errors import DAMAGED_SERVER_MESSAGE, report_damag
 from bulletin.storage.offline_reader import RETIRED_SUFFIX, find_server_directories, open_offline_data
 from bulletin.storage.reference_state import FILE_NAME as REFERENCE_FILE
 from bulletin.storage.restore import bootstrap_from, change_owner
+from bulletin.storage.s3_bucket import Bucket
 from bulletin.storage.server_directory import BLOBS_DIRECTORY
 
 REFERENCE_DIRECTORY: Final = "reference"
@@ -113,7 +115,8 @@ def rescue(
     data: Path,
     progress: ProgressCallback,
     others: Sequence[Path] = (),
-) -> tuple[list[Path], int]:
+    bucket: Bucket | None = None,
+) -> tuple[list[Path], tuple[str, ...]]:
     """Create a new single-server board from surviving data.
 
     The old directories stay untouched until the new one is complete.
@@ -124,7 +127,8 @@ def rescue(
     :param data: this machine's data directory. The other servers' and the reference's directories in it are
         moved aside too.
     :param others: the directories of other servers, which supply the blobs that the best one lacks.
-    :returns: the new paths of the directories that were moved aside, and the number of files that are incomplete.
+    :param bucket: where the new board keeps its blobs, if not in its directory.
+    :returns: the new paths of the directories that were moved aside, and the files that are incomplete.
     :raises UserError: the rescue failed.
     """
     old = [
@@ -134,16 +138,19 @@ def rescue(
     for path in old:
         _require_stopped(path)
     draft = place.with_name(place.name + ".new")
-    sources = [BlobDirectory(server / BLOBS_DIRECTORY) for server in dict.fromkeys((best.directory, *others))]
     with report_io_errors(place), report_damage(best.directory, DAMAGED_SERVER_MESSAGE):
-        with open_offline_data(best.directory) as offline_data:
+        with (
+            hold_blob_sources(best.directory, others) as sources,
+            open_offline_data(best.directory) as offline_data,
+        ):
             contents = bootstrap_from(
                 offline_data,
                 draft,
                 name,
                 progress,
                 lambda tables, blobs: copy_blobs(tables, sources, blobs.put, progress),
-                sources[0].size(),
+                BlobDirectory(best.directory / BLOBS_DIRECTORY).size(),
+                bucket,
             )
         if place.exists():
             change_owner((draft, *draft.rglob("*")), place.stat())
@@ -152,7 +159,7 @@ def rescue(
             aside.append(_move_aside(place))
         draft.rename(place)
         sync_parent(place)
-    return aside, contents.files_missing
+    return aside, contents.missing_files
 
 
 def _require_stopped(directory: Path) -> None:

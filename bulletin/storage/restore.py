@@ -5,12 +5,10 @@ The new board gets a new cluster id, so the old board's servers cannot join it, 
 
 import os
 import shutil
-import struct
 from collections.abc import Callable, Iterable, Iterator
-from contextlib import closing, contextmanager, suppress
+from contextlib import contextmanager, suppress
 from pathlib import Path
 from typing import Final
-from urllib.parse import quote
 
 import apsw
 import attrs
@@ -18,11 +16,18 @@ import attrs
 from bulletin.core.errors import N_
 from bulletin.core.log.membership import ID_BYTES, BootstrapDocument, Member
 from bulletin.core.store.blobs import Blobs
-from bulletin.core.store.records import RowDamaged, encode_applied_state, encode_bootstrap
+from bulletin.core.store.records import encode_applied_state, encode_bootstrap
 from bulletin.i18n import UserError
 from bulletin.storage import database
-from bulletin.storage.backup_blobs import BackupTruncated, count_files, named_blobs, read_appended_blobs
-from bulletin.storage.blob_directory import BlobDirectory
+from bulletin.storage.backup_blobs import (
+    BackupTruncated,
+    copy_blobs,
+    describe_files,
+    named_blobs,
+    read_appended_blobs,
+)
+from bulletin.storage.backup_file import INCREMENTAL_APPLICATION_ID, open_backup
+from bulletin.storage.blob_directory import BlobDirectory, prevent_removal
 from bulletin.storage.directory_lock import (
     LOCK_FILE,
     missing_directories,
@@ -30,95 +35,84 @@ from bulletin.storage.directory_lock import (
 from bulletin.storage.filesystem import SYSTEM_FILES, atomic_write
 from bulletin.storage.inline_pieces import FIRST_VERSION_WITH_BLOBS
 from bulletin.storage.log_replay import PostSummary
-from bulletin.storage.migrations import last_entry
 from bulletin.storage.offline_copy import ProgressCallback, copy_and_verify
-from bulletin.storage.offline_errors import DAMAGED_BACKUP_MESSAGE, report_damage, report_io_errors
+from bulletin.storage.offline_errors import (
+    DAMAGED_BACKUP_MESSAGE,
+    FREE_BYTES_MIN,
+    report_damage,
+    report_io_errors,
+)
 from bulletin.storage.offline_reader import OfflineData
+from bulletin.storage.s3_address import ADDRESS_FILE, record_address
+from bulletin.storage.s3_blobs import S3Blobs
+from bulletin.storage.s3_bucket import Bucket
 from bulletin.storage.server_directory import BLOBS_DIRECTORY, DATABASE_FILE, ServerDirectory
 from bulletin.storage.tables import (
     read_applied_state,
-    read_bootstrap_document,
     set_needs_new_journal,
     transaction,
 )
 
 _DRAFT: Final = DATABASE_FILE + ".new"
 
-_HEADER: Final = struct.Struct(">16sH10xI36xI")
-"""The fields are SQLite's magic string, page size (1 means 65,536 bytes), page count and application id."""
-
-CopyBlobs = Callable[[apsw.Connection, Blobs], int]
-"""Fills a new server's blobs, given its tables, and returns the number of files that stay incomplete."""
+CopyBlobs = Callable[[apsw.Connection, Blobs], tuple[str, ...]]
+"""Fills a new server's blobs, given its tables, and returns the files that stay incomplete."""
 
 
-def restore(file: Path, directory: Path, name: str, progress: ProgressCallback) -> PostSummary:
-    """Create a new single-server board from a backup.
+def restore(
+    file: Path, directory: Path, name: str, progress: ProgressCallback, bucket: Bucket | None = None
+) -> PostSummary:
+    """Create a new single-server board from a backup, which may be an incremental one.
 
     :param directory: the new server's data directory, which must be empty or missing.
     :param name: the new server's name.
+    :param bucket: where the new board keeps its blobs, if not in that directory.
     :raises UserError: the restore failed. The directory is unchanged.
     """
     with (
         report_io_errors(directory),
         report_damage(file, DAMAGED_BACKUP_MESSAGE),
-        _open_backup(file) as offline_data,
+        open_backup(file) as offline_data,
     ):
-        source = offline_data.connection
-        start = source.pragma("page_count") * source.pragma("page_size")
-
-        def copy_blobs(tables: apsw.Connection, blobs: Blobs) -> int:
-            # An older backup has its files in the tables, and the server's first start moves them out.
-            if source.pragma("user_version") >= FIRST_VERSION_WITH_BLOBS:
-                for batch in read_appended_blobs(file, start, progress):
-                    blobs.put(batch)
-            absent = [
-                hash_ for hashes in named_blobs(tables) for hash_ in set(hashes) - blobs.present(hashes)
-            ]
-            return count_files(tables, absent)
-
-        try:
-            return bootstrap_from(
-                offline_data, directory, name, progress, copy_blobs, file.stat().st_size - start
-            )
-        except BackupTruncated:
-            message = N_("{file} is incomplete: it ends among the attachments. Copy it again.")
-            raise UserError(message, file=file) from None
+        is_incremental = offline_data.connection.pragma("application_id") == INCREMENTAL_APPLICATION_ID
+        blobs = _blobs_next_to if is_incremental else _blobs_appended_to
+        with blobs(file, offline_data.connection, progress) as (copy, size):
+            return bootstrap_from(offline_data, directory, name, progress, copy, size, bucket)
 
 
 @contextmanager
-def _open_backup(file: Path) -> Iterator[OfflineData]:
-    """Open a backup for reading.
-
-    :raises UserError: the file is not a backup, or is truncated.
-    """
-    if file.is_dir():
-        raise UserError(N_("{file} is a directory. Specify the backup file."), file=file)
-    with report_io_errors(file), report_damage(file, DAMAGED_BACKUP_MESSAGE):
-        _check_header(file)
-        uri = f"file:{quote(str(file))}?immutable=1"  # immutable: SQLite creates no journal files
-        connection = apsw.Connection(uri, flags=apsw.SQLITE_OPEN_READONLY | apsw.SQLITE_OPEN_URI)
-        with database.close_on_failure(connection):
-            database.check_version(connection, file)
-            connection.execute("BEGIN")
-            document = read_bootstrap_document(connection)
-            if document is None:
-                raise RowDamaged("invalid bootstrap document")
-            offline_data = OfflineData(connection, document, last_entry(connection))
-    with closing(connection):
-        yield offline_data
+def _blobs_next_to(
+    file: Path, backup: apsw.Connection, progress: ProgressCallback
+) -> Iterator[tuple[CopyBlobs, int]]:
+    """Yield the function that copies the blobs of an incremental backup, and their size."""
+    source = BlobDirectory(file.resolve().with_name(BLOBS_DIRECTORY))
+    with prevent_removal(source.path.parent):
+        present = (hash_ for hashes in named_blobs(backup) for hash_ in source.present(hashes))
+        size = sum(source.path_of(hash_).stat().st_size for hash_ in present)
+        yield lambda tables, blobs: copy_blobs(tables, [source], blobs.put, progress), size
 
 
-def _check_header(file: Path) -> None:
-    with file.open("rb") as opened_file:
-        head = opened_file.read(_HEADER.size)
-    magic, page_size, page_count, application = _HEADER.unpack(head.ljust(_HEADER.size, b"\0"))
-    if magic != b"SQLite format 3\0" or application != database.BACKUP_APPLICATION_ID:
-        message = N_("{file} is not a backup of a board. If it is compressed, decompress it first.")
-        raise UserError(message, file=file)
-    size, expected_size = file.stat().st_size, page_count * (page_size if page_size > 1 else 1 << 16)
-    if size < expected_size:
-        message = N_("{file} is incomplete: it has {size} of {whole} bytes. Copy it again.")
-        raise UserError(message, file=file, size=size, whole=expected_size)
+@contextmanager
+def _blobs_appended_to(
+    file: Path, backup: apsw.Connection, progress: ProgressCallback
+) -> Iterator[tuple[CopyBlobs, int]]:
+    """Yield the function that copies the blobs of a single-file backup, and their size."""
+    start = backup.pragma("page_count") * backup.pragma("page_size")
+
+    def copy(tables: apsw.Connection, blobs: Blobs) -> tuple[str, ...]:
+        absent = {hash_ for hashes in named_blobs(tables) for hash_ in hashes}
+        # An older backup has its files in the tables, and the server's first start moves them out.
+        if backup.pragma("user_version") >= FIRST_VERSION_WITH_BLOBS:
+            for batch in read_appended_blobs(file, start, progress):
+                blobs.put(batch)
+                absent.difference_update(batch)
+        return describe_files(tables, sorted(absent))
+
+    try:
+        yield copy, file.stat().st_size - start
+    except BackupTruncated:
+        message = N_("{file} is incomplete: it ends among the attachments. Copy it again.")
+        raise UserError(message, file=file) from None
 
 
 def bootstrap_from(
@@ -126,8 +120,9 @@ def bootstrap_from(
     directory: Path,
     name: str,
     progress: ProgressCallback,
-    copy_blobs: CopyBlobs,
+    fill: CopyBlobs,
     blob_bytes: int,
+    bucket: Bucket | None,
 ) -> PostSummary:
     """Bootstrap a new single-server board from existing data.
 
@@ -137,8 +132,13 @@ def bootstrap_from(
     :param directory: the server's data directory, created if necessary. It must be empty.
     :param name: the server's name.
     :param blob_bytes: the space that the blobs will take.
+    :param bucket: where they go, if not into the directory.
     :raises UserError: the directory is not empty, or the disk has too little free space.
     """
+    document = _new_document(offline_data.document, name)
+    blobs: Blobs = BlobDirectory(directory / BLOBS_DIRECTORY, reserve=FREE_BYTES_MIN)
+    if bucket is not None:
+        blobs, blob_bytes = S3Blobs(bucket, document.cluster), 0
     created = missing_directories(directory)
     owner = (created[0].parent if created else directory).stat()
     server_directory = ServerDirectory(directory, SYSTEM_FILES)
@@ -151,8 +151,9 @@ def bootstrap_from(
                 SYSTEM_FILES.open(draft, os.O_CREAT).close()  # SQLite would create it world-readable
                 connection, contents = copy_and_verify(offline_data, draft, progress, blob_bytes)
                 with database.close_on_failure(connection):
-                    missing = copy_blobs(connection, BlobDirectory(directory / BLOBS_DIRECTORY))
-                    document = _new_document(offline_data.document, name)
+                    missing = fill(connection, blobs)
+                    if bucket is not None:
+                        record_address(directory, bucket.address)
                     _write_identity(connection, document)
                     connection.pragma("application_id", database.APPLICATION_ID)
                     connection.pragma("journal_mode", "wal")
@@ -163,7 +164,7 @@ def bootstrap_from(
             raise
     finally:
         server_directory.release()
-    return attrs.evolve(contents, files_missing=missing)
+    return attrs.evolve(contents, missing_files=missing)
 
 
 def require_empty_directory(directory: Path) -> None:
@@ -172,8 +173,8 @@ def require_empty_directory(directory: Path) -> None:
     :raises UserError: the directory is not empty.
     """
     names = {path.name for path in directory.iterdir()}
-    if _DRAFT in names:  # a killed restore has left both
-        names.discard(BLOBS_DIRECTORY)
+    if _DRAFT in names:  # a killed restore has left these too
+        names -= {BLOBS_DIRECTORY, ADDRESS_FILE, f"{ADDRESS_FILE}.new"}
     if any(not name.startswith((LOCK_FILE, _DRAFT, "lost+found")) for name in names):
         raise UserError(
             N_("{directory} is not empty. Choose a new directory, or move this one away."),

@@ -5,7 +5,7 @@ import time
 from base64 import b64encode
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import closing, contextmanager
+from contextlib import closing, contextmanager, suppress
 from datetime import UTC, datetime
 from email.utils import parsedate_to_datetime
 from hashlib import md5
@@ -41,6 +41,10 @@ _DEFAULT_HINT: Final = "Check that the store is running and reachable, and that 
 
 T = TypeVar("T")
 R = TypeVar("R")
+
+
+class _NoSuchObject(Exception):
+    """The bucket has no object with this key."""
 
 
 def check_requirements(environment: Mapping[str, str]) -> None:
@@ -125,20 +129,20 @@ class Bucket:
 
     def get(self, key: str, size_max: int) -> bytes | None:
         """Return an object's contents, or None if it is missing or too large."""
-        with self._request(tolerated="NoSuchKey"):
+        with suppress(_NoSuchObject), self._request(about_object=True):
             reply = self._client.get_object(**self._object(key))
             with closing(reply["Body"]) as body:
                 return bytes(body.read()) if reply.get("ContentLength", 0) <= size_max else None
         return None
 
     def exists(self, key: str) -> bool:
-        with self._request(tolerated="404"):
+        with suppress(_NoSuchObject), self._request(about_object=True):
             self._client.head_object(**self._object(key))
             return True
         return False
 
     def delete(self, key: str) -> None:
-        with self._request(tolerated="NoSuchKey"):
+        with suppress(_NoSuchObject), self._request(about_object=True):
             self._client.delete_object(**self._object(key))
 
     def objects(self, prefix: str, after: str = "") -> Iterator[tuple[str, float]]:
@@ -166,8 +170,8 @@ class Bucket:
         return {"Bucket": self.address.bucket, "Key": self.address.folder + key}
 
     @contextmanager
-    def _request(self, tolerated: str | None = None) -> Iterator[None]:
-        """Convert the errors of a request. One with the code ``tolerated`` only ends the block."""
+    def _request(self, *, about_object: bool = False) -> Iterator[None]:
+        """Convert the errors of a request."""
         if self._monotonic() < self._paused_until:
             raise BlobsUnavailable(self._failure)
         try:
@@ -175,8 +179,8 @@ class Bucket:
         except Exception as error:  # Whatever the store answers, it must not stop the server.
             response = getattr(error, "response", None)
             code = response.get("Error", {}).get("Code", "") if isinstance(response, dict) else ""
-            if code == tolerated:
-                return
+            if about_object and code in {"NoSuchKey", "404"}:
+                raise _NoSuchObject from None
             why = code or type(error).__name__
             hint = _HINTS.get(code, _DEFAULT_HINT)
             self._failure = f"The attachments in {self.address} are unavailable ({why}). {hint}"

@@ -1,5 +1,7 @@
 """The ``backup``, ``restore`` and ``rescue`` commands, which save and recover a whole board."""
 
+import shlex
+from collections.abc import Sequence
 from contextlib import suppress
 from functools import partial
 from pathlib import Path
@@ -10,13 +12,15 @@ from twisted.internet.threads import deferToThread
 from bulletin import invocation
 from bulletin.cli.admin.command_runner import Admin, command
 from bulletin.cli.output import format_time
-from bulletin.cli.parser import YES, Argument
+from bulletin.cli.parser import EXIT_OK, EXIT_REFUSED, EXIT_USAGE, YES, Argument
 from bulletin.core.errors import N_
 from bulletin.i18n import UserError
-from bulletin.runtime.option_types import NAME, Option
+from bulletin.runtime.escape import escape_controls
+from bulletin.runtime.option_types import DIRECTORY, NAME, Option, OptionType, integer
 from bulletin.storage.backup import back_up
+from bulletin.storage.backup_directory import back_up_to, list_backups
 from bulletin.storage.log_replay import PostSummary
-from bulletin.storage.offline_errors import no_data_error
+from bulletin.storage.offline_errors import no_data_error, report_io_errors
 from bulletin.storage.offline_reader import find_newest_server, find_server_directories
 from bulletin.storage.rescue import (
     DirectoryInUse,
@@ -26,12 +30,12 @@ from bulletin.storage.rescue import (
     rescue as rescue_disk,
 )
 from bulletin.storage.restore import require_empty_directory, restore as restore_backup
+from bulletin.storage.s3_address import S3Address
+from bulletin.storage.s3_bucket import Bucket
 from bulletin.storage.server_directory import QUARANTINE_DIRECTORY
 
 FIRST_SERVER_NAME: Final = "server1"
 """The name of the first server that ``bulletin-board`` starts."""
-
-_FILE: Final = Argument(N_("FILE"), "file")
 
 _SERVER_NAME: Final = Option(
     "name",
@@ -43,30 +47,64 @@ _SERVER_NAME: Final = Option(
 )
 
 
+_NEW_BOARD_LACKS_FILES: Final = N_(
+    "The new board works, but lacks these attachments, which were missing or damaged. Another backup may have "
+    "them."
+)
+
+_FILES: Final = Option(
+    "files", OptionType(S3Address.parse), N_("put the new board's attachments into this store: s3://BUCKET")
+)
+
+
 @command(
     "backup",
-    N_("back up the board to a new file"),
+    N_("back up the board to a new file, or incrementally"),
     N_(
-        "Writes a full backup to FILE and verifies it. The board stays online. --data is the data "
-        "directory of any server, or of a whole board."
+        "Writes a full backup to FILE and verifies it. With --to, adds a backup to a directory instead, and "
+        "copies only new attachments. The board stays online. --data is the data directory of any server, or "
+        "of a whole board."
     ),
-    _FILE,
+    Argument(N_("FILE"), "file", optional=True),
+    options=(
+        Option("to", DIRECTORY, N_("the directory for incremental backups")),
+        Option("keep", integer(1, 10**6), N_("with --to: delete all but this many of the newest backups")),
+    ),
 )
-async def backup(admin: Admin, file: str) -> None:
-    path = parse_path(file)
+async def backup(admin: Admin, file: str | None, to: Path | None, keep: int | None) -> int:
+    if file is not None and "BULLETIN_TO" in admin.options.environment:
+        to = None  # The variable is also the default of "download --to".
+    if (file is None) == (to is None) or (keep is not None and to is None):
+        admin.show.notice(N_("Specify either FILE, or --to DIRECTORY. --keep needs --to."))
+        return EXIT_USAGE
+    path = parse_path(str(to) if file is None else file)
     server = find_newest_server(admin.options["data"])
     others = find_server_directories(admin.options["data"])
-    contents = await admin.run_in_thread(partial(back_up, server, path, others=others))
-    if contents.files_missing:
-        message = N_(
-            "The backup was saved to {file}, but it lacks attachments that this server doesn't have intact "
-            "({number}). Run 'doctor', then make another backup, if possible of another server."
-        )
-        raise UserError(message, file=path, number=contents.files_missing)
+    if to is None:
+        contents = await admin.run_in_thread(partial(back_up, server, path, others=others))
+        return _report_backup(admin, path, contents)
+    result = await admin.run_in_thread(partial(back_up_to, server, path, others=others, keep=keep))
+    status = _report_backup(admin, result.file, result.contents, dropped=[*map(str, result.dropped)])
+    for old in result.dropped:
+        admin.show.say(N_("Deleted the old backup {file}."), file=old)
+    if result.cleanup_error is not None:
+        why = admin.show.language.translate_error(result.cleanup_error)
+        admin.show.notice(N_("The space of old backups was not freed: {why}"), why=why)
+        return EXIT_REFUSED
+    return status
+
+
+def _report_backup(admin: Admin, path: Path, contents: PostSummary, **fields: Any) -> int:
+    """Print the outcome of a backup, and return the exit status."""
     admin.show.say(
         N_("Backup saved to {file}: {contents}."), file=path, contents=_describe_contents(admin, contents)
     )
-    admin.show.record(file=str(path), **_json_fields(contents))
+    admin.show.record(file=str(path), **_json_fields(contents), missing=contents.missing_files, **fields)
+    template = N_(
+        "The backup lacks these attachments, because no intact copy was found. Run 'doctor', then make another "
+        "backup, if possible of another server."
+    )
+    return _report_missing_files(admin, template, contents.missing_files)
 
 
 @command(
@@ -76,20 +114,20 @@ async def backup(admin: Admin, file: str) -> None:
         "Creates a board with one server from the backup FILE, in the new directory --data, and "
         "prints how to start it. If you use bulletin-board, omit --name. If you start each server"
         " yourself, start the first with the same --data and --name as here, then the others with"
-        " empty data directories."
+        " empty data directories. If FILE is a directory of incremental backups, the newest is used."
     ),
-    _FILE,
-    options=(_SERVER_NAME,),
+    Argument(N_("FILE"), "file"),
+    options=(_SERVER_NAME, _FILES),
 )
-async def restore(admin: Admin, file: str, name: str | None) -> None:
-    show, data, path = admin.show, admin.options["data"], parse_path(file)
+async def restore(admin: Admin, file: str, name: str | None, files: S3Address | None) -> int:
+    show, data, path = admin.show, admin.options["data"], _choose_backup(admin, parse_path(file))
     directory, server_name = _first_server(data, name)
-    contents = await admin.run_in_thread(partial(restore_backup, path, directory, server_name))
+    work = partial(restore_backup, path, directory, server_name, bucket=_bucket(files))
+    contents = await admin.run_in_thread(work)
     show.say(N_("The new board has {contents}."), contents=_describe_contents(admin, contents))
-    _report_missing_files(admin, contents.files_missing)
     if name is None:
         show.say(N_("Start it:"))
-        show.line("  " + invocation.command(invocation.BOARD, data=data))
+        show.line("  " + invocation.command(invocation.BOARD, *_files_option(files), data=data))
     else:
         show.say(
             N_(
@@ -99,7 +137,29 @@ async def restore(admin: Admin, file: str, name: str | None) -> None:
             name=server_name,
         )
     _print_next_steps(admin, is_single_server=directory == data)
-    show.record(directory=str(directory), name=server_name, **_json_fields(contents))
+    missing = contents.missing_files
+    show.record(directory=str(directory), name=server_name, **_json_fields(contents), missing=missing)
+    return _report_missing_files(admin, _NEW_BOARD_LACKS_FILES, missing)
+
+
+def _choose_backup(admin: Admin, path: Path) -> Path:
+    """Return the newest backup in a directory, or the path itself if it is no directory."""
+    with report_io_errors(path):
+        if not path.is_dir():
+            return path
+        backups = list_backups(path)
+    if not backups:
+        raise UserError(N_("{file} is a directory. Specify the backup file."), file=path)
+    admin.show.say(N_("Restoring the newest backup, {file}."), file=backups[-1])
+    return backups[-1]
+
+
+def _bucket(files: S3Address | None) -> Bucket | None:
+    return None if files is None else Bucket(files)
+
+
+def _files_option(files: S3Address | None) -> tuple[str, ...]:
+    return () if files is None else ("--files", shlex.quote(str(files)))
 
 
 @command(
@@ -112,9 +172,11 @@ async def restore(admin: Admin, file: str, name: str | None) -> None:
         "recent data."
     ),
     Argument(N_("DIRECTORY"), "others", optional=True, many=True),
-    options=(_SERVER_NAME, YES),
+    options=(_SERVER_NAME, _FILES, YES),
 )
-async def rescue(admin: Admin, others: tuple[str, ...], name: str | None, *, yes: bool) -> None:
+async def rescue(
+    admin: Admin, others: tuple[str, ...], name: str | None, files: S3Address | None, *, yes: bool
+) -> int:
     data: Path = admin.options["data"]
     directories = [data, *map(parse_path, others)]
     servers = dict.fromkeys(
@@ -145,10 +207,9 @@ async def rescue(admin: Admin, others: tuple[str, ...], name: str | None, *, yes
     target, server_name = (
         (local_disks[0].directory, local_disks[0].name) if local_disks else _first_server(data, name)
     )
-    old_directories, files_missing = await admin.run_in_thread(
-        partial(rescue_disk, best, target, server_name, data, others=list(servers))
+    old_directories, missing = await admin.run_in_thread(
+        partial(rescue_disk, best, target, server_name, data, others=list(servers), bucket=_bucket(files))
     )
-    _report_missing_files(admin, files_missing)
     template = N_(
         "{name} is now the board's only server. Start it, then start the others with empty data directories."
     )
@@ -158,15 +219,19 @@ async def rescue(admin: Admin, others: tuple[str, ...], name: str | None, *, yes
             N_("The old data was moved to {directory}. Delete it once the new board works."), directory=path
         )
     _print_next_steps(admin, is_single_server=target == data, has_voters=bool(best.membership.voters))
-    admin.show.record(directory=str(target), name=server_name, aside=[str(path) for path in old_directories])
+    aside = [str(path) for path in old_directories]
+    admin.show.record(directory=str(target), name=server_name, aside=aside, missing=missing)
+    return _report_missing_files(admin, _NEW_BOARD_LACKS_FILES, missing)
 
 
-def _report_missing_files(admin: Admin, number: int) -> None:
-    if number:
-        template = N_(
-            "Some attachments are missing ({number}). Once the board runs, 'doctor' lists their posts."
-        )
-        admin.show.notice(template, number=number)
+def _report_missing_files(admin: Admin, template: str, files: Sequence[str]) -> int:
+    """List the missing files below a message, if there are any, and return the exit status."""
+    if not files:
+        return EXIT_OK
+    admin.show.notice(template)
+    for file in files:
+        admin.show.console.print_error(f"- {escape_controls(file)}")
+    return EXIT_REFUSED
 
 
 def _print_comparison(admin: Admin, disks: list[SurvivingData], best: SurvivingData) -> None:

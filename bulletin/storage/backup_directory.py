@@ -1,0 +1,166 @@
+"""Writes incremental backups into a directory, in which they share the contents of files.
+
+::
+
+    bulletin-backups                  marks the directory, and is locked by a running backup
+    0007-2026-12-26T031500Z.backup    the complete tables of the seventh backup
+    files/ab/ab01…                    the blobs of all backups
+
+A backup's file gets its name only after its blobs are synced, and a blob is removed only after the last file that
+names it is durably gone. So every file is restorable at every moment.
+"""
+
+import os
+import re
+from collections.abc import Iterable, Iterator, Sequence
+from contextlib import contextmanager
+from datetime import UTC, datetime
+from pathlib import Path
+from typing import Final
+
+import attrs
+
+from bulletin.core.errors import N_
+from bulletin.core.store.blobs import FIRST_HASH, LAST_HASH, BlobsUnavailable
+from bulletin.core.store.errors import StoreBusy
+from bulletin.i18n import UserError
+from bulletin.storage import database
+from bulletin.storage.backup import PARTIAL_SUFFIX, atomic_backup_file, copy_server
+from bulletin.storage.backup_blobs import named_blobs
+from bulletin.storage.backup_file import INCREMENTAL_APPLICATION_ID, has_database_header, open_backup
+from bulletin.storage.blob_directory import BlobDirectory
+from bulletin.storage.directory_lock import lock_file, make_directory, sync
+from bulletin.storage.log_replay import PostSummary
+from bulletin.storage.offline_copy import ProgressCallback
+from bulletin.storage.offline_errors import (
+    DAMAGED_BACKUP_MESSAGE,
+    FREE_BYTES_MIN,
+    report_damage,
+    report_io_errors,
+)
+from bulletin.storage.server_directory import BLOBS_DIRECTORY
+
+MARKER_FILE: Final = "bulletin-backups"
+
+_SUFFIX: Final = ".backup"
+_NAME: Final = re.compile(r"(?P<number>\d+)-\d{4}-\d\d-\d\dT\d{6}Z\.backup", re.ASCII)
+"""The number orders the backups even if the clock was set back."""
+
+
+@attrs.frozen
+class IncrementalBackup:
+    """The outcome of a backup.
+
+    :param dropped: the older backups that were deleted.
+    :param cleanup_error: why old backups or their blobs could not be deleted, if so.
+    """
+
+    file: Path
+    contents: PostSummary
+    dropped: Sequence[Path] = ()
+    cleanup_error: UserError | None = None
+
+
+def list_backups(target: Path) -> list[Path]:
+    """Return the backups in a directory, oldest first, except those that the user has renamed."""
+    matches = ((_NAME.fullmatch(path.name), path) for path in target.iterdir())
+    return [path for _, path in sorted((int(match["number"]), path) for match, path in matches if match)]
+
+
+def back_up_to(
+    directory: Path,
+    target: Path,
+    progress: ProgressCallback,
+    others: Sequence[Path] = (),
+    keep: int | None = None,
+) -> IncrementalBackup:
+    """Add a backup to a directory. Blobs that it already has are verified, and copied again only if damaged.
+
+    The other parameters are those of :func:`bulletin.storage.backup.back_up`.
+
+    :param target: the directory of the backups, created if necessary.
+    :param keep: how many backups of this board to keep. With None, or if attachments are missing, all stay.
+    :raises UserError: the backup failed. The earlier ones are intact.
+    """
+    with report_io_errors(target), _claimed(target):
+        blobs = BlobDirectory(target / BLOBS_DIRECTORY, reserve=FREE_BYTES_MIN)
+        blobs.remove_drafts()
+        for draft in target.glob(f"*{_SUFFIX}{PARTIAL_SUFFIX}*"):
+            draft.unlink()
+        file, cleanup_error = _next_file(target), None
+        with (
+            atomic_backup_file(file) as draft,
+            copy_server(directory, others, draft, progress, blob_bytes=0) as copy,
+        ):
+            copy.tables.pragma("application_id", INCREMENTAL_APPLICATION_ID)
+            if keep is not None:  # On a full disk, deleting old backups by hand must make room.
+                cleanup_error = _remove_unused(target, blobs, named_blobs(copy.tables))
+            contents = copy.copy_blobs(blobs.put, progress, blobs.keep)
+        if keep is None or contents.missing_files or cleanup_error is not None:
+            return IncrementalBackup(file, contents, (), cleanup_error)
+        board = _board_of(file)
+        dropped = [each for each in list_backups(target) if _board_of(each) == board][:-keep]
+        for old in dropped:
+            old.unlink()
+        return IncrementalBackup(file, contents, dropped, _remove_unused(target, blobs) if dropped else None)
+
+
+@contextmanager
+def _claimed(target: Path) -> Iterator[None]:
+    """Create and lock a directory for backups. One with other contents is refused, since cleanup deletes files."""
+    if target.is_file():
+        raise UserError(N_("{file} is a file. Specify a directory."), file=target)
+    make_directory(target, 0o700)
+    names = {path.name for path in target.iterdir()} - {"lost+found"}
+    if MARKER_FILE not in names and any(not name.startswith(".") for name in names):
+        message = N_("{directory} has other files. Choose a new or empty directory for the backups.")
+        raise UserError(message, directory=target)
+    try:
+        descriptor = lock_file(target / MARKER_FILE)
+    except StoreBusy as error:
+        message = N_("Another backup is writing to {directory}. Wait until it has finished.")
+        raise UserError(message, directory=target) from error
+    try:
+        sync(target)
+        yield
+    finally:
+        os.close(descriptor)
+
+
+def _next_file(target: Path) -> Path:
+    number = max((int(path.name.partition("-")[0]) for path in list_backups(target)), default=0) + 1
+    return target / f"{number:04}-{datetime.now(UTC):%Y-%m-%dT%H%M%SZ}{_SUFFIX}"
+
+
+def _board_of(file: Path) -> bytes:
+    with open_backup(file) as backup:
+        return backup.document.cluster
+
+
+def _remove_unused(
+    target: Path, blobs: BlobDirectory, needed: Iterable[list[bytes]] = ()
+) -> UserError | None:
+    """Remove the blobs that no backup names. If a backup is unreadable, remove nothing and return why.
+
+    :param needed: further blobs to keep, in batches.
+    """
+    sync(target)
+    unused = blobs.between(FIRST_HASH, LAST_HASH)
+    unused.difference_update(*needed)
+    try:
+        for file in target.iterdir():
+            if file.is_file() and file.suffix != PARTIAL_SUFFIX and _may_be_backup(file):
+                with open_backup(file) as backup, report_damage(file, DAMAGED_BACKUP_MESSAGE):
+                    if backup.connection.pragma("application_id") != database.BACKUP_APPLICATION_ID:
+                        unused.difference_update(*named_blobs(backup.connection))
+        blobs.remove(sorted(unused))
+    except UserError as error:
+        return error
+    except BlobsUnavailable:
+        return UserError(N_("A restore is reading {directory}."), directory=target)
+    return None
+
+
+def _may_be_backup(file: Path) -> bool:
+    """Return whether a file is a backup, even if it has been renamed, compressed or damaged."""
+    return _SUFFIX in file.name or has_database_header(file)
