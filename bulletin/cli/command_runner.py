@@ -16,6 +16,7 @@ from bulletin.cli.foreground_job import Job
 from bulletin.cli.moderation import report_mute_expiry
 from bulletin.cli.output import Printer, describe_refusal, unknown_outcome_advice
 from bulletin.cli.parser import EXIT_NO_ANSWER, EXIT_OK, EXIT_REFUSED, CommandParser
+from bulletin.cli.progress import Progress
 from bulletin.client.api import Board
 from bulletin.client.connection import (
     BoardConnection,
@@ -25,13 +26,8 @@ from bulletin.client.connection import (
     unreachable_message,
 )
 from bulletin.core.errors import N_, Code
-from bulletin.core.limits import MIB
 from bulletin.core.wire.replies import Posted
 from bulletin.runtime.escape import escape_controls
-
-PROGRESS_BYTES_MIN: Final = 4 * MIB
-"""Upload progress is shown for files that are larger than this."""
-
 
 HINTS: Final = {
     Code.NO_SUCH_CHANNEL: N_("To list the channels, run: {channels}\nTo create this one, run: {create}"),
@@ -108,8 +104,9 @@ class CommandRunner(Job):
         """
         self._posting = True
         try:
-            extras = {"files": files, "progress": self._show_progress} if files else {}
-            return await send(id=id_, **extras)
+            with Progress(self.show.console) as progress:
+                extras = {"files": files, "progress": progress.transfer} if files else {}
+                return await send(id=id_, **extras)
         except Refused as refused:
             refusal = refused.refusal
             if id_ is not None and refusal.retry_after is not None:
@@ -117,12 +114,6 @@ class CommandRunner(Job):
                 refused.refusal = attrs.evolve(refusal, definite=False)
             self._posting = not refused.refusal.definite
             raise
-
-    def _show_progress(self, name: str, size: int, done: int) -> None:
-        if size > PROGRESS_BYTES_MIN and self.show.console.err.isatty():
-            self.show.console.print_error(
-                f"\r{escape_controls(name)} {done / size:4.0%}", "\n" if done == size else ""
-            )
 
     def run_until_interrupted(self, interrupted: int = EXIT_OK) -> None:
         """Mark the command as long-running: it ends when it is interrupted or its output is closed.

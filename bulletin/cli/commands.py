@@ -17,6 +17,7 @@ from bulletin.cli.outage_notice import OutageMonitor
 from bulletin.cli.output import BOARD_RESET_NOTICE, CommandContext, Printer
 from bulletin.cli.parser import JSON, YES, Argument, Command, CommandParser
 from bulletin.cli.post_warnings import warn_about_mentions, warn_about_privacy
+from bulletin.cli.progress import Progress
 from bulletin.client.connection import NoAnswer, Refused, as_definite
 from bulletin.client.options import CONNECTION_OPTIONS, EXACT, LANG, TEXT, complete_connection_options
 from bulletin.core.board.settings import REMOVED
@@ -513,13 +514,24 @@ async def react(client: CommandRunner, channel: str, seq: int, emoji: str, *, re
     NUMBER,
     options=(Option("to", DIRECTORY, N_("where to save the files; by default the current directory")),),
 )
-async def download(host: CommandContext, channel: str, seq: int, to: Path | None = None) -> None:
+async def download(host: CommandContext, channel: str, seq: int, to: Path | None) -> None:
+    with Progress(host.show.console) as progress:
+        await save_attachments(host, channel, seq, to, progress.transfer)
+
+
+async def save_attachments(
+    host: CommandContext,
+    channel: str,
+    seq: int,
+    to: Path | None = None,
+    progress: Callable[[str, int, int], object] = lambda *_: None,
+) -> None:
     def renamed(name: str, path: Path) -> None:
         message = N_("{name} was saved as {file}, because its name is unsafe, too long or already taken.")
         host.show.notice(message, name=name, file=path.name)
 
     try:
-        paths = await host.board.download(channel, seq, to or Path(), renamed=renamed)
+        paths = await host.board.download(channel, seq, to or Path(), renamed=renamed, progress=progress)
     except OSError as error:
         file = str(error.filename or to or Path())
         raise UserError(N_("Cannot write {file}: {why}"), file=file, why=error.strerror) from None

@@ -22,6 +22,8 @@ from bulletin.runtime.escape import escape_controls
 
 _LINE_ENDS: Final = re.compile("\r\n|\r|\n|\x85|\u2028|\u2029")
 
+_CLEAR_LINE: Final = "\r\x1b[K"
+
 CONTINUATION_PREFIX: Final = "    | "
 """The prefix of a post's continuation lines, which keeps its text from posing as another post."""
 
@@ -56,11 +58,24 @@ class Console:
     err: IO[bytes]
     encoding: str = "utf-8"
     write_error: OSError | None = None
+    _has_status: bool = attrs.field(default=False, init=False)
+
+    def show_status(self, text: str) -> None:
+        """Show a line on standard error, which must be a terminal. Any later output replaces it."""
+        self._has_status = False
+        self.print_error(_CLEAR_LINE + text, end="")
+        self._has_status = True
+
+    def clear_status(self) -> None:
+        if self._has_status:
+            self._has_status = False
+            self.print_error(_CLEAR_LINE, end="")
 
     def print_line(self, text: str) -> None:
         """Write a line to standard output, and flush it."""
         if self.write_error is not None:
             return
+        self.clear_status()
         try:
             self.out.write(self._encode(text))
             self.out.flush()
@@ -69,6 +84,7 @@ class Console:
 
     def print_error(self, text: str, end: str = "\n") -> None:
         """Write a line to standard error. A closed standard error is ignored."""
+        self.clear_status()
         try:
             self.err.write(self._encode(text, end))
             self.err.flush()

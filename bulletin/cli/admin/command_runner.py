@@ -1,7 +1,6 @@
 """The global options of ``bulletin-admin``, and the job that runs a command and sets the exit status."""
 
 import shlex
-import time
 from collections.abc import Callable, Iterable, Sequence
 from functools import partial
 from threading import Event
@@ -16,6 +15,7 @@ from bulletin.cli import parser
 from bulletin.cli.foreground_job import ForegroundService, Job, standard_console
 from bulletin.cli.output import Printer
 from bulletin.cli.parser import EXIT_NO_ANSWER, EXIT_REFUSED, JSON, Command, CommandParser
+from bulletin.cli.progress import Progress
 from bulletin.client.options import LANG
 from bulletin.core.errors import N_
 from bulletin.core.store.errors import StoreError
@@ -23,11 +23,6 @@ from bulletin.i18n import UserError
 from bulletin.runtime.escape import escape_controls
 from bulletin.runtime.option_types import DIRECTORY, Option, real
 from bulletin.storage.offline_copy import ProgressCallback
-
-PROGRESS_INTERVAL_SECONDS: Final = 0.1
-"""The minimum time between two updates of the progress display."""
-
-_CLEAR_LINE: Final = "\r\x1b[K"
 
 COMMANDS: Final[list[Command]] = []
 """The registered commands, in the order of the help.
@@ -111,27 +106,19 @@ class Admin(Job):
         :param work: receives a progress callback. After Ctrl-C the callback raises ``InterruptedError``, and
             the operation must clean up.
         """
-        console, shown_at, stopped = self.show.console, 0.0, Event()
+        stopped = Event()
 
-        def progress(label: str, done: int, total: int) -> None:
-            nonlocal shown_at
+        def report(label: str, done: int, total: int) -> None:
             if stopped.is_set():
                 raise InterruptedError
-            if console.err.isatty() and time.monotonic() - shown_at >= PROGRESS_INTERVAL_SECONDS:
-                shown_at = time.monotonic()
-                fraction = min(done / total, 1.0) if total else 0.0
-                console.print_error(
-                    f"{_CLEAR_LINE}{self.show.language.translate(label)} {fraction:.0%}", end=""
-                )
+            progress.bar(self.show.language.translate(label), done, total)
 
-        try:
-            return await deferToThread(work, progress)
-        except CancelledError:
-            stopped.set()  # the process exits once the thread has cleaned up
-            raise
-        finally:
-            if shown_at:
-                console.print_error(_CLEAR_LINE, end="")
+        with Progress(self.show.console) as progress:
+            try:
+                return await deferToThread(work, report)
+            except CancelledError:
+                stopped.set()  # the process exits once the thread has cleaned up
+                raise
 
 
 def makeService(options: Options) -> ForegroundService:

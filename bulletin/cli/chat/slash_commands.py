@@ -300,7 +300,7 @@ async def download(session: Session, seq: int, partner: str = "") -> None:
         post = await session.board.fetch(Stream(StreamKind.INBOX, session.board.user), seq)
         if post is not None and post.user == partner and post.files:
             place = session.board.user
-    await commands.download(session, place, seq)
+    await commands.save_attachments(session, place, seq)
 
 
 @command("apagar", "delete", N_("delete your last message, or message #NUMBER"), POST)

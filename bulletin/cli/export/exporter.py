@@ -1,7 +1,6 @@
 """Finds the conversations that a user may read, and writes them one page of history at a time."""
 
 import json
-import math
 import shutil
 from collections.abc import AsyncIterator, Iterator, Sequence
 from functools import partial
@@ -9,11 +8,10 @@ from itertools import count, takewhile
 from pathlib import Path, PurePosixPath
 from typing import Final
 
-import wcwidth
-
 from bulletin.cli.export.directory import INDEX, Conversation, ExportDirectory, portable_name
 from bulletin.cli.export.pages import ConversationPage, describe_totals, render_index
 from bulletin.cli.output import CommandContext
+from bulletin.cli.progress import Progress
 from bulletin.client.connection import Refused
 from bulletin.client.suggestions import KnownNames
 from bulletin.core.board.model import File
@@ -24,18 +22,13 @@ from bulletin.core.wire.publications import Published, read_flat, to_flat_fields
 from bulletin.i18n import UserError
 from bulletin.runtime.escape import escape_controls
 
-PROGRESS_INTERVAL_SECONDS: Final = 0.1
-PROGRESS_COLUMNS_MAX: Final = 79
-
-_CLEAR_LINE: Final = "\r\x1b[K"
-
 _GONE_CODES: Final = (Code.NO_SUCH_CHANNEL, Code.FORBIDDEN)
 """The refusals for a channel that was deleted or made private after it was listed."""
 
 
 async def export(host: CommandContext, names: Sequence[str], to: Path) -> None:
     """Export the named channels and private conversations, or all that the user may read."""
-    progress = Progress(host)
+    progress = Progress(host.show.console)
     try:
         conversations = await (_find_named(host, names) if names else _find_all(host, progress))
         wants_private = any(each.private for each in conversations) if names else bool(host.board.user)
@@ -49,29 +42,8 @@ async def export(host: CommandContext, names: Sequence[str], to: Path) -> None:
         file = str(error.filename or to)
         raise UserError(N_("Cannot write {file}: {why}"), file=file, why=error.strerror) from None
     finally:
-        progress.clear()
+        host.show.console.clear_status()
     host.show.say(N_("Done. Open {file} in a browser."), file=str(to / INDEX))
-
-
-class Progress:
-    """A status line that is shown on standard error if that is a terminal."""
-
-    def __init__(self, host: CommandContext) -> None:
-        self._console = host.show.console
-        self._now = host.now
-        self._shown_at = -math.inf
-
-    def update(self, text: str) -> None:
-        now = self._now().monotonic
-        if now - self._shown_at >= PROGRESS_INTERVAL_SECONDS and self._console.err.isatty():
-            self._shown_at = now
-            line = wcwidth.clip(escape_controls(text), 0, PROGRESS_COLUMNS_MAX)
-            self._console.print_error(_CLEAR_LINE + line, end="")
-
-    def clear(self) -> None:
-        if self._shown_at > -math.inf:
-            self._shown_at = -math.inf
-            self._console.print_error(_CLEAR_LINE, end="")
 
 
 async def _find_all(host: CommandContext, progress: Progress) -> list[Conversation]:
@@ -86,7 +58,7 @@ async def _find_all(host: CommandContext, progress: Progress) -> list[Conversati
     # The inbox would not reveal the users who never answered.
     users = await board.users()
     for number, user in enumerate(users):
-        progress.update(f"{host.show.translate(N_('Private conversations'))} {number / len(users):.0%}")
+        progress.bar(host.show.translate(N_("Private conversations")), number, len(users))
         if (await board.inbox(user, limit=1)).posts:
             found.append(Conversation(user, True))
     return found
@@ -130,7 +102,6 @@ class Exporter:
                 except Refused as refused:
                     if refused.refusal.code not in _GONE_CODES:
                         raise
-                    self._progress.clear()
                     show.notice(
                         N_("Skipped {channel}: you can no longer read it."), channel=conversation.label
                     )
@@ -160,7 +131,6 @@ class Exporter:
         return f"{self._position}: {describe_totals(self._host.show.language, conversation)}"
 
     def _report(self, conversation: Conversation) -> None:
-        self._progress.clear()
         self._host.show.result(
             [self._status(conversation)],
             **{"user" if conversation.private else "channel": conversation.name},
