@@ -32,6 +32,8 @@ from bulletin.runtime.option_types import (
 from bulletin.runtime.options import HTTP, ProgramOptions, listening
 from bulletin.runtime.web_options import ADDRESS, PUSH_ORIGINS
 from bulletin.storage.data_pool import PoolSlot, claim_slot
+from bulletin.storage.s3_address import S3Address
+from bulletin.storage.s3_bucket import check_requirements
 from bulletin.transport.endpoints import TCP, is_wildcard, parse_endpoint, parse_host_port
 
 DEFAULT_DATA_DIRECTORY: Final = "bulletin-server-data"
@@ -215,6 +217,12 @@ class Options(ProgramOptions):
             LOG,
             "store the replicated log in etcd, such as etcd://HOST:2379; must be the same on all servers",
         ),
+        Option(
+            "files",
+            OptionType(S3Address.parse),
+            "store attachments in an S3-compatible store, such as s3://BUCKET?endpoint=https://HOST; must be the "
+            "same on all servers",
+        ),
         attrs.evolve(ADDRESS, doc=f"{ADDRESS.doc}; links to attachments and webhooks begin with it"),
         PUSH_ORIGINS,
         Option(
@@ -239,6 +247,8 @@ class Options(ProgramOptions):
             self["advertise"] = detect_advertised_endpoint(listen)
         if self["log"] is not None and self["log"].encrypted:
             self.etcd_tls = tls_options(self["log"])
+        if self["files"] is not None:
+            check_requirements(self.environment)
         if self["data-pool"] is None:
             if self["name"] is None:
                 raise UsageError("--name is required (or set BULLETIN_NAME)")

@@ -37,6 +37,7 @@ from bulletin.runtime import shutdown
 from bulletin.runtime.escape import escape_controls
 from bulletin.runtime.service import Role, StartError
 from bulletin.runtime.version import version
+from bulletin.storage.s3_bucket import Bucket
 from bulletin.storage.store import SqliteStore, StoreTuning
 from bulletin.transport.endpoints import EndpointError, with_bound_port
 
@@ -123,8 +124,8 @@ class ServerRole(Role):
 
     def open(self) -> None:
         """Open the store, then the sockets. If the disk is too full for that, retry periodically."""
-        store = self._make_store(self._call_from_thread, self._disk_failed)
         try:
+            store = self._make_store(self._call_from_thread, self._disk_failed)
             opened = store.open()
         except StoreFull as error:
             self._report_disk_full(str(error))
@@ -187,6 +188,7 @@ class ServerRole(Role):
             retain_seconds=options["retain-seconds"],
             free_bytes_min=FREE_SPACE_BALLAST_FACTOR * options["ballast"] * MIB,
             version=version(),
+            blob_location="" if options["files"] is None else options["files"].location,
             admin_command=admin_command,
         )
         self._push = WebPushGateway(self.reactor, options["push-origins"] or (), options["push-relay"])
@@ -325,6 +327,7 @@ class ServerRole(Role):
             notify=_warn,
             tuning=StoreTuning(reserve=2 * options["ballast"] * MIB),
             has_journal=options["log"] is None,
+            bucket=None if options["files"] is None else Bucket(options["files"], options.environment),
         )
 
     def _disk_failed(self, error: StoreError) -> None:
