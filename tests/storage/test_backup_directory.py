@@ -1,0 +1,155 @@
+"""Tests incremental backups."""
+
+import os
+import shutil
+from itertools import count
+from pathlib import Path
+
+from twisted.trial.unittest import SynchronousTestCase
+
+from bulletin.core.board.attachments import blob_hash
+from bulletin.core.limits import PIECE_BYTES
+from bulletin.i18n import UserError
+from bulletin.storage.backup import back_up
+from bulletin.storage.backup_directory import MARKER_FILE, back_up_to, list_backups
+from bulletin.storage.blob_directory import BlobDirectory, prevent_removal
+from bulletin.storage.directory_lock import lock_file
+from bulletin.storage.filesystem import SystemFiles
+from bulletin.storage.offline_errors import FREE_BYTES_MIN
+from bulletin.storage.offline_reader import find_newest_server
+from bulletin.storage.snapshots import STAGED_FILE
+from tests.storage.board_with_files import BoardWithFiles, contents_of
+from tests.storage.test_backup import ignore_progress
+
+
+def first_blob(directory, name):
+    return BlobDirectory(directory / "files").path_of(blob_hash(contents_of(name)[:PIECE_BYTES]))
+
+
+class IncrementalBackupTests(SynchronousTestCase):
+    def setUp(self):
+        self.patch(os, "fsync", lambda _: None)
+        self.board = BoardWithFiles.new(self, "a.pdf")
+        self.target = Path(self.mktemp()).absolute()
+        self.first = self.back_up().file
+
+    def back_up(self, keep=None, target=None):
+        return back_up_to(self.board.directory, target or self.target, ignore_progress, keep=keep)
+
+    def blobs(self):
+        return {path: path.stat().st_ino for path in self.target.glob("files/*/*")}
+
+    def replace_file(self):
+        self.board.delete(1)
+        self.board.attach("b.pdf")
+
+    def assert_restores(self, file, *names):
+        restored = BoardWithFiles.restored(self, file)
+        self.assertEqual(restored.missing, ())
+        self.assertEqual([name for name in ("a.pdf", "b.pdf") if restored.has(name)], list(names))
+
+    def test_later_backup_writes_only_new_blobs_and_each_restores_its_own_state(self):
+        before = self.blobs()
+        self.board.attach("b.pdf")
+        second = self.back_up().file
+        self.assertEqual(len(self.blobs().items() - before.items()), 2)
+        self.assertEqual(list_backups(self.target), [self.first, second])
+        self.assert_restores(self.first, "a.pdf")
+        self.assert_restores(second, "a.pdf", "b.pdf")
+
+    def test_keep_deletes_old_backups_and_the_blobs_that_only_they_had(self):
+        self.replace_file()
+        second = self.back_up(keep=2)
+        self.assertEqual((second.dropped, len(self.blobs())), ([], 4))
+        self.assertEqual((self.back_up(keep=2).dropped, len(self.blobs())), ([self.first], 2))
+        self.assert_restores(second.file, "b.pdf")
+
+    def test_keep_spares_renamed_backups_and_those_of_other_boards(self):
+        renamed = self.first.rename(self.target / "before the upgrade")
+        other = BoardWithFiles.restored(self, renamed)
+        others = back_up_to(other.directory, self.target, ignore_progress).file
+        self.replace_file()
+        self.assertEqual(self.back_up(keep=1).dropped, [])
+        self.assert_restores(others, "a.pdf")
+        others.unlink()
+        self.back_up(keep=1)
+        self.assert_restores(renamed, "a.pdf")
+
+    def test_nothing_is_deleted_while_a_backup_is_unreadable_or_a_restore_runs(self):
+        self.replace_file()
+        with prevent_removal(self.target):
+            self.assertIsNotNone(self.back_up(keep=1).cleanup_error)
+        self.first.write_bytes(self.first.read_bytes()[:5000])
+        result = self.back_up(keep=1)
+        self.assertEqual((result.cleanup_error.values["file"], result.dropped), (self.first, ()))
+        self.assertEqual(len(self.blobs()), 4)
+
+    def test_damaged_blob_is_named_by_a_restore_and_repaired_by_the_next_backup(self):
+        first_blob(self.target, "a.pdf").write_bytes(b"rotten")
+        self.assertEqual(BoardWithFiles.restored(self, self.first).missing, ("geral #1 a.pdf",))
+        self.back_up()
+        self.assert_restores(self.first, "a.pdf")
+
+    def test_backup_that_lacks_a_file_names_it_and_deletes_no_older_backup(self):
+        self.board.attach("b.pdf")
+        self.board.stop()
+        first_blob(self.board.directory, "b.pdf").unlink()
+        result = self.back_up(keep=1)
+        self.assertEqual((result.contents.missing_files, result.dropped), (("geral #2 b.pdf",), ()))
+
+    def test_full_disk_leaves_the_earlier_backups_restorable(self):
+        self.replace_file()
+        free = iter([2 * FREE_BYTES_MIN])  # enough for the tables only
+        patch = self.patch(SystemFiles, "free", lambda *_: next(free, FREE_BYTES_MIN))
+        self.assertRaises(UserError, self.back_up, keep=1)
+        patch.restore()
+        self.assertEqual(
+            {path.name for path in self.target.iterdir()}, {MARKER_FILE, "files", self.first.name}
+        )
+        self.assert_restores(self.first, "a.pdf")
+
+    def test_every_backup_is_restorable_after_a_kill_at_any_sync_rename_or_deletion(self):
+        """A copy of the directory before each such call is what kill -9 would leave at that moment."""
+        self.replace_file()
+        crashes, numbers = Path(self.mktemp()).absolute(), count()
+
+        def copying_first(function):
+            def call(*arguments, **options):
+                shutil.copytree(self.target, crashes / str(next(numbers)))
+                return function(*arguments, **options)
+
+            return call
+
+        patches = [
+            self.patch(os, name, copying_first(getattr(os, name))) for name in ("fsync", "rename", "unlink")
+        ]
+        self.back_up(keep=1)
+        for patch in patches:
+            patch.restore()
+        states = {tuple(sorted(path.name for path in crash.rglob("*"))): crash for crash in crashes.iterdir()}
+        self.assertGreater(len(states), 5)
+        for crash in states.values():
+            self.assertTrue(list_backups(crash))
+            for file in list_backups(crash):
+                self.assert_restores(file, "a.pdf" if file.name == self.first.name else "b.pdf")
+            self.back_up(keep=1, target=crash)
+            self.assertEqual(sum(path.is_file() for path in crash.rglob("*")), 4, "marker, tables, two blobs")
+
+    def test_directory_with_other_contents_or_a_running_backup_is_refused(self):
+        self.assertRaises(UserError, self.back_up, keep=1, target=self.board.directory)
+        self.addCleanup(os.close, lock_file(self.target / MARKER_FILE))
+        self.assertRaises(UserError, self.back_up)
+        self.assertEqual(list_backups(self.target), [self.first])
+
+
+class InterruptedInstallationTests(SynchronousTestCase):
+    def test_backup_reads_the_snapshot_that_a_crash_has_left_in_place_of_the_database(self):
+        board, file = BoardWithFiles.new(self, "a.pdf"), Path(self.mktemp()).absolute()
+        board.stop()
+        (board.directory / "board.sqlite").rename(board.directory / STAGED_FILE)
+        for journal in board.directory.glob("board.sqlite-*"):
+            journal.unlink()
+        before = sorted(board.directory.iterdir())
+        back_up(find_newest_server(board.directory), file, ignore_progress)
+        self.assertEqual(sorted(board.directory.iterdir()), before)
+        self.assertTrue(BoardWithFiles.restored(self, file).has("a.pdf"))

@@ -1,0 +1,138 @@
+"""Tests blobs in a bucket, with the real client library and an in-memory store."""
+
+import os
+from pathlib import Path
+
+import attrs
+from twisted.trial.unittest import SynchronousTestCase
+
+from bulletin.core.board.attachments import blob_hash
+from bulletin.core.store.blobs import FIRST_HASH, LAST_HASH, BlobsUnavailable
+from bulletin.core.store.errors import StoreError
+from bulletin.i18n import UserError
+from bulletin.storage.backup import back_up
+from bulletin.storage.rescue import inspect_server, rescue
+from bulletin.storage.s3_address import S3Address
+from bulletin.storage.s3_blobs import HOLD_SECONDS, S3Blobs
+from bulletin.storage.s3_bucket import PAUSE_SECONDS, Bucket
+from tests.storage.board_with_files import BoardWithFiles
+from tests.storage.test_backup import ignore_progress
+from tests.support.fake_s3 import FakeS3
+
+BLOBS = {blob_hash(data): data for data in (b"", *(b"blob %d" % number for number in range(7)))}
+
+
+class AddressTests(SynchronousTestCase):
+    def test_variables_supply_what_the_address_leaves_out(self):
+        variables = {"AWS_ENDPOINT_URL": "http://127.0.0.1:1/", "AWS_REGION": "south"}
+        address = S3Address.parse(" S3://school/a/b/?region=north ", variables)
+        self.assertEqual(address, S3Address("school", "a/b/", "http://127.0.0.1:1", "north"))
+        self.assertEqual(S3Address.parse(str(address), {}), address)
+        self.assertEqual(S3Address.parse("s3://school", {}), S3Address("school"))
+
+    def test_malformed_address_is_refused_without_repeating_it(self):
+        for text in (
+            "",
+            "school",
+            "s3://",
+            "s3://k:hush@b1",
+            "s3://b1/../x",
+            "s3://b1?key=hush",
+            "s3://b1?endpoint=hush",
+        ):
+            self.assertNotIn("hush", str(self.assertRaises(UserError, S3Address.parse, text, {})))
+
+
+class S3BlobsTests(SynchronousTestCase):
+    def setUp(self):
+        self.s3, self.now = FakeS3(self), 0.0
+        self.bucket = Bucket(self.s3.address, monotonic=lambda: self.now)
+        self.blobs = S3Blobs(self.bucket, b"one")
+        self.blobs.put(BLOBS)
+
+    def test_boards_list_read_and_remove_only_their_own_blobs(self):
+        hashes, other = sorted(BLOBS), S3Blobs(self.bucket, b"two")
+        self.assertEqual((other.get(hashes), other.present(hashes)), ({}, set()))
+        other.remove(hashes)
+        self.assertEqual(self.blobs.get(hashes), BLOBS)
+        self.assertEqual(self.blobs.between(hashes[0], hashes[6]), set(hashes[1:7]))
+        self.blobs.remove(hashes[1:])
+        self.assertEqual(self.blobs.between(FIRST_HASH, LAST_HASH), {hashes[0]})
+        (key,) = self.s3.objects
+        self.s3.objects[key] = b"rotten"
+        self.assertEqual((self.blobs.get(hashes), self.blobs.present(hashes)), ({}, {hashes[0]}))
+
+    def test_nothing_is_removed_until_a_backup_ends_or_its_hold_expires(self):
+        first, second, *_ = BLOBS
+        with self.blobs.prevent_removal():
+            self.assertRaises(BlobsUnavailable, self.blobs.remove, [first])
+        self.blobs.remove([first])
+        with self.blobs.prevent_removal():
+            self.s3.modified = {key: time - HOLD_SECONDS - 2 for key, time in self.s3.modified.items()}
+            self.blobs.remove([second])
+            self.assertEqual(len(self.s3.objects), len(BLOBS) - 2)
+
+    def test_failure_is_not_taken_for_missing_blobs_and_pauses_further_requests(self):
+        self.s3.error = "InternalError"
+        self.assertRaises(BlobsUnavailable, self.blobs.get, list(BLOBS))
+        self.s3.error = None
+        self.assertRaises(BlobsUnavailable, self.blobs.get, list(BLOBS))
+        self.now += PAUSE_SECONDS
+        self.assertEqual(self.blobs.get(list(BLOBS)), BLOBS)
+
+
+class ServerTests(SynchronousTestCase):
+    def setUp(self):
+        self.patch(os, "fsync", lambda _: None)
+        self.s3 = FakeS3(self)
+        self.board = BoardWithFiles.new(self, "a.pdf")
+        self.board.stop()
+
+    def start(self, **changes):
+        self.board.bucket = Bucket(attrs.evolve(self.s3.address, **changes))
+        self.board.start()
+
+    def switch(self):
+        """Start with the bucket, and read the file after each step of the move."""
+        self.start()
+        for _ in range(10):
+            self.assertTrue(self.board.has("a.pdf"))
+        self.assertEqual((len(self.s3.blobs()), list(self.board.directory.glob("files/*/*"))), (2, []))
+
+    def test_switch_needs_a_working_bucket_and_is_refused_in_any_other_direction(self):
+        self.assertRaises(UserError, Bucket, self.s3.address, {})
+        self.assertRaises(StoreError, self.start, bucket="mistyped")
+        self.switch()
+        self.board.stop()
+        self.assertRaises(StoreError, self.start, folder="other/")
+        self.board.bucket = None
+        self.assertIn(str(self.s3.address), str(self.assertRaises(StoreError, self.board.start)))
+
+    def test_server_starts_and_writes_its_tables_while_the_store_hangs(self):
+        self.switch()
+        self.s3.answers.clear()
+        results = []
+        self.board.store.blobs.run(lambda blobs: blobs.put(BLOBS), results.append)
+        self.board.attach("b.pdf")
+        self.assertEqual(results, [])
+        self.s3.answers.set()
+        self.board.stop()
+        self.s3.error = "InternalError"
+        self.start()
+        self.assertIsInstance(self.board.blobs(lambda blobs: blobs.put(BLOBS)), BlobsUnavailable)
+        self.assertEqual(self.board.failures, [])
+
+    def test_restored_and_rescued_boards_have_the_files_and_cannot_delete_the_originals(self):
+        self.switch()
+        file, originals = Path(self.mktemp()).absolute(), self.s3.blobs()
+        self.assertEqual(back_up(self.board.directory, file, ignore_progress).missing_files, ())
+        self.assertTrue(BoardWithFiles.restored(self, file).has("a.pdf"))
+        self.board.stop()
+        rescued = BoardWithFiles(self, self.board.bucket)
+        best = inspect_server(self.board.directory)
+        rescue(best, rescued.directory, "server-1", rescued.directory, ignore_progress, bucket=rescued.bucket)
+        rescued.start()
+        for copy in (rescued, BoardWithFiles.restored(self, file, self.board.bucket)):
+            self.assertTrue(copy.has("a.pdf"))
+            copy.blobs(lambda blobs: blobs.remove(list(blobs.between(FIRST_HASH, LAST_HASH))))
+        self.assertEqual(set(self.s3.objects), originals)
