@@ -72,7 +72,7 @@ export async function shareBox(admin, url, label, help) {
     element('div', {},
       element('label', {}, label, field),
       element('p', { className: 'muted' }, help),
-      element('p', { className: 'caution', hidden: !isLoopback(url) }, say('onlyThisMachine')),
+      element('p', { className: 'caution', hidden: !isLoopback(url) }, say('onlyThisMachine'), ' ', element('code', {}, 'bulletin start --open')),
       element('div', { className: 'controls' }, copyButton, element('button', { type: 'button', className: 'outlined', hidden: !navigator.share, onclick: share }, say('share')))),
     element('button', { type: 'button', className: 'plain qr', onclick: () => enlarge(image, label) }, element('img', { src: image, alt: say('qrCode') }), say('enlarge')));
 }
