@@ -18,7 +18,7 @@ class CopyProblem(NamedTuple):
 
 def copy_problems(cluster: ClusterView) -> Iterator[CopyProblem]:
     """Yield what the leader knows about missing copies, most severe first."""
-    state = cluster.local_servers[0]
+    state = cluster.local_servers[0] if cluster.local_servers else {}
     examples = state.get("examples_at_risk", ())
     lost = [file for file in examples if not file["copies"]]
     if lost:
