@@ -161,17 +161,21 @@ class BackupFileTests(SynchronousTestCase):
         blob.parent.rename(other / "files" / blob.parent.name)
         incomplete = back_up(self.disk.directory, Path(self.mktemp()).absolute(), ignore_progress)
         complete = back_up(self.disk.directory, self.file, ignore_progress, others=[other])
-        self.assertEqual((incomplete.files_missing, complete.files_missing), (1, 0))
+        self.assertEqual((incomplete.missing_files, complete.missing_files), ((FILE,), ()))
         restored = SqliteHarness.unsynced(self)
         restore(self.file, restored.directory, "server-1", ignore_progress)
         restored.start()
         self.assertEqual(read_file(restored), DATA)
         restored.stop()
 
-    def test_backup_whose_files_are_cut_off_or_damaged_is_refused(self):
+    def test_backup_whose_files_are_cut_off_is_refused_and_a_damaged_file_is_named(self):
         back_up(self.disk.directory, self.file, ignore_progress)
         whole, target = self.file.read_bytes(), Path(self.mktemp())
-        for content in (whole[:-1], whole[:-PIECE_BYTES], whole[:-500] + b"?" + whole[-499:]):
+        for content in (whole[:-1], whole[:-PIECE_BYTES]):
             self.file.write_bytes(content)
             self.assertRaises(UserError, restore, self.file, target, "server-1", ignore_progress)
             self.assertEqual({path.name for path in target.glob("*")} - {"lock"}, set())
+        self.file.write_bytes(
+            whole[:-37] + bytes([whole[-37] ^ 1]) + whole[-36:]
+        )  # the last blob's last byte
+        self.assertEqual(restore(self.file, target, "server-1", ignore_progress).missing_files, (FILE,))
