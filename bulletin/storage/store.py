@@ -134,8 +134,10 @@ class SqliteStore:
         )
         self._bucket: Final = bucket
         monotonic = self._environment.monotonic
-        self._bucket_blobs: Final = bucket and SwitchingBlobs(
-            bucket, self._blob_directory, partial(call_from_thread, notify), monotonic
+        self._bucket_blobs: Final = (
+            None
+            if bucket is None
+            else SwitchingBlobs(bucket, self._blob_directory, partial(call_from_thread, notify), monotonic)
         )
         idle = self._bucket_blobs.move_some if self._bucket_blobs else lambda: None
         self.blobs: Final = BlobWorker(

@@ -13,7 +13,7 @@
     bootstrap, identity                 joining a board; the check of the data directory
     membership, addresses               the members, and where they are
     snapshot_transfer, digests          catching up from a snapshot; detecting diverged data
-    blobs/, blob_census                 the contents of files, which are replicated outside the log
+    blobs/, blob_census, file_requests  the contents of files, which are replicated outside the log
     retention, disk_space               removing old posts; refusing writes on a full disk
     status, notices, counters           readiness, log messages and metrics
 

@@ -41,7 +41,7 @@ from bulletin.core.board.settings import DISPLAY_NAME, INVITE, PUSH, RULES, TITL
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.clocks import CorrectedClock, Instant, LamportClock
 from bulletin.core.errors import Code, Reason, Refusal
-from bulletin.core.server.blobs.requests import download, upload
+from bulletin.core.server.file_requests import download, upload
 from bulletin.core.server.login import PasswordLogins
 from bulletin.core.server.passwords import (
     SALT_BYTES,

@@ -10,10 +10,10 @@ from bulletin.core.errors import Code, Refusal
 from bulletin.core.limits import (
     UPLOAD_FREE_BYTES_MIN,
 )
-from bulletin.core.server.blobs.requests import LoadBlobs, ReplicateBlobs
 from bulletin.core.server.blobs.service import BlobService
 from bulletin.core.server.clock_sync import ClockSync
 from bulletin.core.server.context import ServerContext
+from bulletin.core.server.file_requests import LoadBlobs, ReplicateBlobs
 from bulletin.core.server.key_derivation import DerivationQueue
 from bulletin.core.server.passwords import DeriveKey
 from bulletin.core.server.push.operations import AwaitPushService

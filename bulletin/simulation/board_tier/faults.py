@@ -14,6 +14,7 @@ class BoardFaults(MachineFaults):
 
     slow_delays = (0.02, 0.2)
     _cluster: BoardCluster
+    _lagging_until = 0.0
 
     def __init__(self, board: BoardCluster, rng: Random) -> None:
         super().__init__(board, rng, lambda _number: rng)
@@ -53,7 +54,7 @@ class BoardFaults(MachineFaults):
     def _bad_blob(self) -> None:
         """Damage one copy of a blob of which no other copy was damaged."""
         cluster = self._cluster
-        contents = self._victim().disk.blobs.contents
+        contents = self._rng.choice(self._cluster.servers).disk.blobs.contents
         intact = sorted(contents.keys() - cluster.damaged_blobs)
         if intact and len(cluster.servers) > 1:
             hash_ = self._rng.choice(intact)
@@ -61,17 +62,17 @@ class BoardFaults(MachineFaults):
             cluster.damaged_blobs.add(hash_)
 
     def _no_room_for_blobs(self) -> None:
-        blobs = self._victim().disk.blobs
+        blobs = self._rng.choice(self._cluster.servers).disk.blobs
         blobs.is_full = True
         self._undo_later(partial(setattr, blobs, "is_full", False))
 
     def _lagging_holder(self) -> None:
-        """Let uploads depend on one follower, and stall its disk until its pins have expired."""
-        cluster = self._cluster
+        """Let uploads depend on one follower, and then hold back its log, but not its blobs, until its pins expire."""
+        cluster, time = self._cluster, self._cluster.time
         followers = [server for server in cluster.servers if not server.is_leader]
-        if len(followers) == len(cluster.servers) - 1 == 2:
+        if len(followers) == len(cluster.servers) - 1 == 2 and time.now >= self._lagging_until:
             holder, other = self._rng.sample(followers, 2)
-            seconds = holder.core.settings.blob_pin_seconds + 2.0
+            self._lagging_until = until = time.now + holder.core.settings.blob_pin_seconds + 2.0
             other.disk.blobs.is_full = True
-            cluster.time.after(seconds + 1.0, partial(setattr, other.disk.blobs, "is_full", False))
-            cluster.time.after(0.3, partial(setattr, holder, "stalled_until", cluster.time.now + seconds))
+            time.after(until - time.now, partial(setattr, other.disk.blobs, "is_full", False))
+            holder.disk.later = lambda done: holder.later(max(0.0, until - time.now), holder.after_disk, done)

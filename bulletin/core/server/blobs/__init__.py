@@ -3,13 +3,13 @@
 ::
 
     service      connects the parts below to the server's messages and timers
-    requests     the steps of the upload and download requests
     local        this server's own blobs, and the pins that protect new ones
     fetcher      fetches blobs from peers
     uploads      brings new blobs onto a quorum before their command is proposed
     inventory    finds missing and damaged blobs, and fetches them in the background
     collector    removes the blobs that no file has
 
+:mod:`bulletin.core.server.file_requests` has the steps of uploads and downloads, and
 :mod:`bulletin.core.server.blob_census` counts the copies on all servers.
 
 Pitfalls:

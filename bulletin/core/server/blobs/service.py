@@ -15,9 +15,9 @@ from bulletin.core.server.blobs.collector import Collector
 from bulletin.core.server.blobs.fetcher import Fetcher
 from bulletin.core.server.blobs.inventory import Inventory
 from bulletin.core.server.blobs.local import LocalBlobs
-from bulletin.core.server.blobs.requests import LoadBlobs, ReplicateBlobs
 from bulletin.core.server.blobs.uploads import IncomingUploads, OutgoingUploads
 from bulletin.core.server.context import ServerContext
+from bulletin.core.server.file_requests import LoadBlobs, ReplicateBlobs
 from bulletin.core.server.replica import Replica
 from bulletin.core.server.request_steps import Request
 from bulletin.core.store.blobs import BlobUsers

@@ -69,7 +69,7 @@ class OutgoingUploads:
         self._unstored = 0
 
     def begin(self, request: Request, contents: dict[bytes, bytes]) -> None:
-        """Replicate blobs. The request resumes with the result of :class:`~bulletin.core.server.blobs.requests.ReplicateBlobs`."""
+        """Replicate blobs. The request resumes with the result of :class:`~bulletin.core.server.file_requests.ReplicateBlobs`."""
         waiting = sum(len(upload.contents) for upload in self._uploads.values())
         if max(waiting, self._unstored) >= WAITING_BLOBS_MAX:
             self._context.finished.append((request, request.refusal(Code.OVERLOADED)))
