@@ -1,10 +1,12 @@
 """Tests the commands that upload and download attachments."""
 
+import io
 from base64 import b64encode
 from pathlib import Path
 
 import attrs
 
+from bulletin.cli.output import Console
 from bulletin.client.attachments import CANCEL_TIMEOUT_SECONDS
 from bulletin.core.board.model import File
 from bulletin.core.board.settings import (
@@ -23,6 +25,7 @@ from bulletin.core.wire.requests import (
     Publish,
     Upload,
 )
+from tests.cli.admin.test_backup import TtyBuffer
 from tests.support.canned_accounts import AccountTestCase, CannedAccountBoard
 from tests.support.command_test_case import CommandTestCase
 from tests.support.core_backed_board import BOARD_URL, CoreBoard
@@ -55,6 +58,12 @@ class AttachmentTests(CommandTestCase):
             "edit", user="ana", token=self.token, channel="geral", seq=1, message="by an old client"
         )
         self.assertIn("plan.pdf (197 kB)", self.run_command("history", "geral")[1])
+
+    def test_upload_and_download_show_their_progress_on_a_terminal(self):
+        for command in (self.post, ("download", "--to", str(self.folder / "saved"), "geral", "1")):
+            terminal = TtyBuffer()
+            self.run_command(*command, console=Console(io.BytesIO(), terminal))
+            self.assertRegex(terminal.getvalue().decode(), r"plan\.pdf .*\d+% .*197 kB")
 
     def test_edit_fails_if_the_attachments_of_the_post_cannot_be_looked_up(self):
         self.run_command(*self.post)

@@ -2,6 +2,7 @@
 
 import os
 from pathlib import Path
+from types import SimpleNamespace
 
 import attrs
 from twisted.trial.unittest import SynchronousTestCase
@@ -11,6 +12,7 @@ from bulletin.core.store.blobs import FIRST_HASH, LAST_HASH, BlobsUnavailable
 from bulletin.core.store.errors import StoreError
 from bulletin.i18n import UserError
 from bulletin.storage.backup import back_up
+from bulletin.storage.blob_worker import QUEUE_SECONDS_MAX, BlobWorker
 from bulletin.storage.rescue import inspect_server, rescue
 from bulletin.storage.s3_address import S3Address
 from bulletin.storage.s3_blobs import HOLD_SECONDS, S3Blobs
@@ -79,6 +81,15 @@ class S3BlobsTests(SynchronousTestCase):
         self.assertRaises(BlobsUnavailable, self.blobs.get, list(BLOBS))
         self.now += PAUSE_SECONDS
         self.assertEqual(self.blobs.get(list(BLOBS)), BLOBS)
+
+    def test_operations_that_have_waited_too_long_for_a_slow_store_are_dropped(self):
+        jobs, results = [], []
+        thread = SimpleNamespace(submit=lambda job, _done: jobs.append(job))
+        worker = BlobWorker(self.blobs, lambda: thread, lambda: self.now)
+        worker.run(lambda blobs: blobs.remove(list(BLOBS)), results.append)
+        self.now += QUEUE_SECONDS_MAX + 1
+        self.assertIsInstance(jobs[0](), BlobsUnavailable)
+        self.assertEqual(len(self.s3.objects), len(BLOBS))
 
 
 class ServerTests(SynchronousTestCase):

@@ -11,6 +11,7 @@ from bulletin.cli.admin import Options
 from bulletin.cli.admin.command_runner import Admin
 from bulletin.cli.output import Console, Printer
 from bulletin.i18n import Language
+from tests.storage.board_with_files import BoardWithFiles
 from tests.storage.harness import SqliteHarness
 
 
@@ -56,6 +57,22 @@ class BackupCommandTests(TestCase):
         status, _ = await self.run_command("--data", new / "two", "restore", "--name", "two", self.file)
         self.assertEqual(status, 0)
         self.assertTrue((new / "two" / "board.sqlite").exists())
+
+    async def test_restore_takes_the_newest_incremental_backup_and_fails_with_a_list_of_missing_files(self):
+        board, backups = BoardWithFiles.new(self), self.data / "backups"
+        back_up = ("--data", board.directory, "backup", "--to", backups, "--keep", "1")
+        _, (first,) = await self.run_command(*back_up)
+        board.attach("plan.pdf")
+        status, (second,) = await self.run_command(*back_up)
+        self.assertEqual((status, second["dropped"], second["missing"]), (0, [first["file"]], []))
+        next(backups.glob("files/*/*")).unlink()
+        status, (restored,) = await self.run_command("--data", self.data / "new", "restore", backups)
+        self.assertEqual((status, restored["posts"], restored["missing"]), (1, 1, ["geral #1 plan.pdf"]))
+        self.assertIn(b"geral #1 plan.pdf", self.err.getvalue())
+
+    async def test_backup_needs_either_a_file_or_a_directory(self):
+        for words in ((), ("--to", self.data / "backups", self.file), ("--keep", "1", self.file)):
+            self.assertEqual(await self.run_command("--data", self.data, "backup", *words), (2, []))
 
     async def test_rescue_needs_confirmation_and_works_in_place_or_into_a_new_directory(self):
         status, (disk,) = await self.run_command("--data", self.data, "rescue")
