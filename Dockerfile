@@ -6,7 +6,7 @@ WORKDIR /src
 COPY pyproject.toml setup.cfg ./
 RUN touch README.md \
     && python -m venv --without-pip /opt/bulletin \
-    && pip --python /opt/bulletin/bin/python install --no-cache-dir .
+    && pip --python /opt/bulletin/bin/python install --no-cache-dir '.[s3]'
 COPY README.md ./
 COPY bulletin bulletin
 COPY twisted twisted
