@@ -77,7 +77,8 @@ class DisplayTests(BrowserCase):
         self.page.write("publish", user="ana", channel="avisos", message="Do telefone")
         wait_for_badge("3", has_mention=False)
         mention_seq = dora("publish", message="@ana!")["seq"]
-        wait_for_badge("4", has_mention=True)
+        wait_for_badge("4", has_mention=False)
+        wait_for_badge("1", has_mention=True)
         dora("delete", seq=mention_seq)
         wait_for_badge("3", has_mention=False)
         dora("set", setting="guardar_posts", value=3)

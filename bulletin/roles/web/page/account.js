@@ -69,6 +69,7 @@ export class Account {
     const all = { ...channels, ...settings.canais };
     this.board.secret = new Set(settings.privados);
     this.board.announcements = new Set(settings.anuncios);
+    this.board.levels = new Map(Object.entries(settings.avisos ?? {}));
     for (const name of this.board.secret) {
       if (this.proven && Object.hasOwn(settings.canais, name)) continue;
       delete all[name];

@@ -8,6 +8,7 @@ import { Chat } from './chat.js';
 import { element, find } from './dom.js';
 import { identify } from './entry/entry.js';
 import { dropLink, restartOnLinks } from './entry/links.js';
+import { showBadges } from './inbox/badges.js';
 import { startMenu } from './menu/menu.js';
 import { showBoardName } from './profile/board-name.js';
 import { startProfile } from './profile/profile.js';
@@ -33,6 +34,7 @@ function startAgain(user) {
 /** Shows the first screen, and nothing of the person who was here, not even the name of a channel in the address. */
 async function leave(user) {
   forget(user);
+  showBadges(0, false);
   history.replaceState(null, '', location.pathname);
   find('chat').hidden = true;
   document.body.append(say('left')); // this is seen for as long as the page's server is away

@@ -1,0 +1,30 @@
+// @ts-check
+// Tells the user of a post that notifies: through a screen reader, or, in a hidden tab, with a notification and a sound.
+
+import { pause } from '../ask.js';
+import { notify, speak } from '../attention.js';
+import { inWords } from '../files.js';
+import { displayName } from '../names/directory.js';
+import { isPushOn } from '../push/subscription.js';
+import { placeOf } from '../search.js';
+import { chime } from './chime.js';
+
+const GRACE = 0.5; // seconds that another tab, in which the user is reading the post, has for saying so
+
+/**
+ * @param {Post} post
+ * @param {import('../board.js').Board} board
+ * @param {object} hooks
+ * @param {boolean} hooks.isOpen Whether the post's conversation is open, and so is read out already.
+ * @param {() => Promise<boolean>} hooks.confirm Whether the post still notifies.
+ * @param {() => void} hooks.open
+ */
+export async function alertTo(post, board, { isOpen, confirm, open }) {
+  const name = placeOf(post, board.user);
+  const author = displayName(post.src ?? post.user);
+  if (!document.hidden && !isOpen) speak(`${author} (${board.shown(name)}): ${inWords(post)}`);
+  await pause(GRACE);
+  if (!document.hidden || isPushOn(board.user) || !(await confirm()) || (board.read[name] ?? 0) >= post.seq) return;
+  notify(name[0] === '#' ? `\u2068${author}\u2069 · \u2068${board.shown(name)}\u2069` : author, inWords(post), post.id, open);
+  await chime();
+}

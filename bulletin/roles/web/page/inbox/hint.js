@@ -1,0 +1,54 @@
+// @ts-check
+// The note above the composer that tells a writer of mentions that have reached nobody.
+
+import { ignoreRefusal, insist, write } from '../ask.js';
+import { CLOSE, element, icon } from '../dom.js';
+import { missedInChannel, missedInPrivate } from './reach.js';
+import { say } from './sentences.js';
+
+export class MentionHint {
+  #checks = 0;
+
+  /**
+   * @param {import('../board.js').Board} board
+   * @param {HTMLElement} region A live region.
+   * @param {() => void} dismissed
+   */
+  constructor(board, region, dismissed) {
+    this.board = board;
+    this.region = region;
+    const onclick = () => {
+      this.clear();
+      dismissed();
+    };
+    this.button = element('button', { type: 'button', className: 'plain icon', 'aria-label': say('dismiss'), onclick }, icon(CLOSE));
+  }
+
+  clear() {
+    this.#checks += 1;
+    this.region.replaceChildren();
+  }
+
+  /**
+   * Checks a text that the user has just posted or edited in the open conversation.
+   * @param {string} name
+   * @param {string} text
+   */
+  async check(name, text) {
+    this.clear();
+    if (!text.includes('@')) return;
+    const { user, people } = this.board;
+    const sentences = name[0] === '@' ? missedInPrivate(text, [user, name.slice(1)], people) : await this.#askBoard(name.slice(1), text);
+    if (sentences.length) this.region.append(element('div', {}, ...sentences.map((sentence) => element('p', {}, sentence))), this.button);
+  }
+
+  /**
+   * @param {string} channel
+   * @param {string} text
+   */
+  async #askBoard(channel, text) {
+    const check = this.#checks;
+    const report = await insist(() => write('check_mentions', { user: this.board.user, channel, text }), () => check === this.#checks).catch(ignoreRefusal);
+    return report ? missedInChannel(report) : [];
+  }
+}

@@ -1,0 +1,85 @@
+// @ts-check
+// Connects the parts that draw attention to posts: "For me", notification levels, badges and alerts.
+
+import { title } from '../attention.js';
+import { find } from '../dom.js';
+import { onNamesChanged } from '../names/directory.js';
+import { placeOf } from '../search.js';
+import { alertTo } from './alerts.js';
+import { showBadges } from './badges.js';
+import { offerSound } from './chime.js';
+import { ForMe } from './for-me.js';
+import { LevelMenu } from './level-menu.js';
+import { MentionWatcher } from './watcher.js';
+
+/**
+ * @typedef {object} Hooks
+ * @property {() => string | undefined} current The open conversation.
+ * @property {(post: Post) => string | undefined} repliedTo The author of the post that this one replies to, if that is loaded.
+ * @property {(post: Post) => void} open Shows a post in its conversation.
+ * @property {() => Promise<unknown>} loadPeople
+ * @property {() => Promise<unknown>} loadSettings
+ * @property {() => void} changed Has the page drawn again.
+ */
+
+export class Inbox {
+  #levels = '[]';
+
+  /**
+   * @param {import('../board.js').Board} board
+   * @param {Hooks} hooks
+   */
+  constructor(board, hooks) {
+    this.board = board;
+    this.hooks = hooks;
+    this.forMe = new ForMe(board, /** @type {HTMLElement} */ (find('for-me-open')), hooks.open);
+    this.levelMenu = new LevelMenu(board, /** @type {HTMLElement} */ (find('level-open')), hooks.loadSettings);
+    this.watcher = new MentionWatcher(board, {
+      repliedTo: hooks.repliedTo,
+      notify: (post) => this.#alert(post),
+      changed: () => {
+        this.forMe.refresh();
+        hooks.changed();
+      },
+    });
+    onNamesChanged(() => this.watcher.expire()); // '@ana maria' may be for somebody else now
+    offerSound();
+  }
+
+  /** @param {Post} post A new post. */
+  arrived(post) {
+    if (post.type === 'channel') this.watcher.arrived(post);
+    else if (post.src !== this.board.user && !post.deleted) this.#alert(post);
+  }
+
+  /** @param {Post} post A post that was edited, deleted or reacted to. */
+  revised(post) {
+    if (post.type !== 'channel') return;
+    this.watcher.revised(post);
+    this.forMe.revised(post);
+  }
+
+  show() {
+    const { board } = this;
+    const name = this.hooks.current();
+    const levels = JSON.stringify([...board.levels]);
+    if (levels !== this.#levels) this.watcher.expire(0); // the board doesn't count mentions while a channel is muted
+    this.#levels = levels;
+    this.forMe.show();
+    this.levelMenu.show(board.ready && name?.[0] === '#' ? name.slice(1) : '');
+    const { calls, unread } = board.news();
+    title(name && board.shown(name), calls, unread);
+    showBadges(calls, unread);
+  }
+
+  /** @param {Post} post */
+  #alert(post) {
+    const { board, hooks } = this;
+    const confirm = async () => {
+      if (post.type !== 'channel') return true;
+      if (!post.todos && board.mentions.has(post)) await hooks.loadPeople(); // '@ana maria' is for somebody who may be new
+      return this.watcher.stillNotifies(post);
+    };
+    alertTo(post, board, { isOpen: hooks.current() === placeOf(post, board.user), confirm, open: () => hooks.open(post) });
+  }
+}

@@ -1,0 +1,88 @@
+// @ts-check
+// Keeps the tally of mentions current with few requests, and decides which new posts notify the user.
+
+import { ignoreRefusal, insist, read } from '../ask.js';
+import { withoutMention } from '../replies/mention.js';
+import { coalesced } from '../sync/refresher.js';
+import { MUTED, notifies } from './levels.js';
+
+const SOON = 3000; // ms in which doubts are collected for one request
+const EVENTUALLY = 30000; // ms, the same for a reply that begins by mentioning somebody else, and so is almost certainly for them
+
+export class MentionWatcher {
+  /** @type {Post[]} New replies whose recipient the board has yet to tell. */
+  #undecided = [];
+  #deadline = Infinity;
+  #timer = 0;
+
+  /**
+   * @param {import('../board.js').Board} board
+   * @param {object} hooks
+   * @param {(post: Post) => string | undefined} hooks.repliedTo The author of the post that this one replies to, if that is loaded.
+   * @param {(post: Post) => void} hooks.notify
+   * @param {() => void} hooks.changed Called when the posts for the user may have changed.
+   */
+  constructor(board, hooks) {
+    this.board = board;
+    this.hooks = hooks;
+    /** Asks the board now. */
+    this.reload = coalesced(() => this.#load());
+  }
+
+  /** @param {Post} post A new post in a channel. */
+  arrived(post) {
+    const isForMe = this.#judge(post);
+    if (post.user === this.board.user || post.deleted) return;
+    if (notifies(this.board.level(post.channel), isForMe ?? false)) this.hooks.notify(post);
+    else if (isForMe === undefined) this.#undecided.push(post);
+  }
+
+  /** @param {Post} post An edited or deleted post in a channel. An edit never notifies. */
+  revised(post) {
+    if (post.editada || post.deleted) this.#judge(post); // else only its reactions have changed
+  }
+
+  /**
+   * Has the board asked within `delay` ms. All calls until then share one request.
+   * @param {number} delay
+   */
+  expire(delay = SOON) {
+    if (Date.now() + delay >= this.#deadline) return;
+    this.#deadline = Date.now() + delay;
+    clearTimeout(this.#timer);
+    this.#timer = setTimeout(this.reload, delay);
+  }
+
+  /**
+   * Whether a post still notifies, given the deletions, names and levels that are known now.
+   * @param {Post} post
+   */
+  stillNotifies(post) {
+    const { board } = this;
+    const isForMe = board.mentions.has(post) && board.mentions.judge(post, this.hooks.repliedTo(post)) !== false;
+    return notifies(board.level(post.channel), isForMe);
+  }
+
+  /** @param {Post} post */
+  #judge(post) {
+    const isForMe = this.board.mentions.judge(post, this.hooks.repliedTo(post));
+    if (isForMe) this.hooks.changed();
+    if (isForMe === undefined) {
+      const isUrgent = this.board.level(post.channel) !== MUTED && withoutMention(post.message) === post.message;
+      this.expire(isUrgent ? SOON : EVENTUALLY);
+    }
+    return isForMe;
+  }
+
+  async #load() {
+    const { board } = this;
+    const undecided = this.#undecided.splice(0);
+    clearTimeout(this.#timer);
+    this.#deadline = Infinity;
+    if ([...board.channels.keys()].some((channel) => board.unread(`#${channel}`))) {
+      await board.mentions.load(async () => (await insist(() => read('unread'))).channels).catch(ignoreRefusal);
+    }
+    for (const post of undecided) if (notifies(board.level(post.channel), board.mentions.has(post))) this.hooks.notify(post);
+    this.hooks.changed();
+  }
+}

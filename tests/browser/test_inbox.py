@@ -1,0 +1,193 @@
+"""One user's day with "For me", notification levels, badges, ``@all`` and the sound."""
+
+from urllib.parse import unquote
+
+from selenium.webdriver.common.keys import Keys
+
+from tests.browser.base import MANUAL_TIMER, BrowserCase
+from tests.browser.driver import AXE
+
+OBSERVERS = """
+    window.told = [];
+    window.notes = 0;
+    window.Notification = class {
+        static permission = 'granted';
+        constructor(title, { body }) { told.push(body); }
+    };
+    const { start } = OscillatorNode.prototype;
+    OscillatorNode.prototype.start = function (time) { notes += 1; start.call(this, time); };
+    navigator.setAppBadge = async (count) => { window.appBadge = count; };
+    let hidden = false;
+    Object.defineProperty(document, 'hidden', { get: () => hidden });
+    window.setHidden = (value) => { hidden = value; document.dispatchEvent(new Event('visibilitychange')); };
+"""
+"""Records notifications, sounds and the app's badge, and lets the test hide the tab while it still drives it."""
+
+BUSY = "#channels [href='#busy']"
+
+
+class InboxTests(BrowserCase):
+    def test_nothing_for_me_is_missed_and_nothing_else_disturbs(self):
+        self.tokens = {"dora": self.page.write("login", user="dora", password="uma senha")["token"]}
+        for name in ("ana", "bia"):
+            self.page.write("login", user=name)
+        for channel in ("busy", "home", "news"):
+            self.write("dora", "channel", channel=channel)
+        self.write("dora", "set", channel="news", setting="anuncios", value=True)
+        self.question = self.publish("Who has the notes?", user="ana")
+        self.ana = self.person("ana", language="en")
+        self.ana.driver.execute_cdp_cmd(
+            "Page.addScriptToEvaluateOnNewDocument", {"source": MANUAL_TIMER + OBSERVERS}
+        )
+        self.ana.log_in("/#home")
+        for step in (
+            self.check_badges_count_mentions_and_replies,
+            self.check_badges_follow_edits_deletions_and_a_reconnection,
+            self.check_for_me_is_live_paged_and_links_to_posts,
+            self.check_muted_channel_never_counts,
+            self.check_hidden_tab_follows_the_levels,
+            self.check_mentions_that_reach_nobody_are_pointed_out,
+        ):
+            step()
+        self.assertEqual([each for each in self.ana.console_errors() if "net::" not in each], [])
+
+    def write(self, user, operation, **fields):
+        token = {"token": self.tokens[user]} if user in self.tokens else {}
+        return self.page.write(operation, user=user, **token, **fields)
+
+    def publish(self, text, channel="busy", user="dora", **fields):
+        return self.write(user, "publish", channel=channel, message=text, **fields)["seq"]
+
+    def wait_for(self, script, expected):
+        self.ana.wait_until(lambda: self.ana.run(f"return {script}") == expected, f"{script} == {expected}")
+
+    def wait_for_texts(self, selector, expected):
+        self.wait_for(
+            f'[...document.querySelectorAll("{selector}")].map((each) => each.textContent)', expected
+        )
+
+    def wait_for_badges(self, unread, for_me):
+        """Wait for the two counts of #busy, and for the second one in every other place that shows it."""
+        self.wait_for_texts(f"{BUSY} .count", [str(unread), str(for_me)])
+        self.wait_for_total(for_me)
+
+    def wait_for_total(self, for_me):
+        self.wait_for_texts("#for-me-open .count, #elsewhere", [str(for_me)] * 2)
+        self.wait_for("[document.title.match(/^\\((\\d+)\\)/)?.[1] ?? '0', appBadge]", [str(for_me), for_me])
+        label = "9+" if for_me > 9 else for_me
+        self.ana.wait_until(lambda: (f">{label}<" in self.favicon()) == (for_me > 0), "the favicon's badge")
+
+    def favicon(self):
+        return unquote(self.ana.run("return document.querySelector('link[rel=icon]').href"))
+
+    def requests(self):
+        return self.ana.run(
+            "return performance.getEntries().filter((each) => /api\\/(unread|mentions)/.test(each.name)).length"
+        )
+
+    def check_accessibility(self):
+        if AXE.exists():
+            self.assertEqual(self.ana.accessibility_violations(), {})
+
+    def choose_level(self, channel, level):
+        self.ana.run("location.hash = arguments[0]", channel)
+        self.wait_for_texts("#title", [f"#{channel}"])
+        self.ana.find("#level-open").click()
+        self.ana.find(f"#levels [data-level={level}]").click()
+        self.ana.find(f"#level-open[data-level={level}]")
+
+    def go_home(self):
+        self.ana.find("#channels [href='#home']").click()
+        self.wait_for_texts("#title", ["#home"])
+
+    def check_badges_count_mentions_and_replies(self):
+        self.ana.find("#for-me-open").click()
+        self.ana.find("#for-me .empty")
+        self.ana.find("#for-me header button").click()
+        self.publish("I do", reply=self.question)  # the page has never seen the question
+        self.wait_for_badges(0, 1)
+        before = self.requests()
+        for number in range(8):
+            self.publish(f"Chatter {number}")
+        self.mention = self.publish("@ana, look")
+        self.publish("@all without permission", user="bia")
+        self.everyone = self.publish("@todos: exam tomorrow")
+        self.wait_for_badges(12, 3)
+        self.assertEqual(self.requests(), before)
+        self.ana.driver.refresh()
+        self.wait_for_badges(12, 3)
+
+    def check_badges_follow_edits_deletions_and_a_reconnection(self):
+        self.write("dora", "edit", channel="busy", seq=self.mention, message="@bia, look")
+        self.wait_for_badges(12, 2)
+        self.write("dora", "delete", channel="busy", seq=self.question + 1)
+        self.wait_for_badges(11, 1)
+        self.ana.run("setHidden(true); dispatchEvent(new Event('pagehide'))")  # closes the event stream
+        self.write("dora", "edit", channel="busy", seq=self.mention, message="@ana, look again")
+        self.publish("@ana, are you there?")
+        self.ana.run("dispatchEvent(new PageTransitionEvent('pageshow', {persisted: true}))")
+        self.wait_for_badges(12, 3)
+        self.ana.run("setHidden(false)")
+
+    def check_for_me_is_live_paged_and_links_to_posts(self):
+        texts = ["@ana, are you there?", "@todos: exam tomorrow", "@ana, look again"]
+        self.ana.find("#for-me-open").send_keys(Keys.ENTER)
+        self.wait_for_texts("#for-me .excerpt", texts)
+        self.check_accessibility()
+        for number in range(19):
+            texts.insert(0, f"@ana {number}")
+            last = self.publish(texts[0])
+        self.wait_for_texts("#for-me .excerpt", texts[:20])
+        self.ana.find("#for-me-older").click()
+        self.wait_for_texts("#for-me .excerpt", texts)
+        self.write("dora", "delete", channel="busy", seq=last)
+        self.wait_for_texts("#for-me .excerpt", texts[1:])
+        self.wait_for_total(21)
+        self.ana.find(f"#for-me a[href='#busy/{self.everyone}']").send_keys(Keys.ENTER)
+        self.assertEqual(self.ana.find(".post.found mark").text, "@todos")
+        self.assertNotIn("@all", [each.text for each in self.ana.find_all(".post mark")])
+        self.ana.find("#text").send_keys(Keys.ESCAPE)
+        self.wait_for_total(0)
+
+    def check_muted_channel_never_counts(self):
+        self.choose_level("busy", "nada")
+        self.ana.find("#level-open").click()
+        self.check_accessibility()
+        self.ana.driver.switch_to.active_element.send_keys(Keys.ESCAPE)
+        self.go_home()
+        self.ana.wait_until_gone("#side [href='#busy']")
+        self.publish("@ana, muted")
+        self.ana.driver.refresh()
+        self.ana.find("#muted-toggle").click()
+        self.wait_for_texts("#muted-channels .count", ["0", "0"])
+        self.wait_for_total(0)
+        self.assertTrue(self.favicon().endswith("icon.svg"))
+        self.write("ana", "set", setting="avisos", which="busy")  # on another device
+        self.wait_for_badges(0, 1)
+
+    def check_hidden_tab_follows_the_levels(self):
+        self.choose_level("home", "nada")
+        self.ana.run("setHidden(true)")
+        self.publish("@ana in a muted channel", "home")
+        self.publish("Chatter")
+        self.publish("An announcement", "news")
+        self.wait_for("[told, notes > 0]", [["An announcement"], True])
+        self.ana.menu_entry("#sound-switch").click()
+        self.ana.run("notes = 0; told.length = 0; localStorage.removeItem('bulletin / chimed')")
+        self.write("dora", "message", dst="ana", message="In private")
+        self.wait_for("[told, notes]", [["In private"], 0])
+        self.ana.run("setHidden(false)")
+
+    def check_mentions_that_reach_nobody_are_pointed_out(self):
+        self.ana.find("#me").click()
+        self.ana.find(BUSY).click()
+        self.ana.wait_for_posts(["Chatter"])
+        self.ana.find("#text").send_keys("@")
+        self.wait_for_texts("#names li bdi", ["dora", "bia"])
+        self.ana.find("#text").send_keys(Keys.ENTER, "@bai @all!", Keys.ENTER)
+        self.ana.wait_for_posts(["@dora @bai @all!"])
+        self.assertIn("@bai", self.ana.find("#mention-hint").text)
+        self.assertEqual(len(self.ana.find_all("#mention-hint p")), 2)
+        self.check_accessibility()
+        self.ana.send_posts("@bia, sorry")
+        self.ana.wait_until_gone("#mention-hint p")
