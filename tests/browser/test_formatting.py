@@ -168,7 +168,10 @@ class TextTests(SynchronousTestCase):
             )
             self.assertEqual(cut, ["a"] * size + [f"a{each}"])
         self.assertEqual(
-            self.evaluate("([each]) => text.initial(each)", *([each] for each in emoji), module="text"), emoji
+            self.evaluate(
+                "([each]) => text.initials(each)", *([each] for each in emoji), module="names/initials"
+            ),
+            emoji,
         )
 
     def check_notifications_are_offered_only_if_supported(self):
