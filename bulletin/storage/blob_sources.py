@@ -29,7 +29,7 @@ def hold_blob_sources(directory: Path, others: Sequence[Path]) -> Iterator[list[
             sources.append(BlobDirectory(server / BLOBS_DIRECTORY))
         address = next(filter(None, map(recorded_address, servers)), None)
         if address is not None:
-            in_bucket = S3Blobs(Bucket(address), read_board_id(directory))
+            in_bucket = S3Blobs(Bucket(address, is_patient=True), read_board_id(directory))
             holds.enter_context(in_bucket.prevent_removal())
             sources.append(in_bucket)
         yield sources

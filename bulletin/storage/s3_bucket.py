@@ -24,6 +24,9 @@ PARALLEL_REQUESTS: Final = 8
 TIMEOUT_SECONDS: Final = 3.0
 """A request fails if the store is silent for this long."""
 
+PATIENT_TIMEOUT_SECONDS: Final = 10.0
+PATIENT_ATTEMPTS: Final = 3
+
 PAUSE_SECONDS: Final = 1.0
 """After a failure, requests fail at once for this long, so that they don't queue up for a dead store."""
 
@@ -56,11 +59,11 @@ def check_requirements(environment: Mapping[str, str]) -> None:
         raise UserError(N_("Attachments in S3 need another package. Install it: pip install botocore"))
     if not all(environment.get(name, "").strip() for name in _KEY_VARIABLES):
         raise UserError(
-            N_("Attachments in S3 need credentials. Set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY.")
+            N_("Attachments in S3 need credentials. Set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY")
         )
 
 
-def _create_client(address: S3Address, environment: Mapping[str, str]) -> Any:
+def _create_client(address: S3Address, environment: Mapping[str, str], *, is_patient: bool) -> Any:
     """Create a client that takes nothing from profiles or from a cloud's metadata service."""
     from botocore.config import Config  # noqa: PLC0415 - optional dependency
     from botocore.session import Session  # noqa: PLC0415 - optional dependency
@@ -68,6 +71,7 @@ def _create_client(address: S3Address, environment: Mapping[str, str]) -> Any:
     no_file = (None, None, os.devnull, None)
     session = Session({"profile": (None,) * 4, "config_file": no_file, "credentials_file": no_file})
     key, secret = (environment[name].strip() for name in _KEY_VARIABLES)
+    timeout, attempts = (PATIENT_TIMEOUT_SECONDS, PATIENT_ATTEMPTS) if is_patient else (TIMEOUT_SECONDS, 1)
     return session.create_client(
         "s3",
         region_name=address.region or "us-east-1",
@@ -78,9 +82,9 @@ def _create_client(address: S3Address, environment: Mapping[str, str]) -> Any:
         config=Config(
             defaults_mode="legacy",  # "auto" would ask the metadata service
             ignore_configured_endpoint_urls=True,
-            connect_timeout=TIMEOUT_SECONDS,
-            read_timeout=TIMEOUT_SECONDS,
-            retries={"mode": "standard", "total_max_attempts": 1},  # A late retry of a deletion is unsafe.
+            connect_timeout=timeout,
+            read_timeout=timeout,
+            retries={"mode": "standard", "total_max_attempts": attempts},
             max_pool_connections=PARALLEL_REQUESTS,
             s3={"addressing_style": "path" if address.endpoint else "auto"},
             # Many compatible stores reject the newer checksums.
@@ -94,6 +98,8 @@ class Bucket:
     """The objects below an address. The methods block, and raise :class:`BlobsUnavailable` for any failure.
 
     :param environment: has the credentials.
+    :param is_patient: whether to wait longer and retry. A running server must not: its clients retry, and a late
+        deletion is unsafe.
     :raises UserError: see :func:`check_requirements`.
     :raises StoreError: the library rejects the address.
     """
@@ -103,17 +109,24 @@ class Bucket:
         address: S3Address,
         environment: Mapping[str, str] = os.environ,
         monotonic: Callable[[], float] = time.monotonic,
+        *,
+        is_patient: bool = False,
     ) -> None:
         check_requirements(environment)
         self.address: Final = address
+        self._environment: Final = environment
         self._monotonic: Final = monotonic
         self._pool: Final = ThreadPoolExecutor(PARALLEL_REQUESTS, "bulletin-s3")
         self._failure = ""
         self._paused_until = -inf
         try:
-            self._client: Final = _create_client(address, environment)
+            self._client: Final = _create_client(address, environment, is_patient=is_patient)
         except ValueError as error:
             raise StoreError(f"Cannot use {address}: {error}. Correct --files.") from None
+
+    def patient(self) -> "Bucket":
+        """Return a patient client of the same bucket."""
+        return Bucket(self.address, self._environment, self._monotonic, is_patient=True)
 
     def each(self, request: Callable[[T], R], items: Iterable[T]) -> list[R]:
         """Make a request for each item, several at a time. Even after a failure, none is left running."""

@@ -32,7 +32,7 @@ def check_switch(directory: ServerDirectory, bucket: Bucket | None) -> None:
             "move them elsewhere, make a backup and restore it."
         )
     if bucket is not None and bucket.address != recorded:
-        _try_out(bucket)
+        _try_out(bucket.patient())  # The first write to a new bucket may be slow.
         record_address(directory.path, bucket.address, directory.files)
 
 

@@ -155,7 +155,7 @@ def _choose_backup(admin: Admin, path: Path) -> Path:
 
 
 def _bucket(files: S3Address | None) -> Bucket | None:
-    return None if files is None else Bucket(files)
+    return None if files is None else Bucket(files, is_patient=True)
 
 
 def _files_option(files: S3Address | None) -> tuple[str, ...]:
