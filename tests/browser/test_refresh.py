@@ -137,7 +137,7 @@ class RefreshTests(BrowserCase):
         self.wait_for_texts(f"#channels [href^='#{word}-'] bdi", [f"Title {word}"])
         if outage == self.lost_publications:  # posts out of view are read again every five minutes
             ana.run("for (let count = 0; count < 10; count += 1) halfAMinutePasses()")
-        self.wait_for_texts(f"#channels [href='#{renamed}'] .count", ["1"])
+        self.wait_for_texts(f"#channels [href='#{renamed}'] .count:not([hidden])", ["1"])
         self.wait_for_texts(".post", [])
         ana.find("#search header button").click()
 

@@ -7,11 +7,13 @@ import { setDisplayNames } from '../../../bulletin/roles/web/page/names/director
 
 const TABLE = JSON.parse(readFileSync(new URL('../../support/mention_cases.json', import.meta.url)));
 
-test('the page finds the same mentions of users as the board', () => {
-  for (const { text, users, people: extra } of TABLE.cases) {
+test('the page finds the same mentions of users and of everybody as the board', () => {
+  for (const { text, users, everyone, people: extra } of TABLE.cases) {
     const people = Object.entries({ ...TABLE.people, ...extra });
     setDisplayNames(Object.fromEntries(people.map(([user, shown]) => [user, shown || user])));
     const names = people.map(([user]) => user);
     assert.deepEqual(names.filter((user) => timesCalled(text, user, names)).sort(), [...users].sort(), text);
+    assert.equal(timesCalled(text, 'stranger', names, true) > 0, everyone, text);
+    assert.equal(timesCalled(text, 'stranger', names, false), 0, text);
   }
 });

@@ -10,7 +10,7 @@ import { fromFirstHit, highlighted, searchTerms } from '../../../bulletin/roles/
 import { splitMention, withMention } from '../../../bulletin/roles/web/page/replies/mention.js';
 
 setDisplayNames({ jp: 'João Pedro' });
-const SOURCES = { people: () => ['ana', 'jp'], channels: () => ['geral', 'Turma A'] };
+const SOURCES = { people: () => ['ana', 'jp'], recent: () => [], mayMentionAll: () => false, channels: () => ['geral', 'Turma A'] };
 const offered = (before) => suggest(before, SOURCES).suggestions.map(({ text }) => text);
 
 test('a person is found by either name, and mentioned by the display name', () => {

@@ -131,7 +131,7 @@ export class Absence {
     setDisplayNames(Object.fromEntries(displayNames));
   }
 
-  /** Finds out which unread posts are news: some call this person, some are their own, and some are gone. */
+  /** Finds out which unread posts are news: some are this person's own, and some are gone. */
   async #readNews() {
     const { board } = this;
     const names = [...board.channels.keys()].filter((name) => board.unread(`#${name}`) && !this.searched.has(name));

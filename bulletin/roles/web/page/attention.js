@@ -2,8 +2,6 @@
 
 import { element, find } from './dom.js';
 import { boardName } from './profile/board-name.js';
-import { isPushOn } from './push/subscription.js';
-import { session } from './storage.js';
 import { beginning } from './text.js';
 
 // Browsers allow notifications with HTTPS and on the own machine only.
@@ -30,9 +28,9 @@ export function offerNotifications() {
 }
 
 export function notify(title, body, id, clicked) {
-  if (!possible || Notification.permission !== 'granted' || isPushOn(session.get('name'))) return; // a push shows it
-  // Several tabs with the same tag show one notification.
-  const notification = create(title, { body: beginning(body, 200), tag: id, icon: 'icon.svg' });
+  if (!possible || Notification.permission !== 'granted') return;
+  // Several tabs with the same tag show one notification. The sound is the page's own, which has a switch.
+  const notification = create(title, { body: beginning(body, 200), tag: id, icon: 'icon.svg', silent: true });
   if (!notification) return;
   notification.onclick = () => {
     focus();

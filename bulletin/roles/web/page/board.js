@@ -2,8 +2,9 @@
 //
 // A conversation is named as in the page's address: '#geral' is a channel, '@bia' the private one with bia.
 
+import { MUTED, defaultLevel } from './inbox/levels.js';
+import { MentionTally } from './inbox/tally.js';
 import { channelLabels } from './links/channels.js';
-import { timesCalled } from './markup.js';
 import { displayName } from './names/directory.js';
 import { local } from './storage.js';
 
@@ -49,7 +50,9 @@ export class Board {
     this.seen = new Map(); // conversation: number of the last post that was read in this tab, until the account has told the board
     this.received = new Map(); // person: numbers in the own inbox of the posts that this person sent
     this.inbox = 0; // the number of the last post in the own inbox
-    this.notes = new Map(); // channel: {number: text} of posts with an @; the text is null if a post is no news: an own or a deleted one
+    this.noNews = new Map(); // channel: numbers of unread posts that don't count: own and deleted ones
+    this.levels = new Map(); // channel: the notification level that this person chose
+    this.mentions = new MentionTally(user, this.people);
   }
 
   /** The numbers after a new connection, and what was read on other devices. The result: channels whose number was higher before. */
@@ -87,21 +90,16 @@ export class Board {
     return true;
   }
 
-  #note({ channel, seq, user, message, deleted }) {
-    const notes = new Map(this.#unreadNotes(channel)); // without those that were read: the page may be open for weeks
-    this.notes.set(channel, notes);
-    notes.delete(seq);
-    if (deleted || user === this.user) notes.set(seq, null);
-    else if (message.includes('@')) notes.set(seq, message);
+  #note({ channel, seq, user, deleted }) {
+    if (deleted || user === this.user) this.noNews.set(channel, new Set([...this.#unreadNoNews(channel), seq])); // without those that were read: the page may be open for weeks
   }
 
-  /** Pairs of number and text. */
-  #unreadNotes(channel) {
+  #unreadNoNews(channel) {
     const read = this.read[`#${channel}`] ?? 0;
-    return [...(this.notes.get(channel) ?? [])].filter(([seq]) => seq > read);
+    return [...(this.noNews.get(channel) ?? [])].filter((seq) => seq > read);
   }
 
-  /** A post was edited or deleted: it may be no news any more, or another call. */
+  /** A post was edited or deleted: it may be no news any more. */
   changed(post) {
     if (post.type !== 'user') this.#note(post);
     const received = this.received.get(post.src);
@@ -111,6 +109,8 @@ export class Board {
   /** A channel was deleted. */
   drop(channel) {
     this.channels.delete(channel);
+    this.noNews.delete(channel);
+    this.mentions.drop(channel);
     this.#mark({ [`#${channel}`]: undefined });
   }
 
@@ -127,24 +127,30 @@ export class Board {
     return name[0] === '#' ? this.channels.has(name.slice(1)) : this.people.has(name.slice(1));
   }
 
+  level(channel) {
+    return this.levels.get(channel) ?? defaultLevel(this.announcements.has(channel));
+  }
+
+  isMuted = (channel) => this.level(channel) === MUTED;
+
   unread(name) {
     const read = this.read[name] ?? 0;
     const channel = name.slice(1);
-    if (name[0] === '#' && this.archived.has(channel)) return 0;
-    if (name[0] === '#') return Math.max(0, (this.channels.get(channel) ?? 0) - read - this.#unreadNotes(channel).filter(([, text]) => text === null).length);
+    if (name[0] === '#' && (this.archived.has(channel) || this.isMuted(channel))) return 0;
+    if (name[0] === '#') return Math.max(0, (this.channels.get(channel) ?? 0) - read - this.#unreadNoNews(channel).length);
     return (this.received.get(channel) ?? []).filter((seq) => seq > read).length;
   }
 
-  /** Whether something unread is for this person in particular. */
+  /** How many unread posts are for this person in particular: private messages, mentions and replies. */
   calls(name) {
-    if (name[0] === '@') return this.unread(name) > 0;
-    return this.unread(name) > 0 && this.#unreadNotes(name.slice(1)).some(([, text]) => text && timesCalled(text, this.user, this.people));
+    const unread = this.unread(name);
+    return name[0] === '@' || !unread ? unread : Math.min(unread, this.mentions.countAfter(name.slice(1), this.read[name] ?? 0));
   }
 
   /** For the title: posts for this person in particular, and whether there is anything else. */
   news() {
-    const names = [...[...this.notes.keys()].map((channel) => `#${channel}`), ...[...this.received.keys()].map((person) => `@${person}`)];
-    const calls = names.filter((name) => this.calls(name)).reduce((sum, name) => sum + (name[0] === '@' ? this.unread(name) : 1), 0);
+    const names = [...[...this.channels.keys()].map((channel) => `#${channel}`), ...[...this.received.keys()].map((person) => `@${person}`)];
+    const calls = names.reduce((sum, name) => sum + this.calls(name), 0);
     return { calls, unread: [...this.channels.keys()].some((channel) => this.unread(`#${channel}`)) };
   }
 

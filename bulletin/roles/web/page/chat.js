@@ -3,7 +3,7 @@
 import { Absence } from './absence.js';
 import { Account } from './account.js';
 import { Refused, Unavailable, ignoreRefusal, insist, read, write } from './ask.js';
-import { notify, speak, title } from './attention.js';
+import { speak } from './attention.js';
 import { Board } from './board.js';
 import { Composer, notice } from './composer.js';
 import { Conversation } from './conversation.js';
@@ -12,9 +12,10 @@ import { chooseEmoji } from './emojis.js';
 import { toast } from './feedback/toast.js';
 import { inWords, withLines } from './files.js';
 import { excerpt } from './formatting/plain.js';
+import { MentionHint } from './inbox/hint.js';
+import { Inbox } from './inbox/inbox.js';
 import { address, parseAddress, postAddress } from './links/address.js';
 import { Log } from './log.js';
-import { timesCalled } from './markup.js';
 import { captionOf } from './media/caption.js';
 import { displayName, onNamesChanged } from './names/directory.js';
 import { Outbox } from './outbox.js';
@@ -23,7 +24,7 @@ import { place } from './posts.js';
 import { boardName } from './profile/board-name.js';
 import { PrivacyNotice } from './profile/privacy.js';
 import { question, reason } from './question.js';
-import { splitMention } from './replies/mention.js';
+import { splitMention, withoutMention } from './replies/mention.js';
 import { Search, placeOf } from './search.js';
 import { say } from './sentences.js';
 import { FOR_GOOD, moment } from './settings.js';
@@ -53,6 +54,18 @@ export class Chat {
     this.topic = new Topic(this.board, this.account, () => this.conversation?.show(), (post) => this.#look(post));
     this.privacy = new PrivacyNotice(this.account);
     this.search = new Search(this.board, () => this.conversation?.name, (post) => this.#look(post));
+    this.inbox = new Inbox(this.board, {
+      current: () => this.conversation?.name,
+      repliedTo: (post) => this.#repliedTo(post),
+      open: (post) => {
+        this.sidebar.drawer(false);
+        this.#look(post);
+      },
+      loadPeople: () => this.absence.people(),
+      loadSettings: () => this.refresher.lists(),
+      changed: () => this.show(),
+    });
+    this.hint = new MentionHint(this.board, find('mention-hint'), () => this.composer.focus());
     this.fetching = Promise.resolve();
     this.conversation = null;
     this.problem = '';
@@ -63,6 +76,8 @@ export class Chat {
     this.composer = new Composer(user, {
       send: (name, text, more) => this.#write(name, text, more),
       people: () => this.board.others(),
+      recent: () => this.conversation?.posts.items.map((post) => post.src ?? post.user).reverse() ?? [],
+      mayMentionAll: () => Boolean(this.topic.settings.pode_todos),
       channels: () => [...this.board.channels.keys()].map((channel) => this.board.shown(`#${channel}`).slice(1)),
       chainRoot: () => this.conversation?.chain?.root,
       editLast: () => this.#editLast(),
@@ -194,7 +209,7 @@ export class Chat {
     else this.route();
     retryFiles(true, () => this.conversation?.show());
     this.show();
-    await Promise.all([this.refresher.posts(true), document.hidden && this.absence.news()]); // a hidden page still counts mentions in its title
+    await Promise.all([this.refresher.posts(true), document.hidden && this.#countUnread()]); // a hidden page still shows badges
     this.show();
   }
 
@@ -229,10 +244,14 @@ export class Chat {
     if (complete) {
       this.absence.expireOldest();
       this.absence.expirePeople();
-      jobs.push(this.absence.news(), this.absence.unreadInbox());
-    }
+      jobs.push(this.#countUnread());
+    } else jobs.push(this.inbox.forMe.refresh());
     await Promise.all(jobs.map((job) => job?.catch(ignoreRefusal)));
     this.show();
+  }
+
+  #countUnread() {
+    return Promise.all([this.inbox.watcher.reload(), this.absence.news(), this.absence.unreadInbox().catch(ignoreRefusal)]);
   }
 
   /** The web server can't read the inbox of a name with a password, so it doesn't notice when a publication for it is lost. */
@@ -256,14 +275,17 @@ export class Chat {
   #numbers(channels) {
     for (const [channel, seq] of Object.entries(channels)) {
       const known = this.board.channels.get(channel);
-      if (known === undefined) this.board.channels.set(channel, seq);
-      else if (seq > known) this.#fetch({ channel, seq }, false);
+      if (known === undefined) {
+        this.board.channels.set(channel, seq);
+        if (seq) this.inbox.watcher.expire(0);
+      } else if (seq > known) this.#fetch({ channel, seq }, false);
     }
     this.absence.news().then(() => this.show());
   }
 
   #changed(post) {
     this.board.changed(post);
+    this.inbox.revised(post);
     this.search.revised(post);
     if (this.topic.pins.has(post)) this.topic.pins.reload();
     if (this.conversation?.name === placeOf(post, this.user)) this.conversation.revised(post);
@@ -295,23 +317,26 @@ export class Chat {
   #post(post) {
     const author = post.src ?? post.user;
     const name = post.type === 'user' ? `@${author}` : `#${post.channel}`;
+    if (post.type !== 'user' && post.seq > (this.board.channels.get(post.channel) ?? 0) + 1) this.inbox.watcher.expire(); // posts were missed
     const fresh = this.board.post(post);
     const here = this.conversation?.name === name;
     if (here) this.conversation.live(post);
     this.absence.author(author).then((asked) => asked && this.show());
-    if (!fresh || author === this.user) return;
-    const isMentioned = () => name[0] === '#' && timesCalled(post.message, this.user, this.board.people) > 0;
-    const mentioned = isMentioned();
-    const calls = mentioned || name[0] === '@';
-    if ((here || calls) && !document.hidden) speak(`${displayName(author)}${here ? '' : ` (${this.board.shown(name)})`}: ${inWords(post)}`);
-    if (calls) {
-      // Another tab, in which the person reads this just now, needs a moment to say so.
-      setTimeout(async () => {
-        if (mentioned) await this.absence.people(); // '@ana maria' is for somebody who may be new
-        const unread = (this.board.read[name] ?? 0) < post.seq && isMentioned() === mentioned;
-        if (unread && document.hidden) notify(mentioned ? `\u2068${displayName(author)}\u2069 · \u2068${this.board.shown(name)}\u2069` : displayName(author), inWords(post), post.id, () => this.go(name));
-      }, 500);
-    }
+    if (!fresh) return;
+    if (here && author !== this.user && !document.hidden) speak(`${displayName(author)}: ${inWords(post)}`);
+    this.inbox.arrived(post);
+  }
+
+  /** The author of the post that this one replies to, if the open conversation has it. */
+  #repliedTo({ channel, responde }) {
+    if (!responde || this.conversation?.name !== `#${channel}`) return undefined;
+    return this.conversation.posts.items.find((post) => post.seq === responde)?.user;
+  }
+
+  /** Points out mentions that reach nobody, except the one that the page puts before a reply. */
+  #checkMentions({ to, text, reply }) {
+    const answered = reply && this.conversation.answered(reply);
+    this.hint.check(to, answered ? splitMention(text, answered.user)[1] : reply ? withoutMention(text) : text);
   }
 
   // Writing
@@ -386,6 +411,7 @@ export class Chat {
       if (text === old) return;
       try {
         await this.#amend('edit', post, { message: withLines(mention + text, files) });
+        if (this.conversation?.name === placeOf(post, this.user)) this.hint.check(this.conversation.name, text);
       } catch (error) {
         if (!(error instanceof Refused)) throw error;
         this.problem = error.message;
@@ -433,7 +459,9 @@ export class Chat {
   #sent(entry, answer) {
     this.composer.attachments.forget(entry.files ?? []);
     this.show();
-    if (this.conversation?.name === entry.to) this.conversation.confirmed(entry, answer.seq);
+    if (this.conversation?.name !== entry.to) return;
+    this.conversation.confirmed(entry, answer.seq);
+    this.#checkMentions(entry);
   }
 
   #refused({ to, text, files = [], reply }, error) {
@@ -477,6 +505,7 @@ export class Chat {
   #close() {
     if (this.conversation) this.conversation.open = false;
     this.conversation = null;
+    this.hint.clear();
     find('list').replaceChildren();
   }
 
@@ -585,8 +614,7 @@ export class Chat {
       this.search.show();
       this.composer.showAnswered();
       const { conversation } = this;
-      const { calls, unread } = this.board.news();
-      title(conversation && this.board.shown(conversation.name), calls, unread);
+      this.inbox.show();
       // The page may be connected while the servers can't agree: then posts wait, too.
       const offline = this.offline || this.outbox.entries()[0]?.time < Date.now() - PATIENCE;
       find('conversation').classList.toggle('offline', offline);

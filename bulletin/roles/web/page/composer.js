@@ -14,9 +14,9 @@ import { say } from './sentences.js';
 export class Composer {
   /**
    * editLast() is called for the person's last post. latest(post) gives a post of the open conversation as it is now, if that is known.
-   * chainRoot() is the first post of the open reply chain, if any. people() and channels() are offered for completion.
+   * chainRoot() is the first post of the open reply chain, if any. `sources` are for completion: see completion/suggestions.js.
    */
-  constructor(user, { send, people, channels, editLast, latest, chainRoot }) {
+  constructor(user, { send, editLast, latest, chainRoot, ...sources }) {
     Object.assign(this, { user, send, editLast, latest, chainRoot });
     this.answers = new Map(); // conversation: the post that is answered there
     this.attachments = new Attachments(user, () => this.name, () => this.focus());
@@ -28,7 +28,7 @@ export class Composer {
     this.text.oninput = () => this.#changed();
     this.text.onpaste = (event) => this.#pasted(event.clipboardData.getData('text/plain').replace(/\r\n?/g, '\n'));
     this.text.onkeydown = (event) => this.#key(event);
-    this.completion = new Completion(this.text, find('names'), { people, channels }, () => this.#changed());
+    this.completion = new Completion(this.text, find('names'), sources, () => this.#changed());
     find('composer').onsubmit = (event) => {
       event.preventDefault();
       this.#submit();

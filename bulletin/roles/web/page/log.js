@@ -148,7 +148,7 @@ function update(child, row, context) {
   const marks = post && [context.isPinned(post), context.repliesTo(post)];
   child.classList.toggle('first', row.first || Boolean(marks?.[0]));
   const text = post ? post.message : row.entry.text;
-  const called = text && timesCalled(text, context.me, context.people); // other names may become known
+  const called = text && timesCalled(text, context.me, context.people, post?.todos); // other names may become known
   const number = post ? post.responde : row.entry.reply;
   const answered = number && context.answered(number);
   const names = [row.author, answered?.src ?? answered?.user, ...Object.values(post?.reacoes ?? {}).flat()].map(displayName);
@@ -204,7 +204,7 @@ function content(row, context, shown) {
       ...(post && context.isPinned(post) ? [element('span', { className: 'pin-mark' }, icon(DRAWINGS.pin), say('pinned'))] : []),
     ),
     ...(number && number !== context.chainRoot && !post?.deleted ? [quote(number, context)] : []),
-    ...(post?.deleted ? [element('p', { className: 'text muted' }, say('deleted'))] : text || !files.length ? [body(text, context)] : []),
+    ...(post?.deleted ? [element('p', { className: 'text muted' }, say('deleted'))] : text || !files.length ? [body(text, { ...context, withAll: post?.todos })] : []),
     ...(files.length ? [shown ?? filesOf(files, context.me, !post)] : []),
     ...(post?.edited ? [element('p', { className: 'muted edited' }, say('edited'))] : []),
     ...(post?.reacoes ? [reactions(post, context)] : []),
@@ -282,7 +282,7 @@ function shown(all, context) {
   let list = null;
   for (const block of all) {
     const isCode = block.kind === 'code' || block.kind === 'typed';
-    const inside = parts(block, context.me, context.people).flatMap((part) => (isCode ? part : linkChannels(part, context.channels))).flatMap(inline);
+    const inside = parts(block, context.me, context.people, context.withAll).flatMap((part) => (isCode ? part : linkChannels(part, context.channels))).flatMap(inline);
     if (block.kind !== 'item') list = null;
     if (block.kind === 'text') result.push(...inside);
     else if (block.kind === 'typed') result.push(element('div', { className: 'code', dir: 'auto' }, ...inside));

@@ -3,7 +3,7 @@
 // Every step takes time in proportion to the text: one post with 64 KiB of stars must not hold up all who read it.
 
 import { isHonestLabel, labelStart } from './formatting/labels.js';
-import { namesOf } from './names/directory.js';
+import { everyoneWords, namesOf } from './names/directory.js';
 
 /** Letters, digits and emoji, nearly. \p{L} would take some milliseconds before the first posts are on the screen. */
 const WORD = 'a-zA-Z\\d\\u00c0-\\u1fff\\u2070-\\u2fff\\u3040-\\ufeff';
@@ -113,11 +113,12 @@ const folded = (name) => name.toLowerCase();
 const escaped = (name) => name.replace(/[\\^$.*+?()[\]{}|/]/g, '\\$&');
 
 /** {text, mention: true} where the reader is called. Names may have blanks: '@ana maria' calls ana only if there is no ana maria. */
-function mentions(text, me, people) {
+function mentions(text, me, people, withAll) {
   if (!text.includes('@')) return plainly(text);
-  const mine = namesOf(me).map(folded);
+  const called = [...namesOf(me), ...(withAll ? everyoneWords(people) : [])];
+  const mine = called.map(folded);
   const longer = [...people].flatMap(namesOf).filter((name) => mine.some((own) => name.length > own.length && folded(name).startsWith(own)));
-  const names = [...longer, ...namesOf(me)].sort((a, b) => b.length - a.length).map(escaped).join('|');
+  const names = [...longer, ...called].sort((a, b) => b.length - a.length).map(escaped).join('|');
   const result = [];
   let end = 0;
   // What is before the @ is a group of its own: older Safaris have no lookbehind.
@@ -130,21 +131,22 @@ function mentions(text, me, people) {
 }
 
 /** Code, links, calls, and what is between them. `typed`: the text keeps its backticks. */
-function pieces(text, me, people, typed) {
+function pieces(text, me, people, withAll, typed) {
   const result = [];
   let end = 0;
   for (const [index, all] of code(text)) {
     const marks = typed ? 0 : all.match(/^(?:```|`)?/)[0].length;
     const inside = links(all.slice(marks, all.length - marks));
-    result.push(...links(text.slice(end, index), (rest) => mentions(rest, me, people), !typed));
+    result.push(...links(text.slice(end, index), (rest) => mentions(rest, me, people, withAll), !typed));
     result.push(...(marks ? inside.map((part) => ({ ...part, code: true })) : inside));
     end = index + all.length;
   }
-  return [...result, ...links(text.slice(end), (rest) => mentions(rest, me, people), !typed)];
+  return [...result, ...links(text.slice(end), (rest) => mentions(rest, me, people, withAll), !typed)];
 }
 
-/** How often a text calls the reader. `people`: all known names. */
-export const timesCalled = (text, me, people = []) => (text.includes('@') ? pieces(text, me, people, true).filter((part) => part.mention).length : 0);
+/** How often a text calls the reader. `people`: all known names. `withAll`: its author was allowed to use @all. */
+export const timesCalled = (text, me, people = /** @type {Iterable<string>} */ ([]), withAll = false) =>
+  (text.includes('@') ? pieces(text, me, people, withAll, true).filter((part) => part.mention).length : 0);
 
 // Emphasis
 
@@ -259,12 +261,12 @@ export function blocks(text) {
 /**
  * What a line shows: {text}, with `href` for a link, `mention` for the reader's name, `code`, `bold`, `italic` and `struck`.
  * `host` is shown after a link whose text doesn't make plain where it leads.
- * `people`: all known names.
+ * `people`: all known names. `withAll`: its author was allowed to use @all.
  */
-export function parts({ kind, text }, me, people = []) {
+export function parts({ kind, text }, me, people = [], withAll = false) {
   if (kind === 'code') return links(text);
-  if (kind === 'typed') return pieces(text, me, people, true);
-  return emphasized(pieces(text, me, people, false));
+  if (kind === 'typed') return pieces(text, me, people, withAll, true);
+  return emphasized(pieces(text, me, people, withAll, false));
 }
 
 /** Whether several lines look like a program or a log. */

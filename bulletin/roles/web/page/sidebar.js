@@ -2,6 +2,8 @@
 
 import { Refused, insist, write } from './ask.js';
 import { arrange, element, find, icon } from './dom.js';
+import { newCount, showCount } from './inbox/count.js';
+import { say as sayOfInbox } from './inbox/sentences.js';
 import { address } from './links/address.js';
 import { avatar, paintAvatar } from './names/avatar.js';
 import { displayName } from './names/directory.js';
@@ -35,6 +37,11 @@ export class Sidebar {
       event.preventDefault();
     };
     find('side').onclick = (event) => event.target.closest('li a') && this.chosen();
+    this.showsMuted = false;
+    find('muted-toggle').onclick = () => {
+      this.showsMuted = !this.showsMuted;
+      this.show();
+    };
     find('menu').onclick = () => this.drawer(true);
     find('curtain').onclick = () => this.drawer(false);
     this.narrow.onchange = () => this.drawer(false);
@@ -112,7 +119,8 @@ export class Sidebar {
     const people = choose(others, filter, (name) => board.recent(name) > 0 || board.here.has(name), MOST, displayName);
     if (!filter) people.names.sort((a, b) => board.recent(b) - board.recent(a) || board.here.has(b) - board.here.has(a));
 
-    this.#list(find('channels'), '#', channels.names);
+    this.#list(find('channels'), '#', channels.names.filter((name) => !board.isMuted(name)));
+    this.#listMuted(channels.names.filter(board.isMuted), Boolean(filter));
     this.#list(find('people'), '@', people.names);
     const alone = !others.length && board.ready;
     const local = ['localhost', '127.0.0.1', '[::1]'].includes(location.hostname);
@@ -129,16 +137,24 @@ export class Sidebar {
       this.inSight = here; // once: the person may scroll away from it
       open.scrollIntoView({ block: 'nearest' });
     }
-    const elsewhere = [...people.names.map((name) => `@${name}`), ...channels.names.map((name) => `#${name}`)]
-      .filter((name) => name !== here && board.calls(name)).length;
-    count(find('elsewhere'), elsewhere, true);
+    showCount(find('elsewhere'), board.news().calls - (here ? board.calls(here) : 0), 'unreadForYou');
     this.pointToUnread();
+  }
+
+  /** Folded away, except for the open channel and what the filter finds. */
+  #listMuted(names, isFiltered) {
+    const isOpen = this.showsMuted || isFiltered;
+    const toggle = find('muted-toggle');
+    toggle.hidden = !names.length;
+    toggle.setAttribute('aria-expanded', isOpen);
+    toggle.lastElementChild.textContent = sayOfInbox('mutedChannels', { count: names.length });
+    this.#list(find('muted-channels'), '#', names.filter((name) => isOpen || this.current() === `#${name}`));
   }
 
   #list(list, mark, names) {
     arrange(list, names.map((name) => ({ key: mark + name, name })), ({ key, name }) => {
       const face = mark === '#' ? element('span', { className: 'hash', 'aria-hidden': 'true' }, '#') : avatar(name);
-      const link = element('a', { href: address(key) }, face, element('bdi', { title: name }), element('span', { className: 'spoken' }), element('span', { className: 'count' }));
+      const link = element('a', { href: address(key) }, face, element('bdi', { title: name }), element('span', { className: 'spoken' }), newCount(), newCount('calls'));
       return element('li', {}, link);
     }, (item, { key }) => {
       const link = item.firstElementChild;
@@ -161,17 +177,12 @@ export class Sidebar {
       if (kind !== (sign.dataset.kind ?? '')) sign.replaceChildren(kind ? icon(SIGNS[kind]) : '#');
       sign.dataset.kind = kind;
       link.classList.toggle('unread', unread > 0);
-      count(link.lastElementChild, unread, this.board.calls(key));
+      const calls = this.board.calls(key);
+      const [unreadBadge, callsBadge] = link.querySelectorAll('.count');
+      showCount(unreadBadge, unread > calls ? unread : 0, 'unread');
+      showCount(callsBadge, calls, 'unreadForYou');
     });
   }
-}
-
-function count(badge, number, calls) {
-  badge.hidden = !number;
-  badge.classList.toggle('calls', calls);
-  badge.textContent = number;
-  badge.setAttribute('aria-label', say('unread', { count: number }));
-  badge.setAttribute('role', 'img'); // so that the label is read instead of the bare number
 }
 
 /** A sentence if that failed. `secret`: only members are to read it. `announcements`: only owners and moderators are to post. */

@@ -23,6 +23,8 @@ interface Post {
   editada?: number;
   deleted?: boolean;
   bot?: boolean;
+  /** The author was allowed to use @all. */
+  todos?: boolean;
   responde?: number;
   arquivos?: Attachment[];
   reacoes?: Record<string, string[]>;
@@ -39,6 +41,7 @@ interface ChannelSettings {
   fixados?: number[];
   pode_publicar?: boolean;
   pode_fixar?: boolean;
+  pode_todos?: boolean;
   pode_ganchos?: boolean;
 }
 

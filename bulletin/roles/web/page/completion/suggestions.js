@@ -1,7 +1,8 @@
 // @ts-check
 // What the composer offers for the word before the cursor: people after @, channels after #, and emoji after a colon.
 
-import { displayName, namesOf } from '../names/directory.js';
+import { say } from '../inbox/sentences.js';
+import { displayName, everyoneWords, namesOf } from '../names/directory.js';
 import { complete, fold } from '../text.js';
 import { EMOJI } from './emoji.js';
 
@@ -16,7 +17,13 @@ const MOST = 6;
  * @property {string} [detail]
  */
 
-/** @typedef {{people: () => string[], channels: () => string[]}} Sources `channels` are titles, or names where there is none. */
+/**
+ * @typedef {object} Sources
+ * @property {() => string[]} people
+ * @property {() => string[]} recent The authors in the open conversation, the latest first.
+ * @property {() => boolean} mayMentionAll
+ * @property {() => string[]} channels Titles, or names where there is none.
+ */
 
 /**
  * Whether the end of a text is inside a code block or inline code, where short codes are meant literally.
@@ -28,16 +35,30 @@ function endsInCode(text) {
   return sections.length % 2 === 0 || line.split('`').length % 2 === 0;
 }
 
+/**
+ * Returns the people who fit and then `@all`. An exact match comes first, followed by those who wrote last.
+ * @param {string} typed
+ * @param {Sources} sources
+ */
+function mentionsFor(typed, { people, recent, mayMentionAll }) {
+  const users = new Map(people().flatMap((user) => namesOf(user).map((name) => [name, user])));
+  const found = new Set(complete([...users.keys()], typed).map((/** @type {string} */ name) => users.get(name)));
+  const exact = [...found].filter((user) => namesOf(user).some((name) => fold(name) === fold(typed)));
+  const ranked = [...new Set([...exact, ...recent().filter((user) => found.has(user)), ...found])].map((user) => {
+    const label = displayName(user);
+    return { text: `@${namesOf(user).at(-1)}`, label, user, detail: label === user ? '' : user };
+  });
+  const free = mayMentionAll() ? everyoneWords(people()) : [];
+  const word = [say('everyoneWord'), ...free].find((each) => free.includes(each) && each.startsWith(typed.toLowerCase()));
+  if (!word) return ranked;
+  const everyone = { text: `@${word}`, label: word, sign: '@', detail: say('everyoneHelp') };
+  // First once it is typed in full, so that Enter doesn't turn @all into @allan.
+  return word === typed.toLowerCase() ? [everyone, ...ranked] : [...ranked.slice(0, MOST - 1), everyone];
+}
+
 /** @type {Record<string, (typed: string, sources: Sources) => Suggestion[]>} */
 const SUGGESTERS = {
-  '@': (typed, { people }) => {
-    const users = new Map(people().flatMap((user) => namesOf(user).map((name) => [name, user])));
-    const found = new Set(complete([...users.keys()], typed).map((/** @type {string} */ name) => users.get(name)));
-    return [...found].map((user) => {
-      const label = displayName(user);
-      return { text: `@${namesOf(user).at(-1)}`, label, user, detail: label === user ? '' : user };
-    });
-  },
+  '@': mentionsFor,
   '#': (typed, { channels }) => complete(channels(), typed).map((/** @type {string} */ label) => ({ text: `#${label}`, label, sign: '#' })),
   ':': (typed) => {
     const wanted = fold(typed);
@@ -53,7 +74,7 @@ const SUGGESTERS = {
 };
 
 // A colon needs two characters after it, so that :D and :p stay what they are.
-const TYPED = /(?:^|[^\p{L}\p{N}])(@[^\s@]{1,64})$|(?:^|[\s(])(#[^\s#]{1,64}|:[\p{L}\d_+-]{2,40})$/u;
+const TYPED = /(?:^|[^\p{L}\p{N}])(@[^\s@]{0,64})$|(?:^|[\s(])(#[^\s#]{1,64}|:[\p{L}\d_+-]{2,40})$/u;
 
 /**
  * Returns the word that is being typed, with its sign, and what may replace it.
@@ -64,7 +85,7 @@ const TYPED = /(?:^|[^\p{L}\p{N}])(@[^\s@]{1,64})$|(?:^|[\s(])(#[^\s#]{1,64}|:[\
 export function suggest(before, sources) {
   const [, mention, other] = before.slice(-100).match(TYPED) ?? [];
   const typed = mention ?? other;
-  if (!typed || (other && endsInCode(before))) return { typed: '', suggestions: [] };
+  if (!typed || ((other || typed === '@') && endsInCode(before))) return { typed: '', suggestions: [] };
   return { typed, suggestions: SUGGESTERS[typed[0]](typed.slice(1), sources).slice(0, MOST) };
 }
 

@@ -2,7 +2,7 @@
 // The display names of the board's users. Requests and addresses always use the user name.
 
 /** Mentions of everybody. A user name takes precedence over them, but a display name doesn't. */
-const EVERYBODY = /^(?:all|todos|channel|here)$/i;
+const EVERYONE = ['all', 'todos', 'channel', 'here'];
 
 /** @type {Map<string, string>} */
 let displayNames = new Map();
@@ -29,6 +29,15 @@ export function setDisplayNames(names) {
  */
 export const displayName = (user) => displayNames.get(user) ?? user;
 
+/**
+ * Returns the words that mention everybody on a board with these users.
+ * @param {Iterable<string>} users
+ */
+export function everyoneWords(users) {
+  const taken = new Set([...users].map((user) => user.toLowerCase()));
+  return EVERYONE.filter((word) => !taken.has(word));
+}
+
 /** Returns the names of all known users. */
 export const knownUsers = () => [...displayNames.keys()];
 
@@ -38,5 +47,5 @@ export const knownUsers = () => [...displayNames.keys()];
  */
 export function namesOf(user) {
   const shown = displayName(user);
-  return shown === user || EVERYBODY.test(shown) ? [user] : [user, shown];
+  return shown === user || EVERYONE.includes(shown.toLowerCase()) ? [user] : [user, shown];
 }

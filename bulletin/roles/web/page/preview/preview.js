@@ -1,5 +1,5 @@
 // @ts-check
-// A post in short, as a button that leads to it: for search results and pins.
+// A post in short, as a button that leads to it: for search results, pins and "For me".
 
 import { FILE, element, icon } from '../dom.js';
 import { path } from '../files.js';
@@ -35,14 +35,22 @@ export function thumbnail(file, me) {
  * @param {() => void} options.open
  * @param {string} [options.place] The conversation, if the list has several.
  * @param {string[]} [options.terms] The words to highlight.
+ * @param {string} [options.href] The post's address, which makes the preview a link.
  */
-export function preview(post, { me, open, place, terms = [] }) {
+export function preview(post, { me, open, place, terms = [], href }) {
   /** @param {string} text */
   const marked = (text) => highlighted(text, terms).map((piece) => (piece.hit ? element('mark', {}, piece.text) : piece.text));
   const author = post.src ?? post.user;
   const text = beginning(fromFirstHit(withoutMarks(captionOf(post)).replace(/\n\s*/g, '\n').trim(), terms), LENGTH);
   const files = (post.arquivos ?? []).map((file) => element('span', {}, thumbnail(file, me), element('bdi', {}, ...marked(file.nome))));
-  return element('button', { type: 'button', className: 'plain preview', onclick: open },
+  /** @param {MouseEvent} event */
+  const follow = (event) => {
+    if (event.ctrlKey || event.metaKey || event.shiftKey) return; // the browser opens another tab
+    event.preventDefault();
+    open();
+  };
+  const properties = href ? { href, onclick: follow } : { type: 'button', onclick: open };
+  return element(href ? 'a' : 'button', { className: 'plain preview', ...properties },
     avatar(author),
     element('span', { className: 'byline' },
       element('b', {}, element('bdi', {}, displayName(author))), ...botTag(post), ' ',
