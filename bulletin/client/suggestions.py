@@ -90,12 +90,14 @@ class NameCache:
         self.users = KnownNames()
         self.display_names: dict[str, str] = {}
         """The display names by user name. Change them with `set_display_name`."""
+        self._removed: set[str] = set()
         self._mention_index: NameIndex | None = None
         self._indexed_users = 0
 
-    def set_display_name(self, user: str, display_name: str) -> None:
-        """Record a user, and the user's display name or an empty string."""
+    def set_display_name(self, user: str, display_name: str, *, is_removed: bool = False) -> None:
+        """Record a user, the user's display name or an empty string, and whether the user was removed."""
         self.users.add(user)
+        (self._removed.add if is_removed else self._removed.discard)(user)
         self.display_names.pop(user, None)
         if display_name:
             self.display_names[user] = display_name
@@ -118,6 +120,7 @@ class NameCache:
         """Return the known users in the form that `find_mentions` needs."""
         if self._mention_index is None or self._indexed_users != len(self.users):
             self._mention_index = NameIndex.of(dict.fromkeys(self.users, "") | self.display_names)
+            self._mention_index.removed.update(self._removed)
             self._indexed_users = len(self.users)
         return self._mention_index
 
@@ -127,4 +130,5 @@ class NameCache:
             names.clear()
             names.cursor = None
         self.display_names.clear()
+        self._removed.clear()
         self._mention_index = None

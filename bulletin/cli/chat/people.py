@@ -6,6 +6,7 @@ from bulletin.cli.chat.retrying_client import RetryingClient
 from bulletin.cli.post_warnings import warn_about_privacy
 from bulletin.cli.profile import notification_levels
 from bulletin.client.connection import NoAnswer, Refused
+from bulletin.core.wire.group_replies import Person
 from bulletin.core.wire.publications import ChangeNotice
 
 
@@ -24,8 +25,11 @@ class People:
         """Fetch all display names, and the user's notification levels."""
         with suppress(Refused, NoAnswer):
             for person in await self._board.people():
-                self._board.names.set_display_name(person.name, person.display_name)
+                self._learn(person)
         await self.load_levels()
+
+    def _learn(self, person: Person) -> None:
+        self._board.names.set_display_name(person.name, person.display_name, is_removed=person.is_removed)
 
     async def load_levels(self) -> None:
         with suppress(Refused, NoAnswer):
@@ -41,7 +45,7 @@ class People:
     async def refresh(self, user: str) -> None:
         with suppress(Refused, NoAnswer):
             if person := await self._board.person(user):
-                self._board.names.set_display_name(user, person.display_name)
+                self._learn(person)
         if user == self._board.user:
             await self.load_levels()
 

@@ -17,7 +17,7 @@ from bulletin.core.board.commands import (
     SettingChange,
     WebhookChange,
 )
-from bulletin.core.board.links import LinkKind, drop_unused_links
+from bulletin.core.board.links import LinkKind, drop_links, drop_unused_links
 from bulletin.core.board.model import StreamHead, StreamKind
 from bulletin.core.board.permissions import (
     check_permission,
@@ -163,6 +163,8 @@ class CommandHandlers:
         elif change.setting == ADMINISTRATOR and change.value:
             # A setup link that was printed and never used must not remain a way in.
             drop_unused_links(self._settings, LinkKind.SETUP)
+        elif change.setting == ADMINISTRATOR:
+            drop_links(self._settings, lambda link: link.creator == change.which)
 
     def _change_display_name(self, actor: Actor, change: SettingChange) -> None:
         """Set or remove a display name.
@@ -348,6 +350,9 @@ class CommandHandlers:
         for setting in _CHANNEL_SETTINGS:
             for which in list(self._settings.get_all(setting, stream.name)):
                 self._settings.set(setting, stream.name, which, None)
+        levels = self._settings.by_subject(NOTIFY)
+        for user in sorted(user for user, channels in levels.items() if stream.name in channels):
+            self._settings.set(NOTIFY, user, stream.name, None)
 
     # Pins
 

@@ -51,7 +51,7 @@ class StoredLink:
 
 
 def find_link(settings: SettingsStore, id_: str, time: float, request: bytes = b"") -> StoredLink | None:
-    """Return a link, or None if it is unknown, expired or used, or its issuer is no longer an administrator.
+    """Return a link, or None if it is unknown, expired or used.
 
     :param request: the link is still returned if this request has used it.
     """
@@ -59,8 +59,7 @@ def find_link(settings: SettingsStore, id_: str, time: float, request: bytes = b
     if stored is None:
         return None
     link = StoredLink(*stored)
-    is_authorized = not link.creator or settings.is_administrator(link.creator)
-    return link if is_authorized and link.expires_at > time and link.used_by in (b"", request) else None
+    return link if link.expires_at > time and link.used_by in (b"", request) else None
 
 
 def drop_links(settings: SettingsStore, condition: Callable[[StoredLink], bool]) -> None:

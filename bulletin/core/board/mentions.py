@@ -2,7 +2,7 @@
 
 A mention is ``@`` followed by a user's name or display name in any case, outside code and links, with no letter or
 digit directly before or after it. Names may contain spaces, so the longest one wins. ``@all``, ``@todos``,
-``@channel`` and ``@here`` mention everyone, unless a user has that name.
+``@channel`` and ``@here`` mention everyone, unless that is the name of a user who was not removed.
 
 Both implementations are tested against ``tests/support/mention_cases.json``.
 """

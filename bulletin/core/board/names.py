@@ -3,6 +3,7 @@
 The index depends on Python's Unicode tables, so it must not influence how the log is applied.
 """
 
+import re
 import unicodedata
 from collections.abc import Mapping
 from typing import Final, Self
@@ -11,6 +12,9 @@ from bulletin.core.board.validation import visible_form
 
 EVERYONE_NAMES: Final = frozenset({"all", "todos", "channel", "here"})
 """After an ``@``, these words mention every reader of a channel, unless a user has the word as their name."""
+
+_LIKE_EVERYONE: Final = re.compile(rf"(?:{'|'.join(sorted(EVERYONE_NAMES))})[\W_]*")
+"""Matches a lowercase name that would capture mentions of everyone, such as ``all`` or ``todos,``."""
 
 _DIGITS_AND_LATIN: Final = str.maketrans("01iıłøđɑɡ", "ollllodag")
 _CYRILLIC: Final = str.maketrans("авекмнорстухѕіјԁԛԝһӏ", "abekmhopctyxsljdqwhl")
@@ -41,6 +45,8 @@ class NameIndex:
     def __init__(self) -> None:
         self._by_lowercase: Final[dict[str, tuple[str, ...]]] = {}
         self._by_skeleton: Final[dict[str, tuple[str, ...]]] = {}
+        self.removed: Final[set[str]] = set()
+        """The users who were removed from the board."""
 
     @classmethod
     def of(cls, people: Mapping[str, str]) -> Self:
@@ -71,13 +77,20 @@ class NameIndex:
         lowercase = name.lower()
         entries = [(self._by_skeleton, skeleton(name))]
         # Otherwise anybody could switch off @all for the whole board by choosing a display name.
-        if lowercase not in EVERYONE_NAMES or name == user:
+        if name == user or not _LIKE_EVERYONE.fullmatch(lowercase):
             entries.append((self._by_lowercase, lowercase))
         return entries
 
     def called(self, name: str) -> tuple[str, ...]:
-        """Return the users who have this name or display name, ignoring case."""
-        return self._by_lowercase.get(name.lower(), ())
+        """Return the users who have this name or display name, ignoring case.
+
+        A removed user's name doesn't capture ``@all``, so that an administrator can get it back.
+        """
+        lowercase = name.lower()
+        users = self._by_lowercase.get(lowercase, ())
+        if users and _LIKE_EVERYONE.fullmatch(lowercase):
+            return tuple(user for user in users if user not in self.removed)
+        return users
 
     def resembling(self, name: str) -> tuple[str, ...]:
         """Return the users whose name or display name has the same :func:`skeleton`."""

@@ -62,7 +62,7 @@ class SettingsStore:
 
     :param stored: the settings in the database.
     :param rows: the list to which a row is appended for each change.
-    :param names: the index that is kept up to date with the display names.
+    :param names: the index that is kept up to date with the display names and removals.
     """
 
     def __init__(self, stored: Iterable[SettingRow], rows: list[Row], names: NameIndex | None = None) -> None:
@@ -128,6 +128,8 @@ class SettingsStore:
                 self._channels_by_title[row.value] = row.subject
         elif row.setting == DISPLAY_NAME:
             self._index_display_name(row.subject, values.get(""), row.value)
+        elif row.setting == BANNED:
+            (self._names.removed.add if row.value else self._names.removed.discard)(row.which)
         elif row.setting == WEBHOOK:
             self._count_webhook(values.get(row.which), -1)
             self._count_webhook(row.value, 1)

@@ -120,11 +120,12 @@ class Publisher:
         people |= {
             row.which for row in settings if row.setting in (ADMINISTRATOR, BANNED, MUTED) and not row.subject
         }
-        # A role that changes along with a person comes from a setup or a removal, which name no channel.
-        channels = {
-            row.subject for row in settings if row.setting == PINNED or (people and row.setting == ROLE)
-        }
         board = any(row.setting in (BOARD_NAME, POLICY) for row in settings)
+        # A setup gives its channel an owner. The roles that a removal ends are left out, since everybody
+        # would learn which private channels the person was in.
+        channels = {
+            row.subject for row in settings if row.setting == PINNED or (board and row.setting == ROLE)
+        }
         if people or channels or board:
             clock = self._lamport.tick()
             notice = ChangeNotice((), clock, now.wall, _bounded(channels), _bounded(people), board)

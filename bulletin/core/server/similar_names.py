@@ -17,6 +17,7 @@ from bulletin.core.wire.requests import (
     Login,
     PasswordLogin,
     Publish,
+    React,
     Send,
     SetSetting,
     Write,
@@ -37,6 +38,14 @@ def check_new_names(board: StateMachine, request: Write) -> Refusal | None:
     """
     if isinstance(request, SetSetting) and request.what == DISPLAY_NAME:
         return _check_display_name(board, request)
+    if isinstance(request, React) and not board.has_user(request.user):
+        # A reaction registers nobody, but shows its name to all readers.
+        return _check_against_people(board, request.user, "user", asks=False)
+    return _check_stream_names(board, request)
+
+
+def _check_stream_names(board: StateMachine, request: Write) -> Refusal | None:
+    """Check the names of the users and channels that a write creates or addresses."""
     careful = getattr(request, "careful", isinstance(request, SetSetting))
     if (
         not careful

@@ -39,6 +39,17 @@ class MentionTests(GroupTestCase):
         self.done("login", user="todos")
         self.assertEqual(self.listed("mentions", self.caio), ["@here lunch"])
 
+    def test_neither_a_display_name_nor_a_removed_user_takes_over_mentions_of_everyone(self):
+        self.say(self.ana, "@todos, exam")
+        self.change(self.caio, "apelido", "Todos,")
+        self.assertEqual(self.listed("mentions", self.bia), ["@todos, exam"])
+        self.change(self.caio, "apelido", None)
+        self.done("login", user="todos")
+        self.change(self.ana, "banido", True, which="todos")
+        self.assertEqual(self.listed("mentions", self.bia), ["@todos, exam"])
+        self.change(self.ana, "banido", None, which="todos")
+        self.assertEqual(self.listed("mentions", self.bia), [])
+
     def test_writer_learns_which_mentions_reach_nobody(self):
         self.private_channel("notas", "bia")
         report = self.done("check_mentions", **self.bia, channel="notas", text="@ana @caio @dora @all")

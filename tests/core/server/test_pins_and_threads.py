@@ -22,11 +22,13 @@ class PinTests(GroupTestCase):
         self.say(self.ana, "@bia secret", reply=self.say(self.ana, "first"))
         self.done("pin", **self.ana, channel="geral", seq=1)
         self.change(self.ana, "anuncios", True, channel="geral")
+        self.change(self.bia, "avisos", "nada", which="geral")
         self.change(self.ana, "removido", True, channel="geral")
         self.done("channel", channel="geral")
         self.say(self.caio, "new")
         self.assertEqual(self.listed("pins", self.caio, channel="geral"), [])
         self.assertEqual(self.listed("mentions", self.bia), [])
+        self.assertEqual(self.done("settings", **self.bia)["settings"]["avisos"], {})
         self.assertEqual(self.done("reply_counts", channel="geral")["replies"], {})
 
     def test_in_an_announcement_channel_members_only_react(self):

@@ -102,8 +102,24 @@ class LinkTests(GroupTestCase):
         self.done("create_link", **self.ana, kind="reset", key=THIRD_KEY, which="bia")
         self.change(self.ana, "administrador", None, which="bia")
         self.token("bia", new_password="nova")
+        self.change(self.ana, "administrador", True, which="bia")
         for key in (OTHER_KEY, THIRD_KEY):
             self.refused("link_invalido", "check_link", key=key)
+
+    def test_expired_links_admit_nobody(self):
+        self.change(self.ana, "politica", "convite")
+        self.administer("create_link", kind="setup", key=SETUP_KEY + "2")
+        self.done("create_link", **self.ana, kind="invite", key=OTHER_KEY)
+        self.done("create_link", **self.ana, kind="reset", key=THIRD_KEY, which="bia")
+        self.cluster.ahead += DAY + 60
+        self.cluster.run(10)
+        self.refused("link_invalido", "setup", **SETUP | {"key": SETUP_KEY + "2"})
+        self.refused("link_invalido", "reset_password", user="bia", key=THIRD_KEY, password="x")
+        self.token("dora", invite=OTHER_KEY)
+        self.cluster.ahead += 6 * DAY
+        self.cluster.run(10)
+        self.refused("convite_errado", "login", user="edu", password="x", invite=OTHER_KEY)
+        self.assertEqual(self.done("links", **self.ana)["links"], [])
 
 
 class RemovalTests(GroupTestCase):
@@ -159,6 +175,8 @@ class NameTests(GroupTestCase):
             name="Profa Ana",
             key="bib_" + "j" * 32,
         )
+        post = {"channel": "geral", "seq": self.say(self.bia, "no exam"), "emoji": "👍"}
+        self.refused("nome_em_uso", "react", user="Profa. Ana", **post)
         self.change(self.bia, "apelido", "Bia")
         self.assertEqual(self.person("ana")["display_name"], "Profa. Ana")
         self.change(self.ana, "apelido", None)
@@ -211,6 +229,7 @@ class ChangeNoticeTests(GroupTestCase):
 
     def test_subscribers_learn_of_changed_people_pins_and_the_boards_name(self):
         post = {"channel": "geral", "seq": self.say(self.ana, "exam"), **self.ana}
+        self.private_channel("notas", "bia")  # her removal must not reveal this
         for service, fields, expected in (
             ("login", {"user": "dora"}, ((), ("dora",), False)),
             ("login", {"user": "dora", "password": "x"}, ((), ("dora",), False)),
