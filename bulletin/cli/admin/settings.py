@@ -1,4 +1,4 @@
-"""The ``page`` and ``limits`` commands, which set the web page's public URL and the limits on attachments."""
+"""The commands ``rename``, ``page`` and ``limits``: the board's name, its public URL, and the limits on attachments."""
 
 import re
 from typing import Final
@@ -7,13 +7,26 @@ from urllib.parse import urlsplit
 from bulletin.cli.admin.command_runner import Admin, command
 from bulletin.cli.admin.control_client import fetch_settings, send_request
 from bulletin.cli.parser import Argument
-from bulletin.core.board.settings import FILE_SIZE_LIMIT, PAGE_URL, SHARED_QUOTA, USER_QUOTA
+from bulletin.core.board.settings import BOARD_NAME, FILE_SIZE_LIMIT, PAGE_URL, SHARED_QUOTA, USER_QUOTA
 from bulletin.core.errors import N_
 from bulletin.core.limits import MIB
 from bulletin.core.wire.requests import SetSetting
 from bulletin.runtime.errors import UsageError
 from bulletin.runtime.option_types import Option, OptionType
 from bulletin.transport.endpoints import quote_input
+
+
+@command(
+    "rename",
+    N_("change the board's name"),
+    N_("Changes the name that the web UI and exports show for the board."),
+    Argument(N_("NAME"), "name"),
+)
+async def rename(admin: Admin, name: str) -> None:
+    await send_request(admin, SetSetting("", BOARD_NAME, "", "", name))
+    current = (await fetch_settings(admin))[BOARD_NAME]
+    admin.show.say(N_("The board is now called {name}."), name=current)
+    admin.show.record(name=current)
 
 
 def _parse_url(text: str) -> str:

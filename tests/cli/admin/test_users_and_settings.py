@@ -244,6 +244,9 @@ class AdminCommandTests(SynchronousTestCase):
                 status = 2
             self.assertEqual(status, 2, words)
 
+    def test_board_can_be_renamed(self):
+        self.assertEqual(self.admin("rename", "Turma 6"), (0, [{"name": "Turma 6"}]))
+
     def test_page_address_is_stored_without_its_trailing_slash(self):
         self.assertEqual(self.admin("page"), (0, [{"page": None}]))
         address = "https://board.example.org"
