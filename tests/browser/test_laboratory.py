@@ -271,7 +271,8 @@ class LessonTests(SynchronousTestCase):
         posts = json.loads(self.board.call("/api/history?channel=laboratory&limite=500")[1])["messages"]
         numbers = [int(post["message"].split()[1]) for post in posts if "Experiment " in post["message"]]
         self.assertEqual(numbers, list(range(1, len(numbers) + 1)))
-        self.student.log_in("/#laboratory")
+        self.student.open("/#laboratory")
+        self.student.find("#login-name").send_keys("student", Keys.ENTER)
         self.student.wait_for_posts([post["message"] for post in posts[-10:]])
 
     def part_6_a_client(self):

@@ -7,6 +7,9 @@ import { say } from './sentences.js';
 
 const CHANNEL = 'laboratory';
 
+/** Tells this page's numbered posts from those of other visitors, who may share its name. */
+const PAGE = random(2);
+
 /** The name under which the chat of this browser is logged in. */
 export const user = () => session.get('name') ?? local.get('name') ?? '';
 
@@ -34,7 +37,7 @@ export async function post() {
     subscription = new EventSource(`api/events?channel=${CHANNEL}`);
     await Promise.race([new Promise((opened) => subscription?.addEventListener('open', opened)), pause(1)]);
   }
-  const fields = unsettled ?? { id: random(12), message: say('postText', { number: ++count }) };
+  const fields = unsettled ?? { id: random(12), message: `${say('postText', { number: ++count })} (${PAGE})` };
   let answer = await call('publish', fields);
   if (answer.erro === 'canal_inexistente') {
     answer = await call('channel', {});
