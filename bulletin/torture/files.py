@@ -13,7 +13,7 @@ import threading
 import time
 from base64 import b64encode
 from collections import Counter
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from contextlib import suppress
 from pathlib import Path
 from random import Random
@@ -24,7 +24,8 @@ import zmq
 
 from bulletin.core.limits import PIECE_BYTES
 from bulletin.simulation.cli_support import Parser, integer, positive_number, run_main
-from bulletin.simulation.mutants import BUGS
+from bulletin.simulation.mutants import BUGS, Bug
+from bulletin.storage.blob_directory import BlobDirectory
 from bulletin.torture.cluster import NotReadyError, ProcessCluster, RoleProcess
 from bulletin.torture.forked import run
 from bulletin.torture.raw_client import RawClient, Reply
@@ -35,8 +36,20 @@ SETTLE_SECONDS: Final = 120.0
 SHARED_PIECES: Final = 40
 """Half of all pieces come from a pool of this size, so that uploads race with the deletion of their blobs."""
 
-PLANTABLE: Final = ("F1", "F2")
-_PLANT: Final = "from bulletin.simulation.mutants import BUGS; bug = BUGS[{!r}].planted(); bug.__enter__(); "
+DAMAGED_PER_FAULT: Final = 8
+
+
+def _get_unverified(_: object, blobs: BlobDirectory, hashes: Sequence[bytes]) -> dict[bytes, bytes]:
+    return {hash_: blobs.path_of(hash_).read_bytes() for hash_ in blobs.present(hashes)}
+
+
+PLANTABLE: Final = {
+    "one-copy": BUGS["F1"],
+    "unverified": Bug("", "a blob is read without checking its hash", BlobDirectory, "get", _get_unverified),
+}
+_PLANT: Final = (
+    "from bulletin.torture.files import PLANTABLE; bug = PLANTABLE[{!r}].planted(); bug.__enter__(); "
+)
 
 
 class Violation(Exception):
@@ -64,7 +77,7 @@ def path_of(directory: Path, seed: int) -> Path:
 class FileCampaign:
     """One run against a board of three servers.
 
-    :param bug: the number of a bug to plant in the servers, or None.
+    :param bug: the key of a bug to plant in the servers, or None.
     """
 
     def __init__(self, folder: Path, seed: int, bug: str | None) -> None:
@@ -184,7 +197,8 @@ class FileCampaign:
 
     def _inject_fault(self) -> None:
         time.sleep(self.rng.uniform(0.5, 2.0))
-        self._damage_blob()
+        for _ in range(DAMAGED_PER_FAULT):
+            self._damage_blob()
         victims = self.rng.choice(([self.rng.choice(self._voters)], [self.board.leader()], self._voters))
         for server in filter(None, victims):
             server.kill()
@@ -259,7 +273,7 @@ def main(argv: list[str] | None = None) -> int:
     parser = Parser("python -m bulletin.torture.files", __doc__)
     parser.add_argument("--seconds", type=positive_number(), default=60.0, help="duration of the kills (60)")
     parser.add_argument("--seed", type=integer(0), default=0, help="determines the faults (0)")
-    bugs = "; ".join(f"{number}: {BUGS[number].name}" for number in PLANTABLE)
+    bugs = "; ".join(f"{key}: {bug.name}" for key, bug in PLANTABLE.items())
     parser.add_argument("--plant", choices=PLANTABLE, help=f"plant a bug that the checks must find. {bugs}")
     options = parser.parse_args(argv)
     with tempfile.TemporaryDirectory(prefix="bulletin-files-") as folder:

@@ -42,6 +42,7 @@ def fake_server(name, *, has_leader=True, refusal=None):
     """
     (peer,) = members = (Member(b"m" * 16, name, "", 1),)
     core = SimpleNamespace(
+        pusher=None,
         replica=SimpleNamespace(membership=Membership(members)),
         addresses=SimpleNamespace(endpoint={peer.id: "tcp://10.0.0.1:5561"}.get),
     )
