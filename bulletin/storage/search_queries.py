@@ -11,7 +11,7 @@ from typing import Final
 import apsw
 
 from bulletin.core.board.history import HistoryPage, PostCounts, build_search_page
-from bulletin.core.board.mentions import find_mentions, is_meant_for
+from bulletin.core.board.mentions import MENTIONS_MAX, find_mentions, is_meant_for
 from bulletin.core.board.model import Post, StreamKind
 from bulletin.core.board.search import (
     SearchQuery,
@@ -30,6 +30,9 @@ from bulletin.storage.tables import read_posts, read_searchable_text
 
 UNREAD_CANDIDATES_MAX: Final = 5000
 """Unread mentions are sought among this many of the newest posts that may be meant for the user."""
+
+MENTION_WORK_MAX: Final = 10_000
+"""One query examines at most this many ``@`` signs, so that posts full of them can't hold up all other searches."""
 
 
 def index_entries(tables: apsw.Connection, keys: Iterable[int]) -> list[IndexEntry]:
@@ -116,20 +119,25 @@ def _for_user(
             for key in islice(keys, UNREAD_CANDIDATES_MAX)
             if key & SEQ_MAX > markers.get(key >> SEQ_BITS, 0)
         )
-    posts = (
-        post
-        for key in keys
-        for _, post in read_posts(tables, [key])
-        if is_in_search_scope(query, post)
-        and is_meant_for(
-            selection.user, post, find_mentions(post.message, selection.names), _replied_to(tables, key, post)
-        )
-    )
+    work = 0
+
+    def meant_for_user() -> Iterator[Post]:
+        nonlocal work
+        for key, post in (row for candidate in keys for row in read_posts(tables, [candidate])):
+            work += max(1, min(post.message.count("@"), MENTIONS_MAX))
+            if work > MENTION_WORK_MAX:
+                return
+            mentions = find_mentions(post.message, selection.names)
+            if is_in_search_scope(query, post) and is_meant_for(
+                selection.user, post, mentions, _replied_to(tables, key, post)
+            ):
+                yield post
+
     if selection.markers is None:
-        return build_search_page(posts, query)
-    return PostCounts(
-        (), False, counts=tuple((post.stream, post.seq, 1) for post in islice(posts, query.limit))
-    )
+        page = build_search_page(meant_for_user(), query)
+        return HistoryPage(page.posts, page.more or (work > MENTION_WORK_MAX and bool(page.posts)))
+    posts = islice(meant_for_user(), query.limit)
+    return PostCounts((), False, counts=tuple((post.stream, post.seq, 1) for post in posts))
 
 
 def _candidates(index: SearchIndex, query: SearchQuery, hidden: frozenset[int]) -> Iterator[int]:
