@@ -39,7 +39,7 @@ class TutorialTests(BoardTestCase):
         running = RunningProgram([sys.executable, "-u", "-c", program])
         self.addCleanup(running.end)
         running.wait_for_posts(
-            lambda text: client.call("publish", {"user": "bia", "canal": channel, "message": text}), channel
+            lambda text: client.call("publish", {"user": "bia", "canal": channel, "message": text}), "bia"
         )
         items, _ = fetch_page(client, "history", {"canal": channel})
         own = [item["message"] for item in items if item["user"] == "caio"]
