@@ -8,15 +8,20 @@ import shlex
 import socket
 import struct
 import sys
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from contextlib import suppress
+from functools import partial
 from pathlib import Path
-from select import select
 from typing import Any, Final
 
 from bulletin import invocation
 from bulletin.roles.machine.roster import DEFAULT_BASE_PORT
 from bulletin.roles.supervisor.layout import HOST
+
+PENDING_BYTES_MAX: Final = 64 * 1024
+"""Once this much waits for the terminal, further lines are only in the log."""
+
+RETRY_SECONDS: Final = 0.2
 
 QR_BORDER: Final = 2
 """The width of the QR code's quiet zone, in modules. The standard asks for four, but scanners need fewer."""
@@ -28,16 +33,43 @@ _SIOCGIFADDR: Final = 0x8915
 """The ioctl that returns an interface's address; see netdevice(7)."""
 
 
-def write(text: str) -> None:
-    """Print a line, or drop it if the terminal is blocked, as after Ctrl-S.
+class Terminal:
+    """Prints to standard output without blocking the supervisor.
 
-    The supervisor must not block, and its messages are also in the log.
+    What a busy terminal doesn't take, as after Ctrl-S, is printed later: the setup link is in no log.
     """
-    stdout = sys.__stdout__
-    if stdout is not None:
-        with suppress(OSError):  # the terminal is gone
-            if select([], [stdout], [], 0)[1]:
-                os.write(stdout.fileno(), f"{text}\n".encode(stdout.encoding, "backslashreplace"))
+
+    def __init__(self, call_later: Callable[[float, Callable[[], None]], object]) -> None:
+        self._call_later = call_later
+        self._pending = b""
+
+    def write(self, text: str) -> None:
+        """Print a line."""
+        stdout, is_waiting = sys.__stdout__, bool(self._pending)
+        if stdout is not None and len(self._pending) < PENDING_BYTES_MAX:
+            self._pending += f"{text}\n".encode(stdout.encoding, "backslashreplace")
+            if not is_waiting:
+                self._flush(stdout.fileno())
+
+    def _flush(self, descriptor: int) -> None:
+        try:
+            self._pending = self._pending[_write_without_blocking(descriptor, self._pending) :]
+        except OSError:  # the terminal is gone
+            self._pending = b""
+        if self._pending:
+            self._call_later(RETRY_SECONDS, partial(self._flush, descriptor))
+
+
+def _write_without_blocking(descriptor: int, data: bytes) -> int:
+    """Return the number of bytes written. The mode is restored at once, since the shell shares it."""
+    was_blocking = os.get_blocking(descriptor)
+    os.set_blocking(descriptor, False)
+    try:
+        return os.write(descriptor, data)
+    except BlockingIOError:
+        return 0
+    finally:
+        os.set_blocking(descriptor, was_blocking)
 
 
 def next_steps(options: Mapping[str, Any], link: str, addresses: Sequence[str]) -> str:

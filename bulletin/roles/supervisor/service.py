@@ -90,13 +90,14 @@ class Supervisor(Service):
         options: Mapping[str, Any],
         make_process: Callable[..., Any],
         reactor: Any = None,
-        write: Callable[[str], object] = banner.write,
+        write: Callable[[str], object] | None = None,
     ) -> None:
         self._options = dict(options)
         self._make_process = make_process
         self._data = options["data"]
         self._reactor = reactor
-        self._write = write
+        terminal = banner.Terminal(lambda *call: self._reactor.callLater(*call))  # noqa: PLW0108 - no reactor yet
+        self._write = write or terminal.write
         self._laboratory: Laboratory | None = None
         if options.get("laboratory"):
             from bulletin.roles.laboratory import laboratory  # noqa: PLC0415 - other boards don't load it

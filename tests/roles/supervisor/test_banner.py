@@ -11,6 +11,7 @@ import termios
 from fcntl import ioctl
 from pathlib import Path
 
+from twisted.internet.task import Clock
 from twisted.trial.unittest import SkipTest, SynchronousTestCase
 
 from bulletin import invocation
@@ -53,19 +54,26 @@ class WriteTests(SynchronousTestCase):
         stdout = os.fdopen(writing, "w", encoding="latin-1")
         self.addCleanup(stdout.close)
         self.patch(sys, "__stdout__", stdout)
+        self.clock = Clock()
+        self.terminal = banner.Terminal(self.clock.callLater)
 
-    def test_write_does_not_block_on_a_blocked_terminal(self):
+    def test_blocked_terminal_gets_every_line_later_and_does_not_block_the_writer(self):
         """A terminal stops reading after Ctrl-S, for example."""
         self.addCleanup(os.close, self.reading)
-        for _ in range(100):
-            banner.write("…" * 500)
-        self.assertEqual(os.read(self.reading, 6), b"\\u2026")
+        for _ in range(30):
+            self.terminal.write("…" * 500)
+        output = os.read(self.reading, 1 << 20)
+        self.terminal.write("the setup link")
+        self.clock.advance(banner.RETRY_SECONDS)
+        output += os.read(self.reading, 1 << 20)
+        self.assertEqual(output.splitlines(), [b"\\u2026" * 500] * 30 + [b"the setup link"])
+        self.assertTrue(os.get_blocking(sys.__stdout__.fileno()))
 
     def test_write_ignores_a_closed_or_missing_terminal(self):
         os.close(self.reading)
-        banner.write("x")
+        self.terminal.write("x")
         self.patch(sys, "__stdout__", None)
-        banner.write("x")
+        self.terminal.write("x")
 
 
 def render_terminal(lines, background):
