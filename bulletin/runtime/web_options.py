@@ -1,7 +1,10 @@
 """The options that several roles share for the web page's public address and for Web Push."""
 
+import re
+import string
 from contextlib import suppress
 from typing import Final
+from urllib.parse import quote
 
 from bulletin.core.limits import SECRET_BYTES_MAX
 from bulletin.core.server.push.services import Origin, split_url
@@ -9,18 +12,30 @@ from bulletin.runtime.errors import UsageError
 from bulletin.runtime.option_types import Option, OptionType
 from bulletin.transport.endpoints import quote_input
 
+_LOCAL_HOST: Final = re.compile(r"[^.]+|[\d.]+|.+\.local")
+"""IP addresses and the names of a local network. They rarely have a certificate, so https is no default for them."""
+
 
 def _parse_address(text: str) -> str:
     """Return a URL in the form in which browsers name it, without a final slash. The default scheme is https."""
     scheme, _, rest = text.strip().rpartition("://")
-    host, slash, path = rest.partition("/")
+    authority, _, path = rest.partition("#")[0].partition("/")
+    host, colon, port = authority.partition(":")
     with suppress(UnicodeError):  # refused below
-        host = host.encode("idna").decode()
-    url = f"{scheme or 'https'}://{host}{slash}{path}"
+        host = host.removesuffix(".").encode("idna").decode()
+    path = quote(f"/{path}", safe=string.punctuation, errors="surrogateescape")
+    url = f"{scheme or 'https'}://{host}{colon}{port}{path.removesuffix('/index.html').rstrip('/')}"
     parts = split_url(url)
-    if parts is None or "?" in url or len(url) > SECRET_BYTES_MAX:
+    if parts is None or host.isdecimal() or "?" in url or "//" in parts[1] or len(url) > SECRET_BYTES_MAX:
         raise UsageError(f"{quote_input(text)} is not an address such as https://board.example.org")
     origin, path = parts
+    if origin.host in {"0.0.0.0", "::"}:  # noqa: S104 - refused
+        raise UsageError(
+            f"{quote_input(text)} is an address to listen on, but this option takes the one that browsers "
+            "open. To let other machines connect, start the board with --open"
+        )
+    if not scheme and _LOCAL_HOST.fullmatch(origin.host):
+        raise UsageError(f"{quote_input(text)} must begin with http:// or https://")
     return f"{origin}{path.rstrip('/')}"
 
 

@@ -14,6 +14,24 @@ class AddressTests(SynchronousTestCase):
         self.assertEqual(ADDRESS.parse("http://[::1]:8080/Turma/"), "http://[::1]:8080/Turma")
         self.assertEqual(ADDRESS.parse("https://português.example"), "https://xn--portugus-q1a.example")
 
+    def test_address_may_be_copied_from_the_address_bar(self):
+        for typed, address in (
+            ("https://board.example.org./index.html#geral/3", "https://board.example.org"),
+            ("board.example.org/turma ç/", "https://board.example.org/turma%20%C3%A7"),
+            ("board.example.org/turma%20%C3%A7", "https://board.example.org/turma%20%C3%A7"),
+            ("пример.рф:8443", "https://xn--e1afmkfd.xn--p1ai:8443"),
+        ):
+            self.assertEqual(ADDRESS.parse(typed), address)
+
+    def test_local_address_needs_a_scheme(self):
+        for typed in ("localhost:5559", "192.168.1.5:5559", "[::1]:5559", "laptop", "laptop.local:5559"):
+            self.assertIn("http://", str(self.assertRaises(UsageError, ADDRESS.parse, typed)))
+            self.assertEqual(ADDRESS.parse(f"http://{typed}"), f"http://{typed}")
+
+    def test_address_to_listen_on_is_refused(self):
+        for typed in ("0.0.0.0", "http://0.0.0.0:5559", "[::]:80"):
+            self.assertIn("--open", str(self.assertRaises(UsageError, ADDRESS.parse, typed)))
+
     def test_what_is_no_web_address_is_refused(self):
         for typed in (
             "",
@@ -22,7 +40,8 @@ class AddressTests(SynchronousTestCase):
             "https://a b",
             "https://a@b",
             "https://a/?b",
-            "https://a/#b",
+            "https//board.example.org",
+            "8080",
             "a:0",
             "é..a",
         ):
