@@ -2,10 +2,13 @@
 
 Each broker is asked for the list of machines when it connects, and the one in use is asked again periodically.
 A learned address may belong to another board by now, so it gets no request until it has named the same board.
+A client that reaches the board through a tunnel learns no addresses, which would take it around the tunnel.
 """
 
+import socket
 from collections.abc import Callable, Sequence
 from functools import partial
+from ipaddress import ip_address
 from typing import TYPE_CHECKING, Final
 
 import attrs
@@ -21,6 +24,7 @@ from bulletin.transport.endpoints import (
     EndpointError,
     default_proxy_endpoints,
     endpoint_at_offset,
+    host_of,
     parse_endpoint,
 )
 
@@ -41,10 +45,12 @@ HEAD_START_SECONDS: Final = 0.25
 class _Link:
     """The connection to one broker.
 
+    :param is_plain_loopback: whether it is unencrypted and goes to a loopback address.
     :param announced: the broker's list of machines, or None if it has sent none on this connection.
     """
 
     dealer: "Dealer"
+    is_plain_loopback: bool
     is_up: bool = False
     announced: MachineList | None = None
 
@@ -126,7 +132,9 @@ class BrokerPool:
             max_backlog=BACKLOG_REQUESTS_MAX,
             linked=partial(self._link_changed, number),
         )
-        self._links[number] = _Link(role.watch(f"broker {number}", dealer))
+        self._links[number] = _Link(
+            role.watch(f"broker {number}", dealer), role.keys is None and _is_loopback(endpoint)
+        )
         return number
 
     def _link_changed(self, number: int, up: bool) -> None:
@@ -146,8 +154,10 @@ class BrokerPool:
         if announced is None:
             self._caller.receive(number, parts)
             return
-        self._links[number].announced = announced
-        machines = _usable(announced)
+        link = self._links[number]
+        link.announced, machines = announced, _usable(announced)
+        if machines.brokers and link.is_plain_loopback and not _is_on_this_machine(announced.own):
+            machines = MachineList()  # a tunnel, such as ssh -L: tokens must not leave it in plaintext
         if machines != self._machines and (
             number in self._configured or machines.board == self._machines.board
         ):
@@ -185,6 +195,25 @@ class BrokerPool:
 
     def _secured(self, endpoint: str) -> str:
         return endpoint if self._role.keys is None else encrypted_endpoint(endpoint)
+
+
+def _is_loopback(endpoint: str) -> bool:
+    host = (host_of(endpoint) or "").strip("[]").lower()
+    try:
+        return ip_address(host).is_loopback
+    except ValueError:
+        return host == "localhost"
+
+
+def _is_on_this_machine(endpoint: str) -> bool:
+    """Return whether an endpoint has an IP address of this machine. A name is not resolved, since that blocks."""
+    try:
+        address = ip_address((host_of(endpoint) or "").strip("[]"))
+        with socket.socket(socket.AF_INET6 if address.version == 6 else socket.AF_INET) as probe:
+            probe.bind((str(address), 0))
+    except (ValueError, OSError):
+        return False
+    return True
 
 
 def _usable(machines: MachineList) -> MachineList:

@@ -29,14 +29,14 @@ class BrokerPoolTests(SynchronousTestCase):
         self.state, self.clock = Path(self.mktemp()), Clock()
         self.start_client()
 
-    def start_client(self):
+    def start_client(self, broker=NAMED):
         self.sockets = Sockets()
         self.sockets.Dealer = LinkedSocket
         role = Role(
             sockets=self.sockets, reactor=self.clock, instant=lambda: Instant(*[self.clock.seconds()] * 2)
         )
         role.startService()
-        self.link = BoardConnection(role, ConnectionSettings((NAMED,), (), 60.0, state=self.state))
+        self.link = BoardConnection(role, ConnectionSettings((broker,), (), 60.0, state=self.state))
         self.link.open()
 
     def open_sockets(self):
@@ -80,6 +80,19 @@ class BrokerPoolTests(SynchronousTestCase):
         self.connect(THREE, MachineList())
         self.call()
         self.assertEqual(self.asked_within(10), [NAMED])
+
+    def test_client_that_came_through_a_tunnel_does_not_bypass_it(self):
+        remote = "tcp://192.0.2.1:5555"
+        for tunnel in ("tcp://127.0.0.1:5555", "tcp://localhost:5555", "tcp://[::1]:5555"):
+            self.start_client(tunnel)
+            self.connect(tunnel, MachineList("board", remote, (remote, TWO)))
+            self.assertEqual([*self.open_sockets()], [tunnel])
+
+    def test_client_on_a_machine_of_the_board_learns_the_others(self):
+        local, own = "tcp://localhost:5555", "tcp://127.0.0.1:5555"
+        self.start_client(local)
+        self.connect(local, MachineList("board", own, (own, TWO)))
+        self.assertEqual([*self.open_sockets()], [local, TWO])
 
     def test_client_asks_again_and_forgets_machines_that_are_no_longer_listed(self):
         self.connect(NAMED)
