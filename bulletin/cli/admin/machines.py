@@ -156,7 +156,7 @@ async def remove_machine(admin: Admin, address: str) -> None:
     roster = cluster.roster
     if roster is None or len(roster.machines) == 1:
         raise UserError(N_("This board has only one machine, so none can be removed."))
-    leaving = _find_machine(roster, address)
+    leaving = find_machine(cluster, address)
     voters = [server for server in cluster.servers if server.votes and server.name in leaving.server_names]
     staying = [
         server
@@ -197,17 +197,15 @@ async def remove_machine(admin: Admin, address: str) -> None:
     admin.show.record(removed=leaving.address, voters=[each.name for each in cluster.servers if each.votes])
 
 
-def _find_machine(roster: Roster, text: str) -> Machine:
-    """Return the machine with this address or this server. Of two at one address, it is the replaced one."""
-    address = MACHINE_ADDRESS.parse(text)
-    on_host = [machine for machine in roster.machines if machine.host == address.host]
-    exact = [machine for machine in on_host if machine.base_port == address.port]
-    if not exact and len(on_host) == 1 and text.strip().lower() == address.host:
-        exact = on_host
-    found = roster.machine_of(address.host) or next(iter(exact), None)
-    if found is None:
+def find_machine(cluster: ClusterView, text: str) -> Machine:
+    """Return the machine with this address. Of several, prefer one that does not answer, and then the oldest."""
+    roster, address = cluster.roster, MACHINE_ADDRESS.parse(text)
+    assert roster is not None
+    found = [each for each in roster.machines if (each.host, each.base_port) == attrs.astuple(address)]
+    if not found:
         machines = ", ".join(machine.address for machine in roster.machines)
         raise UserError(
             N_("There is no machine {name}. The board has {machines}."), name=text, machines=machines
         )
-    return found
+    answering = {server.name for server in cluster.servers if server.answers}
+    return min(found, key=lambda machine: not answering.isdisjoint(machine.server_names))

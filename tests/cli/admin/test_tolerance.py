@@ -5,6 +5,7 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.cli.admin.cluster_view import ClusterView, ServerRow
 from bulletin.cli.admin.doctor import diagnose
+from bulletin.cli.admin.machines import find_machine
 from bulletin.cli.admin.tolerance import describe_tolerance
 from bulletin.core.errors import ENGLISH
 from bulletin.core.wire.reference import ClocksReply
@@ -45,3 +46,10 @@ class ToleranceTests(SynchronousTestCase):
         )
         (finding,) = diagnose(view, [])
         self.assertEqual((finding.code, finding.command), ("machine_silent", ("remove-machine", "c")))
+
+    def test_of_two_machines_with_one_address_the_silent_one_is_removed(self):
+        old, new = (Machine(str(n), n, "b", 5555, (n,)) for n in (2, 3))
+        roster = Roster("board", "1", (Machine("1", 1, "a", 5555, (1,)), old, new))
+        for down, expected in (("b", old), ("c", new)):
+            view = attrs.evolve(cluster(*"abc", down=down), roster=roster)
+            self.assertEqual(find_machine(view, "b"), expected)
