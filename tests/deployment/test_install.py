@@ -40,6 +40,10 @@ class InstallTests(SynchronousTestCase):
         self.assertEqual(options.read_text(), "BULLETIN_PENDING=1\n")
         self.assertIn("[Install]", unit.read_text())
 
+    def test_only_root_can_read_the_file_for_the_join_secret(self):
+        self.install()
+        self.assertEqual((self.root / "etc/bulletin/board.env").stat().st_mode & 0o077, 0)
+
     def test_documentation_that_units_refer_to_is_installed(self):
         self.install()
         named = set()
