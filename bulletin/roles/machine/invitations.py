@@ -54,6 +54,7 @@ from bulletin.roles.machine.roster_file import (
     write_private,
 )
 from bulletin.runtime.errors import UsageError
+from bulletin.runtime.version import version
 from bulletin.transport.curve import CurveKeys
 
 INVITATIONS_FILE: Final = "invitations.json"
@@ -98,6 +99,7 @@ class JoinRequest:
     machine: Annotated[str, Field("machine", Text(NAME_BYTES_MAX))] = attrs.field()
     host: Annotated[str, Field("host", check_host)] = attrs.field()
     base_port: Annotated[int, Field("base_port", Integer(1, BASE_PORT_MAX))] = attrs.field()
+    version: Annotated[str, Field("version", string)] = attrs.field()
 
 
 @attrs.frozen
@@ -118,6 +120,7 @@ class Rejection(StrEnum):
     WRONG = "wrong"
     USED = "used"
     EXPIRED = "expired"
+    VERSION = "other version"
     FULL = "full"
     SAME_ADDRESS = "same address"
     FAILED = "failed"
@@ -125,9 +128,13 @@ class Rejection(StrEnum):
 
 @attrs.frozen
 class Rejected:
-    """The reply to a machine that may not join."""
+    """The reply to a machine that may not join.
+
+    :param version: the inviting machine's version, if that is the reason.
+    """
 
     reason: Annotated[Rejection, Field("reason", OneOf(Rejection))]
+    version: Annotated[str, Field("version", string, "")] = ""
 
 
 JOIN_REQUESTS: Final = MessageCodec[JoinRequest]({"join": JoinRequest}, bytes_max=REQUEST_BYTES_MAX)
@@ -174,6 +181,8 @@ def admit(directory: Path, request: JoinRequest, keys: CurveKeys, now: float) ->
         machine = Machine(request.machine, number, host, request.base_port, (number,))
         if (reason := _reason_to_reject(roster, invitation, machine, now)) is not None:
             return Rejected(reason)
+        if request.version != version():  # its server would get a vote, and might apply the log differently
+            return Rejected(Rejection.VERSION, version())
         _store(directory, attrs.evolve(invitation, used_by=machine.id))
         roster = roster.with_machine(machine)
         save_roster(directory, roster)

@@ -155,6 +155,11 @@ class Roster:
         return tuple(each for each in self.machines if newest[each.address] is each and each is not self.own)
 
     @property
+    def is_oldest(self) -> bool:
+        """Whether this machine joined before all its peers."""
+        return all(self.own.number < each.number for each in self.peers)
+
+    @property
     def retired_servers(self) -> frozenset[str]:
         """The names of the servers that have handed over their vote, or whose machine was removed."""
         donors = {name for each in self.records if each.stage is Stage.SETTLED for name in each.donors}

@@ -23,6 +23,7 @@ from bulletin.roles.machine.invitations import (
     JOIN_REQUESTS,
     Admitted,
     JoinRequest,
+    Rejected,
     Rejection,
     Secret,
 )
@@ -32,6 +33,7 @@ from bulletin.roles.supervisor import layout
 from bulletin.runtime.errors import UsageError
 from bulletin.runtime.key_options import write_key_file
 from bulletin.runtime.option_types import HostPort
+from bulletin.runtime.version import version
 from bulletin.storage.directory_lock import sync
 from bulletin.transport.curve import CurveKeys
 
@@ -45,6 +47,7 @@ _REJECTIONS: Final = {
     Rejection.WRONG: "the secret is wrong, or is from another machine than {inviter}. " + _ADVICE,
     Rejection.USED: "the secret has already been used. " + _ADVICE,
     Rejection.EXPIRED: "the secret has expired. " + _ADVICE,
+    Rejection.VERSION: "{inviter} runs version {theirs}, but this machine has {ours}. Install the same one",
     Rejection.FULL: f"the board already has {MACHINES_MAX} machines. Retire one with 'bulletin remove-machine'",
     Rejection.SAME_ADDRESS: "this machine has the address of {inviter}. Add --advertise with its own address",
     Rejection.FAILED: "{inviter} could not store the new machine. Run 'bulletin doctor' there, and try again",
@@ -66,11 +69,15 @@ def join(directory: Path, inviter: HostPort, secret: Secret, host: str | None, b
     is_first_attempt = not marker.exists()
     if is_first_attempt:
         write_private(marker, token_hex(16).encode())
-    reply = _exchange(inviter, secret, JoinRequest(secret.token, marker.read_text(), host, base_port))
+    request = JoinRequest(secret.token, marker.read_text(), host, base_port, version())
+    reply = exchange(inviter, secret, request)
     if not isinstance(reply, Admitted):
         if is_first_attempt:  # the board has no trace of this machine
             marker.unlink()
-        raise UsageError(_REJECTIONS[reply], inviter=inviter.host)
+        elif reply.reason is Rejection.USED:  # this id may have been removed, and would be refused for ever
+            write_private(marker, token_hex(16).encode())
+        template = _REJECTIONS[reply.reason]
+        raise UsageError(template, inviter=inviter.host, theirs=reply.version, ours=version())
     try:
         write_key_file(CurveKeys(secret.board_key, reply.secret_key, directory / layout.KEYS_FILE))
         save_shared_options(directory, reply.options)
@@ -96,7 +103,7 @@ def _own_address(inviter: HostPort) -> str:
     return f"[{own}]" if family == socket.AF_INET6 else str(own)
 
 
-def _exchange(inviter: HostPort, secret: Secret, request: JoinRequest) -> Admitted | Rejection:
+def exchange(inviter: HostPort, secret: Secret, request: JoinRequest) -> Admitted | Rejected:
     """Send the request over a connection that only the holder of the board's secret key can accept."""
     port = inviter.port + Port.JOINING
     context: zmq.Context[zmq.Socket[bytes]] = zmq.Context()
@@ -104,7 +111,7 @@ def _exchange(inviter: HostPort, secret: Secret, request: JoinRequest) -> Admitt
         dealer = context.socket(zmq.DEALER)
         for option, value in (
             *CurveKeys(secret.board_key).connect_options(),
-            (zmq.IPV6, ":" in request.host),
+            (zmq.IPV6, ":" in inviter.host + request.host),
         ):
             dealer.set(option, value)
         monitor = dealer.get_monitor_socket(
@@ -114,13 +121,12 @@ def _exchange(inviter: HostPort, secret: Secret, request: JoinRequest) -> Admitt
         deadline = time.monotonic() + TIMEOUT_SECONDS
         while readable := zmq.select([dealer, monitor], [], [], max(0.0, deadline - time.monotonic()))[0]:
             if dealer in readable:
-                reply = JOIN_REPLIES.decode(dealer.recv())
-                return reply if isinstance(reply, Admitted) else reply.reason
+                return JOIN_REPLIES.decode(dealer.recv())
             event = recv_monitor_message(monitor)
             if event["event"] == zmq.EVENT_HANDSHAKE_SUCCEEDED:
                 dealer.send(JOIN_REQUESTS.encode(request))
             elif event["value"] in {errno.EPIPE, errno.ECONNRESET}:  # how a peer with another key reacts
-                return Rejection.WRONG
+                return Rejected(Rejection.WRONG)
     except Refusal:
         raise UsageError("{host} runs another version. Install the same one", host=inviter.host) from None
     finally:

@@ -144,11 +144,10 @@ class Options(ProgramOptions):
     def store_values(self, values: Mapping[str, str], table: Sequence[Option]) -> None:
         """Parse the options. One of `SHARED_OPTIONS` that is given as empty text is no longer remembered."""
         self._given = {
-            option.name: text
+            option.name: values.get(option.name, read_variable(self.environment, option.variable) or "")
             for option in table
             if option.name in SHARED_OPTIONS
-            and (text := values.get(option.name, read_variable(self.environment, option.variable)))
-            is not None
+            and (option.name in values or option.variable in self.environment)
         }
         super().store_values(
             {name: text for name, text in values.items() if text or name not in SHARED_OPTIONS}, table
@@ -226,7 +225,8 @@ class Options(ProgramOptions):
             if inviter is None or (roster is not None and self._names_own_board(roster)):
                 return False
             raise UsageError(
-                "{data} already holds another board. To join this one, choose an empty directory with --data",
+                "{data} already holds a board, with other keys. To start it, leave out --join and --secret. To "
+                "join the new one, choose an empty directory with --data",
                 data=directory,
             )
         if (inviter is None) != (secret is None):
@@ -234,11 +234,12 @@ class Options(ProgramOptions):
         return inviter is not None
 
     def _names_own_board(self, roster: Roster) -> bool:
-        """Return whether ``--join`` or ``--secret`` is of this machine's board, whose keys may have changed since."""
-        if any((each.host, each.base_port) == attrs.astuple(self["join"]) for each in roster.records):
-            return True
+        """Return whether ``--secret``, or without one ``--join``, is of this machine's board."""
+        if self["secret"] is None:
+            return any((each.host, each.base_port) == attrs.astuple(self["join"]) for each in roster.records)
+        # The address proves nothing: a board that was restored from a backup has the old one.
         keys = self["keys"] or read_key_file(self["data"] / layout.KEYS_FILE)
-        return self["secret"] is not None and self["secret"].board_key == keys.public
+        return bool(self["secret"].board_key == keys.public)
 
     def _join(self) -> None:
         if self["secret"] is None or self["servers"] not in {None, 1} or self["log"] or self["keys"]:
@@ -273,8 +274,9 @@ class Options(ProgramOptions):
             return {name: text for name, text in given.items() if text}
         stored = load_shared_options(self["data"])
         remembered = {name: text for name, text in stored.items() if name in SHARED_OPTIONS}
+        self["remembered"] = sorted(remembered.keys() - self._given.keys())
         for option in self.table:
-            if option.name in remembered.keys() - self._given.keys():
+            if option.name in self["remembered"]:
                 self[option.name] = option.parse(remembered[option.name])
         return {name: text for name, text in (remembered | self._given).items() if text}
 

@@ -8,6 +8,7 @@ from bulletin.roles.machine.invitations import JOIN_REPLIES, JoinRequest, Reject
 from bulletin.roles.machine.roster import MACHINES_MAX, Machine, Roster, Stage
 from bulletin.roles.machine.roster_file import ROSTER_FILE, load_roster, save_roster, save_shared_options
 from bulletin.runtime.key_options import create_key_file
+from bulletin.runtime.version import version
 
 FIRST = Machine("first", 1, "10.0.0.1", 5555, (1, 2, 3), Stage.SETTLED)
 
@@ -20,8 +21,8 @@ class InvitationTests(SynchronousTestCase):
         save_roster(self.data, Roster("board", FIRST.id, (FIRST,)))
         self.secret = invite(self.data, self.keys.public, expires=100.0)
 
-    def admit(self, machine="second", host="10.0.0.2", token=None, now=0.0):
-        request = JoinRequest(token or self.secret.token, machine, host, 5555)
+    def admit(self, machine="second", host="10.0.0.2", token=None, now=0.0, release=None):
+        request = JoinRequest(token or self.secret.token, machine, host, 5555, release or version())
         return JOIN_REPLIES.decode(JOIN_REPLIES.encode(admit(self.data, request, self.keys, now)))
 
     def test_new_machine_gets_the_keys_the_options_and_an_unused_server_name(self):
@@ -40,8 +41,13 @@ class InvitationTests(SynchronousTestCase):
         self.assertEqual(self.admit(token=bytes(18)).reason, Rejection.WRONG)
         self.assertEqual(self.admit(now=100.0).reason, Rejection.EXPIRED)
         self.assertEqual(self.admit(host=FIRST.host).reason, Rejection.SAME_ADDRESS)
+        self.assertEqual(self.admit(release="0.0.1").reason, Rejection.VERSION)
         self.assertEqual(load_roster(self.data).machines, (FIRST,))
         self.assertEqual(self.admit("third").roster.own_id, "third")
+
+    def test_only_the_holder_of_a_secret_learns_the_version(self):
+        self.assertEqual(self.admit(release="0.0.1").version, version())
+        self.assertEqual(self.admit(release="0.0.1", token=bytes(18)).version, "")
 
     def test_full_board_admits_no_machine(self):
         records = tuple(attrs.evolve(FIRST, id=str(n), number=n + 1) for n in range(MACHINES_MAX))

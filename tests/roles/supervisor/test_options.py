@@ -11,6 +11,7 @@ from twisted.python import usage
 from twisted.scripts.twistd import ServerOptions
 from twisted.trial.unittest import SkipTest, SynchronousTestCase
 
+from bulletin.roles.machine.invitations import Rejected, Rejection, Secret
 from bulletin.roles.machine.roster import Machine, Roster
 from bulletin.roles.machine.roster_file import save_roster
 from bulletin.roles.supervisor import join, logs
@@ -32,8 +33,8 @@ class OptionsTests(SynchronousTestCase):
         self.stderr = []
         self.patch(shutdown, "print_error", self.stderr.append)
 
-    def parse(self, *arguments, parent=None):
-        options = Options({})
+    def parse(self, *arguments, parent=None, environment=None):
+        options = Options(environment or {})
         options.parent = parent
         options.parseOptions(["--data", str(self.directory), *map(str, arguments)])
         self.addCleanup(options.release)
@@ -81,13 +82,45 @@ class OptionsTests(SynchronousTestCase):
             raise SkipTest("pip install '.[tls]'")
         self.assertIn("/nowhere", self.usage_error("--log", "etcds://127.0.0.1/board?ca=/nowhere"))
 
+    def grow(self, *arguments):
+        """Create a board with a roster, as ``add-machine`` leaves it, and return its keys."""
+        self.parse_with_base_port(*arguments).release()
+        own = Machine("own", 1, "127.0.0.1", self.base, (1,))
+        save_roster(self.directory, Roster("board", own.id, (own,)))
+        return create_key_file(self.directory / "keys")
+
     def test_board_on_several_machines_remembers_its_shared_options_until_they_are_given_again(self):
-        self.parse_with_base_port("--open", "--hostnames=a.example", "--retain-seconds=9").release()
-        create_key_file(self.directory / "keys")
-        save_roster(self.directory, Roster("board", "own", (Machine("own", 1, "10.0.0.1", self.base, (1,)),)))
+        self.grow("--open", "--hostnames=a.example", "--retain-seconds=9")
         self.parse("--hostnames=").release()
         options = self.parse()
         self.assertEqual((options["open"], options["hostnames"], options["retain-seconds"]), (True, None, 9))
+        self.assertEqual(options["remembered"], ["open", "retain-seconds"])
+
+    def test_empty_variable_forgets_a_remembered_option(self):
+        self.grow("--open", "--hostnames=a.example")
+        self.parse(environment={"BULLETIN_OPEN": "", "BULLETIN_HOSTNAMES": ""}).release()
+        options = self.parse()
+        self.assertEqual((options["open"], options["hostnames"]), (False, None))
+
+    def test_joined_machine_ignores_a_secret_of_its_board_but_not_one_of_a_new_board_at_that_address(self):
+        own, address = Secret(self.grow().public, bytes(18)).encode(), f"127.0.0.1:{self.base}"
+        self.parse("--join", address, "--secret", own).release()
+        self.parse("--join", address).release()
+        self.assertIn("--data", self.usage_error("--join", address, "--secret", "a" * 80))
+
+    def test_machine_that_was_removed_during_an_interrupted_join_tries_again_as_a_new_one(self):
+        ids = []
+
+        def refuse(_inviter, _secret, request):
+            ids.append(request.machine)
+            return Rejected(Rejection.USED)
+
+        self.directory.mkdir()
+        (self.directory / join.JOINING_FILE).write_text("removed")
+        self.patch(join, "exchange", refuse)
+        for _ in range(2):
+            self.usage_error("--base-port", self.base, "--join", "127.0.0.1", "--secret", "a" * 80)
+        self.assertEqual([each == "removed" for each in ids], [True, False])
 
     def test_board_on_one_machine_is_open_only_while_it_is_started_so(self):
         self.parse_with_base_port("--open").release()

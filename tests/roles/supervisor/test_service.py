@@ -16,6 +16,9 @@ from bulletin.core.wire.group_requests import ShowAbout
 from bulletin.core.wire.replies import Noted, SettingsShown, write
 from bulletin.core.wire.requests import SetSetting, read
 from bulletin.monitoring import http_client
+from bulletin.roles.machine.roster import Machine, Roster
+from bulletin.roles.machine.roster_file import save_roster
+from bulletin.roles.supervisor import setup_link
 from bulletin.roles.supervisor.service import (
     BANNER_TIMEOUT_SECONDS,
     CHECK_INTERVAL_SECONDS,
@@ -26,7 +29,7 @@ from bulletin.roles.supervisor.service import (
     UNREADY_WARNING_SECONDS,
     Supervisor,
 )
-from tests.roles.supervisor.test_layout import board_options
+from tests.roles.supervisor.test_layout import KEYS, board_options
 
 ALL_READY = "All roles are ready now."
 HTTP = 9000
@@ -79,7 +82,7 @@ class FakeProcess:
 
 
 class SupervisorTests(SynchronousTestCase):
-    def setUp(self):
+    def setUp(self, roster=None):
         self.directory = Path(self.mktemp()).absolute()
         self.directory.mkdir()
         self.machine = FakeMachine()
@@ -88,6 +91,9 @@ class SupervisorTests(SynchronousTestCase):
         self.page = ""
         self.patch(http_client, "send_request", self.ask)
         options = board_options(servers=2) | {"data": self.directory, "http-base-port": HTTP}
+        if roster is not None:
+            save_roster(self.directory, roster)
+            options["keys"] = KEYS
         self.supervisor = Supervisor(options, self.machine.process, self.machine, self.lines.append)
         self.supervisor.startService()
         self.addCleanup(self.stop)
@@ -128,7 +134,7 @@ class SupervisorTests(SynchronousTestCase):
         return "\n".join(self.lines)
 
     def become_ready(self, leader=SERVER2):
-        for port in range(HTTP, HTTP + 6):
+        for port in range(HTTP, HTTP + 7):
             headers = ("x-leader: yes",) if port == leader else ()
             self.healths[port] = http_client.Response(200, headers, "Ready.")
 
@@ -237,6 +243,23 @@ class SupervisorTests(SynchronousTestCase):
             self.assertEqual(self.page, after)
             self.stop()
             self.setUp()
+
+    def test_other_machines_and_their_removal_do_not_void_the_setup_link(self):
+        pages = []
+
+        async def announce(_request, page, _write):
+            pages.append(page)
+
+        self.patch(setup_link, "announce", announce)
+        for own, other, links in ((5, 1, 0), (1, 5, 1)):
+            machines = Machine("own", own, "127.0.0.1", 5555, (1, 2)), Machine("b", other, "b", 5555, (3,))
+            self.stop()
+            self.setUp(Roster("board", "own", machines))
+            self.become_ready()
+            self.output_during(STARTUP_CHECK_INTERVAL_SECONDS)
+            save_roster(self.directory, Roster("board", "own", machines, removed=frozenset("b")))
+            self.assertIn("was removed", self.output_during(CHECK_INTERVAL_SECONDS))
+            self.assertEqual(len(pages), links)
 
     def test_name_of_the_new_leader_is_printed_when_the_leader_changes(self):
         self.become_ready()
