@@ -3,6 +3,7 @@
 from bulletin.core.board.history import PageQuery
 from bulletin.core.board.model import StreamKind
 from bulletin.core.board.notifications import recipients, subscriptions
+from bulletin.storage import search_queries
 from bulletin.storage.history import read_page
 from tests.core.server.group_case import GroupTestCase
 
@@ -49,6 +50,15 @@ class MentionTests(GroupTestCase):
         self.assertEqual(self.listed("mentions", self.bia), ["@todos, exam"])
         self.change(self.ana, "banido", None, which="todos")
         self.assertEqual(self.listed("mentions", self.bia), [])
+
+    def test_posts_full_of_mentions_are_examined_a_few_at_a_time(self):
+        self.patch(search_queries, "MENTION_WORK_MAX", 100)
+        for _ in range(3):
+            self.say(self.caio, "@bia " * 50)
+        page = self.done("mentions", **self.bia)
+        self.assertEqual(([post["seq"] for post in page["messages"]], page["more"]), ([3, 2], True))
+        page = self.done("mentions", **self.bia, before=page["messages"][-1]["clock"])
+        self.assertEqual(([post["seq"] for post in page["messages"]], page["more"]), ([1], False))
 
     def test_writer_learns_which_mentions_reach_nobody(self):
         self.private_channel("notas", "bia")
