@@ -25,8 +25,10 @@ from bulletin.transport.endpoints import quote_input
 async def rename(admin: Admin, name: str) -> None:
     await send_request(admin, SetSetting("", BOARD_NAME, "", "", name))
     current = (await fetch_settings(admin))[BOARD_NAME]
-    admin.show.say(N_("The board is now called {name}."), name=current)
-    admin.show.record(name=current)
+    admin.show.say(
+        N_("The board is now called {name}.") if current else N_("The board has no name now."), name=current
+    )
+    admin.show.record(name=current or None)
 
 
 def _parse_url(text: str) -> str:

@@ -246,6 +246,7 @@ class AdminCommandTests(SynchronousTestCase):
 
     def test_board_can_be_renamed(self):
         self.assertEqual(self.admin("rename", "Turma 6"), (0, [{"name": "Turma 6"}]))
+        self.assertEqual(self.admin("rename", " "), (0, [{"name": None}]))
 
     def test_page_address_is_stored_without_its_trailing_slash(self):
         self.assertEqual(self.admin("page"), (0, [{"page": None}]))
