@@ -82,12 +82,13 @@ def next_steps(options: Mapping[str, Any], link: str, addresses: Sequence[str]) 
     port = "" if options["base-port"] == DEFAULT_BASE_PORT else f":{options['base-port']}"
     key = "" if options["keys"] is None else f" --board-key {options['keys'].public.decode()}"
     bulletin = shlex.quote(invocation.installed_program(invocation.BULLETIN))
+    address = shlex.quote(f"{(*addresses, HOST)[0]}{port}")  # shells expand the brackets of IPv6
     return "\n".join(
         [
             f"Open in a browser:  {link}",
             *([f"Other addresses of this machine: {', '.join(addresses[1:])}"] if addresses[1:] else []),
             "Or type in another terminal:",
-            f"  {bulletin} connect {(*addresses, HOST)[0]}{port}{key} --user ana",
+            f"  {bulletin} connect {address}{key} --user ana",
             f"  {bulletin} chat",
             "Ctrl-C stops the board. Everything is kept for the next start.",
         ]

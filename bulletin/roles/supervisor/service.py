@@ -28,7 +28,7 @@ from bulletin.i18n import UserError
 from bulletin.monitoring import http_client
 from bulletin.monitoring.health import Health
 from bulletin.roles.machine.roster import Roster
-from bulletin.roles.machine.roster_file import load_roster
+from bulletin.roles.machine.roster_file import SHARED_OPTIONS_FILE, load_roster
 from bulletin.roles.supervisor import banner, logs, machine_changes, setup_link
 from bulletin.roles.supervisor.child import REQUEST_TIMEOUT_SECONDS, Child, format_role_table
 from bulletin.roles.supervisor.fork import import_all, run_role
@@ -107,6 +107,7 @@ class Supervisor(Service):
         self._children: list[Child] = []
         self._roster: Roster | None = None
         self._page_url_is_due = False
+        self._setup_link_is_due = True
         self._leader: str | None = None
         self._ready_at_banner: bool | None = None
         """Whether all child processes were ready when the startup banner was last printed; None if it never was."""
@@ -120,6 +121,9 @@ class Supervisor(Service):
         # released it.
         lock_file(self._data / LAYOUT_FILE)
         self.report(f"Starting BulletInBoard {version()}. Its data is in {self._data}.")
+        if remembered := self._options.get("remembered"):
+            names = ", ".join(f"--{name}" for name in remembered)
+            self.report(f"These options are remembered in {SHARED_OPTIONS_FILE}: {names}")
         self._roster = load_roster(self._data)
         if self._laboratory is not None:
             self._laboratory.start(self._reactor)
@@ -200,10 +204,10 @@ class Supervisor(Service):
         before, self._roster = self._roster, roster
         for line in machine_changes.describe(before, roster):
             self.report(line)
-        self._page_url_is_due |= before is not None and before.removed != roster.removed
         if roster.own_id in roster.removed:
             shutdown.stop(self._reactor)
         else:
+            self._page_url_is_due |= before is not None and before.removed != roster.removed
             self._apply_plan()
 
     def _apply_plan(self) -> None:
@@ -323,14 +327,21 @@ class Supervisor(Service):
             self._page_url_is_due = True
         if self._page_url_is_due and health.ready and self._ready_server() is not None:
             self._page_url_is_due = False
-            failed = partial(
-                _log.failure,
-                "Cannot set the URL of the web UI, which links to attachments and webhooks need. Set it "
-                "with the 'page' command",
-            )
-            Deferred.fromCoroutine(self._update_page_setting()).addErrback(failed)
+            self._publish_page()
+
+    def _publish_page(self) -> None:
+        """Store the URL of the web UI in the board, and print a setup link if one is needed."""
+        failed = partial(
+            _log.failure,
+            "Cannot set the URL of the web UI, which links to attachments and webhooks need. Set it "
+            "with the 'page' command",
+        )
+        Deferred.fromCoroutine(self._update_page_setting()).addErrback(failed)
+        # A new link voids the previous one, so only the oldest machine issues one, and only at its start.
+        if self._setup_link_is_due and (self._roster is None or self._roster.is_oldest):
             # Not `report`, which also writes to the log.
             Deferred.fromCoroutine(setup_link.announce(self._request, self._page_url(), self._write))
+        self._setup_link_is_due = False
 
     def _addresses(self) -> list[str]:
         """Return the addresses at which other machines reach the page, best first."""
