@@ -15,6 +15,7 @@ from bulletin.cli.output import format_time
 from bulletin.cli.parser import EXIT_OK, EXIT_REFUSED, EXIT_USAGE, YES, Argument
 from bulletin.core.errors import N_
 from bulletin.i18n import UserError
+from bulletin.roles.machine.roster_file import ROSTER_FILE
 from bulletin.runtime.escape import escape_controls
 from bulletin.runtime.option_types import DIRECTORY, NAME, Option, OptionType, integer
 from bulletin.storage.backup import back_up
@@ -210,15 +211,22 @@ async def rescue(
     old_directories, missing = await admin.run_in_thread(
         partial(rescue_disk, best, target, server_name, data, others=list(servers), bucket=_bucket(files))
     )
+    has_machines = (target.parent / ROSTER_FILE).exists()
     template = N_(
         "{name} is now the board's only server. Start it, then start the others with empty data directories."
     )
+    if has_machines:  # there, a plain start in an empty directory would create another board
+        template = N_(
+            "{name} is now the board's only server. Start the board here, and retire each other machine with "
+            "'remove-machine'. Then join them again with 'add-machine' and empty data directories."
+        )
     admin.print_item(template, name=server_name)
     for path in old_directories:
         admin.print_item(
             N_("The old data was moved to {directory}. Delete it once the new board works."), directory=path
         )
-    _print_next_steps(admin, is_single_server=target == data, has_voters=bool(best.membership.voters))
+    if not has_machines:
+        _print_next_steps(admin, is_single_server=target == data, has_voters=bool(best.membership.voters))
     aside = [str(path) for path in old_directories]
     admin.show.record(directory=str(target), name=server_name, aside=aside, missing=missing)
     return _report_missing_files(admin, _NEW_BOARD_LACKS_FILES, missing)
