@@ -65,7 +65,7 @@ export class Chat {
       loadSettings: () => this.refresher.lists(),
       changed: () => this.show(),
     });
-    this.hint = new MentionHint(this.board, find('mention-hint'), () => this.composer.focus());
+    this.hint = new MentionHint(this.board, find('mention-hint'), find('text'));
     this.fetching = Promise.resolve();
     this.conversation = null;
     this.problem = '';

@@ -9,6 +9,7 @@ import { element, find } from './dom.js';
 import { identify } from './entry/entry.js';
 import { dropLink, restartOnLinks } from './entry/links.js';
 import { showBadges } from './inbox/badges.js';
+import { offerSound } from './inbox/chime.js';
 import { startMenu } from './menu/menu.js';
 import { showBoardName } from './profile/board-name.js';
 import { startProfile } from './profile/profile.js';
@@ -87,6 +88,7 @@ async function start() {
   startProfile(user, refresh);
   offerAdministration(chat.account, refresh);
   offerPush(user, chat.account);
+  offerSound();
 
   const button = find('leave');
   button.onclick = async () => {

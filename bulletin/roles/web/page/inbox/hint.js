@@ -12,15 +12,16 @@ export class MentionHint {
   /**
    * @param {import('../board.js').Board} board
    * @param {HTMLElement} region A live region.
-   * @param {() => void} dismissed
+   * @param {HTMLElement} field The composer's.
    */
-  constructor(board, region, dismissed) {
+  constructor(board, region, field) {
     this.board = board;
     this.region = region;
     const onclick = () => {
       this.clear();
-      dismissed();
+      field.focus();
     };
+    field.addEventListener('input', (event) => /** @type {InputEvent} */ (event).data === '@' && this.clear()); // suggestions take its place
     this.button = element('button', { type: 'button', className: 'plain icon', 'aria-label': say('dismiss'), onclick }, icon(CLOSE));
   }
 

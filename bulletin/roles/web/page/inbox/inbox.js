@@ -7,7 +7,6 @@ import { onNamesChanged } from '../names/directory.js';
 import { placeOf } from '../search.js';
 import { alertTo } from './alerts.js';
 import { showBadges } from './badges.js';
-import { offerSound } from './chime.js';
 import { ForMe } from './for-me.js';
 import { LevelMenu } from './level-menu.js';
 import { MentionWatcher } from './watcher.js';
@@ -43,7 +42,6 @@ export class Inbox {
       },
     });
     onNamesChanged(() => this.watcher.expire()); // '@ana maria' may be for somebody else now
-    offerSound();
   }
 
   /** @param {Post} post A new post. */

@@ -13,7 +13,11 @@ import { beginning } from '../text.js';
 import { fromFirstHit, highlighted } from './highlight.js';
 
 const LENGTH = 400; // characters
-const moment = new Intl.DateTimeFormat(wanted, { dateStyle: 'medium', timeStyle: 'short' });
+const thisYear = new Intl.DateTimeFormat(wanted, { day: 'numeric', month: 'short', hour: 'numeric', minute: '2-digit' });
+const earlier = new Intl.DateTimeFormat(wanted, { dateStyle: 'medium' });
+
+/** @param {Date} date */
+const moment = (date) => (date.getFullYear() === new Date().getFullYear() ? thisYear : earlier).format(date);
 
 /**
  * A small picture of an attachment, or a file symbol.
@@ -54,7 +58,7 @@ export function preview(post, { me, open, place, terms = [], href }) {
     avatar(author),
     element('span', { className: 'byline' },
       element('b', {}, element('bdi', {}, displayName(author))), ...botTag(post), ' ',
-      element('span', { className: 'muted' }, ...(place ? [element('bdi', {}, place), ' · '] : []), moment.format(post.recebido * 1000))),
+      element('span', { className: 'muted' }, ...(place ? [element('bdi', {}, place), ' · '] : []), moment(new Date(post.recebido * 1000)))),
     ...(text ? [element('span', { className: 'excerpt', dir: 'auto' }, ...marked(text))] : []),
     ...(files.length ? [element('span', { className: 'attachments' }, ...files)] : []));
 }
