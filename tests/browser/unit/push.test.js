@@ -11,7 +11,7 @@ const SOURCE = readFileSync(new URL('../../../bulletin/roles/web/page/push/worke
 const PAGE = 'https://board.test/turma/';
 const AN_HOUR_AGO = Date.now() / 1000 - 3600;
 
-/** Starts a worker. `answer` stands in for the board's settings, and `tabs` for the open windows. */
+/** Starts a worker. `answer` stands in for the board, and `tabs` for the open windows. */
 function startWorker({ answer = () => Promise.reject(new TypeError('offline')), endpoint = 'https://push.test/a', tabs = [] } = {}) {
   const [listeners, shown, opened, stored] = [{}, [], [], new Set()];
   const cache = { match: async (key) => stored.has(key), put: async (key) => stored.add(key), keys: async () => [...stored], delete: async (key) => stored.delete(key) };
@@ -29,7 +29,9 @@ function startWorker({ answer = () => Promise.reject(new TypeError('offline')), 
   return { shown, opened, push, click: () => dispatch('notificationclick', { notification: { ...shown.at(-1), close() {} } }) };
 }
 
-const settings = (values) => async () => Response.json({ settings: { lido: {}, canais: {}, privados: [], ...values } });
+const refusal = (erro, status) => async () => Response.json({ erro }, { status });
+const posts = (...messages) => async () => Response.json({ messages });
+const settings = (values, history = posts({ seq: 5 })) => async (url) => (url.includes('/history?') ? history() : Response.json({ settings: { lido: {}, canais: {}, ...values } }));
 
 test('a push that comes twice at once is shown once', async () => {
   const { shown, push } = startWorker();
@@ -42,10 +44,15 @@ test('a late push is shown only if the post is unread and still readable', async
   for (const [answer, count] of [
     [settings({ lido: { geral: 4 } }), 1],
     [settings({ lido: { geral: 5 } }), 0],
-    [settings({ privados: ['geral'], canais: { geral: 5 } }), 1],
-    [settings({ privados: ['geral'] }), 0],
+    [settings({}, refusal('sem_permissao', 403)), 0],
+    [settings({}, refusal('canal_inexistente', 404)), 0],
+    [settings({}, posts({ seq: 5, deleted: true })), 0],
+    [settings({}, posts({ seq: 6 })), 0], // purged
     [settings({ canais: undefined }), 0],
-    [async () => new Response('', { status: 401 }), 0],
+    [refusal('nao_autorizado', 401), 0],
+    [refusal('usuario_removido', 403), 0],
+    [refusal('sem_lider', 503), 1],
+    [async () => new Response('<h1>401 Authorization Required</h1>', { status: 401 }), 1], // from a reverse proxy
     [async () => new Response('', { status: 503 }), 1],
     [undefined, 1],
   ]) {

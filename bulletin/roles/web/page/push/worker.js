@@ -24,6 +24,7 @@ const PAGE = worker.registration.scope;
 const POSTS_REMEMBERED = 500;
 const LATE_SECONDS = 20; // the board has checked a younger push just before sending it
 const BOARD_TIMEOUT_MS = 3000;
+const NO_ACCESS = ['nao_autorizado', 'sem_permissao', 'usuario_removido', 'canal_inexistente'];
 
 /**
  * Records a post, and returns whether it had come before: the board retries a push whose answer was lost.
@@ -39,18 +40,31 @@ async function isRepeated({ user, clock, time }) {
 }
 
 /**
- * Returns whether the user has read a post, or may no longer read it. A push can wait for a day while the device is offline.
+ * Returns the board's answer, which may be a refusal. It throws on anything else, such as a reverse proxy's request for its own password.
+ * @param {string} name
+ * @param {Record<string, string>} fields
+ */
+async function read(name, fields) {
+  const response = await fetch(`${PAGE}api/${name}?${new URLSearchParams(fields)}`, { signal: AbortSignal.timeout(BOARD_TIMEOUT_MS) });
+  const answer = await response.json();
+  if (!response.ok && !NO_ACCESS.includes(answer.erro)) throw new Error(`HTTP ${response.status}`);
+  return answer;
+}
+
+/**
+ * Returns whether a post was read or deleted, or the user may no longer read it. A push can wait for a day while the device is offline.
  * @param {string} conversation
  * @param {PushedPost} post
  */
 async function isOutdated(conversation, { user, seq, time }) {
   if (Date.now() / 1000 - time < LATE_SECONDS) return false;
-  const response = await fetch(`${PAGE}api/settings?${new URLSearchParams({ user })}`, { signal: AbortSignal.timeout(BOARD_TIMEOUT_MS) });
-  if (!response.ok) return response.status === 401;
-  const { lido: markers, canais: ownPrivate, privados: allPrivate } = (await response.json()).settings;
-  if (!ownPrivate) return true; // this browser's login has ended
   const name = conversation.slice(1);
-  return markers[name] >= seq || (conversation[0] === '#' && allPrivate.includes(name) && !Object.hasOwn(ownPrivate, name));
+  const [{ settings }, { messages }] = await Promise.all([
+    read('settings', { user }),
+    read('history', { user, ...(conversation[0] === '#' && { channel: name }), since: `${seq - 1}`, limit: '1' }),
+  ]);
+  const isLoggedIn = Boolean(settings?.canais);
+  return !isLoggedIn || settings.lido[name] >= seq || messages?.[0]?.seq !== seq || Boolean(messages[0].deleted);
 }
 
 /** @param {Pushed} pushed */
