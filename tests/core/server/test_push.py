@@ -3,6 +3,8 @@
 import json
 from collections import defaultdict
 
+from bulletin.core.board.settings import BANNED
+from bulletin.core.server.push import outbox
 from bulletin.core.server.push.gateway import NO_ANSWER, PushResponse
 from bulletin.core.server.push.outbox import IN_FLIGHT_PER_SERVICE_MAX
 from bulletin.core.server.push.payload import PAYLOAD_BYTES_MAX
@@ -11,6 +13,7 @@ from bulletin.core.server.push.services import Origin
 from bulletin.roles.server.push_gateway import WebPushGateway
 from tests.core.server.case import AccountsTestCase
 from tests.support.memory_cluster import MemoryCluster
+from tests.support.memory_etcd_cluster import EtcdCluster
 from tests.support.push_service import Device
 
 SERVICE, DEAD_SERVICE = "https://push.test", "https://dead.test"
@@ -25,11 +28,12 @@ class ScriptedGateway(WebPushGateway):
         super().__init__(None, [Origin("https", host, 443) for host in ("push.test", "dead.test")], None)
         self.cluster = cluster
         self.answers, self.sent = defaultdict(list), defaultdict(list)
+        self.hanging = set()
 
     def send(self, request, done):
         device = request.endpoint.path[1:]
         self.sent[device].append((self.cluster.time, request.payload))
-        if request.endpoint.service == DEAD_SERVICE:
+        if request.endpoint.service == DEAD_SERVICE or device in self.hanging:
             self.cluster.after(10, done, PushResponse(NO_ANSWER, "timed out"))
         else:
             answers = self.answers[device]
@@ -40,9 +44,10 @@ class PushCase(AccountsTestCase):
     """A board on which ana has a subscribed device, and bia posts."""
 
     servers = 1
+    make_cluster = MemoryCluster
 
     def setUp(self):
-        self.cluster = MemoryCluster(7, size=self.servers)
+        self.cluster = self.make_cluster(7, size=self.servers)
         self.cluster.push_gateway = self.gateway = ScriptedGateway(self.cluster)
         self.cluster.form()
         self.bia = {"user": "bia", "token": self.token("bia")}
@@ -148,6 +153,20 @@ class DecisionTests(PushCase):
         self.token("ana", new_password="outra senha")
         self.assertEqual(self.bodies(), [])
 
+    def test_removed_user_gets_nothing_even_when_restored(self):
+        for is_removed in (True, None):
+            self.post("@ana")
+            answer = self.administer("set", setting=BANNED, which="ana", value=is_removed)
+            self.assertEqual(answer["status"], "sucesso", answer)
+        self.assertEqual(self.bodies(), [])
+
+    def test_browser_gets_only_the_pushes_of_its_latest_user(self):
+        self.post("@ana")
+        self.subscribe("caio", "phone")
+        self.post("@caio")
+        self.post("@ana")
+        self.assertEqual(self.bodies(), ["@caio"])
+
     def test_longest_names_and_texts_fit_into_a_push(self):
         channel = "👋" * 16
         self.done("channel", channel=channel, **self.bia)
@@ -193,6 +212,37 @@ class AnswerTests(PushCase):
             self.wait_for_first_attempt()
             change(seq)
             self.assertEqual(self.bodies(), ["@ana"])
+
+    def test_retry_of_an_older_post_never_replaces_a_newer_one(self):
+        self.gateway.hanging.add("phone")
+        self.post("@ana, às 9")
+        self.wait_for_first_attempt()
+        self.gateway.hanging.clear()
+        self.post("@ana, não, às 10")
+        self.assertEqual(self.bodies(seconds=30), ["@ana, às 9", "@ana, não, às 10"])
+
+    def test_device_that_hangs_takes_one_connection_whatever_its_user_does(self):
+        caio = self.subscribe("caio", "other")
+        self.gateway.hanging.add("other")
+        for number in range(2 * IN_FLIGHT_PER_SERVICE_MAX):
+            self.done("channel", channel=f"c{number}", **self.bia)
+            self.post("@caio", channel=f"c{number}")
+            self.cluster.send("test_push", **caio)
+        self.post("@ana")
+        self.assertEqual(self.bodies(seconds=6), ["@ana"])
+        self.assertEqual(len(self.gateway.sent["other"]), 1)
+
+    def test_one_device_cannot_fill_the_outbox(self):
+        self.patch(outbox, "PUSHES_MAX", 4)
+        self.patch(outbox, "PUSHES_PER_DEVICE_MAX", 3)
+        self.subscribe("caio", "other")
+        self.gateway.answers["other"] += [PushResponse(429, retry_after=600)] * 6
+        for number in range(6):
+            self.done("channel", channel=f"c{number}", **self.bia)
+            self.post("@caio", channel=f"c{number}")
+        self.cluster.run(8)
+        self.post("@ana")
+        self.assertEqual(self.bodies(), ["@ana"])
 
     def test_dead_service_delays_only_its_own_devices(self):
         devices = [f"d{number}" for number in range(IN_FLIGHT_PER_SERVICE_MAX + 2)]
@@ -245,6 +295,19 @@ class FailoverTests(PushCase):
         self.done("set", setting="lido", which="geral", value=seq, **self.ana)
         self.cluster.cut = set()
         self.assertEqual((self.bodies(), self.bodies("other")), ([], ["@ana @caio"]))
+
+
+class EtcdTests(PushCase):
+    servers = 3
+    make_cluster = EtcdCluster
+
+    def test_each_post_is_pushed_once_across_a_failover(self):
+        self.post("@ana, um")
+        self.cluster.run(10)
+        self.cluster.leader.kill()
+        self.cluster.settle()
+        self.post("@ana, dois")
+        self.assertEqual(self.bodies(), ["@ana, um", "@ana, dois"])
 
 
 class RequestTests(PushCase):

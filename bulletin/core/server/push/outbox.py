@@ -1,6 +1,10 @@
-"""Queues pushes by service and retries them, so that a slow service delays only its own devices."""
+"""Queues pushes by service and device, and retries them.
 
-from collections import Counter
+A slow service delays only its own devices. A service's devices take turns, with one push in flight for each. So one
+device can't take all connections, and the retry of an older push can't overtake a newer one.
+"""
+
+from collections import defaultdict
 from collections.abc import Callable, Iterator
 from math import inf
 from typing import Final
@@ -15,7 +19,8 @@ from bulletin.core.server.push.services import Endpoint
 
 IN_FLIGHT_PER_SERVICE_MAX: Final = 8
 PUSHES_MAX: Final = 50_000
-"""The maximum number of waiting pushes. Further ones are dropped."""
+PUSHES_PER_DEVICE_MAX: Final = 100
+"""The maximum number of waiting pushes, in all and for one device. Further ones are dropped."""
 
 RETRY_DELAYS_SECONDS: Final = (2.0, 8.0, 30.0, 120.0)
 RETRY_AFTER_SECONDS_MAX: Final = 3600.0
@@ -23,6 +28,9 @@ RETRY_AFTER_SECONDS_MAX: Final = 3600.0
 
 AUDIENCE_VALID_SECONDS: Final = 1.0
 """A push that has waited longer is held until its post and its recipients have been read again."""
+
+Device = tuple[str, str]
+"""A user, and the endpoint of a subscription."""
 
 
 @attrs.define(eq=False)
@@ -57,70 +65,80 @@ class Push:
     retry_at: float = -inf
 
     @property
-    def key(self) -> tuple[str, str]:
-        """The device and the conversation. A device shows one notification per conversation."""
-        return self.subscription.endpoint, conversation_of(self.audience.post) if self.audience else ""
+    def device(self) -> Device:
+        return self.user, self.subscription.endpoint
+
+    @property
+    def conversation(self) -> str:
+        return conversation_of(self.audience.post) if self.audience else ""
 
 
 class Outbox:
-    """The pushes that have not been accepted yet. A newer push replaces a waiting one with the same key."""
+    """The pushes that have not been accepted yet.
+
+    A device shows one notification per conversation, so a newer push replaces the one that waits for both.
+    """
 
     def __init__(self) -> None:
-        self._ready: dict[str, dict[tuple[str, str], Push]] = {}
-        """For each service that has some, the pushes that wait for a connection, oldest first."""
-        self._retries: dict[tuple[str, str], Push] = {}
-        self._in_flight: Counter[str] = Counter()
+        self._ready: dict[str, dict[Device, dict[str, Push]]] = {}
+        """The pushes that wait for a connection, by service, device and conversation, each in the order of turns."""
+        self._retries: dict[Device, dict[str, Push]] = {}
+        self._in_flight: defaultdict[str, set[Device]] = defaultdict(set)
+        self._waiting_count = 0
 
     def __len__(self) -> int:
         """Return the number of waiting pushes."""
-        return len(self._retries) + sum(map(len, self._ready.values()))
+        return self._waiting_count
 
     @property
     def is_sending(self) -> bool:
         """Whether some push is in flight, or is about to be."""
-        return bool(self._ready or self._in_flight.total())
+        return bool(self._ready) or any(self._in_flight.values())
 
     def add(self, push: Push) -> bool:
-        """Queue a push. Return False if the outbox is full."""
-        self._retries.pop(push.key, None)
-        if len(self) >= PUSHES_MAX:
-            return False
-        self._ready.setdefault(push.endpoint.service, {})[push.key] = push
+        """Queue a push. Return False if the outbox, or the device's share of it, is full."""
+        if push.conversation in self._retries.get(push.device, ()):
+            self._remove(self._retries, push)
+        ready = self._ready_for(push)
+        if push.conversation not in ready:
+            is_in_flight = push.device in self._in_flight[push.endpoint.service]
+            share = len(ready) + len(self._retries.get(push.device, ())) + is_in_flight
+            if self._waiting_count >= PUSHES_MAX or share >= PUSHES_PER_DEVICE_MAX:
+                return False
+        self._insert(self._ready.setdefault(push.endpoint.service, {}), push)
         return True
 
     def release_retries(self, now: float) -> None:
         """Queue the retries that are due."""
-        for push in [push for push in self._retries.values() if push.retry_at <= now]:
-            self.add(push)
+        for push in [
+            push for each in self._retries.values() for push in each.values() if push.retry_at <= now
+        ]:
+            self._remove(self._retries, push)
+            self._insert(self._ready.setdefault(push.endpoint.service, {}), push)
 
     def stale_audiences(self, now: float) -> list[Audience]:
         """Return the audiences that must be checked before the next pushes can be sent."""
-        audiences = (
-            push.audience
-            for service, pushes in self._ready.items()
-            if self._in_flight[service] < IN_FLIGHT_PER_SERVICE_MAX
-            for push in pushes.values()
-        )
+        audiences = (push.audience for service in self._ready for push in self._next_pushes(service))
         return [each for each in dict.fromkeys(audiences) if each is not None and each.is_stale(now)]
 
     def take(self, now: float, is_wanted: Callable[[Push], bool]) -> Iterator[Push]:
         """Yield the pushes to send now, and drop those that are no longer wanted. Call :meth:`finish` for each."""
-        for service, pushes in list(self._ready.items()):
-            while pushes and self._in_flight[service] < IN_FLIGHT_PER_SERVICE_MAX:
-                key, push = next(iter(pushes.items()))
+        for service, devices in list(self._ready.items()):
+            while (push := next(self._next_pushes(service), None)) is not None:
                 if push.audience is not None and push.audience.is_stale(now):
                     break
-                del pushes[key]
+                self._remove(devices, push)
                 if is_wanted(push):
-                    self._in_flight[service] += 1
+                    self._in_flight[service].add(push.device)
+                    if push.device in devices:
+                        devices[push.device] = devices.pop(push.device)  # to the end of the line
                     yield push
-            if not pushes:
+            if not devices:
                 del self._ready[service]
 
     def finish(self, push: Push, response: PushResponse, now: float) -> bool:
         """Record the end of an attempt. Return whether the push, or one that has replaced it, will be sent again."""
-        service = push.endpoint.service
-        self._in_flight[service] -= 1
+        self._in_flight[push.endpoint.service].remove(push.device)
         if (
             not response.is_temporary
             or push.audience is None
@@ -130,6 +148,28 @@ class Outbox:
             return False
         push.retry_at = now + max(RETRY_DELAYS_SECONDS[push.retries], response.retry_after)
         push.retries += 1
-        if push.key not in self._ready.get(service, ()):
-            self._retries.setdefault(push.key, push)
+        if push.conversation not in self._ready_for(push):
+            self._insert(self._retries, push)
         return True
+
+    def _next_pushes(self, service: str) -> Iterator[Push]:
+        """Yield the oldest push of each device that could have a connection now."""
+        in_flight = self._in_flight[service]
+        if len(in_flight) < IN_FLIGHT_PER_SERVICE_MAX:
+            for device, pushes in self._ready[service].items():
+                if device not in in_flight:
+                    yield next(iter(pushes.values()))
+
+    def _ready_for(self, push: Push) -> dict[str, Push]:
+        return self._ready.get(push.endpoint.service, {}).get(push.device, {})
+
+    def _insert(self, queues: dict[Device, dict[str, Push]], push: Push) -> None:
+        pushes = queues.setdefault(push.device, {})
+        self._waiting_count += push.conversation not in pushes
+        pushes[push.conversation] = push
+
+    def _remove(self, queues: dict[Device, dict[str, Push]], push: Push) -> None:
+        self._waiting_count -= 1
+        del queues[push.device][push.conversation]
+        if not queues[push.device]:
+            del queues[push.device]
