@@ -15,6 +15,7 @@ export class Refused extends Error {
     super(answer.description);
     this.code = answer.erro;
     this.similar = answer.parecido;
+    this.doubtsLogin = false;
   }
 }
 
@@ -35,6 +36,8 @@ let doubted = () => {};
 export function askAs(user, doubt) {
   me = user;
   doubted = doubt;
+  // When a login ends, every request in the background is refused at once. doubt() handles that for all of them.
+  addEventListener('unhandledrejection', (event) => event.reason?.doubtsLogin && event.preventDefault());
 }
 
 /** A signal that ends a request after some milliseconds. Safari 15 has no AbortSignal.timeout. */
@@ -54,9 +57,10 @@ async function ask(name, request) {
   }
   if (response.ok) return answer;
   const removed = answer.erro === 'usuario_removido' && answer.campo === 'user';
-  if ((response.status === 401 || removed) && name !== 'login') doubted();
+  const doubtsLogin = (response.status === 401 || removed) && name !== 'login';
+  if (doubtsLogin) doubted();
   if (('tente_em' in answer && response.status !== 429) || [502, 503, 504].includes(response.status)) throw new Unavailable(answer.tente_em || 1, answer.erro);
-  throw new Refused(answer);
+  throw Object.assign(new Refused(answer), { doubtsLogin });
 }
 
 export const read = (name, fields = {}) => ask(`${name}?${new URLSearchParams({ ...(me && { user: me }), ...fields })}`, {});

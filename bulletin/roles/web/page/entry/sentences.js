@@ -31,6 +31,7 @@ export const say = sentenceTable({
   // login
   invited: 'You are invited. Choose a name and a password to join.',
   join: 'Join',
+  loginEnded: 'You were logged out on this device. Log in again with your password.',
   welcomeAccounts: 'Log in, or choose a name and a password if you are new here.',
   welcomeInviteOnly: 'Log in with your name and password. If you are new here, ask for an invitation link.',
   // a link that doesn't work
@@ -64,6 +65,7 @@ export const say = sentenceTable({
   saveAndLogIn: 'Salvar e entrar',
   invited: 'Você recebeu um convite. Escolha um nome e uma senha para participar.',
   join: 'Participar',
+  loginEnded: 'Sua sessão neste aparelho terminou. Entre de novo com a sua senha.',
   welcomeAccounts: 'Entre ou, se é a sua primeira vez, escolha um nome e uma senha.',
   welcomeInviteOnly: 'Entre com seu nome e sua senha. Se é a sua primeira vez, peça um link de convite.',
   deadTitle: 'Este link não funciona mais',
