@@ -90,6 +90,16 @@ class ExportTests(CommandTestCase):
         self.assertEqual(list(self.export("GERAL", "@bia", "geral")), ["geral", "bia"])
         self.export("secret", status=1)
 
+    def test_pins_are_marked_and_a_reply_does_not_repeat_the_name_in_its_quotation(self):
+        self.run_command("publish", "geral", "question")
+        self.run_command("publish", "--reply", "1", "geral", "@ana answer")
+        before = Page(Path(self.export()["geral"]["html"])).text
+        self.assertNotIn("@ana", before)
+        self.run_command("pin", "geral", "1")
+        result = self.export()["geral"]
+        self.assertEqual(Page(Path(result["html"])).text.count("·"), before.count("·") + 1)
+        self.assertEqual(self.texts(result), ["question", "@ana answer"])
+
     def test_any_name_or_text_stays_text_inside_the_directory(self):
         names = ["a/b", "..", ".", "Geral", "index", "con", "x" * 64, "é" * 32, "a?b#c%20", MARKUP]
         for name in names:

@@ -141,12 +141,14 @@ class Exporter:
         )
 
     async def _write(self, conversation: Conversation) -> None:
+        pinned: Sequence[int] = ()
         if conversation.private:
             conversation.title = self._display_names.get(conversation.name, "")
         else:
             settings = await self._host.board.settings(conversation.name)
             conversation.title, conversation.topic = settings.get(TITLE) or "", settings[TOPIC]
-        page = ConversationPage(self._host.show, conversation, self._display_names)
+            pinned = settings.get("fixados", ())
+        page = ConversationPage(self._host.show, conversation, self._display_names, pinned)
         with (
             self._directory.replace(conversation.path(".html")) as html,
             self._directory.replace(conversation.path(".jsonl")) as jsonl,

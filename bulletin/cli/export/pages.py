@@ -59,14 +59,23 @@ class ConversationPage:
     """Renders a conversation piece by piece, in bounded memory: `begin`, `post` for each post, then `end`.
 
     :param display_names: the display names of the users who have one.
+    :param pinned: the numbers of the channel's pinned posts.
     """
 
-    def __init__(self, show: Printer, conversation: Conversation, display_names: Mapping[str, str]) -> None:
+    def __init__(
+        self,
+        show: Printer,
+        conversation: Conversation,
+        display_names: Mapping[str, str],
+        pinned: Sequence[int],
+    ) -> None:
+        self._pinned = pinned
         self._show = show
         self._conversation = conversation
         self._display_names = display_names
         self._day = ""
         self._excerpts: OrderedDict[int, tuple[str, str]] = OrderedDict()
+        """The user name of each recent post's author, and the beginning of its text."""
 
     def begin(self) -> str:
         conversation = self._conversation
@@ -88,6 +97,7 @@ class ConversationPage:
         self._day = day
         cursor, author = self._conversation.cursor(post), self._name(post.user)
         text, _ = split_attachment_lines(post.message or "", post.files)
+        text = self._without_reply_mention(post, text)
         if post.deleted:
             text = self._show.translate(N_("(deleted)"))
         article = element(
@@ -101,7 +111,7 @@ class ConversationPage:
         excerpt = without_marks(text[: 2 * EXCERPT_CHARACTERS_MAX]) or ", ".join(
             file.name for file in post.files
         )
-        self._excerpts[cursor] = author, " ".join(excerpt[:EXCERPT_CHARACTERS_MAX].split())
+        self._excerpts[cursor] = post.user, " ".join(excerpt[:EXCERPT_CHARACTERS_MAX].split())
         if len(self._excerpts) > QUOTED_POSTS_MAX:
             self._excerpts.popitem(last=False)
         return f"{heading}{article}\n"
@@ -113,10 +123,18 @@ class ConversationPage:
     def _name(self, user: str) -> str:
         return self._display_names.get(user, user)
 
+    def _without_reply_mention(self, post: Published, text: str) -> str:
+        """Drop the mention with which a reply begins, if the quotation above it names that user anyway."""
+        if not post.reply or post.reply not in self._excerpts:
+            return text
+        user, _ = self._excerpts[post.reply]
+        return min((text.removeprefix(f"@{name} ") for name in (user, self._name(user))), key=len)
+
     def _header(self, post: Published, time: str) -> Html:
         details = [f"@{post.user}"] if self._name(post.user) != post.user else []
         details += [self._show.translate(N_("bot"))] if post.bot else []
         details += [time[:5]] if self._conversation.private else [time[:5], f"#{post.seq}"]
+        details += [self._show.translate(N_("pinned"))] if post.seq in self._pinned else []
         if post.edited is not None and not post.deleted:
             details.append(self._show.translate(N_("(edited)")))
         link = element("a", _SEPARATOR.join(details), href=f"#{self._conversation.cursor(post)}")
@@ -127,8 +145,9 @@ class ConversationPage:
             yield element("div", text, class_="deleted")
             return
         if post.reply:
-            author, excerpt = self._excerpts.get(post.reply, ("↩", f"#{post.reply}"))
-            yield element("a", element("b", author), " ", excerpt, class_="reply", href=f"#{post.reply}")
+            user, excerpt = self._excerpts.get(post.reply, ("", f"#{post.reply}"))
+            author = element("b", self._name(user) or "↩")
+            yield element("a", author, " ", excerpt, class_="reply", href=f"#{post.reply}")
         yield element("div", *format_text(text), class_="text", dir="auto")
         if post.files:
             yield element("ul", *map(self._attachment, post.files, paths), class_="files")
