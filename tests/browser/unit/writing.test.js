@@ -56,13 +56,31 @@ test('avatars have two initials where two fit', () => {
 });
 
 test('search hits are word prefixes without regard to case and accents, and filters are no hits', () => {
-  const terms = searchTerms('from:"ana maria" LICAO in:geral "de mat"');
+  const terms = searchTerms('from:"ana maria" LICAO in:geral "de mat');
   const pieces = highlighted('Ana: a lição de matemática, em geral, é automática', terms);
-  assert.deepEqual(pieces.filter(({ hit }) => hit).map(({ text }) => text), ['lição', 'de', 'matemática']);
+  assert.deepEqual(pieces.filter(({ hit }) => hit).map(({ text }) => text), ['lição', 'de matemática']);
+});
+
+test('search hits are what the board matches: phrases, folded letters, emoji and scripts without spaces', () => {
+  const text = 'A final exam, an example: Straße in Łódź, 明日の会議です 🎉 final example.com/a';
+  const cases = {
+    '"exam"': ['exam'],
+    '"final exam" exam': ['final exam', 'example', 'example'],
+    a: ['A', 'a'],
+    'example.com': ['example.com'],
+    'strasse LODZ': ['Straße', 'Łódź'],
+    会議: ['会議'],
+    '🎉': ['🎉'],
+  };
+  for (const [query, hits] of Object.entries(cases)) {
+    const pieces = highlighted(text, searchTerms(query));
+    assert.deepEqual(pieces.filter(({ hit }) => hit).map((piece) => piece.text), hits, query);
+    assert.equal(pieces.map((piece) => piece.text).join(''), text);
+  }
 });
 
 test('a hit far into a long post is brought into view', () => {
-  const shown = fromFirstHit(`${'word '.repeat(500)}needle`, ['needle']);
+  const shown = fromFirstHit(`${'word '.repeat(500)}needle`, searchTerms('needle'));
   assert.match(shown, /^… (word ){5,15}needle$/);
-  assert.equal(fromFirstHit('a\nb\nc\nthe needle', ['needle']), '… the needle');
+  assert.equal(fromFirstHit('a\nb\nc\nthe needle', searchTerms('needle')), '… the needle');
 });

@@ -38,7 +38,7 @@ export function thumbnail(file, me) {
  * @param {string} options.me
  * @param {() => void} options.open
  * @param {string} [options.place] The conversation, if the list has several.
- * @param {string[]} [options.terms] The words to highlight.
+ * @param {import('./highlight.js').Phrase[]} [options.terms] What to highlight.
  * @param {string} [options.href] The post's address, which makes the preview a link.
  */
 export function preview(post, { me, open, place, terms = [], href }) {
