@@ -13,6 +13,12 @@ RECORD_CLIPBOARD = (
     "addEventListener('copy', (event) => (window.copied = event.clipboardData.getData('text/plain')))"
 )
 
+DROP_FILE = """
+    const dataTransfer = new DataTransfer();
+    dataTransfer.items.add(new File(['x'], 'x.txt'));
+    document.getElementById('conversation').dispatchEvent(new DragEvent('drop', {dataTransfer, cancelable: true}));
+"""
+
 
 def post(seq):
     return f"[data-key='post {seq}']"
@@ -126,6 +132,8 @@ class ChannelTests(BrowserCase):
 
         reader.find("#only-reads")
         reader.wait_until_gone("#text")
+        reader.run(DROP_FILE)
+        self.assertEqual(texts(reader, "#attached li"), [])
         wait_for_texts(reader, "#pinned .line", ["marta The exam is on Friday"])
         self.assertEqual(
             {"react", "reply", "unpin"} & set(reader.post_actions(reader.find(post(1)))), {"react"}

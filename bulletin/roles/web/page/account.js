@@ -2,6 +2,7 @@
 
 import { Refused, Unavailable, insist, read, write } from './ask.js';
 import { devices } from './devices.js';
+import { setPageUrl } from './links/page-url.js';
 import { enter, objection } from './passwords.js';
 import { showBoardName } from './profile/board-name.js';
 import { question } from './question.js';
@@ -62,7 +63,7 @@ export class Account {
     this.administers = settings.administrador;
     this.muted = settings.silenciado;
     this.policy = settings.politica;
-    this.pageUrl = settings.pagina;
+    setPageUrl(settings.pagina);
     this.loaded = true;
     showBoardName(settings.nome);
     for (const listener of this.listeners) listener();

@@ -47,7 +47,7 @@ export class Attachments {
 
   #takeDrops(place) {
     const mark = (event, inside) => {
-      if (!event.dataTransfer?.types.includes('Files') || find('composer').hidden || place.classList.contains('archived')) return;
+      if (!event.dataTransfer?.types.includes('Files') || find('composer').hidden || place.matches('.archived, .only-reads')) return;
       event.preventDefault();
       place.classList.toggle('dropping', inside);
     };

@@ -15,6 +15,7 @@ import { excerpt } from './formatting/plain.js';
 import { MentionHint } from './inbox/hint.js';
 import { Inbox } from './inbox/inbox.js';
 import { address, parseAddress, postAddress } from './links/address.js';
+import { publicUrl } from './links/page-url.js';
 import { Log } from './log.js';
 import { captionOf } from './media/caption.js';
 import { displayName, onNamesChanged } from './names/directory.js';
@@ -358,14 +359,14 @@ export class Chat {
     const { pins, onlyReads, moderates } = this.topic;
     const isMine = this.#isMine(post);
     const inChannel = post.type === 'channel';
-    const writes = !archived && !onlyReads;
+    const writes = !archived && !onlyReads && !this.#isRemoved(name);
     const pinned = pins.has(post);
     const link = (more) => this.#postAddress({ name, post: place(post), ...more });
     const offered = {
       react: !archived && (inChannel || post.dst === this.user) && ((anchor) => chooseEmoji(anchor, (emoji) => this.#react(post, emoji, false))),
       reply: writes && (() => this.composer.answer(post)),
       showChain: inChannel && post.responde && !chain && (() => (location.hash = link({ chain: true }))),
-      copyLink: () => this.#copy(new URL(link(), location.origin + location.pathname).href, 'linkCopied'),
+      copyLink: () => this.#copy(publicUrl() + link(), 'linkCopied'),
       copyText: captionOf(post) && (() => this.#copy(captionOf(post), 'copied')),
       [pinned ? 'unpin' : 'pin']: inChannel && pins.mayPin && (() => this.#report(pins.set(post, !pinned))),
       edit: writes && isMine && (() => this.#edit(post)),
@@ -602,6 +603,7 @@ export class Chat {
     };
   }
 
+  #isRemoved = (name) => name?.[0] === '@' && this.board.removed.has(name.slice(1));
   #isArchived = (name) => name?.[0] === '#' && this.board.archived.has(name.slice(1));
 
   /** Brings everything around the posts up to date. */
@@ -625,7 +627,9 @@ export class Chat {
         conversation.show();
       }
       find('conversation').classList.toggle('archived', archived);
-      find('conversation').classList.toggle('only-reads', this.topic.onlyReads && !archived);
+      const partnerRemoved = this.#isRemoved(conversation?.name);
+      find('conversation').classList.toggle('only-reads', (this.topic.onlyReads || partnerRemoved) && !archived);
+      find('only-reads').textContent = partnerRemoved ? say('partnerRemoved', { name: this.board.shown(conversation.name) }) : say('onlyReads');
       notice(this.problem || (offline ? say('offline') : archived ? say('isArchived') : ''), Boolean(this.problem));
       if (!conversation) return;
       const { chain } = conversation;

@@ -6,6 +6,7 @@ import { arrange, copy, element, find, icon } from './dom.js';
 import { inColor } from './emojis.js';
 import { excerpt } from './formatting/plain.js';
 import { linkChannels } from './links/channels.js';
+import { onThisPage } from './links/page-url.js';
 import { blocks, parts, timesCalled } from './markup.js';
 import { captionOf } from './media/caption.js';
 import { avatar, botTag } from './names/avatar.js';
@@ -319,7 +320,7 @@ const STYLES = Object.entries({ mention: 'mark', code: 'code', bold: 'strong', i
 function inline(part) {
   let result = part.text;
   if (part.href?.[0] === '#') result = element('a', { href: part.href, className: 'channel' }, result);
-  else if (part.href?.startsWith(`${location.origin}${location.pathname}#`)) result = element('a', { href: part.href }, result); // a place on this board
+  else if (part.href && onThisPage(part.href)) result = element('a', { href: onThisPage(part.href) }, result);
   else if (part.href) result = element('a', { href: part.href, title: part.href, target: '_blank', rel: 'noopener noreferrer nofollow' }, result);
   for (const [style, name] of STYLES) if (part[style]) result = element(name, {}, result);
   return part.host ? [result, ' ', element('bdi', { className: 'host muted', dir: 'ltr' }, `(${part.host})`)] : [result];
