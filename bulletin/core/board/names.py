@@ -13,6 +13,9 @@ from bulletin.core.board.validation import visible_form
 EVERYONE_NAMES: Final = frozenset({"all", "todos", "channel", "here"})
 """After an ``@``, these words mention every reader of a channel, unless a user has the word as their name."""
 
+SCANNED_NAMES_MAX: Final = 5000
+"""On a board with more names, none is found by its beginning, because the scan would block the reactor."""
+
 _LIKE_EVERYONE: Final = re.compile(rf"(?:{'|'.join(sorted(EVERYONE_NAMES))})[\W_]*")
 """Matches a lowercase name that would capture mentions of everyone, such as ``all`` or ``todos,``."""
 
@@ -95,3 +98,14 @@ class NameIndex:
     def resembling(self, name: str) -> tuple[str, ...]:
         """Return the users whose name or display name has the same :func:`skeleton`."""
         return self._by_skeleton.get(skeleton(name), ())
+
+    def only_one_beginning_with(self, beginning: str) -> str | None:
+        """Return the user whose name or display name begins like this, or None if there are none or several.
+
+        Only the thread that changes the index may call this.
+        """
+        if len(self._by_skeleton) > SCANNED_NAMES_MAX:
+            return None
+        prefix, entries = skeleton(beginning), self._by_skeleton.items()
+        found = {user for key, users in entries if key.startswith(prefix) for user in users}
+        return found.pop() if prefix and len(found) == 1 else None
