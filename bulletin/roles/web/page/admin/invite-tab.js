@@ -3,9 +3,10 @@
 
 import { read, write } from '../ask.js';
 import { arrange, element } from '../dom.js';
+import { publicUrl } from '../links/page-url.js';
 import { displayName } from '../names/directory.js';
 import { say } from './sentences.js';
-import { createLink, publicUrl, shareBox } from './share.js';
+import { createLink, shareBox } from './share.js';
 import { time } from './times.js';
 
 /** @typedef {{id: string, kind: string, creator: string, expires: number}} Invitation */
@@ -25,7 +26,7 @@ function boardAddress(admin) {
   return {
     content: element('div', {}, box, element('div', { className: 'controls' }, restrict)),
     async load() {
-      if (!box.firstChild) box.append(await shareBox(admin, publicUrl(admin), say('boardAddress'), say('boardAddressHelp')));
+      if (!box.firstChild) box.append(await shareBox(admin, publicUrl(), say('boardAddress'), say('boardAddressHelp')));
     },
   };
 }

@@ -3,6 +3,7 @@
 
 import { random, write } from '../ask.js';
 import { copy, element } from '../dom.js';
+import { isLoopback, publicUrl } from '../links/page-url.js';
 import { say as sayCommon } from '../sentences.js';
 import { say } from './sentences.js';
 
@@ -10,18 +11,6 @@ import { say } from './sentences.js';
 
 const KEY_BYTES = 16;
 const COPIED_MS = 2000;
-
-/** @param {string} url */
-const isLoopback = (url) => /^https?:\/\/(localhost|127\.[\d.]+|\[::1\])([:/]|$)/.test(url);
-
-/**
- * Returns the page's URL for other people. On the board's own machine, the address bar has one that only works there.
- * @param {AdminDialog} admin
- */
-export function publicUrl({ account: { pageUrl } }) {
-  const here = new URL('.', location.href).href;
-  return isLoopback(here) && pageUrl && !isLoopback(pageUrl) ? pageUrl.replace(/\/*$/, '/') : here;
-}
 
 /**
  * Creates a link. The board stores only its key's hash, so the URL can't be shown again later.
@@ -32,7 +21,7 @@ export function publicUrl({ account: { pageUrl } }) {
 export async function createLink(admin, fields) {
   const key = random(KEY_BYTES);
   const { link: id } = await write('create_link', { user: admin.user, key, ...fields });
-  return { id, url: `${publicUrl(admin)}#${fields.kind}=${key}` };
+  return { id, url: `${publicUrl()}#${fields.kind}=${key}` };
 }
 
 /**
