@@ -233,6 +233,7 @@ class ClassTests(SynchronousTestCase):
 
     def remove_and_restore(self):
         teacher, pupil = self.teacher, self.pupil
+        teacher.find(f"#people [data-key='@{PUPIL}'] a").click()
         self.manage(PUPIL)
         teacher.find("#appoint").click()
         teacher.find(CONFIRM).click()
@@ -242,9 +243,12 @@ class ClassTests(SynchronousTestCase):
         teacher.find("#person .badge.danger")
         self.log_in(PUPIL, "easy to remember")  # the pupil's page has logged out by itself
         pupil.wait_until(lambda: pupil.find("#login-problem").text, "told of the removal")
+        self.assertEqual([error for error in pupil.console_errors() if "Uncaught" in error], [])
+        wait_for_text(teacher, "#only-reads", "Jota")
         teacher.find("#remove-person").click()
         teacher.wait_until_gone("#person .badge")  # neither removed nor an administrator
         self.close_dialog()
+        teacher.find("#text")
 
     def open_board_to_anybody(self):
         teacher, pupil = self.teacher, self.pupil

@@ -124,7 +124,8 @@ export function login(again = '', invitation = '') {
               const known = error.code !== 'nao_autorizado' || (await hasPassword(user));
               chooses = known === false;
               busy(false);
-              tell(known ? explain(error, user) : greeting() && !chooses ? '' : say('needsPassword'));
+              if (error.code === 'nao_autorizado' && user === again && !chooses && !invitation) tell(sayEntry('loginEnded'));
+              else tell(known ? explain(error, user) : greeting() && !chooses ? '' : say('needsPassword'));
               if (error.code in WANTED) demand(find(WANTED[error.code]));
             }
             return;
