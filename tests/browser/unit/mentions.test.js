@@ -17,3 +17,9 @@ test('the page finds the same mentions of users and of everybody as the board', 
     assert.equal(timesCalled(text, 'stranger', names, false), 0, text);
   }
 });
+
+test('the name of a removed user does not capture @todos', () => {
+  const names = ['ana', 'todos'];
+  setDisplayNames({ ana: 'ana', todos: 'todos' }, new Set(['todos']));
+  assert.deepEqual([timesCalled('@todos', 'ana', names, true), timesCalled('@todos', 'todos', names)], [1, 0]);
+});

@@ -128,7 +128,7 @@ export class Absence {
       board.removed[removed ? 'add' : 'delete'](name);
       displayNames.set(name, shown || name);
     }
-    setDisplayNames(Object.fromEntries(displayNames));
+    setDisplayNames(Object.fromEntries(displayNames), board.removed);
   }
 
   /** Finds out which unread posts are news: some are this person's own, and some are gone. */

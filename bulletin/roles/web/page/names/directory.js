@@ -1,8 +1,12 @@
 // @ts-check
 // The display names of the board's users. Requests and addresses always use the user name.
 
-/** Mentions of everybody. A user name takes precedence over them, but a display name doesn't. */
+/** Mentions of everybody. A user name takes precedence over them, but a display name or a removed user's name doesn't. */
 const EVERYONE = ['all', 'todos', 'channel', 'here'];
+const LIKE_EVERYONE = new RegExp(`^(?:${EVERYONE.join('|')})[^\\p{L}\\p{N}]*$`, 'iu');
+
+/** @type {Set<string>} */
+let removedUsers = new Set();
 
 /** @type {Map<string, string>} */
 let displayNames = new Map();
@@ -15,8 +19,12 @@ export function onNamesChanged(listener) {
   listeners.push(listener);
 }
 
-/** @param {Record<string, string>} names The display name of each user. */
-export function setDisplayNames(names) {
+/**
+ * @param {Record<string, string>} names The display name of each user.
+ * @param {Set<string>} removed The users who were removed from the board.
+ */
+export function setDisplayNames(names, removed = new Set()) {
+  removedUsers = removed;
   const entries = Object.entries(names);
   if (entries.length === displayNames.size && entries.every(([user, name]) => displayNames.get(user) === name)) return;
   displayNames = new Map(entries);
@@ -34,7 +42,7 @@ export const displayName = (user) => displayNames.get(user) ?? user;
  * @param {Iterable<string>} users
  */
 export function everyoneWords(users) {
-  const taken = new Set([...users].map((user) => user.toLowerCase()));
+  const taken = new Set([...users].filter((user) => !removedUsers.has(user)).map((user) => user.toLowerCase()));
   return EVERYONE.filter((word) => !taken.has(word));
 }
 
@@ -47,5 +55,6 @@ export const knownUsers = () => [...displayNames.keys()];
  */
 export function namesOf(user) {
   const shown = displayName(user);
-  return shown === user || EVERYONE.includes(shown.toLowerCase()) ? [user] : [user, shown];
+  const own = removedUsers.has(user) && LIKE_EVERYONE.test(user) ? [] : [user];
+  return shown === user || LIKE_EVERYONE.test(shown) ? own : [...own, shown];
 }
