@@ -109,8 +109,8 @@ class Machine:
 class Site:
     """The machines, the operator and the people."""
 
-    def __init__(self, directory, limit):
-        self.directory, self.limit = directory, limit
+    def __init__(self, directory, limit, post_interval):
+        self.directory, self.limit, self.post_interval = directory, limit, post_interval
         self.network = NamespaceNetwork()
         self.machines = []
         self.typed = []
@@ -171,12 +171,13 @@ class Site:
             async for post in board.follow("geral", since=0):
                 self.delivered.append(post)
 
+        await board.create("geral")
         reading = asyncio.create_task(read())
         while not self.is_over.is_set():
             text = f"post {len(self.acknowledged_at)}"
             self.acknowledged[(await board.publish("geral", text)).seq] = text
             self.acknowledged_at.append(time.monotonic())
-            await asyncio.sleep(0.1)
+            await asyncio.sleep(self.post_interval)
         reading.cancel()
 
 
@@ -210,7 +211,7 @@ def operate(site, one, *, short):
                 machine.name
             )
     site.growth_pause = longest_pause(site.acknowledged_at)
-    site.person("channels")  # a command that runs after the growth learns the new machines
+    site.person("connect", one.address, "--user", "ana")  # a command that runs now learns the new machines
     for machine in () if short else (one, two, three):
         site.measure(f"cut off {machine.name}", lambda machine=machine: site.set_cut(machine, is_cut=True))
         other = three if machine is one else one
@@ -247,8 +248,6 @@ def scenario(site, *, short):
     one = site.new_machine("one")
     site.type(one, "start", "--open")
     one.wait_until_it_says("All roles are ready")
-    site.person("connect", one.address, "--user", "ana")
-    site.person("create", "geral")
     outcome = []
 
     def operator():
@@ -262,8 +261,8 @@ def scenario(site, *, short):
     run(site.write_and_read, "bia", broker=one.address, timeout=str(TIMEOUT_SECONDS))
     thread.join()
     assert outcome, "the operator failed"
-    history, reading = [], ("--broker", outcome[0].address, "read", "geral", "--limit=500")
-    while page := [line for line in site.person(*reading, f"--since={len(history)}") if "seq" in line]:
+    history = []
+    while page := outcome[0].get(f"/api/history?channel=geral&since={len(history)}")["messages"]:
         history += [(post["seq"], post["message"]) for post in page]
     assert history == sorted(site.acknowledged.items()), "the history differs from the acknowledged posts"
     delivered = [(post.seq, post.message) for post in site.delivered]
@@ -294,7 +293,7 @@ def main():
         )
     with tempfile.TemporaryDirectory(ignore_cleanup_errors=True) as directory:
         os.environ |= {"XDG_CONFIG_HOME": directory, "XDG_STATE_HOME": directory, "BULLETIN_LANG": "en"}
-        site = Site(Path(directory), arguments.limit)
+        site = Site(Path(directory), arguments.limit, post_interval=0.4 if arguments.short else 0.1)
         # A cut must come before the rule that delivers packets to this namespace.
         ip("rule add lookup local priority 1", "rule delete lookup local priority 0")
         try:
