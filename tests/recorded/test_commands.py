@@ -1,6 +1,6 @@
 """The command output that scripts rely on still matches ``commands.txt``.
 
-Messages may be reworded, and options and JSON fields may be added.
+Messages may be reworded, and commands, options and JSON fields may be added.
 """
 
 import json
@@ -46,6 +46,8 @@ class CommandsTests(SynchronousTestCase):
             stable_output(RECORDING.read_text()),
             stable_output(CommandRecorder(Path(folder.name)).record()),
         )
+        known = {outcome["command"] for outcome in recorded}
+        now = [outcome for outcome in now if outcome["command"] in known]
         self.assertEqual(len(now), len(recorded))
         different = [
             (before, after)

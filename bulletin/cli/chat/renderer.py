@@ -254,8 +254,10 @@ class Renderer(Printer):
         return with_display_name(user, shown)
 
     def _author(self, post: Published) -> str:
-        is_tagged = post.bot and self.screen is not None
-        return f"{post.user} [{self.translate(N_('bot'))}]" if is_tagged else self.label(post.user)
+        if not post.bot or self.screen is None:
+            return self.label(post.user)
+        tag = self.translate(N_("bot"))
+        return f"{post.user} [{tag}]"
 
     def format_timestamp(self, seconds: float) -> str:
         """Format a timestamp. At a terminal, omit the date if it is today."""

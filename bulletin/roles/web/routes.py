@@ -36,8 +36,8 @@ from bulletin.roles.web.errors import (
 from bulletin.roles.web.events import EventHub, EventStream, Listener
 from bulletin.roles.web.http_channel import StreamingRequest
 from bulletin.roles.web.origins import OriginCheck
-from bulletin.roles.web.qr_codes import draw_qr_code
 from bulletin.roles.web.push import STATIC_HEADERS, handle_push
+from bulletin.roles.web.qr_codes import draw_qr_code
 from bulletin.roles.web.uploads import Uploads
 from bulletin.roles.web.webhooks import handle_webhook
 
