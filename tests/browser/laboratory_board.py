@@ -16,6 +16,11 @@ from tests.interop.program import RunningProgram
 LESSON = Path(__file__).parents[2] / "docs/teaching/lesson.md"
 BULLETIN = str(Path(sys.executable).with_name("bulletin"))
 
+FIRST_VISIBLE = """const [selector, text] = arguments;
+    return [...document.querySelectorAll(selector)].find((each) => (text === null || each.textContent.trim() === text)
+        && each.checkVisibility({ visibilityProperty: true }) && each.getBoundingClientRect().height > 0)"""
+"""One call, since Selenium's ``is_displayed`` costs a round trip and a large script for each element."""
+
 
 def lesson_client(path=LESSON):
     """Return the source of the client in the lesson."""
@@ -69,12 +74,16 @@ class LaboratoryBoard:
 class Visitor(Person):
     """Somebody who uses the laboratory's page, and finds its controls by their text."""
 
+    def find(self, selector, text=None):
+        return self.wait_until(lambda: self.run(FIRST_VISIBLE, selector, text), text or selector)
+
+    def wait_until_gone(self, selector):
+        self.wait_until(lambda: not self.run(FIRST_VISIBLE, selector, None), f"no {selector}")
+
     def press(self, text, server=None):
         """Press the button, tab or checkbox with this text, on a server's card if one is named."""
-        within = f"//li[@data-server='{server}']" if server else ""
-        path = f"{within}//*[self::button or self::label or self::summary][normalize-space()='{text}']"
-        shown = lambda: [each for each in self.driver.find_elements("xpath", path) if each.is_displayed()]  # noqa: E731
-        self.wait_until(shown, f"the control {text}")[0].click()
+        within = f"li[data-server={server}]" if server else ""
+        self.find(f"{within} :is(button, label, summary)", text).click()
 
     def roles(self):
         """Return each server's role, as its card shows it."""
@@ -96,7 +105,7 @@ class Visitor(Person):
         """Press the button that posts, and wait for the outcome."""
         self.wait_until(lambda: not self.find_all("#outcome[data-outcome=waiting]"), "the previous post")
         self.find("#post").click()
-        return self.find(f"#outcome[data-outcome={outcome}]").text
+        self.find(f"#outcome[data-outcome={outcome}]")
 
     def story(self):
         """Return the kind and the server of each line of the story."""

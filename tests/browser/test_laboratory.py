@@ -9,11 +9,11 @@ import re
 import shutil
 import tempfile
 import time
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from xml.etree import ElementTree as ET
 
 from selenium.webdriver.common.keys import Keys
-from selenium.webdriver.support.select import Select
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.roles.laboratory.server_probe import DELAY_SECONDS
@@ -40,8 +40,9 @@ class LessonTests(SynchronousTestCase):
         self.folder = Path(folder.name)
         self.board = LaboratoryBoard(self.folder / "class")
         self.addCleanup(self.board.stop)
-        self.teacher = self.visitor("teacher", "en", PROJECTOR)
-        self.student = self.visitor("student", "pt-BR", PHONE)
+        with ThreadPoolExecutor() as pool:
+            names, languages, sizes = ("teacher", "student"), ("en", "pt-BR"), (PROJECTOR, PHONE)
+            self.teacher, self.student = pool.map(self.visitor, names, languages, sizes)
         self.board.wait_until_ready()
 
     def visitor(self, name, language, size):
@@ -81,18 +82,15 @@ class LessonTests(SynchronousTestCase):
         return winner
 
     def test_every_step_of_the_lesson_works(self):
-        """The parts share one board, as they do in the class."""
+        """The parts share one board. The student works while the teacher waits for a clock or a timeout."""
         self.teacher.open(f"/laboratory#secret={self.board.secret}")
         self.student.open("/laboratory")
         self.part_1_a_board()
         self.part_2_lamport_clocks()
-        self.student.driver.get("about:blank")  # saves processor time
-        self.part_3_physical_clocks()
-        self.part_4_the_leader_dies()
+        self.part_3_physical_clocks(meanwhile=self.part_6_a_client)
+        self.part_4_the_leader_dies(meanwhile=self.solve_exercises)
+        self.student.wait_until_gone(".buttons")  # they need the secret
         self.part_5_the_history()
-        self.student.open("/laboratory")
-        self.solve_leader_exercise()
-        self.part_6_a_client()
         self.part_7_the_end()
         self.check_that_nothing_private_is_shown()
         self.check_who_may_watch_and_break()
@@ -124,6 +122,8 @@ class LessonTests(SynchronousTestCase):
         teacher.wait_until(lambda: captions.add(teacher.find("#caption").text) or len(captions) > 1, "replay")
         teacher.find("#veil")
         self.look(teacher, "1-replay")
+        teacher.press("1/10")
+        teacher.wait_until_gone("#veil")
         teacher.press("Go live")
         teacher.press("Heartbeats")
         teacher.find("#picture .label.heartbeats")
@@ -147,7 +147,16 @@ class LessonTests(SynchronousTestCase):
             self.fail("no event has causes, effects and concurrent events")
         self.look(student, "2-causality", audit=True)
         student.press("Ao vivo")
-        student.press("Exercícios")
+
+    def solve_exercises(self):
+        self.student.press("Ao vivo")
+        self.student.press("Exercícios")
+        self.solve_lamport_exercise()
+        self.solve_order_exercise()
+        self.solve_leader_exercise()
+
+    def solve_lamport_exercise(self):
+        student = self.student
         spoken = student.find("#question svg").get_attribute("aria-label")
         spoken = re.sub("[\u2068\u2069]", "", spoken)
         clocks = {name: int(clock) for name, clock in re.findall(r"(\w+) começa em (\d+)", spoken)}
@@ -158,13 +167,14 @@ class LessonTests(SynchronousTestCase):
             clocks[name] = max(clocks[name], carried[message])
             answers.append(clocks[name])
         for given, rule in (([0, *answers[1:]], "ruleSend"), (answers, "right")):
-            for field, answer in zip(student.find_all(".numbers input"), given, strict=True):
-                field.clear()
-                field.send_keys(answer)
-            student.press("Conferir")
+            student.run("document.getElementById('task').reset()")
+            student.find(".numbers input").send_keys(Keys.TAB.join(map(str, given)), Keys.ENTER)
             student.find(f"#verdict[data-rule={rule}]")
             self.look(student, f"2-lamport-{rule}", audit=rule != "right")
-        Select(student.find("#task-kind")).select_by_value("order")
+
+    def solve_order_exercise(self):
+        student = self.student
+        student.find("#task-kind").send_keys(Keys.ARROW_DOWN)
         verdicts = []
         for option in student.find_all("#question input"):
             option.click()
@@ -173,15 +183,15 @@ class LessonTests(SynchronousTestCase):
         self.assertEqual(verdicts.count("right"), 1, verdicts)
         self.look(student, "2-order")
 
-    def part_3_physical_clocks(self):
+    def part_3_physical_clocks(self, meanwhile):
         teacher = self.teacher
+        leader, follower, _ = teacher.settled()
+        teacher.press("Clock +5 s", leader)
         teacher.press("Clocks")
         teacher.press("Clock rounds")
         teacher.wait_until(lambda: "adjust" in teacher.find("#picture").text, "a Berkeley round")
         self.look(teacher, "3-rounds")
         teacher.press("Clock rounds")
-        leader, follower, _ = teacher.settled()
-        teacher.press("Clock +5 s", leader)
         self.await_story(("ahead on", leader), ("clockWrong", leader))
         teacher.press("Uncorrected clocks")
         teacher.post()
@@ -190,6 +200,7 @@ class LessonTests(SynchronousTestCase):
         teacher.press("Repair everything")
         teacher.press("Uncorrected clocks")
         teacher.press("Clock +2%", follower)
+        meanwhile()
         before = f"#rounds [data-server={follower}] td:nth-of-type(2)"
         teacher.wait_until(lambda: re.match(r"\+[1-9]\d(\.\d)? ms", teacher.find(before).text), "a gain")
         teacher.press("Repair everything")
@@ -197,7 +208,7 @@ class LessonTests(SynchronousTestCase):
         teacher.press("Story")
         self.look(teacher, "3-story")
 
-    def part_4_the_leader_dies(self):
+    def part_4_the_leader_dies(self, meanwhile):
         teacher = self.teacher
         teacher.press("Keep posting")
         first = teacher.settled()[0]
@@ -228,7 +239,9 @@ class LessonTests(SynchronousTestCase):
         for follower in teacher.settled()[1:]:
             teacher.press("Pause", follower)
         teacher.find("#headline[data-tone=bad]")
-        teacher.post("unknown")
+        teacher.press("Post")
+        meanwhile()
+        teacher.find("#outcome[data-outcome=unknown]")
         self.look(teacher, "4-no-quorum", audit=True)
         teacher.press("Repair everything")
         teacher.settled()
@@ -237,8 +250,7 @@ class LessonTests(SynchronousTestCase):
 
     def solve_leader_exercise(self):
         student = self.student
-        student.press("Exercícios")
-        Select(student.find("#task-kind")).select_by_value("leader")
+        student.find("#task-kind").send_keys(Keys.END)
         boxes = {box.get_attribute("value"): box for box in student.find_all("#question input")}
         for _ in range(len(boxes) + 1):  # each verdict names one server that is marked wrongly
             student.press("Conferir")
@@ -274,6 +286,7 @@ class LessonTests(SynchronousTestCase):
         self.student.open("/#laboratory")
         self.student.find("#login-name").send_keys("student", Keys.ENTER)
         self.student.wait_for_posts([post["message"] for post in posts[-10:]])
+        self.student.driver.get("about:blank")  # saves processor time
 
     def part_6_a_client(self):
         student = self.student
@@ -284,8 +297,9 @@ class LessonTests(SynchronousTestCase):
             "bia": ("replyIgnored", '    clock = max(clock, reply["clock"])\n', ""),
             "davi": ("idReused", "uuid.uuid4().hex", '"1"'),
         }
-        for name, (rule, wrong, instead) in clients.items():
-            self.board.run_client(name, wrong, instead)
+        with ThreadPoolExecutor() as pool:
+            list(pool.map(lambda name: self.board.run_client(name, *clients[name][1:]), clients))
+        for name, (rule, *_) in clients.items():
             student.find(f"[data-client={name}] [data-rule={rule}]")
         self.assertEqual(len(student.find_all("#clients .verdict")), len(clients))
         student.run("document.getElementById('clients').scrollIntoView({ block: 'center' })")
@@ -295,6 +309,7 @@ class LessonTests(SynchronousTestCase):
         self.look(student, "6-line")
         self.teacher.press("Clients")
         self.look(self.teacher, "6-clients")
+        self.teacher.press("Clocks")
         self.board.run_client("ana")
         student.find("[data-client=ana] [data-rule=none]")
 
@@ -344,7 +359,6 @@ class LessonTests(SynchronousTestCase):
 
     def check_who_may_watch_and_break(self):
         board, right = self.board, {"Laboratory-Secret": self.board.secret}
-        self.assertEqual([each for each in self.student.find_all(".buttons") if each.is_displayed()], [])
         kill = "/api/laboratory/faults?server=server1&fault=killed&on=true"
         for headers in ({}, {"Laboratory-Secret": "wrong"}):
             self.assertEqual(board.call(kill, {}, headers)[0], 403)
