@@ -44,8 +44,8 @@ _RAFT_MESSAGES: Final[dict[type, tuple[str, str, tuple[str, ...]]]] = {
 }
 """The kind, the group and the recorded fields of the messages between servers that need no logic."""
 
-_OPEN_OPERATIONS: Final = frozenset({"login", "users", "channels"})
-"""The operations that reveal nothing but their sender, who is in the public list of users."""
+_OPEN_REQUESTS: Final = (requests.Login, requests.ListUsers, requests.ListChannels)
+"""The requests that reveal nothing but their sender. A login with a password would reveal a wrong password."""
 
 _CHANNEL_OPERATIONS: Final = frozenset({"publish", "history"})
 """The operations that may be shown with their sender if their channel is public."""
@@ -74,7 +74,7 @@ class Describer:
         }
         channel = getattr(request, "channel", None)
         claim = {"operation": operation, "user": getattr(request, "user", None) or None}
-        if operation in _OPEN_OPERATIONS and not isinstance(request, Refusal):
+        if isinstance(request, _OPEN_REQUESTS):
             event["claim"] = claim
         elif operation in _CHANNEL_OPERATIONS and channel:
             event["claim"] = claim | {"channel": self.key(channel.encode())}

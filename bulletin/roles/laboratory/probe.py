@@ -239,11 +239,12 @@ class BrokerProbe(HubProbe):
         return self.server_tap(describer.to_server, describer.to_broker) if name == "servers" else None
 
     def _request(self, parts: Sequence[bytes], connection: Connection) -> Event:
-        client = self._clients.get(parts[0]) or _Client(
-            next(self._numbers), ClientCheck(awaits_replies=is_from_req_socket(connection))
-        )
+        client, request = self._clients.get(parts[0]), requests.read(parts[-1])
+        # A routing id that the client chose, which can't begin with a zero byte, outlives a restart of the client.
+        is_restart = not parts[0].startswith(b"\0") and request.clock == 1
+        if client is None or is_restart:
+            client = _Client(next(self._numbers), ClientCheck(awaits_replies=is_from_req_socket(connection)))
         remember(self._clients, parts[0], client, CONNECTIONS_MAX)
-        request = requests.read(parts[-1])
         client.pending.append((request.header.id, self.describer.key(parts[-1])))
         self._report_finding(client, client.check.request(request, self.session.now()))
         return self.describer.request(request) | {"connection": client.number, "clock": None}

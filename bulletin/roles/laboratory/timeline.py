@@ -11,7 +11,7 @@ from heapq import merge
 from itertools import islice, takewhile
 from typing import Final
 
-from bulletin.roles.laboratory.descriptions import GROUPS, Describer, Event
+from bulletin.roles.laboratory.descriptions import ELECTIONS, GROUPS, Describer, Event
 from bulletin.roles.laboratory.probe import CONNECTIONS_MAX, RING_EVENTS, remember
 
 WEB: Final = "web"
@@ -19,6 +19,9 @@ OTHERS: Final = "others"
 
 GROUP_EVENTS: Final = 2000
 """The number of events that are kept of each group. So a flood of posts doesn't displace an election."""
+
+STORY: Final = "story"
+"""The ring of faults and election results. A server without a quorum would fill theirs with pre-votes."""
 
 CLIENTS_SHOWN: Final = 100
 
@@ -34,7 +37,7 @@ class Timeline:
         self.count = 0
         """The number of events so far, which is also the number of the last one."""
         self._rings: dict[str, deque[tuple[int, bytes]]] = {
-            group: deque(maxlen=GROUP_EVENTS) for group in GROUPS
+            group: deque(maxlen=GROUP_EVENTS) for group in (*GROUPS, STORY)
         }
         self._channels: dict[str, str] = {}
         self._web_requests: dict[str, None] = {}
@@ -114,15 +117,16 @@ class Timeline:
     def _append(self, event: Event) -> None:
         self.count += 1
         fields = {name: value for name, value in event.items() if value is not None} | {"n": self.count}
-        self._rings[event["group"]].append((self.count, json.dumps(fields, separators=(",", ":")).encode()))
+        ring = STORY if (event["group"], event["type"]) == (ELECTIONS, "local") else event["group"]
+        self._rings[ring].append((self.count, json.dumps(fields, separators=(",", ":")).encode()))
 
     def since(self, number: int, groups: Iterable[str], limit: int) -> tuple[bytes, int]:
-        """Return the events after a number as a JSON array, and how many were left out.
+        """Return the story and the groups' events after a number as a JSON array, and how many were left out.
 
         :param limit: only this many of the latest events of each group are returned.
         """
         chosen, skipped = [], 0
-        for group in groups:
+        for group in (*groups, STORY):
             newer = [*takewhile(lambda item: item[0] > number, reversed(self._rings[group]))]
             skipped += max(0, len(newer) - limit)
             chosen.append([*islice(newer, limit)][::-1])

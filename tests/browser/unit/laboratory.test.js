@@ -65,6 +65,12 @@ test('a flood is sampled in whole messages, and displaces no election', () => {
   assert.equal(kept.length, 2 + 4 * RATE_MAX);
 });
 
+test('the endless pre-votes of a lone server do not displace the story', () => {
+  const cut = event('a', 0, { group: 'elections', fault: 'cut', on: true });
+  const preVotes = Array.from({ length: 3000 }, (_, time) => message('a', 'b', time + 1, time + 1.1, { group: 'elections' }));
+  assert.deepEqual(statesAt(['a'], trace(cut, ...preVotes), Infinity)[0].faults, ['cut']);
+});
+
 test('arrows point down by true time, and up from a clock that is ahead', () => {
   const [send, receive] = message('a', 'b', 1, 1.0001);
   send.skew = 5;

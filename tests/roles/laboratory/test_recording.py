@@ -29,14 +29,14 @@ class BrokerCase(SynchronousTestCase):
         self.timeline = Timeline(session.describer)
         self.timeline.set_public_channels(["geral"])
 
-    def request(self, service="publish", client=b"1", **fields):
+    def request(self, service="publish", client=b"\x001", **fields):
         self.time += 0.01
         data = {"user": "ana", "channel": "geral", "message": "oi"} | fields
         body = msgpack.packb({"service": service, "data": data})
         self.socket.messageReceived([client, b"", body])
         return requests.read(body).header
 
-    def reply(self, header, clock, refusal=Code.NO_LEADER, client=b"1"):
+    def reply(self, header, clock, refusal=Code.NO_LEADER, client=b"\x001"):
         self.time += 0.01
         self.socket._send(client, b"", replies.refuse(header, Refusal(refusal), clock, self.time))
 
@@ -93,6 +93,10 @@ class PrivacyTests(BrokerCase):
         for event in events:
             self.assertEqual(event.keys() & {"name", "user", "channel", "clock", "carried", "error"}, set())
 
+    def test_a_wrong_password_is_not_shown_with_its_user(self):
+        self.reply(self.request("login", clock=1, password="a-wrong-password"), 2)
+        self.assertNotIn('"ana"', json.dumps(self.events()))
+
     def test_a_message_between_servers_without_a_description_reveals_nothing(self):
         frame = peers.Frame(*[bytes(16)] * 3, 5, False, 0, b"", [peers.AdminRequest(1, b"hidden")])
         described = self.probe.describer.between_servers(peers.encode(frame), {})
@@ -128,11 +132,21 @@ class TimelineTests(BrokerCase):
     def test_a_flood_is_cut_short_and_displaces_no_election(self):
         groups = ["elections", *["posts"] * 3 * GROUP_EVENTS]
         self.timeline.add(
-            [{"process": "a", "time": time, "group": group} for time, group in enumerate(groups)]
+            [{"process": "a", "type": "send", "time": at, "group": group} for at, group in enumerate(groups)]
         )
         body, skipped = self.timeline.since(0, GROUPS, 2)
         self.assertEqual([event["n"] for event in json.loads(body)], [1, len(groups) - 1, len(groups)])
         self.assertGreater(skipped, 0)
+
+    def test_the_endless_pre_votes_of_a_lone_server_do_not_displace_the_story(self):
+        types = ["local", *["send"] * GROUP_EVENTS]
+        self.timeline.add(
+            [
+                {"process": "a", "type": each, "time": at, "group": "elections"}
+                for at, each in enumerate(types)
+            ]
+        )
+        self.assertEqual(self.events()[0]["type"], "local")
 
 
 class ClientCheckTests(BrokerCase):
@@ -147,7 +161,7 @@ class ClientCheckTests(BrokerCase):
                 ("51", ["clockMissing"]),
             )
         ):
-            client = str(number).encode()  # each run is a new connection, and replaces the verdict
+            client = bytes([0, number])  # each run is a new connection, and replaces the verdict
             self.reply(self.request(client=client, clock=1), 50, client=client)
             self.request(client=client, clock=second)
             self.assertEqual(self.rules(), rules, second)
@@ -168,4 +182,18 @@ class ClientCheckTests(BrokerCase):
         self.assertEqual(self.rules(), [])
         self.time += 1.5
         self.request(clock=3)
-        self.assertEqual(self.rules(), ["replyIgnored"])
+        self.assertEqual(self.rules(), ["clockBehind"])
+
+    def test_a_pipelining_client_is_blamed_only_for_a_repeated_clock(self):
+        self.socket_type = "DEALER"
+        self.request(clock=5, id="b")
+        self.request(clock=4, id="a")  # a retry of a request that was sent on an earlier connection
+        self.assertEqual(self.rules(), [])
+        self.request(clock=5, id="c")
+        self.assertEqual(self.rules(), ["clockNotIncremented"])
+
+    def test_a_client_with_a_fixed_routing_id_may_start_again(self):
+        for _ in range(2):
+            self.reply(self.request(client=b"ana", clock=1), 50, client=b"ana")
+            self.reply(self.request(client=b"ana", clock=51), 60, client=b"ana")
+        self.assertEqual(self.rules(), [])

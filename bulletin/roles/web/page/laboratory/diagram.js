@@ -5,6 +5,7 @@ import { label, laneName, timeText } from './labels.js';
 import { timeOf } from './layout.js';
 import { isPost } from './path.js';
 import { say } from './sentences.js';
+import { isStory } from './trace.js';
 
 /** @import { Message, TraceEvent } from './types.js' */
 /**
@@ -142,7 +143,7 @@ function drawEvent(scene, event, y, state) {
   const x = xOf(scene.laneOf(event));
   const kind = `event ${event.type} ${event.group} ${state} ${event.inferred ? 'inferred' : ''} ${step < 66 ? 'narrow' : ''}`;
   const group = shape('g', { class: kind, transform: `translate(${x} ${y})`, 'data-n': `${event.n}` });
-  if (event.type === 'local' && event.group === 'elections') {
+  if (isStory(event)) {
     const width = widthOf(label(event)) + 14;
     group.classList.add('note', event.on || ['discarded', 'clockWrong'].includes(event.kind) ? 'bad' : event.kind);
     group.append(shape('rect', { x: -width / 2, y: -10, width, height: 20, rx: 10 }), shape('text', {}, label(event)));

@@ -4,6 +4,8 @@
 // Time runs downwards, but not to scale: a message takes a thousandth of the pause before the next post. So every event
 // gets the room that its label needs, and a pause adds room by its logarithm.
 
+import { isStory } from './trace.js';
+
 /** @import { Message, TraceEvent } from './types.js' */
 
 /** The least distance between two events of a process, and between two arrows' labels. */
@@ -50,7 +52,7 @@ export function place(events, messages, laneOf, uncorrected) {
     const pause = timeOf(event, uncorrected) - time;
     const hasLabel = event.type === 'send' || event.type === 'local';
     const send = messages.get(event)?.send;
-    const room = event.type === 'local' && event.group === 'elections' ? 6 : 0; // for its box
+    const room = isStory(event) ? 6 : 0; // for its box
     const lift = event.type === 'send' ? 4 : 0; // its label stands above the arrow
     y = Math.max(
       y + 1 + 13 * Math.log10(1 + Math.min(pause, 10) / 0.02),

@@ -7,7 +7,7 @@ import { arrange, element } from '../dom.js';
 import { describe, processName, signed, timeText } from './labels.js';
 import { isPost } from './path.js';
 import { say } from './sentences.js';
-import { roleOf } from './trace.js';
+import { isStory, roleOf } from './trace.js';
 import { byId } from './view.js';
 
 /** @import { Client, LogState, Server, ServerState, TraceEvent } from './types.js' */
@@ -125,7 +125,7 @@ function listEvents(parent, events, text, onclick) {
 /** Tells the faults, elections and recoveries in the order in which they happened. @param {View} view */
 export function showStory(view) {
   const [parent, panel] = [byId('story'), byId('panel-story')];
-  const notes = view.events.filter((event) => event.type === 'local' && event.group === 'elections').slice(-60);
+  const notes = view.events.filter(isStory).slice(-60);
   const isNew = parent.lastElementChild?.getAttribute('data-key') !== `${notes.at(-1)?.n}`;
   listEvents(parent, notes, describe, (event) => view.choose(event));
   if (isNew) panel.scrollTop = panel.scrollHeight;
@@ -181,7 +181,7 @@ export function showClients(clients, view) {
     const verdicts = findings.map(({ rule, sent = 0, known = 0 }) => ({ rule, text: say(`finding.${rule}`, { sent, known }) }));
     if (!verdicts.length) verdicts.push(requests > 1 ? { rule: 'none', text: say('noFinding', { requests }) } : { rule: 'few', text: say('oneRequest') });
     if (part(item, 'div').textContent === verdicts.map(({ text }) => text).join('')) return;
-    part(item, 'div').replaceChildren(...verdicts.map(({ rule, text }) => element('p', { className: `verdict ${findings.length ? 'wrong' : rule === 'none' ? 'right' : ''}`, 'data-rule': rule }, text)));
+    part(item, 'div').replaceChildren(...verdicts.map(({ rule, text }) => element('p', { className: `verdict ${{ none: 'right', few: '', clockBehind: '' }[rule] ?? 'wrong'}`, 'data-rule': rule }, text)));
   };
   const rows = clients.map((client) => ({ key: client.name, ...client }));
   arrange(byId('clients'), rows.sort((one, other) => one.key.localeCompare(other.key)), create, update);

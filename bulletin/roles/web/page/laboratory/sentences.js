@@ -238,6 +238,7 @@ const ENGLISH = {
   'finding.clockMissing': 'A request had no Lamport clock. Send it as an integer in the field “clock”.',
   'finding.clockNotIncremented': 'The clock didn’t grow before a message: it was already {known}, and the request carried {sent}. Add 1 before every request.',
   'finding.replyIgnored': 'The reply’s clock was ignored: a reply carried {known}, and a later request only {sent}. After every reply, take the larger of the two clocks.',
+  'finding.clockBehind': 'A reply carried {known}, and a later request {sent}. That is right for a retry, or if the client hadn’t read the reply yet. Otherwise, take the larger clock after every reply, and add 1 before every request.',
   'finding.idReused': 'A request had the same id as an earlier one, but another text. Use a new id for each request, and the old one only to retry.',
 };
 
@@ -467,6 +468,7 @@ const PORTUGUESE = {
   'finding.clockMissing': 'Um pedido veio sem relógio de Lamport. Envie-o como inteiro no campo “clock”.',
   'finding.clockNotIncremented': 'O relógio não cresceu antes de uma mensagem: já era {known}, e o pedido levou {sent}. Some 1 antes de cada pedido.',
   'finding.replyIgnored': 'O relógio da resposta foi ignorado: uma resposta levou {known}, e um pedido posterior, só {sent}. Após cada resposta, fique com o maior dos dois relógios.',
+  'finding.clockBehind': 'Uma resposta levou {known}, e um pedido posterior, {sent}. Isso está certo em um reenvio, ou se o cliente ainda não tinha lido a resposta. Caso contrário, fique com o maior relógio após cada resposta e some 1 antes de cada pedido.',
   'finding.idReused': 'Um pedido tinha o mesmo id de um anterior, mas outro texto. Use um id novo em cada pedido, e o antigo só para reenviar.',
 };
 

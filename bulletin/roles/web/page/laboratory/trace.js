@@ -3,7 +3,7 @@
 
 /** @import { Message, ServerState, TraceEvent } from './types.js' */
 
-/** Events that are kept of each group. */
+/** Events that are kept of each group, and of the story. */
 const KEPT = 2000;
 
 /** The live diagram draws at most this many messages a second. */
@@ -11,6 +11,9 @@ export const RATE_MAX = 20;
 
 /** @type {(one: TraceEvent, other: TraceEvent) => number} */
 const byTime = (one, other) => one.time - other.time || one.n - other.n;
+
+/** Whether an event is a line of the story: a fault, a step of an election, or a recovery. @param {TraceEvent} event */
+export const isStory = (event) => event.type === 'local' && event.group === 'elections';
 
 /**
  * Returns the latest of the old and the new events in order of time, each once.
@@ -21,7 +24,9 @@ export function merged(old, added) {
   const all = [...new Map([...old, ...added].map((event) => [event.n, event])).values()].sort(byTime);
   /** @type {Record<string, number>} */
   const counts = {};
-  return all.reverse().filter(({ group }) => (counts[group] = (counts[group] ?? 0) + 1) <= KEPT).reverse();
+  /** @param {string} ring */
+  const hasRoom = (ring) => (counts[ring] = (counts[ring] ?? 0) + 1) <= KEPT;
+  return all.reverse().filter((event) => hasRoom(isStory(event) ? 'story' : event.group)).reverse();
 }
 
 /**

@@ -7,7 +7,7 @@ import { describe, explainClock, timeText } from './labels.js';
 import { advance, chooseLanes, place, timeOf } from './layout.js';
 import { isPost, pathOf } from './path.js';
 import { say } from './sentences.js';
-import { RATE_MAX, drawable, initialState, merged, messagesOf, relationsTo, roleOf, sample, stateAfter, statesAt } from './trace.js';
+import { RATE_MAX, drawable, initialState, isStory, merged, messagesOf, relationsTo, roleOf, sample, stateAfter, statesAt } from './trace.js';
 
 /** @import { Scene } from './diagram.js' */
 /** @import { TraceEvent, Update } from './types.js' */
@@ -202,7 +202,7 @@ export class View {
       const spans = [{ lane, role: '', from: 0, to: Infinity }];
       let state = initialState(lane);
       for (const event of this.events) {
-        if (event.process !== lane || event.group !== 'elections' || event.type !== 'local') continue;
+        if (event.process !== lane || !isStory(event)) continue;
         state = stateAfter(state, event);
         const from = (spans[spans.length - 1].to = ys.get(event) ?? 0);
         spans.push({ lane, role: `${roleOf(state)} ${state.faults.includes('cut') ? 'cut' : ''}`, from, to: Infinity });
