@@ -155,6 +155,8 @@ class Options(ProgramOptions):
 
     def check(self) -> None:
         """Lock the data directory, join a board if asked to, check the stored layout and reserve the ports."""
+        if self["log"] is not None and self["laboratory"]:
+            raise UsageError("--laboratory shows the servers' own Raft, so it cannot be combined with --log")
         if self["log"] is not None and self["log"].encrypted:
             # Import pyOpenSSL now: after parsing, `ProgramOptions` blocks it here and in all forked roles.
             tls_options(self["log"])

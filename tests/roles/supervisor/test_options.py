@@ -63,6 +63,9 @@ class OptionsTests(SynchronousTestCase):
         options = self.parse()
         self.assertEqual((options["servers"], options["base-port"]), (2, self.base))
 
+    def test_the_laboratory_refuses_a_log_in_etcd(self):
+        self.assertIn("--laboratory", self.usage_error("--laboratory", "--log", "etcd://127.0.0.1:1"))
+
     def test_key_file_in_the_data_directory_is_used(self):
         self.assertIn(" keys", self.usage_error("--base-port", self.base, "--encrypted-only"))
         self.directory.mkdir(exist_ok=True)
