@@ -179,7 +179,8 @@ async def create(client: CommandRunner, channel: str) -> None:
 async def publish(client: CommandRunner, channel: str, text: str, reply: int | None, **options: Any) -> None:
     post = partial(client.board.publish, channel, text, reply=reply or 0)
     await _post(client, post, channel, N_("Posted in {stream} as #{seq}."), **options)
-    await warn_about_mentions(client.board, client.show, channel, text)
+    if _shows_warnings(client):
+        await warn_about_mentions(client.board, client.show, channel, text)
 
 
 @command(
@@ -197,7 +198,14 @@ async def send(client: CommandRunner, user: str, text: str, reply: int | None, *
     await _warn_about_privacy(client, user)
 
 
+def _shows_warnings(client: CommandRunner) -> bool:
+    # Scripts may treat output on standard error as a failure, and cron mails it.
+    return client.show.console.err.isatty()
+
+
 async def _warn_about_privacy(client: CommandRunner, partner: str | None) -> None:
+    if not _shows_warnings(client):
+        return
     log_in = invocation.command(invocation.CLIENT, "login", shlex.quote(client.board.user), "--password")
     await warn_about_privacy(client.board, client.show, partner, log_in)
 

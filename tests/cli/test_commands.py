@@ -198,9 +198,8 @@ class OneShotCommandTests(CommandTestCase):
         self.run_command("send", "ana", "oi")
         (line,) = self.run_command("inbox")
         self.assertTrue(line.endswith("ana: oi"))
-        self.board.seen.clear()
         self.run_command("inbox", "--with", "bia")
-        self.assertEqual(self.board.seen[0].request.query.partner, "bia")
+        self.assertEqual(self.board.seen[-1].request.query.partner, "bia")
 
     def test_unreachable_board_exits_3_after_the_timeout(self):
         """Nothing was sent, so there is no warning that the post may have taken effect."""
@@ -255,7 +254,7 @@ class OneShotCommandTests(CommandTestCase):
 
     def test_custom_id_is_sent_and_limited_to_64_bytes(self):
         self.run_command("send", "--id", "job 7", "bia", "oi")
-        self.assertEqual(self.board.seen[0].header.id, "job 7")
+        self.assertEqual(self.board.seen[-1].header.id, "job 7")
         self.run_command("send", "--id", "x" * 65, "bia", "oi", status=1)
         (error_line,) = self.screen.stderr_lines
         self.assertIn("64 bytes", error_line)

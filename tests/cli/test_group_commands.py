@@ -7,6 +7,7 @@ from bulletin.core.errors import Code, Refusal
 from bulletin.core.wire.requests import Publish, Send
 from tests.support.command_test_case import CommandTestCase
 from tests.support.core_backed_board import CoreBoard
+from tests.support.fake_board import CapturedConsole
 from tests.support.fake_terminal import SessionTestCase
 
 
@@ -18,16 +19,24 @@ class CommandTests(CommandTestCase):
         self.board.do("login", user="caio")
         self.run_as("ana", "create", "geral")
 
-    def run_as(self, user, *words, status=0):
+    def run_as(self, user, *words, **options):
         self.environment = {"BULLETIN_USER": user, "BULLETIN_TOKEN": self.tokens.get(user, "")}
-        return self.run_command(*words, status=status)
+        return self.run_command(*words, **options)
 
     def values(self, field, user, *words):
         return [json.loads(line).get(field) for line in self.run_as(user, "--json", *words)]
 
     def warnings(self, user, *words):
-        self.run_as(user, *words)
-        return self.screen.stderr_lines
+        """Run a command whose standard error is a terminal, and return the lines written to it."""
+        terminal = CapturedConsole()
+        terminal.console.err.isatty = lambda: True
+        self.run_as(user, *words, console=terminal.console)
+        return terminal.stderr_lines
+
+    def test_scripts_get_no_warnings(self):
+        for words in (("publish", "geral", "@zeca"), ("send", "ana", "7"), ("inbox",)):
+            self.run_as("caio", *words)
+            self.assertEqual(self.screen.stderr_lines, [])
 
     def test_moderator_pins_and_everybody_lists(self):
         for text in "abc":
