@@ -53,6 +53,16 @@ _NEW_BOARD_LACKS_FILES: Final = N_(
     "them."
 )
 
+_RESCUED: Final = N_(
+    "{name} is now the board's only server. Start it, then start the others with empty data directories."
+)
+
+_RESCUED_MACHINE: Final = N_(
+    "{name} is now the board's only server. Start the board here, and retire each other machine with "
+    "'remove-machine'. Then join them again with 'add-machine' and empty data directories."
+)
+"""The advice for a board on several machines, where a start in an empty directory would create another board."""
+
 _FILES: Final = Option(
     "files", OptionType(S3Address.parse), N_("put the new board's attachments into this store: s3://BUCKET")
 )
@@ -212,15 +222,7 @@ async def rescue(
         partial(rescue_disk, best, target, server_name, data, others=list(servers), bucket=_bucket(files))
     )
     has_machines = (target.parent / ROSTER_FILE).exists()
-    template = N_(
-        "{name} is now the board's only server. Start it, then start the others with empty data directories."
-    )
-    if has_machines:  # there, a plain start in an empty directory would create another board
-        template = N_(
-            "{name} is now the board's only server. Start the board here, and retire each other machine with "
-            "'remove-machine'. Then join them again with 'add-machine' and empty data directories."
-        )
-    admin.print_item(template, name=server_name)
+    admin.print_item(_RESCUED_MACHINE if has_machines else _RESCUED, name=server_name)
     for path in old_directories:
         admin.print_item(
             N_("The old data was moved to {directory}. Delete it once the new board works."), directory=path
