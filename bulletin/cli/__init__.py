@@ -8,6 +8,6 @@
     finding, profile                       search, pins, reply chains and mentions; display names and levels
     post_warnings                          warns of mentions that reach nobody, and of unprotected inboxes
     command_runner, foreground_job         run one command, and set the exit status
-    output, outage_notice                  print results, and report outages
+    output, progress, outage_notice        print results, show progress, and report outages
     chat, admin, export                    the chat session; the administration commands; ``export``
 """

@@ -19,6 +19,7 @@ their fields. Its modules are internal:
     api, runner               `Board`; `run`
     group, links              the methods of `Board` for running a group; the keys and URLs of links
     connection, reactor       sockets and timers; the event loop
+    broker_pool               the connections to brokers; ``known_machines`` remembers their addresses
     config, options           saved settings and tokens; the connection options
     attachments, downloads    uploading files; saving them
     suggestions               known names, for completion and corrections

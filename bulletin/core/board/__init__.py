@@ -16,6 +16,7 @@
 ``outcome``, ``rows``              the result of a command; the rows that it writes to the database
 ``hash_chain``                     the hash chain over the posts of a stream
 ``history``, ``search``            pagination; full-text search
+``selections``                     the other queries of the search index: pins, files, threads and mentions
 =================================  ==============================================================================================
 
 The state depends only on the log: not on a clock, dictionary order, the database, or this Python version's Unicode tables

@@ -10,11 +10,14 @@
 * :mod:`~bulletin.core.wire.requests`: the table of operations, with their names and fields; :mod:`~bulletin.core.wire.replies`:
   their results. Both modules encode and decode, for the server and for our own client.
 * :mod:`~bulletin.core.wire.group_requests`, :mod:`~bulletin.core.wire.group_replies`: the operations for setup, people, links,
-  pins, threads and notifications.
-* :mod:`~bulletin.core.wire.fields`: declarative encoding and validation of attributes.
+  pins, threads and mentions; :mod:`~bulletin.core.wire.push_requests`: those for Web Push.
+* :mod:`~bulletin.core.wire.fields`: declarative encoding and validation of attributes;
+  :mod:`~bulletin.core.wire.request_fields`: the fields that many requests share.
 * :mod:`~bulletin.core.wire.texts`, :mod:`~bulletin.core.wire.timestamps`: the line breaks and timestamps that clients send.
 * :mod:`~bulletin.core.wire.publications`: posts, bells (posts without their text), head beacons and elections.
 * :mod:`~bulletin.core.wire.broker`, :mod:`~bulletin.core.wire.peers`, :mod:`~bulletin.core.wire.reference`: messages between the roles.
+* :mod:`~bulletin.core.wire.machines`: how a client asks a broker for the board's machines.
+* :mod:`~bulletin.core.wire.pacing`: the size of the chunks in which files travel.
 
 For any input, a decoder either returns a value or raises a :class:`~bulletin.core.errors.Refusal`, and it checks sizes
 before it allocates (:mod:`bulletin.core.codec`). ``requests.read`` never raises: it returns the refusal, together with

@@ -9,6 +9,7 @@ what they missed from the history.
 - ``uploads.py`` and ``downloads.py`` transfer attachments.
 - ``webhooks.py`` accepts incoming webhooks, and ``slack`` converts their messages.
 - ``events.py`` pushes server-sent events to browsers.
+- ``push.py`` is the HTTP side of Web Push, and ``qr_codes.py`` draws QR codes.
 - ``origins.py`` checks ``Host`` and ``Origin`` (CORS), and ``cookies.py`` handles tokens and cookies.
 - ``errors.py`` turns errors into HTTP responses.
 - ``page`` contains the files that run in browsers.
