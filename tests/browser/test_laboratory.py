@@ -86,8 +86,7 @@ class LessonTests(SynchronousTestCase):
         self.teacher.open(f"/laboratory#secret={self.board.secret}")
         self.student.open("/laboratory")
         self.part_1_a_board()
-        self.part_2_lamport_clocks()
-        self.part_3_physical_clocks(meanwhile=self.part_6_a_client)
+        self.part_3_physical_clocks(meanwhile=[self.part_2_lamport_clocks, self.part_6_a_client])
         self.part_4_the_leader_dies(meanwhile=self.solve_exercises)
         self.student.wait_until_gone(".buttons")  # they need the secret
         self.part_5_the_history()
@@ -200,7 +199,8 @@ class LessonTests(SynchronousTestCase):
         teacher.press("Repair everything")
         teacher.press("Uncorrected clocks")
         teacher.press("Clock +2%", follower)
-        meanwhile()
+        for part in meanwhile:
+            part()
         before = f"#rounds [data-server={follower}] td:nth-of-type(2)"
         teacher.wait_until(lambda: re.match(r"\+[1-9]\d(\.\d)? ms", teacher.find(before).text), "a gain")
         teacher.press("Repair everything")
