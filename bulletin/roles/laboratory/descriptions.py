@@ -47,9 +47,6 @@ _RAFT_MESSAGES: Final[dict[type, tuple[str, str, tuple[str, ...]]]] = {
 _OPEN_REQUESTS: Final = (requests.Login, requests.ListUsers, requests.ListChannels)
 """The requests that reveal nothing but their sender. A login with a password would reveal a wrong password."""
 
-_CHANNEL_OPERATIONS: Final = frozenset({"publish", "history"})
-"""The operations that may be shown with their sender if their channel is public."""
-
 
 @attrs.frozen
 class Describer:
@@ -72,12 +69,11 @@ class Describer:
             "group": _group_of([decoded.header]),
             "carried": decoded.clock,
         }
-        channel = getattr(request, "channel", None)
         claim = {"operation": operation, "user": getattr(request, "user", None) or None}
         if isinstance(request, _OPEN_REQUESTS):
             event["claim"] = claim
-        elif operation in _CHANNEL_OPERATIONS and channel:
-            event["claim"] = claim | {"channel": self.key(channel.encode())}
+        elif isinstance(request, requests.Publish):
+            event["claim"] = claim | {"channel": self.key(request.channel.encode())}
         return event
 
     def reply(self, decoded: replies.DecodedReply) -> Event:

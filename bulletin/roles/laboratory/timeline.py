@@ -1,6 +1,6 @@
 """Merges the events of all probes into what the page may see.
 
-A request is drawn on its client's own line only if it is public: a login, a list of names, or an operation in
+A request is drawn on its client's own line only if it is public: a login, a list of names, or a post in
 a public channel. All other requests share the line ``others``, without the clocks that would identify them.
 """
 
