@@ -155,12 +155,7 @@ class Options(ProgramOptions):
 
     def check(self) -> None:
         """Lock the data directory, join a board if asked to, check the stored layout and reserve the ports."""
-        if self["log"] is not None and self["laboratory"]:
-            raise UsageError("--laboratory shows the servers' own Raft, so it cannot be combined with --log")
-        if self["log"] is not None and self["log"].encrypted:
-            # Import pyOpenSSL now: after parsing, `ProgramOptions` blocks it here and in all forked roles.
-            tls_options(self["log"])
-
+        self._check_log()
         directory = self["data"]
         self._lock_directory()
         if self._must_join():
@@ -199,6 +194,13 @@ class Options(ProgramOptions):
             self.lock.release()
         for reservation in self.reservations:
             reservation.close()
+
+    def _check_log(self) -> None:
+        if self["log"] is not None and self["laboratory"]:
+            raise UsageError("--laboratory shows the servers' own Raft, so it cannot be combined with --log")
+        if self["log"] is not None and self["log"].encrypted:
+            # Import pyOpenSSL now: after parsing, `ProgramOptions` blocks it here and in all forked roles.
+            tls_options(self["log"])
 
     def _lock_directory(self) -> None:
         directory = self["data"]
