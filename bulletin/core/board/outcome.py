@@ -48,7 +48,7 @@ class Outcome:
     :param duplicate: whether the command was a retry. If so, ``answer`` is the original answer and nothing
         changed.
     :param rows: the rows to write, in order.
-    :param changed_post: the existing post that the command changed, or None.
+    :param post: the new post to publish, or None.
     """
 
     position: int
@@ -56,4 +56,3 @@ class Outcome:
     duplicate: bool
     rows: tuple[Row, ...]
     post: Post | None
-    changed_post: ChangedPost | None = None

@@ -58,7 +58,7 @@ from bulletin.core.board.hash_chain import chain_post, chain_start, text_hash
 from bulletin.core.board.mentions import has_everyone_word
 from bulletin.core.board.model import Post, StreamHead, StreamKind
 from bulletin.core.board.names import NameIndex
-from bulletin.core.board.outcome import Answer, ChangedPost, Outcome
+from bulletin.core.board.outcome import Answer, Outcome
 from bulletin.core.board.permissions import check_permission, may_edit, may_mention_all
 from bulletin.core.board.rows import AppliedState, EditRow, PostRow, PurgeRow, Row, StoredState, WriteBatch
 from bulletin.core.board.settings import DELETED, EDITED, OWNER, REMOVED, ROLE, TOKEN
@@ -158,7 +158,7 @@ class StateMachine:
         content = content_hash(command)
         session = parse_session_id(scope, user, id_) if ":" in id_ else None
         original = self._dedup_window.find(key, id_)
-        duplicate, post, changed = False, None, None
+        duplicate, post = False, None
         rows: tuple[Row, ...] = ()
         if original is not None and original[0] == content:
             duplicate, answer = True, original[1]
@@ -169,7 +169,7 @@ class StateMachine:
             self._clock = clock = max(command.clock, self._clock + 1)
             code_, field, existing, seq, chain = "", "", False, 0, b""
             try:
-                post, changed, existing, seq = self._execute(command, payload, position)
+                post, existing, seq = self._execute(command, payload, position)
             except Refusal as error:
                 code_, field = error.word, error.field or ""
             if post is not None:
@@ -205,7 +205,7 @@ class StateMachine:
         self._digest = sha256(self._digest + digest_input).digest()
         if command.kind is _UPLOAD:
             post = None  # only the post that a file is attached to is published, not its pieces
-        return Outcome(position, answer, duplicate, rows, post, changed)
+        return Outcome(position, answer, duplicate, rows, post)
 
     def store_membership(self, membership: bytes) -> None:
         """Save a cluster membership in the applied state, so that it survives the trimming of its log entry."""
@@ -306,20 +306,19 @@ class StateMachine:
 
     def _execute(
         self, command: Command, payload: Payload | None, position: int
-    ) -> tuple[Post | None, ChangedPost | None, bool, int]:
+    ) -> tuple[Post | None, bool, int]:
         """Execute a command, or raise `Refusal` without changing anything.
 
-        :returns: a tuple of four values: the post that was added, if any; the post that was changed, if any;
-            whether the user or channel to register already existed; and the sequence number to reply with
-            when no post was added.
+        :returns: the post that was added, if any; whether the user or channel to register already existed;
+            and the sequence number to reply with when no post was added.
         """
         kind, auth = command.kind, command.auth
         if isinstance(auth, bytes):
             auth = self._authenticate(command, auth.hex())
         if kind is _PUBLISH or kind is _SEND:
-            return self._post(command, auth, payload, position), None, False, 0
+            return self._post(command, auth, payload, position), False, 0
         if kind is _LOGIN or kind is _CREATE:
-            return None, None, self._register(command, auth, payload, position), 0
+            return None, self._register(command, auth, payload, position), 0
         self._check_permission(command, auth)
         actor = Actor(command.user, auth, command.time, self._clock, command.revision)
         if isinstance(payload, UploadPiece):
@@ -327,12 +326,12 @@ class StateMachine:
             last, already_stored = None, stream.seq + 1 - payload.number
             for text in split_references(command.message)[already_stored:]:
                 last = self._append(attrs.evolve(command, message=text), auth, stream, position)
-            return last, None, False, stream.seq
+            return last, False, stream.seq
         if isinstance(payload, PostEdit | Reaction):
-            changed = self._change_post(actor, command, payload)
-            return None, changed, False, changed.seq
+            self._change_post(actor, command, payload)
+            return None, False, payload.seq
         self._change_settings(actor, command, payload)
-        return None, None, False, payload.seq if isinstance(payload, Pin) else 0
+        return None, False, payload.seq if isinstance(payload, Pin) else 0
 
     def _change_settings(self, actor: Actor, command: Command, payload: Payload | None) -> None:
         """Execute a command that neither adds nor changes a post."""
@@ -363,14 +362,12 @@ class StateMachine:
             raise Refusal(Code.NO_SUCH_POST, "seq")
         return stream
 
-    def _change_post(self, actor: Actor, command: Command, payload: PostEdit | Reaction) -> ChangedPost:
-        kind, seq = _INBOX if payload.inbox else _CHANNEL, payload.seq
-        stream = self._stream_of_post(kind, command.target, seq)
+    def _change_post(self, actor: Actor, command: Command, payload: PostEdit | Reaction) -> None:
+        stream = self._stream_of_post(_INBOX if payload.inbox else _CHANNEL, command.target, payload.seq)
         if isinstance(payload, Reaction):
             self._handlers.react(actor, stream, payload)
         else:
             self._edit(actor, stream, payload, command.message)
-        return ChangedPost(kind, stream.name, seq)
 
     def _check_permission(self, command: Command, auth: AuthMethod) -> None:
         code = check_permission(self.settings, command.kind, command.user, auth, command.target, command.time)
