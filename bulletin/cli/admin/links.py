@@ -7,11 +7,11 @@ from bulletin.cli.admin.control_client import fetch_settings, send_request
 from bulletin.cli.output import format_time
 from bulletin.client.links import link_url, new_link_key
 from bulletin.client.options import TEXT
-from bulletin.core.board.links import LinkKind
+from bulletin.core.board.links import DEFAULT_DAYS, LinkKind
 from bulletin.core.board.settings import PAGE_URL
 from bulletin.core.errors import N_
 from bulletin.core.wire.group_replies import About, LinkCreated, LinkList
-from bulletin.core.wire.group_requests import CreateLink, ListLinks, RevokeLink, ShowAbout
+from bulletin.core.wire.group_requests import LINK_DAYS_MAX, CreateLink, ListLinks, RevokeLink, ShowAbout
 from bulletin.core.wire.requests import ReadLevel
 from bulletin.roles.supervisor.banner import qr_code
 from bulletin.runtime.errors import UsageError
@@ -27,10 +27,11 @@ _KIND_NAMES: Final = {
 }
 
 
-async def issue_link(admin: Admin, kind: LinkKind, *, user: str = "", days: int = 1) -> str:
+async def issue_link(admin: Admin, kind: LinkKind, *, user: str = "", days: int | None = None) -> str:
     """Issue a link and return it. Only the link goes to standard output, so that a script can capture it.
 
     :param user: whose password a reset link resets.
+    :param days: for how long the link works; None for the default of its kind.
     """
     page, key = (await fetch_settings(admin))[PAGE_URL], new_link_key()
     created = await send_request(admin, CreateLink("", kind, key, user, days))
@@ -74,7 +75,12 @@ async def setup(admin: Admin) -> None:
         "is invite. At a terminal, it is also shown as a QR code."
     ),
     options=(
-        Option("days", integer(1, 365), N_("for how many days the link works"), "7"),
+        Option(
+            "days",
+            integer(1, LINK_DAYS_MAX),
+            N_("for how many days the link works"),
+            str(DEFAULT_DAYS[LinkKind.INVITE]),
+        ),
         Option("list", FLAG, N_("show the setup, invitation and reset links that still work")),
         Option("revoke", TEXT, N_("revoke the link with this id (see --list)")),
     ),
