@@ -11,7 +11,7 @@ from bulletin.client.connection import BoardConnection
 from bulletin.core.board.attachments import piece_count
 from bulletin.core.board.model import File
 from bulletin.core.limits import PIECE_BYTES
-from bulletin.core.wire.pacing import DOWNLOAD_PIECES, DOWNLOAD_PIECES_MAX, Pacer
+from bulletin.core.wire.pacing import CLIENT_CHUNK_SECONDS_MAX, DOWNLOAD_PIECES, DOWNLOAD_PIECES_MAX, Pacer
 from bulletin.core.wire.replies import FileRead
 from bulletin.core.wire.requests import CancelUpload, Download, ReadLevel, Upload
 
@@ -38,7 +38,7 @@ async def upload(
     :param ask: sends a request to the board, with retries.
     :param progress: called with the number of bytes uploaded so far.
     """
-    pacer, sent = Pacer(), 0
+    pacer, sent = Pacer(seconds_max=CLIENT_CHUNK_SECONDS_MAX), 0
     while sent < piece_count(size):
         pieces = min(pacer.begin(time.monotonic()), piece_count(size) - sent)
         # The reading is timed too, so a slow source gets small chunks, and its upload never looks idle.
@@ -58,7 +58,7 @@ class FileReader:
         self._ask: Final = ask
         self._user: Final = user
         self._id: Final = id_
-        self._pacer: Final = Pacer(DOWNLOAD_PIECES, DOWNLOAD_PIECES_MAX)
+        self._pacer: Final = Pacer(DOWNLOAD_PIECES, DOWNLOAD_PIECES_MAX, CLIENT_CHUNK_SECONDS_MAX)
         self._level = ReadLevel.LINEARIZABLE
 
     async def read(self, since: int) -> FileRead:

@@ -14,6 +14,9 @@ DOWNLOAD_PIECES_MAX: Final = 20
 DELAY_TARGET_SECONDS: Final = 0.06
 """Chunks grow while they take at most this much longer than the fastest one, and shrink at twice as much."""
 
+CLIENT_CHUNK_SECONDS_MAX: Final = 0.5
+"""A client's chunks must stay well below the second after which a broker sends a request again."""
+
 IDLE_SECONDS: Final = 2.0
 """After a pause of this length, the speed of the link is unknown again."""
 
@@ -26,11 +29,13 @@ class Pacer:
 
     :param first: the size of a chunk while the link's speed is unknown.
     :param most: the maximum size of a chunk.
+    :param seconds_max: chunks don't grow if they might then take longer than this, and shrink if they do.
     """
 
-    def __init__(self, first: int = 1, most: int = CHUNK_PIECES_MAX) -> None:
+    def __init__(self, first: int = 1, most: int = CHUNK_PIECES_MAX, seconds_max: float = inf) -> None:
         self._first: Final = first
         self._most: Final = most
+        self._seconds_max: Final = seconds_max
         self._pieces = first
         self._fastest = inf
         self._sent_at = self._answered_at = -inf
@@ -47,7 +52,7 @@ class Pacer:
         elapsed, self._answered_at = now - self._sent_at, now
         self._fastest = min(self._fastest, elapsed)
         delay = elapsed - self._fastest
-        if delay > 2 * DELAY_TARGET_SECONDS:
+        if delay > 2 * DELAY_TARGET_SECONDS or elapsed > self._seconds_max:
             self._pieces = max(1, self._pieces // 2)
-        elif delay <= DELAY_TARGET_SECONDS and pieces >= self._pieces:
+        elif delay <= DELAY_TARGET_SECONDS and pieces >= self._pieces and 2 * elapsed <= self._seconds_max:
             self._pieces = min(self._most, 2 * self._pieces)

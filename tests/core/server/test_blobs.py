@@ -82,6 +82,15 @@ class UploadTests(BlobTestCase):
         follower.disk.blobs.is_full = False
         self.assertEqual((self.send(PHOTO)["partes"], self.copies()), (3, 2))
 
+    def test_series_of_uploads_goes_on_whichever_follower_dies(self):
+        for number, follower in enumerate(self.followers()):
+            for part in range(3):
+                self.attach(f"{number}{part:031}", bytes([number, part]))
+            follower.kill()
+            self.attach(f"{number}{9:031}", bytes([number, 9]))
+            self.cluster.start(follower)
+            self.cluster.settle()
+
     def test_chunk_that_overlaps_stored_pieces_adds_only_the_new_ones(self):
         self.done("upload", **self.piece(PHOTO, 1, DATA))
         self.attach(PHOTO)

@@ -27,3 +27,6 @@ class PacerTests(SynchronousTestCase):
         pacer = Pacer()
         chunk_seconds(pacer, 0.0, 0.001, 1000)
         self.assertLess(max(seconds for _, seconds in chunk_seconds(pacer, 60.0, 0.001, 10)), 0.2)
+
+    def test_chunks_do_not_grow_on_a_link_that_others_have_already_filled(self):
+        self.assertEqual({pieces for pieces, _ in chunk_seconds(Pacer(seconds_max=0.5), 0.0, 0.6, 10)}, {1})

@@ -2,6 +2,7 @@
 
 from collections.abc import Callable, Iterable, Sequence
 from functools import partial
+from math import inf
 from typing import Final
 
 import attrs
@@ -67,6 +68,8 @@ class OutgoingUploads:
         self._memberships: Final = memberships
         self._uploads: Final[dict[int, _Upload]] = {}
         self._unstored = 0
+        self._confirmed_at: Final[dict[bytes, float]] = {}
+        """When each server last confirmed an upload that was still waiting for a quorum."""
 
     def begin(self, request: Request, contents: dict[bytes, bytes]) -> None:
         """Replicate blobs. The request resumes with the result of :class:`~bulletin.core.server.file_requests.ReplicateBlobs`."""
@@ -92,9 +95,20 @@ class OutgoingUploads:
     def _offer(self, number: int, upload: _Upload) -> None:
         if self._local.is_shared:
             return
-        keepers = {member.id for membership in self._memberships() for member in keepers_of(membership)}
-        for peer in sorted(keepers - upload.holders - upload.full - {self._context.member}):
+        peers = {peer for membership in self._memberships() for peer in self._peers_for(upload, membership)}
+        for peer in sorted(peers - upload.holders):
             self._send(peer, BlobOffer(number, list(upload.contents)))
+
+    def _peers_for(self, upload: _Upload, membership: Membership) -> set[bytes]:
+        """Return the peers that should get an offer.
+
+        If those that have just confirmed other uploads make a quorum, the rest fetch the blobs from them in the
+        background. That halves the load on the leader's link.
+        """
+        member, recently = self._context.member, self._context.clock().monotonic - OFFER_RETRY_SECONDS
+        peers = {keeper.id for keeper in keepers_of(membership)} - upload.full - {member}
+        quick = {peer for peer in peers if self._confirmed_at.get(peer, -inf) > recently}
+        return quick if is_quorum(membership, {member, *quick}) else peers
 
     def _on_stored(self, number: int, blobs: int, error: BlobsUnavailable | None) -> None:
         self._unstored -= blobs
@@ -108,6 +122,8 @@ class OutgoingUploads:
         if upload is None:
             return
         (upload.holders if reply.is_stored else upload.full).add(server)
+        if reply.is_stored:
+            self._confirmed_at[server] = self._context.clock().monotonic
         if self._is_durable(upload):
             del self._uploads[reply.number]
             self._context.finished.append((upload.request, partial(self._is_durable, upload)))
@@ -116,6 +132,8 @@ class OutgoingUploads:
             for membership in self._memberships()
         ):
             self._refuse(reply.number, Code.DISK_FULL)
+        elif not reply.is_stored:
+            self._offer(reply.number, upload)
 
     def _is_durable(self, upload: _Upload) -> bool:
         """Return whether a quorum has the blobs, and its pins are certain to be still in force."""
