@@ -9,7 +9,9 @@
       migrations.py         converts the data of earlier versions; ``legacy_log.py`` reads their log
       blob_directory.py     the contents of files; ``blob_worker.py`` runs its thread, ``blob_tables.py`` finds their users
       inline_pieces.py      moves the contents of files out of old rows
-      search.py             the full-text index
+      s3_blobs.py           the contents of files in an S3 store; ``s3_bucket.py`` sends the requests
+      s3_address.py         the option ``--files``; ``s3_switch.py`` moves a server's blobs into the store
+      search.py             the search thread; ``search_index.py`` writes the index, ``search_queries.py`` reads it
       snapshots.py          sends and installs snapshots
       log_files.py          the files of the Raft log
       server_directory.py   the data directory: its files, free space and quarantine
@@ -17,7 +19,8 @@
 
     Offline commands
       backup.py, restore.py, rescue.py   one command each; ``offline_copy.py`` copies the tables for them
-      backup_blobs.py       copies the contents of files for them
+      backup_directory.py   incremental backups; ``backup_file.py`` opens a backup of either kind
+      backup_blobs.py       copies the contents of files; ``blob_sources.py`` finds where they are
       offline_reader.py     opens a server's data read-only; ``log_reader.py`` reads its log
       log_replay.py         applies log entries to the tables
       offline_errors.py     the error messages of these commands

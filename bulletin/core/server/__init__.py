@@ -7,6 +7,8 @@
     router, requests, request_steps     a request from its arrival to its reply
     proposals, similar_names            writes: batching into log entries; the check of new names
     reads, queries                      reads: when they may be answered; their permissions and results
+    group_queries, search_filters       reads of people, links, pins, threads and mentions; ``from:`` and ``in:``
+    read_access                         the permission checks that reads share
     login, passwords, key_derivation    password logins and tokens
     brokers, publisher, peers           traffic with the brokers, the proxies and the other servers
     reference_client, clock_sync        traffic with the reference
@@ -14,6 +16,7 @@
     membership, addresses               the members, and where they are
     snapshot_transfer, digests          catching up from a snapshot; detecting diverged data
     blobs/, blob_census, file_requests  the contents of files, which are replicated outside the log
+    push/                               Web Push notifications
     retention, disk_space               removing old posts; refusing writes on a full disk
     status, notices, counters           readiness, log messages and metrics
 
