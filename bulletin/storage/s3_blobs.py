@@ -26,6 +26,9 @@ HOLD_SECONDS: Final = 600.0
 
 _HOLD_RENEWAL_SECONDS: Final = HOLD_SECONDS / 10
 
+RECENT_SECONDS: Final = 7 * 24 * 3600.0
+"""A board that was started from a stale or copied data directory spares the original's new blobs for this long."""
+
 _BLOB_NAME: Final = re.compile("[0-9a-f]{64}")
 
 
@@ -63,9 +66,16 @@ class S3Blobs:
         return set(compress(hashes, self._bucket.each(self._bucket.exists, map(self._key, hashes))))
 
     def between(self, after: bytes, last: bytes) -> set[bytes]:
-        names = (name for name, _ in self._bucket.objects(self._files, after.hex()))
-        in_range = takewhile(lambda name: name <= last.hex(), names)
-        return {bytes.fromhex(name) for name in in_range if _BLOB_NAME.fullmatch(name)}
+        return set(self._ages(after, last))
+
+    def recent(self, after: bytes, last: bytes) -> set[bytes]:
+        return {hash_ for hash_, age in self._ages(after, last).items() if age < RECENT_SECONDS}
+
+    def _ages(self, after: bytes, last: bytes) -> dict[bytes, float]:
+        in_range = takewhile(
+            lambda each: each[0] <= last.hex(), self._bucket.objects(self._files, after.hex())
+        )
+        return {bytes.fromhex(name): age for name, age in in_range if _BLOB_NAME.fullmatch(name)}
 
     def remove(self, hashes: Sequence[bytes]) -> None:
         if not hashes:

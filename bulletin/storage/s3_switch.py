@@ -2,7 +2,7 @@
 
 import shlex
 import time
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import Final
 
 from bulletin.core.store.blobs import FIRST_HASH, LAST_HASH, BlobsUnavailable
@@ -15,6 +15,9 @@ from bulletin.storage.server_directory import ServerDirectory
 
 MOVE_PAUSE_SECONDS: Final = 30.0
 """The pause before looking for local blobs again, after a complete pass or a failure."""
+
+LATE_DELETION_SECONDS: Final = 900.0
+"""A deletion is assumed to take effect within this time, after which S3 rejects a request's signature."""
 
 
 def check_switch(directory: ServerDirectory, bucket: Bucket | None) -> None:
@@ -50,6 +53,9 @@ class SwitchingBlobs:
 
     Blobs are local after a switch, a restore or a migration. They stay readable while they wait for their turn.
 
+    A deletion can take effect after equal contents were uploaded again, if the store is slow or an old leader was
+    paused. So such an upload also gets a local copy, whose move is delayed and then repairs the bucket.
+
     :param notify: receives notices for the operator.
     """
 
@@ -71,6 +77,8 @@ class SwitchingBlobs:
         self._waiting: list[bytes] = []
         self._moved = 0
         self._move_at = 0.0
+        self._deleted_at: Final[dict[bytes, float]] = {}
+        """The blobs for which a deletion may be on its way, each with the last time that suggested so."""
 
     def begin(self, board: bytes) -> None:
         """Use the prefix of this board. An empty server learns the id only when it joins."""
@@ -83,6 +91,9 @@ class SwitchingBlobs:
         return self._board_blobs
 
     def put(self, blobs: Mapping[bytes, bytes]) -> None:
+        endangered = {hash_: data for hash_, data in blobs.items() if hash_ in self._deleted_at}
+        self.expect_deletion(endangered)
+        self._local.put(endangered)
         self._remote.put(blobs)
 
     def get(self, hashes: Sequence[bytes]) -> dict[bytes, bytes]:
@@ -99,7 +110,15 @@ class SwitchingBlobs:
     def between(self, after: bytes, last: bytes) -> set[bytes]:
         return self._local.between(after, last) | self._remote.between(after, last)
 
+    def recent(self, after: bytes, last: bytes) -> set[bytes]:
+        return self._remote.recent(after, last)
+
+    def expect_deletion(self, hashes: Iterable[bytes]) -> None:
+        """Note that some leader may ask the store to delete these blobs. Any thread may call this."""
+        self._deleted_at.update(dict.fromkeys(hashes, self._monotonic()))
+
     def remove(self, hashes: Sequence[bytes]) -> None:
+        self.expect_deletion(hashes)
         self._remote.remove(hashes)
         self._local.remove(hashes)
 
@@ -117,6 +136,8 @@ class SwitchingBlobs:
         return max(0.0, self._move_at - self._monotonic())
 
     def _move_batch(self) -> bool:
+        if self._listed_up_to == FIRST_HASH:
+            self._forget_old_deletions()
         while not self._waiting and self._listed_up_to != LAST_HASH:
             after = self._listed_up_to
             self._listed_up_to = bytes([after[0] + 1 if after else 0]) + LAST_HASH[1:]  # one folder
@@ -126,7 +147,7 @@ class SwitchingBlobs:
                 self._notify(f"This server's attachments have been moved to {self._bucket.address.location}.")
             self._listed_up_to, self._moved = FIRST_HASH, 0
             return False
-        hashes = self._waiting[:PARALLEL_REQUESTS]
+        hashes = [hash_ for hash_ in self._waiting[:PARALLEL_REQUESTS] if hash_ not in self._deleted_at]
         stored = self._remote.keep(hashes)  # Other servers move the same blobs.
         intact = self._local.get([hash_ for hash_ in hashes if hash_ not in stored])
         self._remote.put(intact)
@@ -134,5 +155,11 @@ class SwitchingBlobs:
         if not self._moved and (stored or intact):
             self._notify(f"Moving this server's attachments to {self._bucket.address.location}.")
         self._moved += len(stored) + len(intact)
-        del self._waiting[: len(hashes)]
+        del self._waiting[:PARALLEL_REQUESTS]
         return True
+
+    def _forget_old_deletions(self) -> None:
+        oldest = self._monotonic() - LATE_DELETION_SECONDS
+        for hash_ in list(self._deleted_at):  # a copy, since other threads add to it
+            if self._deleted_at[hash_] < oldest:
+                del self._deleted_at[hash_]
