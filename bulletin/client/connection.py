@@ -8,12 +8,13 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any, Final, TypeVar
 
 import attrs
-from twisted.internet.defer import Deferred, DeferredList
+from twisted.internet.defer import Deferred, DeferredList, TimeoutError as WaitTimeout
 from twisted.internet.task import LoopingCall, deferLater
 
 from bulletin.client.broker_pool import BrokerPool
 from bulletin.client.config import state_folder
 from bulletin.client.known_machines import KnownMachinesFile
+from bulletin.client.upload_window import UploadWindow
 from bulletin.core.client.caller import TICK_SECONDS, Caller, FinishedCall, Unreachable
 from bulletin.core.client.reader import Event, Reader
 from bulletin.core.client.streams import Stream
@@ -26,7 +27,7 @@ from bulletin.core.wire.publications import (
     topic_of,
 )
 from bulletin.core.wire.replies import Result
-from bulletin.core.wire.requests import Query, Write, with_invalid_character
+from bulletin.core.wire.requests import Query, Upload, Write, with_invalid_character
 from bulletin.transport.curve import encrypted_endpoint
 
 if TYPE_CHECKING:
@@ -135,6 +136,7 @@ class BoardConnection:
         self.wait: Callable[[Deferred[Any]], Awaitable[Any]] = lambda deferred: deferred
         """The function that makes a Deferred awaitable by the application, e.g. as an asyncio future."""
         self._role = role
+        self._upload_window = UploadWindow()
         self._on_presence: Callable[[str], object] | None = None
         self._pool: BrokerPool | None = None
         self._topics: dict[bytes, None] = {}
@@ -191,9 +193,8 @@ class BoardConnection:
         :raises Refused: the board refused the request.
         :raises NoAnswer: the request timed out.
         """
-        answered: Deferred[FinishedCall] = Deferred()
-        self.call(request, answered.callback, id=id, token=token)
-        finished = await self.wait(answered)
+        send = self._call_in_window if isinstance(request, Upload) else self._call
+        finished = await send(request, id, token)
         outcome = finished.outcome
         write = isinstance(request, Write)
         if isinstance(outcome, Unreachable):
@@ -203,6 +204,27 @@ class BoardConnection:
             raise Refused(outcome if write else as_definite(outcome), finished.message)
         assert isinstance(outcome, expected), "Caller has checked the type of the reply"
         return outcome
+
+    async def _call(self, request: Write | Query, id_: str | None, token: str | None) -> FinishedCall:
+        answered: Deferred[FinishedCall] = Deferred()
+        self.call(request, answered.callback, id=id_, token=token)
+        finished: FinishedCall = await self.wait(answered)
+        return finished
+
+    async def _call_in_window(
+        self, request: Write | Query, id_: str | None, token: str | None
+    ) -> FinishedCall:
+        turn = self._upload_window.acquire()
+        if not turn.called:
+            try:
+                await self.wait(turn.addTimeout(self.settings.timeout, self._role.reactor))
+            except WaitTimeout:
+                return FinishedCall(Refusal(Code.OVERLOADED))
+        started = self._role.now().monotonic
+        try:
+            return await self._call(request, id_, token)
+        finally:
+            self._upload_window.release(self._role.now().monotonic - started)
 
     async def send_best_effort(
         self, requests: Sequence[Write], seconds: float, *, token: str | None = None
