@@ -11,6 +11,11 @@ from bulletin.core.value_class import value
 FILTERS_MAX: Final = 8
 """Further filters in one search are treated as ordinary words."""
 
+NAME_WORDS_MAX: Final = 4
+"""A name with more words needs quotation marks."""
+
+_NEXT_WORD: Final = re.compile(r"\s+(\S+)")
+
 _TERM: Final = re.compile(
     r"""(?<!\S)(?:(?P<author>from|de)|in|em):(?:[@#]?["“](?P<quoted>[^"“”]+)["”]|(?P<word>\S+))
     | (?P<phrase>["“][^"“”]*["”])""",
@@ -32,21 +37,42 @@ def extract_filters(board: StateMachine, text: str, is_readable: Callable[[str],
     """Split the text of a search. A filter that names no user or readable channel stays part of the text."""
     author = channel = None
 
-    def take(term: re.Match[str]) -> str:
-        nonlocal author, channel
-        name = term["quoted"] or term["word"]
-        if term["phrase"]:
-            return term[0]
-        if term["author"]:
-            found = _find_author(board, name) or _find_author(board, name.removeprefix("@"))
-            author = found or author
-        else:
-            found = _find_channel(board, name) or _find_channel(board, name.removeprefix("#"))
-            found = found if found is not None and is_readable(found) else None
-            channel = found or channel
-        return " " if found else term[0]
+    def find_channel(name: str) -> str | None:
+        found = _find_channel(board, name) or _find_channel(board, name.removeprefix("#"))
+        return found if found is not None and is_readable(found) else None
 
-    return Filters(_TERM.sub(take, text, FILTERS_MAX), author, channel)
+    def find_author(name: str) -> str | None:
+        return _find_author(board, name) or _find_author(board, name.removeprefix("@"))
+
+    position = 0
+    for _ in range(FILTERS_MAX):
+        term = _TERM.search(text, position)
+        if term is None:
+            break
+        found, position = None, term.end()
+        if term["author"]:
+            found, position = _read_name(term, find_author)
+            found = found or board.names.only_one_beginning_with(term["quoted"] or term["word"])
+            author = found or author
+        elif not term["phrase"]:
+            found, position = _read_name(term, find_channel)
+            channel = found or channel
+        if found:
+            text, position = f"{text[: term.start()]} {text[position:]}", term.start()
+    return Filters(text, author, channel)
+
+
+def _read_name(term: re.Match[str], find: Callable[[str], str | None]) -> tuple[str | None, int]:
+    """Return what a filter names, and where the name ends. An unquoted name may go on in the next words."""
+    name, end = term["quoted"] or term["word"], term.end()
+    for _ in range(NAME_WORDS_MAX):
+        if found := find(name):
+            return found, end
+        following = None if term["quoted"] else _NEXT_WORD.match(term.string, end)
+        if following is None:
+            break
+        name, end = f"{name} {following[1]}", following.end()
+    return None, term.end()
 
 
 def _find_author(board: StateMachine, name: str) -> str | None:
