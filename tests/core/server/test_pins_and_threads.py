@@ -66,6 +66,8 @@ class FindingTests(GroupTestCase):
     def test_search_filters_by_author_and_channel_and_files_are_listed(self):
         self.private_channel("notas")
         self.change(self.bia, "apelido", "Bia Souza")
+        self.change(self.ana, "apelido", "Júlia da Silva")
+        self.change(self.caio, "apelido", "Júlio")
         self.say(self.bia, "prova de bia")
         self.say(self.ana, "prova from:nobody")
         self.say(self.ana, "prova secreta", "notas")
@@ -77,6 +79,9 @@ class FindingTests(GroupTestCase):
             (self.ana, "em:notas", ["prova secreta"]),
             (self.caio, 'de:"bia souza"', ["prova de bia"]),
             (self.caio, "from:@ana", ["prova from:nobody"]),
+            (self.ana, "from:Julia da Silva secreta in:notas", ["prova secreta"]),
+            (self.caio, "from:@julia prova", ["prova from:nobody"]),
+            (self.caio, "from:juli prova", []),  # two people's names begin like that
             (self.caio, "from:nobody", ["prova from:nobody"]),
             (self.caio, '"prova from:bia "', []),
             (self.caio, "in:notas", []),
