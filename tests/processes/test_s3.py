@@ -88,6 +88,8 @@ class S3Tests(SynchronousTestCase):
         until(
             lambda: any("same --files" in each.log.read_text() for each in board.servers), "a warning", 30.0
         )
+        doctor = run("bulletin-admin", "--data", board.data(board.servers[1]), "--json", "doctor")
+        self.assertIn("files_locations", doctor.stdout)
         for server in board.servers[1:]:
             self.switch(server)
         until(lambda: not list(board.folder.glob("server*/files/*/*")), "the end of the move", 90.0)

@@ -35,6 +35,13 @@ def copy_problems(cluster: ClusterView) -> Iterator[CopyProblem]:
         )
         values = {"number": state["files_at_risk"], "posts": _posts(examples[:5])}
         yield CopyProblem("files_at_risk", "board", template, values)
+    locations = state.get("files_locations", {})
+    if len(set(locations.values())) > 1:
+        template = N_(
+            "The servers keep attachments in different places: {places}. Restart them with the same --files."
+        )
+        places = ", ".join(f"{name} ({place or 'files/'})" for name, place in sorted(locations.items()))
+        yield CopyProblem("files_locations", "board", template, {"places": places})
     for server in cluster.servers:
         if server.files_missing and server.files_missing > len(lost):
             template = N_(

@@ -41,6 +41,8 @@ MESSAGE_BYTES_MAX: Final = 64 * KIB
 
 FILES_LISTED_MAX: Final = 20
 
+_LOCATION_BYTES_MAX: Final = 512
+
 _MEMBER: Final = Field("membro", Octets(ID_BYTES, ID_BYTES))
 
 
@@ -65,6 +67,7 @@ class ServerRow:
     :param behind: the number of log entries that it lacks.
     :param silent: the seconds since it last answered the leader.
     :param files_missing: the number of files that it lacks in whole or in part, or -1 if it has not reported.
+    :param files_location: the shared store in which it has reported to keep files, or empty.
     """
 
     member: Annotated[bytes, _MEMBER]
@@ -75,6 +78,7 @@ class ServerRow:
     behind: Annotated[int, Field("atraso", Integer(0, CLOCK_MAX))]
     silent: Annotated[float, Field("calado", Real(0.0, SECONDS_MAX))]
     files_missing: Annotated[int, Field("faltam", Integer(-1, CLOCK_MAX), -1)] = -1
+    files_location: Annotated[bytes, Field("local", Octets(0, _LOCATION_BYTES_MAX), b"")] = b""
 
 
 @value
@@ -303,6 +307,7 @@ class MembershipManager:
                     behind=0 if follower is None else follower.behind,
                     silent=0.0 if follower is None else max(0.0, now.monotonic - follower.heard_at),
                     files_missing=-1 if report is None else report.incomplete,
+                    files_location=b"" if report is None else report.location[:_LOCATION_BYTES_MAX],
                 )
             )
         at_risk = self._files_at_risk()

@@ -41,7 +41,8 @@ is the path of the board's key file. ``push_failures`` gives the reason for each
 
 ``files_missing`` maps the members that have reported to the number of files that they lack. ``files_at_risk``
 counts the attachments with fewer copies than a quorum, and ``examples_at_risk`` lists the worst, each with the
-``stream`` and ``seq`` of its post, and its ``copies``.
+``stream`` and ``seq`` of its post, and its ``copies``. ``files_locations`` maps the names of the servers that have
+reported to their buckets, or to an empty text.
 """
 
 
@@ -54,7 +55,7 @@ def describe_server(server: ServerRole, answer: Answer) -> ServerState:
         fields["address"] = fields.pop("endpoint")
         if not isinstance(answer, ServerList):
             fields |= {"behind": None, "silent": None}
-        del fields["files_missing"]
+        del fields["files_missing"], fields["files_location"]
         servers.append(fields)
     listing = answer if isinstance(answer, ServerList) else ServerList(())
     return {
@@ -65,6 +66,11 @@ def describe_server(server: ServerRole, answer: Answer) -> ServerState:
         "servers": servers,
         "files_missing": {
             row.member.hex(): row.files_missing for row in listing.rows if row.files_missing >= 0
+        },
+        "files_locations": {
+            row.name: row.files_location.decode(errors="replace")
+            for row in listing.rows
+            if row.files_missing >= 0
         },
         "files_at_risk": listing.files_at_risk,
         "examples_at_risk": [attrs.asdict(file) for file in listing.examples],

@@ -73,6 +73,11 @@ class FindingTests(SynchronousTestCase):
             self.assertEqual(self.findings(servers_with("b", **changes)), [(code, "b")])
         self.assertEqual(self.findings(servers_with("b", version="0.1")), [("versions", "board")])
 
+    def test_servers_that_keep_attachments_in_different_places_are_reported(self):
+        for place, expected in (("s3://one", []), ("", [("files_locations", "board")])):
+            local = state() | {"files_locations": {"a": "s3://one", "b": place}}
+            self.assertEqual(self.findings(local=[local]), expected)
+
     def test_server_with_the_wrong_keys_is_reported_first(self):
         self.assertEqual(self.findings(local=[state(broker=None)])[0], ("wrong_key", "a"))
 
