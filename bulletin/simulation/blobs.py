@@ -14,6 +14,7 @@ class SimulatedBlobs:
         self.contents: Final[dict[bytes, bytes]] = {}
         self.is_shared = False
         self.is_full = False
+        self.recently_stored: set[bytes] = set()
         self.on_removed: Callable[[], object] = lambda: None
 
     def put(self, blobs: Mapping[bytes, bytes]) -> None:
@@ -36,6 +37,9 @@ class SimulatedBlobs:
 
     def between(self, after: bytes, last: bytes) -> set[bytes]:
         return {hash_ for hash_ in self.contents if after < hash_ <= last}
+
+    def recent(self, after: bytes, last: bytes) -> set[bytes]:
+        return self.between(after, last) & self.recently_stored
 
     def remove(self, hashes: Sequence[bytes]) -> None:
         for hash_ in hashes:

@@ -144,6 +144,9 @@ class BlobDirectory:
             if _BLOB_NAME.fullmatch(name) and name.startswith(folder) and low < name <= high
         }
 
+    def recent(self, after: bytes, last: bytes) -> set[bytes]:  # noqa: ARG002 - nobody shares a directory
+        return set()
+
     def _names(self, folder: Path) -> list[str]:
         try:
             return self._files.names(folder)

@@ -448,6 +448,8 @@ class SqliteStore:
             return writes, []
         batches = [applied for applied, *_ in writes]
         released = write_rows(self._connection, batches, writes[-1][1], self._tuning.window)
+        if self._bucket_blobs is not None:
+            self._bucket_blobs.expect_deletion(released)
         # Old log entries still have inline pieces.
         inline_pieces.move_inline_pieces(self._connection, self._blob_directory)
         before, self._erased = self._erased, writes[-1][0].applied_state.erased_index

@@ -1,5 +1,6 @@
 """A server's store to which tests attach files."""
 
+import time
 from base64 import b64encode
 from hashlib import md5
 from pathlib import Path
@@ -36,6 +37,7 @@ class BoardWithFiles(SqliteHarness):
         super().__init__(case, files=UnsyncedFiles())
         self.directory = self.directory.absolute()
         self.bucket = bucket
+        self.monotonic = time.monotonic
         case.addCleanup(lambda: self.journal and self.store and self.stop())
 
     @classmethod
@@ -64,7 +66,7 @@ class BoardWithFiles(SqliteHarness):
             call_from_thread=self.loop.call_from_thread,
             failed=self.failures.append,
             tuning=StoreTuning(**self.tuning),
-            environment=StoreEnvironment(self.files),
+            environment=StoreEnvironment(self.files, monotonic=self.monotonic),
             bucket=self.bucket,
         )
 

@@ -1,13 +1,14 @@
 """Tests blobs in a bucket, with the real client library and an in-memory store."""
 
 import os
+import time
 from pathlib import Path
 from types import SimpleNamespace
 
 import attrs
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.core.board.attachments import blob_hash
+from bulletin.core.board.attachments import blob_hash, split_pieces
 from bulletin.core.store.blobs import FIRST_HASH, LAST_HASH, BlobsUnavailable
 from bulletin.core.store.errors import StoreError
 from bulletin.i18n import UserError
@@ -15,9 +16,10 @@ from bulletin.storage.backup import back_up
 from bulletin.storage.blob_worker import QUEUE_SECONDS_MAX, BlobWorker
 from bulletin.storage.rescue import inspect_server, rescue
 from bulletin.storage.s3_address import S3Address
-from bulletin.storage.s3_blobs import HOLD_SECONDS, S3Blobs
+from bulletin.storage.s3_blobs import HOLD_SECONDS, RECENT_SECONDS, S3Blobs
 from bulletin.storage.s3_bucket import PAUSE_SECONDS, Bucket
-from tests.storage.board_with_files import BoardWithFiles
+from bulletin.storage.s3_switch import LATE_DELETION_SECONDS, MOVE_PAUSE_SECONDS
+from tests.storage.board_with_files import BoardWithFiles, contents_of
 from tests.storage.test_backup import ignore_progress
 from tests.support.fake_s3 import FakeS3
 
@@ -73,6 +75,11 @@ class S3BlobsTests(SynchronousTestCase):
             self.s3.modified = {key: time - HOLD_SECONDS - 2 for key, time in self.s3.modified.items()}
             self.blobs.remove([second])
             self.assertEqual(len(self.s3.objects), len(BLOBS) - 2)
+
+    def test_blobs_count_as_recent_for_a_week(self):
+        old = min(self.s3.modified)
+        self.s3.modified[old] -= RECENT_SECONDS + 2
+        self.assertEqual(self.blobs.recent(FIRST_HASH, LAST_HASH), set(sorted(BLOBS)[1:]))
 
     def test_failure_is_not_taken_for_missing_blobs_and_pauses_further_requests(self):
         self.s3.error = "InternalError"
@@ -132,6 +139,24 @@ class ServerTests(SynchronousTestCase):
         self.start()
         self.assertIsInstance(self.board.blobs(lambda blobs: blobs.put(BLOBS)), BlobsUnavailable)
         self.assertEqual(self.board.failures, [])
+
+    def test_upload_survives_a_late_deletion_of_equal_contents_by_an_earlier_leader(self):
+        now = [time.monotonic()]
+        self.board.monotonic = lambda: now[0]
+        self.switch()
+        keys, pieces = self.s3.blobs(), {blob_hash(each): each for each in split_pieces(contents_of("a.pdf"))}
+        self.board.delete(1)
+        self.board.blobs(lambda blobs: blobs.put(pieces))
+        for _ in range(2):
+            now[0] += LATE_DELETION_SECONDS / 3
+            self.board.blobs(lambda _: None)
+        self.s3.objects.clear()
+        self.assertEqual(self.board.blobs(lambda blobs: set(blobs.get(list(pieces)))), [set(pieces)])
+        now[0] += LATE_DELETION_SECONDS
+        for _ in range(10):  # The move takes one step between operations, and pauses after each pass.
+            now[0] += MOVE_PAUSE_SECONDS
+            self.board.blobs(lambda _: None)
+        self.assertEqual((self.s3.blobs(), list(self.board.directory.glob("files/*/*"))), (keys, []))
 
     def test_restored_and_rescued_boards_have_the_files_and_cannot_delete_the_originals(self):
         self.switch()

@@ -51,6 +51,9 @@ class Blobs(Protocol):
     def between(self, after: bytes, last: bytes) -> set[bytes]:
         """Return the hashes of all blobs with ``after < hash <= last``, without checking their contents."""
 
+    def recent(self, after: bytes, last: bytes) -> set[bytes]:
+        """Return those blobs of :meth:`between` that another copy of this board may have stored lately."""
+
     def remove(self, hashes: Sequence[bytes]) -> None:
         """Remove those blobs that exist."""
 

@@ -15,7 +15,7 @@ import attrs
 from bulletin.core.server.blobs.fetcher import Fetcher, Send
 from bulletin.core.server.blobs.local import LocalBlobs
 from bulletin.core.server.context import ServerContext
-from bulletin.core.store.blobs import FIRST_HASH, LAST_HASH, BlobsUnavailable, BlobUsers
+from bulletin.core.store.blobs import FIRST_HASH, LAST_HASH, Blobs, BlobsUnavailable, BlobUsers
 from bulletin.core.wire.peers import REPORTED_FILES_MAX, BlobReport
 
 SCAN_STEP_BLOBS: Final = 2048
@@ -167,18 +167,24 @@ class Inventory:
     def _compare(self, users: BlobUsers, last: bytes) -> None:
         after = self._scan.after
 
-        def on_listed(stored: set[bytes] | BlobsUnavailable) -> None:
+        def compare(blobs: Blobs) -> tuple[set[bytes], set[bytes]]:
+            stored = blobs.between(after, last)
+            surplus = stored - users.keys()
+            return users.keys() - stored, surplus and surplus - blobs.recent(after, last)
+
+        def on_compared(result: tuple[set[bytes], set[bytes]] | BlobsUnavailable) -> None:
             now = self._context.clock().monotonic
-            if isinstance(stored, BlobsUnavailable):
+            if isinstance(result, BlobsUnavailable):
                 self._scan.is_busy, self._scan.due_at = False, now + RETRY_SECONDS
                 return
-            for hash_ in sorted(users.keys() - stored):
+            missing, surplus = result
+            for hash_ in sorted(missing):
                 self._add_missing(hash_, users[hash_])
-            self._on_surplus(sorted(stored - users.keys()))
+            self._on_surplus(sorted(surplus))
             self._scan.advance(last, now)
             self._has_scanned |= last == LAST_HASH
 
-        self._local.run(lambda blobs: blobs.between(after, last), on_listed)
+        self._local.run(compare, on_compared)
 
     def _verify(self, users: BlobUsers, last: bytes) -> None:
         def on_read(intact: set[bytes] | BlobsUnavailable) -> None:
