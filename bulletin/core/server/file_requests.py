@@ -33,20 +33,29 @@ class LoadBlobs(Step[dict[bytes, bytes]]):
 
 
 async def upload(
-    request: Request, operation: Upload, command: Callable[..., Propose], now: Callable[[], Instant]
+    request: Request,
+    operation: Upload,
+    command: Callable[..., Propose],
+    now: Callable[[], Instant],
+    *,
+    seems_permitted: bool,
 ) -> Result:
     """Store consecutive pieces of a file.
 
     :param command: :meth:`bulletin.core.server.requests.Requests.command`.
+    :param seems_permitted: whether the user may upload, as far as this server has applied the log.
     """
     pieces = split_pieces(operation.content())
     hashes = [blob_hash(piece) for piece in pieces]
-    is_durable = await ReplicateBlobs(dict(zip(hashes, pieces, strict=True)))
     payload = UploadPiece(operation.number, operation.size)
-    result = await command(request, now(), CommandKind.UPLOAD, operation.file, references_to(hashes), payload)
-    if (
-        not is_durable()
-    ):  # The commit took very long, or the voters are changing. A retry stores the blobs again.
+    fields = CommandKind.UPLOAD, operation.file, references_to(hashes), payload
+    if not seems_permitted:
+        # Get the refusal before an outsider's bytes reach any disk. A retry may still get its original answer.
+        await command(request, now(), *fields)
+    is_durable = await ReplicateBlobs(dict(zip(hashes, pieces, strict=True)))
+    result = await command(request, now(), *fields)
+    if not is_durable():
+        # The commit took very long, or the voters are changing. A retry stores the blobs again.
         raise request.refusal(Code.TIMED_OUT, had_no_effect=False)
     return result
 

@@ -338,7 +338,9 @@ class Requests:
         if isinstance(operation, Download):
             return await download(request, operation)
         if isinstance(operation, Upload):
-            return await upload(request, operation, self.command, self.now)
+            user, auth, time = operation.user, request.auth_method, self._time.read(self.now())
+            code = check_permission(board.settings, CommandKind.UPLOAD, user, auth, operation.file, time)
+            return await upload(request, operation, self.command, self.now, seems_permitted=code is None)
         if isinstance(operation, Query):
             request.time = self._time.read(self.now())
             return await Read(operation)

@@ -2,12 +2,16 @@
 
 from random import Random
 
+from twisted.trial.unittest import SynchronousTestCase
+
 from bulletin.core.board.attachments import blob_hash, references_to, split_pieces
 from bulletin.core.limits import PIECE_BYTES
+from bulletin.core.server.blobs import inventory
 from bulletin.core.server.membership import ChangeVoter, FileAtRisk, ListServers, VoterChangeOutcome
 from bulletin.core.server.settings import ServerSettings
 from bulletin.core.wire.pacing import CHUNK_PIECES_MAX
 from tests.core.server.case import PHOTO, PLAN, AttachmentTestCase
+from tests.support.memory_cluster import MemoryCluster
 from tests.support.memory_etcd_cluster import EtcdCluster
 
 DATA = Random(1).randbytes(2 * PIECE_BYTES + 100)
@@ -101,6 +105,16 @@ class UploadTests(BlobTestCase):
         self.assertEqual(self.send(PHOTO, too_many)["erro"], "grande_demais")
         for data, size in ((DATA[:-1], len(DATA)), (DATA, len(DATA) - 1), (b"", 1)):
             self.assertEqual(self.send(PHOTO, data, size=size)["erro"], "campo_invalido")
+
+    def test_caller_without_the_right_to_upload_gets_nothing_onto_the_disks(self):
+        self.send(PLAN, b"earlier", id="first")
+        token = self.token("ana")
+        for _ in range(2):
+            self.assertEqual(self.send(PHOTO, id="second")["erro"], "nao_autorizado")
+        self.cluster.run(1)
+        self.assertFalse(any(HASHES & blobs_of(server).keys() for server in self.cluster.servers))
+        self.assertEqual(self.send(PLAN, b"earlier", id="first")["partes"], 1)
+        self.assertEqual(self.send(PHOTO, token=token)["partes"], 3)
 
     def test_knowing_a_hash_gives_no_access_to_its_blob(self):
         self.attach(PHOTO, b"secret")
@@ -237,6 +251,18 @@ class VoteTests(BlobTestCase):
         self.assertEqual(self.change_vote(new.disk.member, 10), VoterChangeOutcome.DONE)
         self.assertEqual(self.question(ListServers()).examples, (FileAtRisk("geral", seq, 0),))
         self.refused("tempo_esgotado", "download", file=PHOTO)
+
+
+class SharedStoreTests(SynchronousTestCase):
+    def test_scan_leaves_unknown_blobs_alone_while_another_copy_of_the_board_may_have_stored_them(self):
+        (server,) = (cluster := MemoryCluster(7, size=1)).servers
+        store, (old, new) = server.disk.blobs, sorted(HASHES)[:2]
+        store.is_shared, store.recently_stored = True, {new}
+        store.contents.update({old: b"", new: b""})
+        self.patch(inventory, "SHARED_PAUSE_SECONDS_MIN", 5.0)
+        cluster.form()
+        cluster.until(lambda: old not in store.contents, 60)
+        self.assertEqual(store.contents.keys(), {new})
 
 
 class EtcdTests(BlobTestCase):
