@@ -18,6 +18,7 @@ import { address, parseAddress, postAddress } from './links/address.js';
 import { publicUrl } from './links/page-url.js';
 import { Log } from './log.js';
 import { captionOf } from './media/caption.js';
+import { isPermanent } from './mutes/durations.js';
 import { displayName, onNamesChanged } from './names/directory.js';
 import { Outbox } from './outbox.js';
 import { retryFiles } from './pictures.js';
@@ -28,7 +29,7 @@ import { question, reason } from './question.js';
 import { splitMention, withoutMention } from './replies/mention.js';
 import { Search, placeOf } from './search.js';
 import { say } from './sentences.js';
-import { FOR_GOOD, moment } from './settings.js';
+import { moment } from './settings.js';
 import { openSheet } from './sheet/sheet.js';
 import { Sidebar, createChannel } from './sidebar.js';
 import { local, onChange } from './storage.js';
@@ -480,8 +481,7 @@ export class Chat {
   async #sayUntil(refusal) {
     await Promise.all([this.account.load(), this.topic.load()]);
     const until = Math.max(...[this.account.muted, this.topic.settings.silenciado].map((muted) => (Object.hasOwn(muted ?? {}, this.user) ? muted[this.user] : 0)));
-    const left = until - Date.now() / 1000;
-    if (this.problem !== refusal || left <= 0 || left > FOR_GOOD / 2) return;
+    if (this.problem !== refusal || until <= Date.now() / 1000 || isPermanent(until)) return;
     this.problem += ` ${say('mutedUntil', { time: moment.format(until * 1000) })}`;
     this.show();
   }

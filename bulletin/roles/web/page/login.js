@@ -1,7 +1,7 @@
 // The first screen: a name and one button. Fields for a password or an invitation code appear once the board needs them.
 
 import { device, endLogins, requireCookies } from './account.js';
-import { Refused, Unavailable, insist, pause, read, write } from './ask.js';
+import { Refused, Unavailable, insist, pause, random, read, write } from './ask.js';
 import { isKnown } from './board.js';
 import { find } from './dom.js';
 import { newPasswordField } from './entry/fields.js';
@@ -100,7 +100,7 @@ export function login(again = '', invitation = '') {
       }
       busy(true);
       tell('');
-      const id = crypto.getRandomValues(new Uint32Array(4)).join('-'); // a second try gets the first answer
+      const id = random(16); // a second try gets the first answer
       for (;;) {
         try {
           if (password) requireCookies();

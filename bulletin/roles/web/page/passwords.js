@@ -1,6 +1,6 @@
 // Choosing a password, and logging in with it.
 
-import { Refused, Unavailable, pause, read, write } from './ask.js';
+import { Refused, Unavailable, pause, random, read, write } from './ask.js';
 import { say } from './sentences.js';
 
 const CHARACTERS = 8; // at least; scripts may set shorter passwords
@@ -24,7 +24,7 @@ export async function hasPassword(user) {
 
 /** Logs in. If many people do so at the same moment, this waits for its turn. */
 export async function enter(fields) {
-  const id = crypto.getRandomValues(new Uint32Array(4)).join('-'); // a second try gets the first answer
+  const id = random(16); // a second try gets the first answer
   for (;;) {
     try {
       return await write('login', { id, ...fields });

@@ -3,6 +3,7 @@
 import { About } from './about/about.js';
 import { write } from './ask.js';
 import { arrange, element, find, row } from './dom.js';
+import { MUTE_SECONDS, isPermanent } from './mutes/durations.js';
 import { avatar } from './names/avatar.js';
 import { displayName } from './names/directory.js';
 import { question, reason } from './question.js';
@@ -10,8 +11,6 @@ import { say, wanted } from './sentences.js';
 import { choose, fold } from './text.js';
 
 const ROLES = { membro: 'member', moderador: 'moderator', dono: 'owner' };
-export const FOR_GOOD = 1e10; // seconds: the most that the board takes
-const TIMES = { minutes10: 600, hour1: 3600, day1: 86400, week1: 604800, forGood: FOR_GOOD };
 const OFFERED = 20; // names that are offered while one is typed
 export const moment = new Intl.DateTimeFormat(wanted, { dateStyle: 'short', timeStyle: 'short' });
 
@@ -38,7 +37,7 @@ export class Settings {
       this.#open();
       if (!topic.settings.topico) edit();
     };
-    find('muted').querySelector('select').append(...Object.entries(TIMES).map(([name, value]) => element('option', { value }, say(name))));
+    find('muted').querySelector('select').append(...Object.entries(MUTE_SECONDS).map(([name, value]) => element('option', { value }, say(name))));
     for (const field of this.dialog.querySelectorAll('[list]')) field.oninput = () => this.#offer(field.value);
     find('settings-delete').onclick = () => this.#delete();
     this.#onSubmit('settings-form', () => this.#save());
@@ -107,7 +106,7 @@ export class Settings {
   }
 
   #muted(name, until, may) {
-    const time = until > Date.now() / 1000 + FOR_GOOD / 2 ? say('forGood') : say('until', { time: moment.format(until * 1000) });
+    const time = isPermanent(until) ? say('forGood') : say('until', { time: moment.format(until * 1000) });
     const end = () => this.#do(find('muted'), () => this.#set({ setting: 'silenciado', which: name, value: null }));
     return personRow(name, time, ...(may ? [this.#button('unmute', 'unmuteWho', name, end)] : []));
   }

@@ -2,7 +2,8 @@
 // Turns an entry of the audit log into a sentence.
 
 import { sentenceTable } from '../i18n/table.js';
-import { isPermanent, time } from './times.js';
+import { isPermanent } from '../mutes/durations.js';
+import { time } from './times.js';
 
 /**
  * @typedef {object} Entry

@@ -4,6 +4,7 @@
 import { write } from '../ask.js';
 import { element } from '../dom.js';
 import { panel } from '../feedback/panel.js';
+import { itemForKey } from '../keyboard/arrows.js';
 import { boardName } from '../profile/board-name.js';
 import { reason } from '../question.js';
 import { auditTab } from './audit-tab.js';
@@ -122,10 +123,9 @@ export class AdminDialog {
 
   /** @param {KeyboardEvent} event */
   #onTabKey(event) {
-    const index = this.#tabs.indexOf(event.target);
-    const next = { ArrowRight: (index + 1) % TAB_NAMES.length, ArrowLeft: index - 1, Home: 0, End: -1 }[event.key];
-    if (next === undefined) return;
+    const tab = itemForKey(event.key, TAB_NAMES, this.#tabs.indexOf(event.target), 'horizontal');
+    if (!tab) return;
     event.preventDefault();
-    this.open(/** @type {Tab} */ (TAB_NAMES.at(next)));
+    this.open(tab);
   }
 }

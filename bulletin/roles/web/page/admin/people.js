@@ -3,7 +3,8 @@
 
 import { read } from '../ask.js';
 import { element } from '../dom.js';
-import { isPermanent, time } from './times.js';
+import { isPermanent } from '../mutes/durations.js';
+import { time } from './times.js';
 import { say } from './sentences.js';
 
 /**

@@ -3,6 +3,7 @@
 
 import { read } from '../ask.js';
 import { element, icon } from '../dom.js';
+import { MUTE_SECONDS } from '../mutes/durations.js';
 import { avatar, paintAvatar } from '../names/avatar.js';
 import { askForDisplayName } from '../profile/profile.js';
 import { question } from '../question.js';
@@ -10,9 +11,6 @@ import { say as sayCommon } from '../sentences.js';
 import { badges, isMuted, muteLabel, shownName } from './people.js';
 import { say } from './sentences.js';
 import { createLink, shareBox } from './share.js';
-import { PERMANENT } from './times.js';
-
-const MUTE_SECONDS = { minutes10: 600, hour1: 3600, day1: 86400, week1: 604800, forGood: PERMANENT };
 
 /**
  * A row with a title, an explanation and a button. Its elements stay when its texts change, so the button keeps the focus.

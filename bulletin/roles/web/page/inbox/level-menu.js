@@ -4,6 +4,7 @@
 import { write } from '../ask.js';
 import { element, icon } from '../dom.js';
 import { toast } from '../feedback/toast.js';
+import { itemForKey } from '../keyboard/arrows.js';
 import { reason } from '../question.js';
 import { EVERYTHING, LEVEL_ICONS, MENTIONS, MUTED, defaultLevel } from './levels.js';
 import { say } from './sentences.js';
@@ -71,10 +72,9 @@ export class LevelMenu {
   /** @param {KeyboardEvent} event */
   #step(event) {
     const items = [...this.#menu.children];
-    const index = items.indexOf(event.target);
-    const next = { ArrowDown: (index + 1) % items.length, ArrowUp: index - 1, Home: 0, End: -1 }[event.key];
-    if (next === undefined) return;
-    items.at(next).focus();
+    const next = itemForKey(event.key, items, items.indexOf(event.target));
+    if (!next) return;
+    next.focus();
     event.preventDefault();
   }
 

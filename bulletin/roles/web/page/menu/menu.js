@@ -2,6 +2,7 @@
 // The menu on the user's avatar. It is a disclosure, not an ARIA menu, so that it can hold links and switches too.
 
 import { find } from '../dom.js';
+import { itemForKey } from '../keyboard/arrows.js';
 
 const toggle = /** @type {HTMLElement} */ (find('me'));
 const panel = /** @type {HTMLElement} */ (find('my-menu'));
@@ -27,10 +28,10 @@ function onKey(event) {
   if (panel.hidden || event.altKey) return;
   const controls = [...panel.querySelectorAll('a, button, input')].filter((each) => each.matches(':not(:disabled)') && each.getClientRects().length);
   const index = controls.findIndex((each) => each === document.activeElement);
-  const next = { ArrowDown: (index + 1) % controls.length, ArrowUp: Math.max(index, 0) - 1, Home: 0, End: -1 }[event.key];
+  const next = itemForKey(event.key, controls, index);
   if (event.key === 'Escape') setOpen(false);
   else if (next === undefined) return;
-  else /** @type {HTMLElement} */ (controls.at(next)).focus();
+  else /** @type {HTMLElement} */ (next).focus();
   event.preventDefault();
   event.stopPropagation();
 }

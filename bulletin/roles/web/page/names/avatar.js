@@ -1,6 +1,7 @@
 // @ts-check
 // A user's avatar: initials on a colour.
 
+import { element } from '../dom.js';
 import { say } from '../sentences.js';
 import { hue } from '../text.js';
 import { displayName } from './directory.js';
@@ -18,9 +19,7 @@ export function paintAvatar(face, user) {
 
 /** @param {string} user */
 export function avatar(user) {
-  const face = document.createElement('span');
-  face.className = 'face';
-  face.setAttribute('aria-hidden', 'true');
+  const face = element('span', { className: 'face', 'aria-hidden': 'true' });
   paintAvatar(face, user);
   return face;
 }
@@ -29,4 +28,4 @@ export function avatar(user) {
  * Returns the tag that follows a webhook's name, or nothing for a person.
  * @param {Post | undefined} post
  */
-export const botTag = (post) => (post?.bot ? [Object.assign(document.createElement('span'), { className: 'bot', textContent: say('bot') })] : []);
+export const botTag = (post) => (post?.bot ? [element('span', { className: 'bot' }, say('bot'))] : []);
