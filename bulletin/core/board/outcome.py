@@ -31,15 +31,6 @@ class Answer:
 
 
 @value
-class ChangedPost:
-    """A reference to a post that was edited or deleted, or whose reactions changed."""
-
-    kind: StreamKind
-    stream: str
-    seq: int
-
-
-@value
 class Outcome:
     """The result of applying one command.
 

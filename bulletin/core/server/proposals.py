@@ -4,7 +4,7 @@ from collections.abc import Callable, Hashable, Sequence
 from typing import Any, Final
 
 from bulletin.core.board.model import Post, StreamKind
-from bulletin.core.board.outcome import ChangedPost, Outcome
+from bulletin.core.board.outcome import Outcome
 from bulletin.core.board.permissions import is_read_restricted
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.clocks import Instant
@@ -21,6 +21,7 @@ from bulletin.core.log.interface import (
 from bulletin.core.server.publisher import Publisher
 from bulletin.core.server.request_steps import Request
 from bulletin.core.server.similar_names import add_suggestion
+from bulletin.core.wire.publications import Head
 from bulletin.core.wire.requests import (
     EditPost,
     React,
@@ -75,7 +76,7 @@ class Proposals:
         elif isinstance(operation, EditPost | React) and not outcome.answer.code:
             # Publish even if an earlier attempt made the change: its server may have died before it notified the readers.
             kind = StreamKind.INBOX if operation.inbox else StreamKind.CHANNEL
-            self._publisher.publish_post_change(ChangedPost(kind, operation.stream, operation.seq), now)
+            self._publisher.publish_post_change(Head(kind, operation.stream, operation.seq), now)
         elif isinstance(operation, SetSetting) and operation.channel and not outcome.answer.code:
             self._publisher.publish_settings_change(operation.channel, now)
         if post is None:

@@ -11,7 +11,6 @@ from collections.abc import Sequence
 from typing import Final
 
 from bulletin.core.board.model import Post, StreamKind
-from bulletin.core.board.outcome import ChangedPost
 from bulletin.core.board.rows import Row, SettingRow, StreamRow
 from bulletin.core.board.settings import (
     ADMINISTRATOR,
@@ -101,10 +100,10 @@ class Publisher:
         if self.has_subscribers:
             self._queue.append(write(Presence(user, self._lamport.tick(), now.wall)))
 
-    def publish_post_change(self, change: ChangedPost, now: Instant) -> None:
+    def publish_post_change(self, post: Head, now: Instant) -> None:
+        """Announce that a post was edited or deleted, or that its reactions changed."""
         if self.has_subscribers:
-            head = Head(change.kind, change.stream, change.seq)
-            self._queue.append(write(ChangeNotice((head,), self._lamport.tick(), now.wall)))
+            self._queue.append(write(ChangeNotice((post,), self._lamport.tick(), now.wall)))
 
     def publish_settings_change(self, channel: str, now: Instant) -> None:
         if self.has_subscribers:
