@@ -113,13 +113,21 @@ class Person:
 
         return until(
             check,
-            lambda: f"{self.name}: {description}. The page shows:\n{self.page_text()}",
+            lambda: f"{self.name}: {description}. The page shows:\n{self.page_text()}\n{self.console_log()}",
             WAIT_TIMEOUT_SECONDS,
         )
 
     def page_text(self):
         """Return the URL fragment and all visible text, for failure messages."""
         return self.run("return `${location.hash}\\n${document.body.innerText}`")
+
+    def console_log(self):
+        """Return the console's latest entries, which include failed requests, for failure messages."""
+        if not hasattr(self.driver, "get_log"):
+            return "This browser's driver cannot read the console."
+        return "\n".join(
+            ["The console:", *(entry["message"] for entry in self.driver.get_log("browser")[-30:])]
+        )
 
     def run(self, script, *arguments):
         return self.driver.execute_script(script, *arguments)
