@@ -1,7 +1,5 @@
 """Maps URL paths to handlers: static files, the board's operations and the event stream."""
 
-import hashlib
-import mimetypes
 from collections.abc import Awaitable, Callable
 from functools import partial
 from io import BytesIO
@@ -36,8 +34,9 @@ from bulletin.roles.web.errors import (
 from bulletin.roles.web.events import EventHub, EventStream, Listener
 from bulletin.roles.web.http_channel import StreamingRequest
 from bulletin.roles.web.origins import OriginCheck
-from bulletin.roles.web.push import STATIC_HEADERS, handle_push
+from bulletin.roles.web.push import handle_push
 from bulletin.roles.web.qr_codes import draw_qr_code
+from bulletin.roles.web.static_files import load_static_files, without_version
 from bulletin.roles.web.uploads import Uploads
 from bulletin.roles.web.webhooks import handle_webhook
 
@@ -87,27 +86,12 @@ WRITE_METHODS: Final = ("POST",)
 def static_routes(directory: Path) -> dict[str, Route]:
     """Return a route for each file in a directory tree. HTML files are also served without ``.html``."""
     routes = {}
-    for path in directory.rglob("*"):
-        if not path.is_file() or path.name.endswith(".d.ts"):
-            continue
-        url_path = "/" + path.relative_to(directory).as_posix()
-        content = path.read_bytes()
-        content_type = mimetypes.guess_type(path.name)[0] or "application/octet-stream"
-        if content_type.startswith("text/") or path.suffix in {".js", ".svg"}:
-            content_type += "; charset=utf-8"
-        etag = f'"{hashlib.sha256(content).hexdigest()[:32]}"'.encode()
-        headers = {"Cache-Control": "no-cache", **STATIC_HEADERS.get(url_path, {})}
-        file = HttpResponse(200, content, content_type, headers)
-        routes[url_path] = Route(READ_METHODS, partial(_serve_file, file, etag), public=True)
-        if path.suffix == ".html":
-            routes[url_path.removesuffix(".html")] = routes[url_path]
+    for url_path, file in load_static_files(directory).items():
+        route = Route(READ_METHODS, file.serve, public=True)
+        routes[url_path] = routes[url_path.removesuffix(".html")] = route
     if "/index" in routes:
         routes["/"] = routes.pop("/index")
     return routes
-
-
-async def _serve_file(file: HttpResponse, etag: bytes, request: StreamingRequest) -> HttpResponse:
-    return attrs.evolve(file, status=304, body=b"") if request.setETag(etag) else file
 
 
 class RootResource(Resource):
@@ -193,7 +177,7 @@ class RootResource(Resource):
 
     async def _dispatch(self, request: StreamingRequest) -> HttpResponse | None:
         path = request.path.decode("utf-8", "replace")
-        route = self._routes.get(path) or next(
+        route = self._routes.get(without_version(path)) or next(
             (route for prefix, route in self._prefix_routes.items() if path.startswith(prefix)), None
         )
         if route is None or not route.skip_origin_check:

@@ -1,5 +1,7 @@
 """Tests for the HTTP API, as browsers and scripts use it."""
 
+import re
+
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.limits import REQUEST_BYTES_MAX
 from bulletin.core.wire import requests
@@ -151,6 +153,17 @@ class StaticFileTests(WebTestCase):
             line.partition(": ")[2] for line in page.head.splitlines() if line.lower().startswith("etag")
         )
         self.assertEqual(self.request("/", If_None_Match=tag).status, 304)
+
+    def test_only_assets_of_the_current_version_are_cached_for_good(self):
+        page = self.request("/")
+        self.assertIn("no-cache", page.head)
+        [prefix] = set(re.findall(r'"(assets/\w+)/', page.body.decode()))
+        self.assertIn("immutable", self.request(f"/{prefix}/inbox/inbox.js").head)
+        for path in ("/inbox/inbox.js", "/assets/0123456789abcdef/inbox/inbox.js"):
+            response = self.request(path)
+            self.assertEqual((response.status, "no-cache" in response.head), (200, True), path)
+        for path in ("api/channels", "index.html", "missing.js"):
+            self.assertEqual(self.request(f"/{prefix}/{path}").status, 404, path)
 
     def test_paths_outside_the_page_and_wrong_methods_are_refused(self):
         for path in ("/../service.py", "/%2e%2e/service.py", "/page/index.html", "//", "/api"):

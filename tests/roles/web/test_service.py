@@ -2,6 +2,7 @@
 
 import socket
 from pathlib import Path
+from types import SimpleNamespace
 
 from twisted.internet import reactor
 from twisted.trial.unittest import SkipTest, TestCase
@@ -39,3 +40,15 @@ class StaticRouteTests(TestCase):
         for name in ("index.html", "media/photos.js", "media/types.d.ts"):
             (page / name).touch()
         self.assertEqual(set(static_routes(page)), {"/", "/index.html", "/media/photos.js"})
+
+    def test_page_changes_when_a_module_that_it_imports_indirectly_changes(self):
+        page = Path(self.mktemp())
+        page.mkdir()
+        (page / "index.html").write_text('<script src="start.js"></script>')
+        request = SimpleNamespace(path=b"/", setETag=lambda _: None)
+        bodies = []
+        for source in ("old", "new", "old"):
+            (page / "imported.js").write_text(source)
+            bodies.append(self.successResultOf(static_routes(page)["/"].handler(request)).body)
+        self.assertNotEqual(bodies[0], bodies[1])
+        self.assertEqual(bodies[0], bodies[2])

@@ -1,0 +1,62 @@
+"""Serves the page's files so that a repeated visit costs one request, yet an upgrade takes effect at once.
+
+HTML files are revalidated on every visit. They name their scripts and stylesheets below ``assets/VERSION/``, where
+the version is a hash of all files, and browsers cache those for good. Relative imports stay below that prefix.
+"""
+
+import hashlib
+import mimetypes
+import re
+from pathlib import Path
+from typing import Final
+
+from bulletin.roles.web.errors import HttpResponse
+from bulletin.roles.web.http_channel import StreamingRequest
+from bulletin.roles.web.push import STATIC_HEADERS
+
+_VERSION_PREFIX: Final = re.compile(r"^/assets/[0-9a-f]{16}(?=/.+\.(?:js|css)$)")
+_ASSET_REFERENCE: Final = re.compile(rb'\b((?:src|href)=")(?=[\w/.-]+\.(?:js|css)")')
+
+
+def without_version(url_path: str) -> str:
+    """Return a script's or stylesheet's path without its version, and any other path unchanged.
+
+    Every version is accepted, because a tab that was opened before an upgrade may still import modules.
+    """
+    return _VERSION_PREFIX.sub("", url_path)
+
+
+class StaticFile:
+    """A file of the page, held in memory."""
+
+    def __init__(self, url_path: str, content: bytes, version: str) -> None:
+        prefix = f"assets/{version}"
+        if url_path.endswith(".html"):
+            content = _ASSET_REFERENCE.sub(rf"\1{prefix}/".encode(), content)
+        self._content = content
+        self._type = mimetypes.guess_type(url_path)[0] or "application/octet-stream"
+        if self._type.startswith("text/") or url_path.endswith((".js", ".svg")):
+            self._type += "; charset=utf-8"
+        self._etag = f'"{hashlib.sha256(content).hexdigest()[:32]}"'.encode()
+        self._headers = STATIC_HEADERS.get(url_path, {})
+        self._versioned_path = f"/{prefix}{url_path}".encode()
+
+    async def serve(self, request: StreamingRequest) -> HttpResponse:
+        """Return the file. Under another version's path it must not be cached for good, since it may differ."""
+        caching = "max-age=31536000, immutable" if request.path == self._versioned_path else "no-cache"
+        status, body = (304, b"") if request.setETag(self._etag) else (200, self._content)
+        return HttpResponse(status, body, self._type, {"Cache-Control": caching, **self._headers})
+
+
+def load_static_files(directory: Path) -> dict[str, StaticFile]:
+    """Return the files of a directory tree by their URL paths."""
+    contents = {
+        "/" + path.relative_to(directory).as_posix(): path.read_bytes()
+        for path in sorted(directory.rglob("*"))
+        if path.is_file() and not path.name.endswith(".d.ts")
+    }
+    digest = hashlib.sha256()
+    for url_path, content in contents.items():
+        digest.update(url_path.encode() + hashlib.sha256(content).digest())
+    version = digest.hexdigest()[:16]
+    return {url_path: StaticFile(url_path, content, version) for url_path, content in contents.items()}
