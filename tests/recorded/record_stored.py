@@ -71,6 +71,8 @@ class Recorder:
             people = SampleUsers(board)
             people.fill()
             self.admin(board, "users", ADMINISTRATOR, "admin")
+            people.add_attachments()
+            people.add_group_data()
             self.replace(board)
             backup = self.scratch / "backup"
             backup.mkdir()
@@ -143,6 +145,7 @@ class Recorder:
             people = SampleUsers(board)
             people.fill()
             self.admin(board, "users", ADMINISTRATOR, "admin")
+            people.add_attachments()
             people.burst()
             kill_at_once(board.servers)
         finally:

@@ -3,6 +3,8 @@
 Only the documented protocol and commands are used, so this works with any version.
 """
 
+import base64
+import hashlib
 import os
 import shlex
 import subprocess
@@ -40,8 +42,19 @@ READER = "bia"
 UNSENT = {"escrito sem servidores": "escrito sem servidores", "/msg ana também para ti": "também para ti"}
 """Lines typed while the board is down, mapped to the messages that they produce."""
 
+PIECE_BYTES = 98_304
+ATTACHMENTS = {"1" * 32: b"", "2" * 32: b"ol\xc3\xa1", "3" * 32: bytes(range(251)) * 900}
+"""The contents of attachments, by their ids."""
+
+INVITATION_KEY = "i" * 24
+
 RUN = "import sys; from twisted.scripts.twistd import run; sys.argv[0] = 'twistd'; run()"
-RUN_SHORT = "import sys; from bulletin.cli.main import main; sys.argv[0] = 'bulletin'; main()"
+RUN_SHORT = (
+    "import importlib.util as u, sys; sys.argv[0] = 'bulletin'; "
+    "name = 'bulletin.cli.main' if u.find_spec('bulletin.cli') else 'bulletin.roles.short.command'; "
+    "__import__(name, fromlist=['main']).main()"
+)
+"""Runs ``bulletin``, whose module has another name in released versions."""
 CHAT = shlex.join([sys.executable, "-c", RUN_SHORT, "chat"])
 
 
@@ -149,6 +162,52 @@ class SampleUsers:
             TIMEOUT_SECONDS,
         )
 
+    def supports(self, operation):
+        return self.call("ana", operation).get("erro") != self.call("ana", "no such operation")["erro"]
+
+    def add_attachments(self):
+        """Post files, if the version has them."""
+        if not self.supports("upload"):
+            return
+        self.notes["attachments"] = list(ATTACHMENTS)
+        for file, content in ATTACHMENTS.items():
+            for part, start in enumerate(range(0, len(content) or 1, PIECE_BYTES), 1):
+                data = base64.b64encode(content[start : start + PIECE_BYTES]).decode()
+                reply = self.call("ana", "upload", file=file, size=len(content), part=part, data=data)
+                assert reply["partes"] == part, reply
+            self.write("ana", "publish", channel=PRIVATE, message="anexo", files=[{"id": file, "name": "a"}])
+
+    def add_group_data(self):
+        """Add pins, replies, mentions, display names and links, if the version has them."""
+        if not self.supports("about"):
+            return
+        self.notes["group"] = True
+        self.set(ADMINISTRATOR, "nome", "Turma de sábado")
+        self.set("bia", "apelido", "Beatriz")
+        self.set("bia", "avisos", "nada", which=SHORT)
+        self.set("ana", "anuncios", True, LASTING)
+        self.write("ana", "pin", channel=GENERAL, seq=3)
+        self.write("ana", "publish", channel=GENERAL, message="@Beatriz @all", reply=3)
+        self.write("fabio", "login")
+        self.set(ADMINISTRATOR, "banido", True, which="fabio")
+        self.write(ADMINISTRATOR, "create_link", kind="invite", key=INVITATION_KEY, days=365)
+
+    def observe_group_data(self):
+        return {
+            "about": self.call("", "about"),
+            "people": self.call(ADMINISTRATOR, "people"),
+            "pins": self.call("bia", "pins", channel=GENERAL),
+        }
+
+    def attachment_hash(self, file):
+        """Download a file, and return its SHA-256."""
+        pieces, more = [], True
+        while more:
+            page = self.call("bia", "ler arquivo", file=file, desde=len(pieces))
+            pieces += page["partes"]
+            more = page["mais"]
+        return hashlib.sha256(b"".join(map(base64.b64decode, pieces))).hexdigest()
+
     def burst(self, posts=LATEST_POSTS):
         """Send many posts concurrently and return as soon as the last is acknowledged."""
         waiting = {}
@@ -192,6 +251,10 @@ class SampleUsers:
             }
             for viewer in viewers
         }
+        if "attachments" in self.notes:
+            seen["attachments"] = {file: self.attachment_hash(file) for file in self.notes["attachments"]}
+        if "group" in self.notes:
+            seen["group"] = self.observe_group_data()
         # A repeated request must get its original reply, with the same receipt and sequence number.
         seen["answered anew"] = [
             [fields["id"], reply, again]

@@ -12,7 +12,8 @@ from tests.recorded.recorded_board import RecordedBoard
 from tests.recorded.sample_data import without_new_fields
 
 RECORDINGS = Path(__file__).parent
-VERSIONS = ("2834dba", "format-8", "format-9", "format-10")
+VERSIONS = ("2834dba", "format-8", "deec4b4c", "format-9", "format-10", "format-11")
+"""``deec4b4c`` has format 8, with attachments."""
 
 
 class StoredTests(SynchronousTestCase):
@@ -41,7 +42,8 @@ class StoredTests(SynchronousTestCase):
     def test_data_of_an_earlier_version_with_its_log_in_etcd_is_read_back_unchanged(self):
         if not etcd.is_etcd_installed():
             raise SkipTest(etcd.ETCD_MISSING)
-        self.check("etcd", "2834dba")
+        for version in ("2834dba", "deec4b4c"):
+            self.check("etcd", version)
 
     def test_backup_of_an_earlier_version_restores_unchanged(self):
         for version in VERSIONS:
