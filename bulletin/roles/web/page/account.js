@@ -95,8 +95,8 @@ export class Account {
       try {
         await write('set', { user: this.board.user, setting: 'lido', which: name.slice(1), value }, { keepalive: true });
       } catch (error) {
-        // Without an answer it is told with the next post that is read.
         if (!(error instanceof Refused || error instanceof Unavailable)) throw error;
+        if (error instanceof Unavailable && !this.board.seen.has(name)) this.board.seen.set(name, value); // retried with the next save
       }
     }));
   }
