@@ -23,6 +23,15 @@ OBSERVERS = """
 """
 """Records notifications, sounds and the app's badge, and lets the test hide the tab while it still drives it."""
 
+FAIL_NEXT_SET = """
+    const original = fetch;
+    window.fetch = async (url, options) => {
+        if (url !== 'api/set') return original(url, options);
+        window.fetch = original;
+        throw new TypeError('Failed to fetch');
+    };
+"""
+
 BUSY = "#channels [href='#busy']"
 
 
@@ -47,6 +56,8 @@ class InboxTests(BrowserCase):
             self.check_muted_channel_never_counts,
             self.check_hidden_tab_follows_the_levels,
             self.check_mentions_that_reach_nobody_are_pointed_out,
+            self.check_hidden_tab_follows_other_devices,
+            self.check_read_marker_is_sent_again_after_a_failure,
         ):
             step()
         self.assertEqual([each for each in self.ana.console_errors() if "net::" not in each], [])
@@ -84,6 +95,9 @@ class InboxTests(BrowserCase):
         return self.ana.run(
             "return performance.getEntries().filter((each) => /api\\/(unread|mentions)/.test(each.name)).length"
         )
+
+    def read_markers(self):
+        return self.write("ana", "settings")["settings"]["lido"]
 
     def check_accessibility(self):
         if AXE.exists():
@@ -191,3 +205,30 @@ class InboxTests(BrowserCase):
         self.check_accessibility()
         self.ana.send_posts("@bia, sorry")
         self.ana.wait_until_gone("#mention-hint p")
+
+    def check_hidden_tab_follows_other_devices(self):
+        for address, text in (("@dora", "In private"), ("home", "@ana in a muted channel")):
+            self.ana.run("location.hash = arguments[0]", address)
+            self.ana.wait_for_posts([text])
+            self.wait_for_total(0)
+        self.ana.menu_entry("#password").click()
+        self.ana.find("dialog[open] [type=password]").send_keys("uma senha")
+        self.ana.find_all("dialog[open] [type=password]")[1].send_keys("uma senha", Keys.ENTER)
+        self.ana.wait_until_gone("dialog[open]")
+        self.tokens["ana"] = self.page.write("login", user="ana", password="uma senha")["token"]
+        self.ana.wait_until(lambda: {"busy", "home"} <= set(self.read_markers()), "the read markers")
+        self.ana.run("setHidden(true)")
+        last = self.publish("@ana, on your phone")
+        self.publish("@ana, the last one here", "news")
+        self.wait_for_total(2)
+        self.write("ana", "set", setting="lido", which="busy", value=last)
+        self.ana.run("halfAMinutePasses()")
+        self.wait_for_total(1)
+        self.write("dora", "set", channel="news", setting="arquivado", value=True)
+        self.wait_for_total(0)
+        self.ana.run("setHidden(false)")
+
+    def check_read_marker_is_sent_again_after_a_failure(self):
+        self.ana.run(FAIL_NEXT_SET)
+        last = self.publish("Read during an outage", "home")
+        self.ana.wait_until(lambda: self.read_markers()["home"] == last, "the read marker")

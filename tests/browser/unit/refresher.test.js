@@ -43,7 +43,7 @@ test('switching tabs reads everything at most every half minute, unless the page
   globalThis.document = page;
   t.after(() => delete globalThis.document);
   const runs = [];
-  const refresher = new Refresher({ lists: async () => {}, posts: async (complete) => runs.push(complete) });
+  const refresher = new Refresher({ lists: async () => {}, posts: async (complete) => runs.push(complete), badges: () => ({}) });
   const returnToTab = async (meanwhile = () => {}) => {
     page.hidden = true;
     await meanwhile();
@@ -77,3 +77,18 @@ test('each unread channel is read once, then refreshed in rotating batches of tw
     assert.deepEqual(await readAll(), expected);
   }
 });
+
+for (const [shown, badges, expected] of [['no badge', {}, 0], ['a dot', { unread: true }, 1], ['a number', { calls: 1 }, 10]]) {
+  test(`a hidden tab with ${shown} refreshes its lists ${expected} times in five minutes`, async (t) => {
+    t.mock.timers.enable({ apis: ['setInterval'] });
+    globalThis.document = Object.assign(new EventTarget(), { hidden: true });
+    t.after(() => delete globalThis.document);
+    const lists = t.mock.fn(async () => {});
+    new Refresher({ lists, posts: assert.fail, badges: () => badges });
+    for (let tick = 0; tick < 10; tick += 1) {
+      t.mock.timers.tick(30000);
+      await new Promise(setImmediate);
+    }
+    assert.equal(lists.mock.callCount(), expected);
+  });
+}

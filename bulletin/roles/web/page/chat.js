@@ -85,7 +85,11 @@ export class Chat {
       editLast: () => this.#editLast(),
       latest: (post) => this.conversation?.answered(place(post)),
     });
-    this.refresher = new Refresher({ lists: () => this.#refreshLists(), posts: (complete) => this.#refreshPosts(complete) });
+    this.refresher = new Refresher({
+      lists: () => this.#refreshLists(),
+      posts: (complete) => this.#refreshPosts(complete),
+      badges: () => (this.account.proven ? this.board.news() : {}), // without a password, other devices don't share what was read
+    });
     this.#listen();
     this.#lost();
     this.route();
@@ -225,7 +229,10 @@ export class Chat {
   async #refreshLists() {
     if (!this.board.ready) return;
     if (document.hidden) {
-      this.#numbers((await this.account.load()).channels); // a new private channel can notify; the rest waits until the page is shown
+      // A new private channel can notify, and the tab's badges must stay true. The rest waits until the page is shown.
+      const [{ channels, read: elsewhere }] = await Promise.all([this.account.load(), this.board.news().calls && this.absence.channels()]);
+      this.board.readElsewhere(elsewhere);
+      this.#numbers(channels);
       return;
     }
     const [{ channels, read: elsewhere }, { numbers, gone }] = await Promise.all([this.account.load(), this.absence.channels(), this.absence.people(), this.topic.load()]);

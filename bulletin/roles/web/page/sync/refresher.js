@@ -34,8 +34,9 @@ export class Refresher {
    * @param {object} jobs
    * @param {() => Promise<unknown>} jobs.lists Reads channels, people, permissions and settings.
    * @param {(complete: boolean) => Promise<unknown>} jobs.posts Reads the posts in view, or all that the page holds.
+   * @param {() => {calls?: number, unread?: boolean}} jobs.badges The tab's number and dot, which reading on another device would clear.
    */
-  constructor({ lists, posts }) {
+  constructor({ lists, posts, badges }) {
     this.lists = coalesced(lists);
     this.readPosts = coalesced(() => {
       const complete = this.#complete;
@@ -44,7 +45,12 @@ export class Refresher {
       return posts(complete);
     });
     let ticks = 0;
-    setInterval(() => this.#all(++ticks % COMPLETE_EVERY === 0), INTERVAL);
+    setInterval(() => {
+      const complete = ++ticks % COMPLETE_EVERY === 0;
+      if (!document.hidden) return this.#all(complete);
+      const { calls, unread } = badges(); // no event tells what was read elsewhere
+      return (calls || (unread && complete)) && this.lists();
+    }, INTERVAL);
     document.addEventListener('visibilitychange', () => this.#all(Date.now() - this.#lastComplete > INTERVAL));
   }
 
