@@ -2,6 +2,7 @@
 
 import json
 import re
+import shlex
 import shutil
 import tempfile
 from pathlib import Path
@@ -151,7 +152,7 @@ class AdminTests(SynchronousTestCase):
         for command, pattern in documented("Users and access policy") + documented(
             "Public URL and file quotas"
         ):
-            self.assertRegex(self.output_of(*command.split()), pattern)
+            self.assertRegex(self.output_of(*shlex.split(command)), pattern)
 
     def retry_until_output(self, pattern, *words):
         """Retry a command until its output matches the pattern."""
