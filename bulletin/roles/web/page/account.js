@@ -78,6 +78,9 @@ export class Account {
     }
     const named = (name) => (Object.hasOwn(all, name) || this.board.channels.has(name) ? '#' : '@') + name;
     const marks = this.proven ? Object.entries(settings.lido) : [];
+    for (const [name, seq] of marks) {
+      if (this.board.seen.get(named(name)) < seq) this.board.seen.delete(named(name)); // another device has read further meanwhile
+    }
     const unopened = (settings.novos ?? []).map((name) => [`#${name}`, 0]); // an older server doesn't tell
     return { channels: all, read: Object.fromEntries([...unopened, ...marks.map(([name, seq]) => [named(name), seq])]) };
   }
