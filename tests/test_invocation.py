@@ -103,7 +103,7 @@ class MessageTests(SynchronousTestCase):
         """The command must work from another directory and without an activated environment."""
         bin_ = Path(sys.executable).parent
         for line in (
-            "bulletin nothing",
+            "bulletin xyzzy",
             "twistd bulletin-admin --nothing",
             "bulletin post",
             "bulletin edit geral",

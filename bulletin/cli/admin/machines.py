@@ -81,7 +81,7 @@ def _create_roster(cluster: ClusterView, advertise: str | None) -> Roster:
     if stored is None or not any(server.votes for server in cluster.servers):
         raise UserError(
             N_(
-                "Machines can only be added to a board that 'bulletin start' runs without etcd. For this "
+                "Machines can only be added to a board that the command 'start' runs without etcd. For this "
                 "board, start each service on the new machine yourself."
             )
         )

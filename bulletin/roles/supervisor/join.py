@@ -41,16 +41,16 @@ JOINING_FILE: Final = "joining"
 
 TIMEOUT_SECONDS: Final = 10.0
 
-_ADVICE: Final = "For a new one, run 'bulletin add-machine' on a machine of the board"
+_ADVICE: Final = "For a new one, run 'add-machine' on a machine of the board"
 
 _REJECTIONS: Final = {
     Rejection.WRONG: "the secret is wrong, or is from another machine than {inviter}. " + _ADVICE,
     Rejection.USED: "the secret has already been used. " + _ADVICE,
     Rejection.EXPIRED: "the secret has expired. " + _ADVICE,
     Rejection.VERSION: "{inviter} runs version {theirs}, but this machine has {ours}. Install the same one",
-    Rejection.FULL: f"the board already has {MACHINES_MAX} machines. Retire one with 'bulletin remove-machine'",
+    Rejection.FULL: f"the board already has {MACHINES_MAX} machines. Retire one with 'remove-machine'",
     Rejection.SAME_ADDRESS: "this machine has the address of {inviter}. Add --advertise with its own address",
-    Rejection.FAILED: "{inviter} could not store the new machine. Run 'bulletin doctor' there, and try again",
+    Rejection.FAILED: "{inviter} could not store the new machine. Run 'doctor' there, and try again",
 }
 
 
@@ -132,8 +132,8 @@ def exchange(inviter: HostPort, secret: Secret, request: JoinRequest) -> Admitte
     finally:
         context.destroy(0)
     raise UsageError(
-        "{host} does not answer on port {port}. Check that the board is running there, that 'bulletin "
-        "add-machine' was run there, and that no firewall blocks the port. Then run this command again",
+        "{host} does not answer on port {port}. Check that the board is running there, that "
+        "'add-machine' was run there, and that no firewall blocks the port. Then run this command again",
         host=inviter.host,
         port=port,
     )

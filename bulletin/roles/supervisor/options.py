@@ -234,7 +234,7 @@ class Options(ProgramOptions):
                 data=directory,
             )
         if (inviter is None) != (secret is None):
-            raise UsageError("use --join and --secret together, as 'bulletin add-machine' prints them")
+            raise UsageError("use --join and --secret together, as 'add-machine' prints them")
         return inviter is not None
 
     def _names_own_board(self, roster: Roster) -> bool:

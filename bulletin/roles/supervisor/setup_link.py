@@ -32,7 +32,9 @@ async def announce(
         await request(CreateLink("", LinkKind.SETUP, key))
     except Exception:  # noqa: BLE001 - logged and reported; the board works without the link
         _log.failure("Cannot issue a setup link")
-        write("The setup link could not be issued. If the board has no administrator, run: bulletin setup")
+        write(
+            "The setup link could not be issued. If the board has no administrator, run the command 'setup'."
+        )
         return
     write(
         "To become this board's administrator, open this link. Keep it to yourself:\n"
