@@ -21,7 +21,7 @@ from bulletin.core.board.settings import FILE
 from bulletin.core.errors import N_
 from bulletin.core.limits import PIECE_BYTES
 from bulletin.core.store.blobs import FIRST_HASH, Blobs
-from bulletin.core.store.records import RowDamaged, decode_setting, decode_stream, setting_key
+from bulletin.core.store.records import decode_setting, decode_stream, setting_key
 from bulletin.storage.blob_tables import blob_users, list_blobs
 from bulletin.storage.offline_copy import ProgressCallback
 
@@ -128,35 +128,57 @@ class BackupTruncated(Exception):
     """A backup file ends before its last blob."""
 
 
-def read_appended_blobs(path: Path, start: int, progress: ProgressCallback) -> Iterator[Batch]:
-    """Yield the blobs of a backup file in batches, leaving out those that don't match their hashes.
+def read_appended_blobs(
+    path: Path, start: int, wanted: set[bytes], progress: ProgressCallback
+) -> Iterator[Batch]:
+    """Yield the blobs of a backup file in batches, leaving out the damaged ones.
 
     :param start: the size of the database in the file.
+    :param wanted: the hashes by which the next record is found after a damaged one, whose length may be wrong.
     :raises BackupTruncated: the file ends too early.
-    :raises RowDamaged: a length is damaged, so the following blobs cannot be found.
     """
     total, count = path.stat().st_size - start, 0
     batch: Batch = {}
     with path.open("rb") as file:
         file.seek(start)
         while True:
-            hash_, length = _RECORD_HEAD.unpack(_read_exactly(file, _RECORD_HEAD.size))
-            if hash_ == _END and length == count:
-                yield batch
-                return
-            if length > PIECE_BYTES or hash_ == _END:
-                raise RowDamaged(f"blob {count + 1} of the attachments")
-            data, count = _read_exactly(file, length), count + 1
+            position = file.tell()
+            hash_, length = _read_head(file)
+            if hash_ == _END and length == count and (count or not wanted):  # zeroed blocks are no end
+                break
+            data, count = file.read(min(length, PIECE_BYTES)), count + 1
             if blob_hash(data) == hash_:
                 batch[hash_] = data
+            elif not _seek_hash(file, position + 1, wanted):
+                file.seek(start + total - _RECORD_HEAD.size)
+                hash_, length = _read_head(file)
+                if hash_ != _END or (length == 0 and total > _RECORD_HEAD.size):
+                    raise BackupTruncated
+                break
             if len(batch) == BATCH_BLOBS:
                 yield batch
                 batch = {}
                 progress(FILES_STEP, file.tell() - start, total)
+    yield batch
 
 
-def _read_exactly(file: BinaryIO, size: int) -> bytes:
-    data = file.read(size)
-    if len(data) < size:
+def _read_head(file: BinaryIO) -> tuple[bytes, int]:
+    head = file.read(_RECORD_HEAD.size)
+    if len(head) < _RECORD_HEAD.size:
         raise BackupTruncated
-    return data
+    return _RECORD_HEAD.unpack(head)
+
+
+def _seek_hash(file: BinaryIO, position: int, hashes: set[bytes]) -> bool:
+    """Seek to the first of these hashes at or after a position, and return whether there is one."""
+    size = len(_END)
+    while True:
+        file.seek(position)
+        window = file.read(PIECE_BYTES + size)
+        if len(window) <= size:
+            return False
+        for offset in range(len(window) - size):
+            if window[offset : offset + size] in hashes:
+                file.seek(position + offset)
+                return True
+        position += len(window) - size

@@ -103,7 +103,7 @@ def _blobs_appended_to(
         absent = {hash_ for hashes in named_blobs(tables) for hash_ in hashes}
         # An older backup has its files in the tables, and the server's first start moves them out.
         if backup.pragma("user_version") >= FIRST_VERSION_WITH_BLOBS:
-            for batch in read_appended_blobs(file, start, progress):
+            for batch in read_appended_blobs(file, start, absent, progress):
                 blobs.put(batch)
                 absent.difference_update(batch)
         return describe_files(tables, sorted(absent))

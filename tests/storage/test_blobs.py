@@ -179,3 +179,17 @@ class BackupFileTests(SynchronousTestCase):
             whole[:-37] + bytes([whole[-37] ^ 1]) + whole[-36:]
         )  # the last blob's last byte
         self.assertEqual(restore(self.file, target, "server-1", ignore_progress).missing_files, (FILE,))
+
+    def test_damaged_record_head_costs_only_its_own_blob(self):
+        back_up(self.disk.directory, self.file, ignore_progress)
+        whole, pieces = self.file.read_bytes(), split_pieces(DATA)
+        for piece in pieces:
+            hash_, start = blob_hash(piece), whole.rindex(piece) - 36
+            wrong_lengths = (hash_ + length.to_bytes(4, "big") for length in (1, len(piece) - 1, 2**31))
+            for head in (*wrong_lengths, bytes(36)):
+                self.file.write_bytes(whole[:start] + head + whole[start + 36 :])
+                target = Path(self.mktemp())
+                missing = restore(self.file, target, "server-1", ignore_progress).missing_files
+                lost = set(pieces) - {path.read_bytes() for path in target.glob("files/*/*")}
+                self.assertLessEqual(lost, {piece})
+                self.assertEqual(missing, (FILE,) if lost else ())
