@@ -36,5 +36,5 @@ class SetupLinkTests(SynchronousTestCase):
         self.assertEqual(self.output(self.control_request), "")
 
     def test_failure_names_the_command_that_issues_a_link(self):
-        self.assertIn("bulletin setup", self.output(lambda _: fail(Refusal(Code.NO_LEADER))))
+        self.assertIn("'setup'", self.output(lambda _: fail(Refusal(Code.NO_LEADER))))
         self.assertEqual(len(self.flushLoggedErrors(Refusal)), 1)
