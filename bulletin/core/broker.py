@@ -1,9 +1,9 @@
 """The logic of the broker, without I/O: it distributes requests to servers and retries them until answered.
 
 All requests of one turn of the reactor go to one server in one message, and those of the next turn go to the
-next server. If the servers are busy, requests are queued fairly between client connections. If a server is
-lost or replies ``RETRY_ELSEWHERE``, another server gets the request. Two servers may therefore work on the
-same request, but deduplication by id lets it take effect only once.
+next server. Only large requests go straight to the leader. If the servers are busy, requests are queued fairly
+between client connections. If a server is lost or replies ``RETRY_ELSEWHERE``, another server gets the request.
+Two servers may therefore work on the same request, but deduplication by id lets it take effect only once.
 """
 
 from collections.abc import Callable, Sequence
@@ -15,7 +15,7 @@ import attrs
 
 from bulletin.core.clocks import Instant, LamportClock
 from bulletin.core.errors import Code, Reason, Refusal
-from bulletin.core.limits import MIB, REQUEST_BYTES_MAX
+from bulletin.core.limits import MIB, PIECE_BYTES, REQUEST_BYTES_MAX
 from bulletin.core.value_class import value
 from bulletin.core.wire import broker as wire, replies, requests
 
@@ -42,6 +42,9 @@ IN_FLIGHT_BYTES_PER_SERVER: Final = 8 * MIB
 
 The connection to a server can buffer twice as much. If that buffer fills up, the broker drops the server.
 """
+
+LARGE_REQUEST_BYTES: Final = PIECE_BYTES
+"""A request of this size is almost always an upload, which a follower would only have to copy to the leader."""
 
 CLIENT_SHARE_DIVISOR: Final = 4
 """One client connection may use at most 1/N of the broker's :class:`QueueLimits`, where N is this number."""
@@ -71,6 +74,7 @@ class ServerConnection:
     :param heard_at: when the server last sent anything, in monotonic seconds.
     :param requests: the requests that it has not answered yet, by id.
     :param size: the total bytes of these requests.
+    :param term: the term in which it is the leader, or 0.
     """
 
     identity: bytes
@@ -80,6 +84,7 @@ class ServerConnection:
     heard_at: float
     requests: "dict[bytes, PendingRequest]" = attrs.Factory(dict)
     size: int = 0
+    term: int = 0
 
 
 @attrs.define(eq=False)
@@ -247,10 +252,18 @@ class Dispatcher:
             shares: list[list[PendingRequest]] = [[] for _ in ready]
             for request in waiting:
                 self._round = max(self._round, request.round)
-                request.turn = request.turn or self._turn
+                request.turn = request.turn or self._first_turn(request, ready)
                 shares[(request.turn + request.attempt) % len(ready)].append(request)
             for server, share in zip(ready, shares, strict=True):
                 self._dispatch(server, share)
+
+    def _first_turn(self, request: PendingRequest, ready: list[ServerConnection]) -> int:
+        """Return the turn that selects a new request's server: the leader's if it is large, or else the current one."""
+        if request.size >= LARGE_REQUEST_BYTES:
+            leader = max(ready, key=attrgetter("term"))
+            if leader.term:
+                return len(ready) + ready.index(leader)  # 0 would mean that it has no turn yet
+        return self._turn
 
     def _dispatch(self, server: ServerConnection, requests: list[PendingRequest]) -> None:
         """Dispatch as many of these requests as the server has room for, and queue the rest again."""
@@ -308,7 +321,7 @@ class Dispatcher:
                 )
                 self.servers[identity] = server
                 self._send_heartbeat(server)
-            server.accepts = message.accepts
+            server.accepts, server.term = message.accepts, message.term
             if message.accepts and message.term > self._term:
                 self._term = message.term
                 self._resend_to_leader(server)

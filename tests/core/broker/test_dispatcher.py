@@ -7,6 +7,7 @@ from bulletin.core.broker import (
     DRAIN_TIMEOUT_SECONDS,
     IN_FLIGHT_BYTES_PER_SERVER,
     IN_FLIGHT_REQUESTS_MAX,
+    LARGE_REQUEST_BYTES,
     REQUEST_TIMEOUT_SECONDS,
     RETRY_AFTER_SECONDS,
     QueueLimits,
@@ -33,6 +34,16 @@ class RequestTests(SynchronousTestCase):
         self.harness.reply(A, request, content=b"the reply")
         self.assertEqual(self.harness.answers, [((b"c1", b""), b"the reply")])
         self.assertFalse(self.harness.dispatcher.pending)
+
+    def test_large_request_goes_to_the_leader_and_its_retry_to_another_server(self):
+        for server, term in ((A, 0), (B, 2), (C, 0)):
+            self.harness.heartbeat(server, term=term)
+        for _ in range(3):
+            self.harness.send_request(content=bytes(LARGE_REQUEST_BYTES))
+        first, _, _ = self.harness.pop_requests(B)
+        self.harness.reply(B, first, result=wire.RETRY_ELSEWHERE)
+        (retry,) = self.harness.pop_requests(A) + self.harness.pop_requests(C)
+        self.assertEqual((retry.id, retry.attempt), (first.id, 2))
 
     def test_request_id_is_the_broker_prefix_plus_a_counter(self):
         """The prefix keeps ids unique across restarts."""
