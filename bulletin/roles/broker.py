@@ -16,6 +16,7 @@ from bulletin.monitoring.metrics import Sample, counter, counters, gauge
 from bulletin.roles.machine.options import MACHINES
 from bulletin.roles.machine.roster import Port, Roster
 from bulletin.roles.machine.roster_file import watch_roster
+from bulletin.runtime.allocator import reuse_large_buffers
 from bulletin.runtime.key_options import ENCRYPTED_ONLY, KEYS, ServingOptions
 from bulletin.runtime.option_types import Option, integer
 from bulletin.runtime.options import HTTP, listening
@@ -208,4 +209,5 @@ class Broker(Role):
 
 def makeService(options: Options) -> Process:
     """Create the twistd service for ``bulletin-broker``."""
+    reuse_large_buffers()
     return make_process_service(Broker(options), options)

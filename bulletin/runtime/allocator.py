@@ -12,8 +12,8 @@ _M_MMAP_THRESHOLD: Final = -3
 def reuse_large_buffers() -> None:
     """Keep a few MiB of freed memory for reuse; see mallopt(3).
 
-    By default, glibc returns it to the kernel after each message. The page faults of the next message then
-    take a third of a download's processor time.
+    By default, glibc returns it to the kernel after each message, and the next one causes a page fault for every
+    4 KiB. Only the roles that carry files need this: the web role, the broker and the servers.
     """
     mallopt = getattr(ctypes.CDLL(None), "mallopt", None)  # musl has none
     if mallopt is not None:

@@ -10,7 +10,6 @@ from twisted.internet.task import LoopingCall
 from twisted.logger import Logger
 
 from bulletin.runtime import shutdown
-from bulletin.runtime.allocator import reuse_large_buffers
 from bulletin.runtime.clock import monotonic_reactor
 from bulletin.runtime.options import ProgramOptions
 from bulletin.runtime.service import StartError
@@ -47,7 +46,6 @@ class Process(MultiService):
             # limit too.
             soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
             resource.setrlimit(resource.RLIMIT_NOFILE, (max(soft, min(hard, 65_536)), hard))
-            reuse_large_buffers()
         self._notifier = notifier = SystemdNotifier(os.environ)
         shutdown.stop_on_signals(self._reactor)
         _log.info("This is BulletInBoard {version}", version=version())

@@ -8,6 +8,7 @@ import fcntl
 import os
 import re
 from collections.abc import Iterable, Iterator, Mapping, Sequence
+from functools import lru_cache
 from itertools import count
 from pathlib import Path
 from typing import Final
@@ -21,6 +22,9 @@ from bulletin.storage.server_directory import is_disk_full, is_out_of_descriptor
 _DRAFT_SUFFIX: Final = ".new"
 _FOLDER_NAME: Final = re.compile("[0-9a-f]{2}")
 _BLOB_NAME: Final = re.compile("[0-9a-f]{64}")
+
+_CACHED_PATHS: Final = 256
+"""An upload needs each blob's path several times in a row, and building it costs more than a system call."""
 
 
 class BlobDirectory:
@@ -38,8 +42,9 @@ class BlobDirectory:
         self._draft_numbers: Final = count()
         self._folders: Final = [path / f"{first:02x}" for first in range(256)]
         self._durable_folders: Final[set[Path]] = set()
+        self.path_of: Final = lru_cache(_CACHED_PATHS)(self._path_of)
 
-    def path_of(self, hash_: bytes) -> Path:
+    def _path_of(self, hash_: bytes) -> Path:
         return self._folders[hash_[0]] / hash_.hex()
 
     def size(self) -> int:

@@ -147,7 +147,7 @@ class SystemFiles:
         path.unlink()
 
     def rename(self, source: Path, target: Path) -> None:
-        source.replace(target)
+        os.replace(source, target)  # noqa: PTH105 - Path.replace would build another Path for each blob
 
     def sync(self, path: Path) -> None:
         sync(path)

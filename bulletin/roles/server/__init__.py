@@ -9,6 +9,7 @@ import sys
 from typing import TYPE_CHECKING
 
 from bulletin.roles.server.options import Options
+from bulletin.runtime.allocator import reuse_large_buffers
 
 if TYPE_CHECKING:
     from bulletin.runtime.process import Process
@@ -27,6 +28,7 @@ def makeService(options: Options) -> "Process":
     sys.setswitchinterval(0.0005)
     # A busy server allocates many objects but hardly any cycles, so frequent collections only cost time.
     gc.set_threshold(20_000, 50, 100)
+    reuse_large_buffers()
     server = ServerRole(options)
     process = make_process_service(server, options)
     ControlService(server, options["data"]).setServiceParent(process)

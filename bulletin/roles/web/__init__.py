@@ -19,6 +19,7 @@ import socket
 from typing import TYPE_CHECKING
 
 from bulletin.roles.web.options import Options
+from bulletin.runtime.allocator import reuse_large_buffers
 
 if TYPE_CHECKING:
     from bulletin.runtime.process import Process
@@ -45,4 +46,5 @@ def makeService(options: Options) -> "Process":
         keys=options["keys"],
         http=options["http"],
     )
+    reuse_large_buffers()
     return make_process_service(web, options)
