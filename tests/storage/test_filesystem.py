@@ -33,7 +33,7 @@ class ReplaceDurablyTests(SynchronousTestCase):
 
     def test_file_is_synced_before_the_rename_and_the_directory_after_it(self):
         steps = []
-        sync, replace = os.fsync, Path.replace
+        sync, replace = os.fsync, os.replace
 
         def fsync(descriptor):
             steps.append("directory" if Path(f"/proc/self/fd/{descriptor}").is_dir() else "file")
@@ -44,7 +44,7 @@ class ReplaceDurablyTests(SynchronousTestCase):
             return replace(path, target)
 
         self.patch(os, "fsync", fsync)
-        self.patch(Path, "replace", rename)
+        self.patch(os, "replace", rename)
         replace_durably(self.path, b"data")
         self.assertEqual(steps, ["file", "rename", "directory"])
 
