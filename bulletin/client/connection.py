@@ -104,7 +104,7 @@ def connection_settings(options: Mapping[str, Any], timeout: float) -> Connectio
     brokers, proxies = options["broker"], options["proxy"]
     if options["board-key"] is not None:
         brokers, proxies = tuple(map(encrypted_endpoint, brokers)), tuple(map(encrypted_endpoint, proxies))
-    # Only a user's programs have a state folder. Services learn the machines anew at each start.
+    # Only a user's programs have a state folder. Services discover the machines again at each start.
     state = state_folder(getattr(options, "environment", os.environ)) if "user" in options else None
     return ConnectionSettings(brokers, proxies, timeout, options.get("token"), state)
 

@@ -76,7 +76,7 @@ class SearchIndex:
 
     @classmethod
     def open(cls, path: Path, board: bytes, files: Files) -> Self:
-        """Open the index file, or create it anew if it is missing, of another version or of another board.
+        """Open the index file, or recreate it if it is missing, of another version or of another board.
 
         :param board: the id of the cluster whose posts are indexed.
         :raises IndexUnusable: the index can be neither opened nor created.

@@ -116,6 +116,8 @@ class FirefoxPushTests(SynchronousTestCase):
         ana.click_notification()
         (opened,) = until(lambda: set(ana.driver.window_handles) - {blank}, "a new tab")
         ana.driver.switch_to.window(opened)
+        # The tab starts blank, and Firefox returns null for a script whose document is unloaded meanwhile.
+        ana.wait_until(lambda: ana.run("return location.protocol") == "http:", "the board's page")
         ana.wait_for_posts(["Olá, @ana 👋"])
         first_url = ana.run("return performance.getEntriesByType('navigation')[0].name")
         self.assertEqual(first_url, f"{self.page.address}/#sala%20tr%C3%AAs/2")

@@ -100,9 +100,8 @@ class PasswordLogins:
         new_password, key = login.new or login.password, b""
         link_fields, is_reset = self._link_fields(request, board)
         if is_reset:
-            self._throttle.record_success(
-                user
-            )  # whoever forgot a password has usually guessed it a few times
+            # A user who forgot the password may be locked out by wrong guesses.
+            self._throttle.record_success(user)
         elif request.auth_method is not AuthMethod.ADMINISTRATOR or link_fields:
             if self._throttle.is_locked_out(user, self._now()):
                 raise Refusal(Code.TOO_MANY_TRIES)

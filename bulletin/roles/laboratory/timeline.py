@@ -51,7 +51,7 @@ class Timeline:
         self._channels = {self._describer.key(name.encode()): name for name in names}
 
     def forget_connections(self) -> None:
-        """Forget the clients, because a restarted broker numbers its connections anew."""
+        """Forget the clients, because a restarted broker reuses connection numbers."""
         self._clients.clear()
 
     def add(self, events: Collection[Event]) -> None:

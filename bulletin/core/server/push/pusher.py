@@ -196,7 +196,7 @@ class Pusher:
         gone = self.dispatcher.gone
         while gone:
             push = gone.pop()
-            if push.subscription in self.dispatcher.devices_of(push.user):  # it may have subscribed anew
+            if push.subscription in self.dispatcher.devices_of(push.user):  # it may have resubscribed
                 change = SettingChange(PUSH, push.user, push.subscription.token, None)
                 request, now = self._start_step(), self._requests.now()
                 await self._requests.command(request, now, CommandKind.SET, payload=change, deduplicate=False)

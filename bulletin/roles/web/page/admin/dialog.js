@@ -14,7 +14,7 @@ import { peopleTab } from './people-tab.js';
 import { say } from './sentences.js';
 
 /**
- * The content of a tab. It is built anew whenever the tab is opened.
+ * The content of a tab. It is rebuilt whenever the tab is opened.
  * @typedef {object} View
  * @property {HTMLElement} content
  * @property {() => Promise<void>} load Fetches what it shows: at first, and after every change on the board.

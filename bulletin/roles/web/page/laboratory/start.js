@@ -99,7 +99,7 @@ async function poll() {
     setText(byId('headline'), say(response?.status === 401 ? 'logIn' : 'offline'));
     await pause(2);
   } else if (latest && latest.run !== update.run) {
-    location.reload(); // the board was restarted, and numbers its events anew
+    location.reload(); // the board was restarted, and its event numbers start again
   } else {
     latest = update;
     view.add(update);

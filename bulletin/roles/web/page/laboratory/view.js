@@ -154,7 +154,7 @@ export class View {
     return this.frozenAt === null ? null : (this.path?.steps.at(-1)?.event ?? this.chosen ?? this.events.at(-1) ?? null);
   }
 
-  /** Lays out the events anew, and draws them. */
+  /** Recomputes the layout of the events, and draws them. */
   arrange() {
     const old = { ys: this.scene.ys, ...this.#window() };
     const width = this.#scroller.clientWidth / unit();
