@@ -2,14 +2,15 @@
 
     python -m benchmarks.push --devices 200 --seconds 20
 
-One client posts to a channel, one post at a time: without subscriptions, with every device set to "everything", and
-with a push service that never answers. The mock service runs in another process, and decrypts every push.
+One client posts to two boards in turns, one post at a time. One has no subscriptions; on the other, every device has set the
+channel to "everything". That is repeated with a push service that never answers. The mock service runs in another process, and decrypts every push.
 """
 
 import argparse
 import multiprocessing
 import tempfile
 import time
+from contextlib import ExitStack
 from pathlib import Path
 
 import msgpack
@@ -59,6 +60,34 @@ def subscribe(ask, subscriptions):
         ask("subscribe_push", subscription=subscription, **login)
 
 
+def server_seconds(board):
+    return sum(cpu_seconds(server.running.pid) for server in board.servers)
+
+
+def measure_idle(boards, seconds):
+    time.sleep(SETTLE_SECONDS)
+    before = {label: server_seconds(board) for label, board in boards.items()}
+    time.sleep(seconds)
+    for label, board in boards.items():
+        print(f"idle, {label}: {100 * (server_seconds(board) - before[label]) / seconds:.2f} % of a core")
+
+
+def measure_posts(title, boards, seconds):
+    """Post to the boards in turns of a second, so that changes in the machine's speed affect both."""
+    before = {label: server_seconds(board) for label, board in boards.items()}
+    latencies = {label: [] for label in boards}
+    for _ in range(round(seconds)):
+        for label, board in boards.items():
+            latencies[label] += drive(board.broker_endpoint, 1, 1.0)[1]
+    for label, board in boards.items():
+        times = sorted(latencies[label])
+        median, p99 = (1000 * times[int(share * len(times))] for share in (0.5, 0.99))
+        cpu = 1000 * (server_seconds(board) - before[label]) / len(times)
+        print(
+            f"{title}, {label}: median {median:.2f} ms, p99 {p99:.2f} ms; servers' CPU {cpu:.2f} ms per post"
+        )
+
+
 def main():
     parser = argparse.ArgumentParser(
         description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter
@@ -70,45 +99,24 @@ def main():
     multiprocessing.Process(target=run_push_service, args=(other_end, options.devices), daemon=True).start()
     origin, subscriptions = pipe.recv()
 
-    def server_seconds():
-        return sum(cpu_seconds(server.running.pid) for server in board.servers)
-
-    def measure_idle(label):
-        time.sleep(SETTLE_SECONDS)
-        before = server_seconds()
-        time.sleep(options.seconds)
-        print(f"{label:32} {100 * (server_seconds() - before) / options.seconds:.2f} % of a core", flush=True)
-
-    def measure_posts(label):
-        before = server_seconds()
-        posts, latencies = drive(board.broker_endpoint, 1, options.seconds)
-        median, worst = (1000 * latencies[int(share * posts)] for share in (0.5, 0.99))
-        cpu = 1000 * (server_seconds() - before) / posts
-        print(
-            f"{label:32} median {median:.2f} ms, p99 {worst:.2f} ms; servers' CPU {cpu:.2f} ms per post",
-            flush=True,
-        )
-
-    with tempfile.TemporaryDirectory(prefix="bulletin-push-") as folder:
-        board = ProcessCluster(Path(folder))
-        for server in board.servers:
-            server.environment["BULLETIN_PUSH_ORIGINS"] = origin
-        try:
+    with tempfile.TemporaryDirectory(prefix="bulletin-push-") as folder, ExitStack() as stack:
+        boards = {}
+        for label in ("no devices", f"{options.devices} devices"):
+            boards[label] = board = ProcessCluster(Path(folder) / label)
+            stack.callback(board.destroy)
+            for server in board.servers:
+                server.environment["BULLETIN_PUSH_ORIGINS"] = origin
             board.start()
             ask = connect(board.broker_endpoint)
             ask("login", user="ana")
             ask("channel", channel="geral")
-            measure_posts("posts, no devices")
-            measure_idle("idle, no devices")
-            pipe.send(ask("push_key")["key"])
-            subscribe(ask, subscriptions)
-            measure_posts(f"posts, {options.devices} devices")
-            measure_idle(f"idle, {options.devices} devices")
-            pipe.send("hang")
-            print(f"{pipe.recv()} pushes were delivered")
-            measure_posts("posts, dead push service")
-        finally:
-            board.destroy()
+        pipe.send(ask("push_key")["key"])
+        subscribe(ask, subscriptions)
+        measure_posts("posts", boards, options.seconds)
+        measure_idle(boards, options.seconds)
+        pipe.send("hang")
+        print(f"{pipe.recv()} pushes were delivered")
+        measure_posts("dead service", boards, options.seconds)
 
 
 if __name__ == "__main__":
