@@ -133,6 +133,8 @@ class BoardTests(ContainerCase):
             ["um"],
         )
         self.assertIn(b"<html", self.http_get(""))
+        link = self.sh("docker compose exec -T servidor bulletin --data /var/lib/bulletin setup")
+        self.assertRegex(link, r"http://web:5559/#setup=\S+")
         doctor = "docker compose exec -T servidor twistd bulletin-admin --data /var/lib/bulletin doctor"
         self.sh(with_retries(doctor))  # the last heartbeats may be from before the election
         self.check_push()

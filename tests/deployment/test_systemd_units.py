@@ -148,6 +148,8 @@ class SystemdUnitTests(SynchronousTestCase):
         self.assertIn('"um"', self.sh(READ_HISTORY))
         for line in documented_commands("operating/monitoring.md", "servers/two doctor").splitlines():
             self.sh(with_retries(line))  # the last heartbeats may be from before the election
+        link = self.sh("/opt/bulletin/venv/bin/bulletin --data /var/lib/bulletin/servers/one setup")
+        self.assertRegex(link, r"http\S+/#setup=\S+")
 
         self.check_push_and_guarded_ports()
         self.enable_tls()
