@@ -8,7 +8,7 @@ import attrs
 from bulletin.core.board.attachments import blob_hash, referenced_hash, references_to, split_pieces
 from bulletin.core.board.commands import CommandKind, UploadPiece
 from bulletin.core.clocks import Instant
-from bulletin.core.errors import Code
+from bulletin.core.errors import Code, Refusal
 from bulletin.core.server.request_steps import Propose, Read, Request, Step
 from bulletin.core.wire.envelope import Encoding
 from bulletin.core.wire.replies import FileRead, Result
@@ -52,7 +52,11 @@ async def upload(
     if not seems_permitted:
         # Get the refusal before an outsider's bytes reach any disk. A retry may still get its original answer.
         await command(request, now(), *fields)
-    is_durable = await ReplicateBlobs(dict(zip(hashes, pieces, strict=True)))
+    try:
+        is_durable = await ReplicateBlobs(dict(zip(hashes, pieces, strict=True)))
+    except Refusal as refusal:
+        # If the command above was accepted after all, the upload is in the log.
+        raise attrs.evolve(refusal, definite=refusal.definite and seems_permitted) from None
     result = await command(request, now(), *fields)
     if not is_durable():
         # The commit took very long, or the voters are changing. A retry stores the blobs again.
