@@ -31,9 +31,9 @@ RECORD_UPLOADS = """
     const send = fetch;
     window.uploads = [];
     window.fetch = async (address, options) => {
-      if (address !== 'api/upload') return send(address, options);
-      const piece = JSON.parse(options.body);
-      if (piece.part === 1) uploads.push(piece.file);
+      if (!address.startsWith('api/upload?')) return send(address, options);
+      const chunk = new URL(address, location).searchParams;
+      if (chunk.get('part') === '1') uploads.push(chunk.get('file'));
       else await window.secondPiece;
       return send(address, options);
     };

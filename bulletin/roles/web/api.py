@@ -11,7 +11,7 @@ from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.limits import ITEMS_MAX, NESTING_MAX, REQUEST_BYTES_MAX
 from bulletin.core.wire import replies, requests
 from bulletin.core.wire.envelope import Dialect, Encoding, Envelope
-from bulletin.core.wire.requests import OPERATIONS_BY_NAME, Write
+from bulletin.core.wire.requests import OPERATIONS_BY_NAME, Upload, Write
 from bulletin.roles.web.cookies import bearer_token, cookie_token, set_token_cookie
 from bulletin.roles.web.errors import HttpResponse, refusal_response
 from bulletin.roles.web.http_channel import StreamingRequest
@@ -64,15 +64,23 @@ def _convert_numbers(name: str, fields: list[tuple[str, str]]) -> dict[str, Any]
     }
 
 
+def _fields_in_query(request: StreamingRequest, name: str) -> dict[str, Any]:
+    return _convert_numbers(name, [pair for pair in query_fields(request) if pair[0] not in SECRET_FIELDS])
+
+
 def _request_fields(request: StreamingRequest, name: str) -> dict[str, Any]:
     """Return an operation's fields, from the body of a POST or else from the query string.
+
+    A binary chunk of an upload has its data in the body, and the other fields in the query string.
 
     :raises Refusal: the body is too large, or neither a JSON object nor a form.
     """
     if request.method != b"POST":
-        return _convert_numbers(
-            name, [pair for pair in query_fields(request) if pair[0] not in SECRET_FIELDS]
-        )
+        return _fields_in_query(request, name)
+    if OPERATIONS_BY_NAME[name] is Upload.operation:
+        fields = _fields_in_query(request, name)
+        if "part" in fields or "parte" in fields:
+            return fields | {"dados": request.content.read()}
     text = _decode_text(request.content.read()).strip()
     if _FORM_START.match(text):
         return _convert_numbers(name, parse_form(text))

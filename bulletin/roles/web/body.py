@@ -45,7 +45,7 @@ class Body:
             arrival = self._arrival = Deferred()
             self._resume()
             await arrival
-        data = bytes(self._buffer[:size])
+        data = bytes(memoryview(self._buffer)[:size])
         del self._buffer[:size]
         return data
 

@@ -40,6 +40,20 @@ class FileTests(WebTestCase):
         self.assertEqual((head.status, head.body), (200, b""))
         self.assertEqual(self.request(f"/api/file/{'0' * 32}/x.png").status, 404)
 
+    def test_file_can_be_uploaded_in_binary_chunks_that_overlap_after_a_retry(self):
+        file = "ab" * 16
+
+        def send(part, pieces):
+            query = f"user=ana&file={file}&size={len(DATA)}&part={part}"
+            chunk = DATA[(part - 1) * PIECE_BYTES :][: int(pieces * PIECE_BYTES)]
+            return self.request(f"/api/upload?{query}", "POST", chunk)
+
+        self.assertEqual([send(1, 2).json["parts"], send(1, 1).json["parts"]], [2, 2])
+        self.assertEqual([send(3, 0.5).status, send(4, 1).status], [400, 404])
+        self.assertEqual(send(2, 3).json["parts"], 4)
+        self.board.do("publish", user="ana", channel="geral", message="x", files=[{"id": file, "name": "x"}])
+        self.assertEqual(self.request(f"/api/file/{file}/x").body, DATA)
+
     def test_empty_file_can_be_uploaded_and_downloaded(self):
         sent = self.put(body=b"").json
         response = self.request(f"/api/file/{sent['id']}/x")

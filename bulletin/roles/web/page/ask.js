@@ -68,6 +68,9 @@ export const read = (name, fields = {}) => ask(`${name}?${new URLSearchParams({ 
 export const write = (name, fields, options = {}) =>
   ask(name, { method: 'POST', headers: { 'Content-Type': 'application/json' }, body: JSON.stringify(fields), ...options });
 
+export const writeBytes = (name, fields, body, options) =>
+  ask(`${name}?${new URLSearchParams(fields)}`, { method: 'POST', headers: { 'Content-Type': 'application/octet-stream' }, body, ...options });
+
 /** Repeats a request until there is a final answer, or until `wanted()` is false: then the result is null. */
 export async function insist(request, wanted = () => true) {
   while (wanted()) {

@@ -1,19 +1,11 @@
-// The way of a file to the board: one piece goes after the other.
+// The way of a file to the board: one chunk of pieces goes after the other.
 
-import { Refused, insist, random, timeout, write } from './ask.js';
+import { Refused, insist, random, timeout, write, writeBytes } from './ask.js';
+import { Pacer } from './media/pacer.js';
 
 const PIECE = 98304; // bytes, as the board wants them
 const PATIENCE = 60000; // ms for a piece: a phone may have a weak signal
 const ATTEMPTS = 3; // the board drops an idle upload when it needs the space
-
-function base64(piece) {
-  return new Promise((resolve, reject) => {
-    const reader = new FileReader();
-    reader.onload = () => resolve(reader.result.split(',')[1] ?? ''); // nothing follows if the file is empty
-    reader.onerror = () => reject(reader.error);
-    reader.readAsDataURL(piece);
-  });
-}
 
 /**
  * Sends a file. A promise of its id, or of null if `wanted()` became false. A lost piece is sent again, for as long as that takes.
@@ -32,17 +24,28 @@ export async function upload(user, content, callbacks) {
 async function sendPieces(user, content, { wanted, started, told, delayed }) {
   const file = random(16);
   const count = Math.max(1, Math.ceil(content.size / PIECE));
-  for (let part = 1; part <= count; part += 1) {
-    if (!wanted()) return null;
-    if (part === 1) started(file);
-    const data = await base64(content.slice((part - 1) * PIECE, part * PIECE));
-    const send = () => write('upload', { user, file, size: content.size, part, data }, { signal: timeout(PATIENCE) });
-    const answer = await insist(() => send().catch((error) => {
+  const pacer = new Pacer();
+  let sent = 0;
+  async function sendChunk() {
+    const end = Math.min(count, sent + pacer.pieces);
+    // A Blob as the body would make an unreadable file look like a network error, which is retried for ever.
+    const data = await content.slice(sent * PIECE, end * PIECE).arrayBuffer();
+    const begun = performance.now();
+    try {
+      await writeBytes('upload', { user, file, size: content.size, part: sent + 1 }, data, { signal: timeout(PATIENCE) });
+    } catch (error) {
+      pacer.failed();
       delayed(error);
       throw error;
-    }), wanted);
-    if (!answer) return null;
-    told(part / count);
+    }
+    pacer.acknowledged(performance.now() - begun);
+    return end;
+  }
+  if (wanted()) started(file);
+  while (sent < count) {
+    sent = await insist(sendChunk, wanted);
+    if (sent === null) return null;
+    told(sent / count);
   }
   return file;
 }

@@ -1,0 +1,27 @@
+// @ts-check
+// Sizes the chunks of an upload, so that they don't delay other requests on a slow link. core/wire/pacing.py has the same rule.
+
+const PIECES_MAX = 10; // they fit into a request of 1 MiB
+const DELAY_TARGET_MS = 60;
+const CHUNK_MS_MAX = 500; // well below the second after which a broker sends a request again
+
+/** Judges the time that a chunk takes beyond the fastest one, so a distant but fast link gets large chunks. */
+export class Pacer {
+  /** The number of pieces for the next chunk. */
+  pieces = 1;
+  fastest = Infinity;
+
+  /** @param {number} elapsed the milliseconds until the chunk was acknowledged */
+  acknowledged(elapsed) {
+    this.fastest = Math.min(this.fastest, elapsed);
+    const delay = elapsed - this.fastest;
+    if (delay > 2 * DELAY_TARGET_MS || elapsed > CHUNK_MS_MAX) this.pieces = Math.max(1, Math.floor(this.pieces / 2));
+    else if (delay <= DELAY_TARGET_MS && 2 * elapsed <= CHUNK_MS_MAX) this.pieces = Math.min(PIECES_MAX, 2 * this.pieces);
+  }
+
+  /** Starts over with one piece, since the link may have become too slow for the chunk. */
+  failed() {
+    this.pieces = 1;
+    this.fastest = Infinity;
+  }
+}
