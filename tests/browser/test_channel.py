@@ -204,6 +204,7 @@ class ChannelTests(BrowserCase):
         command = reader.driver.execute_cdp_cmd
         for user in ("bia", "jp"):
             self.page.write("react", user=user, channel="sala 3", seq=2, emoji="👍")
+        reader.wait_until(lambda: "2" in reader.find(f"{post(2)} .reactions button").text, "both reactions")
         reader.set_viewport(390, 780)
         command("Emulation.setTouchEmulationEnabled", {"enabled": True})
 
