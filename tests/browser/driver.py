@@ -11,11 +11,15 @@ from selenium.common.exceptions import StaleElementReferenceException
 from selenium.webdriver.chrome.service import Service
 from selenium.webdriver.common.by import By
 from selenium.webdriver.common.keys import Keys
+from selenium.webdriver.remote.webelement import WebElement
 
 from bulletin.torture.cluster import RoleProcess
 from bulletin.torture.waiting import until
 
 CHROMIUM = shutil.which("chromium")
+HEADLESS_SHELL = shutil.which("chromium-headless-shell")
+"""Chromium's engine without the browser around it. It is optional, and needs much less processor time."""
+
 DRIVER = shutil.which("chromedriver")
 MISSING = None if CHROMIUM and DRIVER else "Debian's packages chromium and chromium-driver are not installed"
 
@@ -45,13 +49,32 @@ class WebRole:
             return json.load(response)
 
 
+class LocatedElement(WebElement):
+    """An element that is looked up again if the page replaces it before it is clicked, typed into or read."""
+
+    def __init__(self, locate):
+        element = locate()
+        super().__init__(element.parent, element.id)
+        self._locate = locate
+
+    def _execute(self, command, params=None):
+        try:
+            return super()._execute(command, params)
+        except StaleElementReferenceException:
+            self._id = self._locate().id
+            return super()._execute(command, params)
+
+
 class Person:
     """A user with a Chromium process and profile of their own.
 
     :param language: the browser's preferred language.
+    :param full_browser: whether the test needs what `HEADLESS_SHELL` lacks: preferences, notifications or
+        the installation of apps.
     """
 
-    def __init__(self, page, name, language="pt-BR", size=(1200, 800)):
+    def __init__(self, page, name, language="pt-BR", size=(1200, 800), full_browser=False):
+        self.full_browser = full_browser
         self.page = page
         self.name = name
         self.profile = tempfile.mkdtemp(prefix="bulletin-browser-")
@@ -61,9 +84,13 @@ class Person:
     def start_browser(self, language):
         """Start the browser and return its WebDriver."""
         options = webdriver.ChromeOptions()
-        options.binary_location = CHROMIUM
+        if HEADLESS_SHELL and not self.full_browser:
+            options.binary_location = HEADLESS_SHELL
+            options.set_capability("browserName", "chrome-headless-shell")
+        else:
+            options.binary_location = CHROMIUM
+            options.add_argument("--headless=new")
         for option in (
-            "headless=new",
             "no-sandbox",  # tests may run as root
             "disable-gpu",
             "disable-quic",
@@ -100,9 +127,11 @@ class Person:
 
     def find(self, selector):
         """Wait for a visible element that matches the selector, and return the first one."""
-        return self.wait_until(
-            lambda: next((each for each in self.find_all(selector) if each.is_displayed()), None), selector
-        )
+
+        def first_visible():
+            return next((each for each in self.find_all(selector) if each.is_displayed()), None)
+
+        return LocatedElement(lambda: self.wait_until(first_visible, selector))
 
     def wait_until(self, condition, description):
         def check():

@@ -116,9 +116,6 @@ class WalkthroughTests(BrowserCase):
         bia.driver.switch_to.active_element.send_keys(Keys.ESCAPE)
         self.assertEqual(bia.driver.switch_to.active_element, bia.find("#menu"))
         bia.set_viewport(1200, 800)
-        bia.wait_until(lambda: bia.find_all("link[rel=manifest]"), "a manifest")
-        found = bia.driver.execute_cdp_cmd("Page.getInstallabilityErrors", {})
-        self.assertEqual(found, {"installabilityErrors": []})
         self.assertEqual(bia.console_errors(), [])
 
     def check_scrolling_through_history(self, bia):

@@ -45,7 +45,7 @@ class DisplayTests(BrowserCase):
     def check_each_line_has_its_own_direction(self):
         text = "سلام دوستان!\nHow are you?\nخوبم."
         self.page.write("publish", user="مریم", channel="عام", message=text)
-        self.ana = self.person("ana")
+        self.ana = self.person("ana", full_browser=True)
         remove_apis = "delete AbortSignal.timeout; delete Array.prototype.findLast; delete Intl.Segmenter"
         self.ana.driver.execute_cdp_cmd("Page.addScriptToEvaluateOnNewDocument", {"source": remove_apis})
         self.ana.log_in("/#عام")

@@ -1,4 +1,4 @@
-"""The page starts although a request for one of its files has failed."""
+"""The page starts although a request for one of its files has failed, and can be installed as an app."""
 
 from tests.browser.base import BrowserCase
 
@@ -18,3 +18,13 @@ class LoadingTests(BrowserCase):
         command("Network.setBlockedURLs", {"urls": []})
         ana.open()
         ana.find("#login-name")
+
+
+class InstallationTests(BrowserCase):
+    def test_page_can_be_installed_as_an_app(self):
+        bia = self.person("bia", full_browser=True)
+        bia.log_in()
+        bia.wait_until(lambda: bia.find_all("link[rel=manifest]"), "a manifest")
+        found = bia.driver.execute_cdp_cmd("Page.getInstallabilityErrors", {})
+        self.assertEqual(found, {"installabilityErrors": []})
+        self.assertEqual(bia.console_errors(), [])

@@ -156,7 +156,7 @@ class WritingTests(BrowserCase):
 
     def test_page_works_when_storage_is_blocked(self):
         """Only passwords need cookies. The page explains that instead of locking the user out."""
-        bia = CookieBlockingPerson(self.page, "bia")
+        bia = CookieBlockingPerson(self.page, "bia", full_browser=True)
         self.addCleanup(bia.quit)
         bia.log_in("/#geral")
         bia.send_posts("Sem memória")
