@@ -69,8 +69,8 @@ class Person:
     """A user with a Chromium process and profile of their own.
 
     :param language: the browser's preferred language.
-    :param full_browser: whether the test needs what `HEADLESS_SHELL` lacks: preferences, notifications or
-        the installation of apps.
+    :param full_browser: whether the test needs what `HEADLESS_SHELL` lacks: preferences, the installation
+        of apps, or tabs that are hidden while another is in front.
     """
 
     def __init__(self, page, name, language="pt-BR", size=(1200, 800), full_browser=False):

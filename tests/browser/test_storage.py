@@ -185,7 +185,7 @@ class LogoutTests(BrowserCase):
         self.page.write("channel", channel="surpresa", user="ana", token=token)
         private = {"setting": "privado", "value": True}
         self.page.write("set", channel="surpresa", user="ana", token=token, **private)
-        ana = self.person("ana", language="en")
+        ana = self.person("ana", language="en", full_browser=True)
         ana.open()
         self.submit_login(ana, "ana", "segredo")
         first = ana.driver.current_window_handle
@@ -230,7 +230,7 @@ class LogoutTests(BrowserCase):
             self.page.write("publish", user="bia", channel="avisos", message=text)
         self.page.write("login", user="ana")
         self.page.write("message", user="bia", dst="ana", message="Oi")
-        ana = self.person("ana")
+        ana = self.person("ana", full_browser=True)
         ana.log_in("/#@bia")
         ana.wait_for_posts(["Oi"])
         ana.wait_until(lambda: "@bia" in ana.run(READ_BY_ANA), "it counts as read")
