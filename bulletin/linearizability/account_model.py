@@ -194,9 +194,7 @@ class Accounts:
             return Code.NO_SUCH_USER
         if self.get("banido", "", change.user):
             return Code.USER_REMOVED
-        return self.links.change(
-            change, "" if is_local else requester.user, command.time, self.administrators
-        )
+        return self.links.change(change, "" if is_local else requester.user, command.time)
 
     def person_refusal(self, requester: Requester, change: SettingChange, time: float) -> Code | None:
         """Return the error code for a permitted change that the rules about people refuse, or None."""
@@ -303,7 +301,7 @@ class Accounts:
 
     def apply_login(self, user: str, new_token: NewToken, time: float) -> Code | None:
         """Apply a password login that the server has verified. Return the error code of the refusal, or None."""
-        link = self.links.of_login(user, new_token, time, self.administrators)
+        link = self.links.of_login(user, new_token, time)
         if new_token.link and link is None:
             return Code.INVALID_LINK
         if self.is_webhook_name(user):
@@ -321,7 +319,7 @@ class Accounts:
         return None
 
     def _is_invited(self, invite: str, time: float) -> bool:
-        link = self.links.find(invite, time, self.administrators)
+        link = self.links.find(invite, time)
         has_link = link is not None and link.kind == "invite"
         return self.get("politica") != "convite" or invite == self.get("convite") or has_link
 
@@ -356,6 +354,8 @@ class Accounts:
             self._revoke(change.which, ("ficha",))
         elif change.setting == "administrador" and change.value:
             self.links.drop_unused("setup")
+        elif change.setting == "administrador":
+            self.links.drop_issued_by(change.which)
 
     def _revoke(self, user: str, own_settings: tuple[str, ...]) -> None:
         """Drop a user's roles and links, and the named settings of their own."""

@@ -296,7 +296,7 @@ class BoardModel:
     def _log_in(self, command: Command) -> WriteOutcome:
         """Apply a password login. With an unused setup link, its user also becomes the founder."""
         accounts, user, login = self.accounts, command.user, NewToken.unpack(command.payload)
-        link = accounts.links.of_login(user, login, command.time, accounts.administrators)
+        link = accounts.links.of_login(user, login, command.time)
         setup = login.setup if link is not None and not link.used_by else ()
         refused = None
         if setup:

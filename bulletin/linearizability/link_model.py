@@ -27,27 +27,27 @@ class ModelLink:
 
 @attrs.define(eq=False)
 class Links:
-    """The links by id. The methods take the names of the current administrators, whose links are valid."""
+    """The links by id."""
 
     by_id: dict[str, ModelLink] = attrs.Factory(dict)
 
-    def find(self, id_: str, time: float, administrators: set[str], request: bytes = b"") -> ModelLink | None:
+    def find(self, id_: str, time: float, request: bytes = b"") -> ModelLink | None:
         """Return a link that is valid, or that ``request`` itself has used."""
         link = self.by_id.get(id_)
-        if link is None or link.expires_at <= time or link.creator not in {"", *administrators}:
+        if link is None or link.expires_at <= time:
             return None
         return link if link.used_by in (b"", request) else None
 
-    def of_login(self, user: str, login: NewToken, time: float, administrators: set[str]) -> ModelLink | None:
+    def of_login(self, user: str, login: NewToken, time: float) -> ModelLink | None:
         """Return a login's link if it is valid and of the right kind for that login."""
-        link = self.find(login.link, time, administrators, login.request)
+        link = self.find(login.link, time, login.request)
         expected = ("setup", "") if login.setup else ("reset", user)
         return link if link is not None and (link.kind, link.user) == expected else None
 
-    def change(self, change: LinkChange, creator: str, time: float, administrators: set[str]) -> Code | None:
+    def change(self, change: LinkChange, creator: str, time: float) -> Code | None:
         """Create or revoke a link. Return the error code of the refusal, or None."""
         if not change.kind:
-            if self.find(change.id, time, administrators) is None:
+            if self.find(change.id, time) is None:
                 return Code.INVALID_LINK
             del self.by_id[change.id]
             return None
@@ -64,6 +64,9 @@ class Links:
             for id_, link in self.by_id.items()
             if link.used_by or (link.kind, link.user) != (kind, user)
         }
+
+    def drop_issued_by(self, user: str) -> None:
+        self.by_id = {id_: link for id_, link in self.by_id.items() if link.creator != user}
 
     def drop_of(self, user: str) -> None:
         """Drop the links that a user issued, and those that reset their password."""
