@@ -68,16 +68,21 @@ def _fields_in_query(request: StreamingRequest, name: str) -> dict[str, Any]:
     return _convert_numbers(name, [pair for pair in query_fields(request) if pair[0] not in SECRET_FIELDS])
 
 
+def _has_binary_body(request: StreamingRequest) -> bool:
+    return request.content_type.partition(";")[0].strip().lower() == "application/octet-stream"
+
+
 def _request_fields(request: StreamingRequest, name: str) -> dict[str, Any]:
     """Return an operation's fields, from the body of a POST or else from the query string.
 
-    A binary chunk of an upload has its data in the body, and the other fields in the query string.
+    A binary chunk of an upload has its data in the body, and the other fields in the query string. It needs
+    both its media type and ``part`` in the query string, since a JSON object or a form may come with either.
 
     :raises Refusal: the body is too large, or neither a JSON object nor a form.
     """
     if request.method != b"POST":
         return _fields_in_query(request, name)
-    if OPERATIONS_BY_NAME[name] is Upload.operation:
+    if OPERATIONS_BY_NAME[name] is Upload.operation and _has_binary_body(request):
         fields = _fields_in_query(request, name)
         if "part" in fields or "parte" in fields:
             return fields | {"dados": request.content.read()}

@@ -46,7 +46,9 @@ class FileTests(WebTestCase):
         def send(part, pieces):
             query = f"user=ana&file={file}&size={len(DATA)}&part={part}"
             chunk = DATA[(part - 1) * PIECE_BYTES :][: int(pieces * PIECE_BYTES)]
-            return self.request(f"/api/upload?{query}", "POST", chunk)
+            return self.request(
+                f"/api/upload?{query}", "POST", chunk, Content_Type="application/octet-stream"
+            )
 
         self.assertEqual([send(1, 2).json["parts"], send(1, 1).json["parts"]], [2, 2])
         self.assertEqual([send(3, 0.5).status, send(4, 1).status], [400, 404])
