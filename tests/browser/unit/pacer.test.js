@@ -31,3 +31,12 @@ test('chunks shrink when the link slows down, and after a failure', () => {
   failed.failed();
   assert.deepEqual([slowed.pieces, failed.pieces], [1, 1]);
 });
+
+test('chunks grow to their full size again after every outage', () => {
+  const pacer = new Pacer();
+  for (let outage = 0; outage < 3; outage += 1) {
+    for (let attempt = 0; attempt < 5; attempt += 1) pacer.failed();
+    send(pacer, 1, 1000);
+    assert.equal(pacer.pieces, 10);
+  }
+});

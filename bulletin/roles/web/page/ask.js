@@ -53,7 +53,7 @@ async function ask(name, request) {
     response = await fetch(`api/${name}`, { signal: timeout(15000), ...request });
     answer = await response.json();
   } catch {
-    throw new Unavailable(1);
+    throw new Unavailable(1, response?.status === 413 ? 'grande_demais' : undefined);
   }
   if (response.ok) return answer;
   const removed = answer.erro === 'usuario_removido' && answer.campo === 'user';

@@ -34,6 +34,7 @@ async function sendPieces(user, content, { wanted, started, told, delayed }) {
     try {
       await writeBytes('upload', { user, file, size: content.size, part: sent + 1 }, data, { signal: timeout(PATIENCE) });
     } catch (error) {
+      if (error.code === 'grande_demais' && pacer.pieces === 1) throw new Refused({ erro: error.code });
       pacer.failed();
       delayed(error);
       throw error;

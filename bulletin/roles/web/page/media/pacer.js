@@ -10,17 +10,26 @@ export class Pacer {
   /** The number of pieces for the next chunk. */
   pieces = 1;
   fastest = Infinity;
+  #most = PIECES_MAX;
+  /** The size of a chunk that failed, until one of that size gets through. */
+  #doubted = Infinity;
 
   /** @param {number} elapsed the milliseconds until the chunk was acknowledged */
   acknowledged(elapsed) {
+    if (this.pieces >= this.#doubted) this.#doubted = Infinity;
     this.fastest = Math.min(this.fastest, elapsed);
     const delay = elapsed - this.fastest;
     if (delay > 2 * DELAY_TARGET_MS || elapsed > CHUNK_MS_MAX) this.pieces = Math.max(1, Math.floor(this.pieces / 2));
-    else if (delay <= DELAY_TARGET_MS && 2 * elapsed <= CHUNK_MS_MAX) this.pieces = Math.min(PIECES_MAX, 2 * this.pieces);
+    else if (delay <= DELAY_TARGET_MS && 2 * elapsed <= CHUNK_MS_MAX) this.pieces = Math.min(this.#most, 2 * this.pieces);
   }
 
-  /** Starts over with one piece, since the link may have become too slow for the chunk. */
+  /**
+   * Starts over with one piece, since the link may have become too slow for the chunk.
+   * A size that fails twice in a row is given up: a reverse proxy may limit requests, and may just close the connection.
+   */
   failed() {
+    if (this.pieces >= this.#doubted) this.#most = Math.floor(this.pieces / 2);
+    if (this.pieces > 1) this.#doubted = this.pieces;
     this.pieces = 1;
     this.fastest = Infinity;
   }
