@@ -59,3 +59,17 @@ test('chunks soon stay below the limit of a reverse proxy', async (t) => {
 test('the upload fails if a reverse proxy refuses a single piece', async (t) => {
   await assert.rejects(send(t, new Blob([randomBytes(PIECE)]), tooLarge), { code: 'grande_demais' });
 });
+
+test('the upload fails if the file changes and the browser reads on, as Firefox does', async (t) => {
+  const original = randomBytes(20 * PIECE);
+  const edited = Buffer.from(original);
+  edited[2 * PIECE] ^= 1;
+  for (const changed of [edited, randomBytes(original.length), original.subarray(0, 9 * PIECE), original.subarray(0, -1)]) {
+    let bytes = original;
+    const file = { size: original.length, slice: (start, end) => new Blob([bytes.subarray(start, end)]) };
+    const change = (body) => {
+      if (body.byteLength > 2 * PIECE) bytes = changed;
+    };
+    await assert.rejects(send(t, file, change), { name: 'NotReadableError' });
+  }
+});

@@ -2,6 +2,7 @@
 
 import { Refused, insist, random, timeout, write, writeBytes } from './ask.js';
 import { Pacer } from './media/pacer.js';
+import { CheckedReader } from './media/reader.js';
 
 const PIECE = 98304; // bytes, as the board wants them
 const PATIENCE = 60000; // ms for a piece: a phone may have a weak signal
@@ -25,11 +26,12 @@ async function sendPieces(user, content, { wanted, started, told, delayed }) {
   const file = random(16);
   const count = Math.max(1, Math.ceil(content.size / PIECE));
   const pacer = new Pacer();
+  const reader = new CheckedReader(content);
   let sent = 0;
   async function sendChunk() {
     const end = Math.min(count, sent + pacer.pieces);
     // A Blob as the body would make an unreadable file look like a network error, which is retried for ever.
-    const data = await content.slice(sent * PIECE, end * PIECE).arrayBuffer();
+    const data = await reader.read(sent * PIECE, end * PIECE);
     const begun = performance.now();
     try {
       await writeBytes('upload', { user, file, size: content.size, part: sent + 1 }, data, { signal: timeout(PATIENCE) });
@@ -48,7 +50,8 @@ async function sendPieces(user, content, { wanted, started, told, delayed }) {
     if (sent === null) return null;
     told(sent / count);
   }
-  return file;
+  await reader.verify();
+  return wanted() ? file : null;
 }
 
 /** Frees the space of a file that no post names, whether it is complete or not. */
