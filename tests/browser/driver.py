@@ -70,7 +70,8 @@ class Person:
 
     :param language: the browser's preferred language.
     :param full_browser: whether the test needs what `HEADLESS_SHELL` lacks: preferences, the installation
-        of apps, or tabs that are hidden while another is in front.
+        of apps, permission for notifications, the back/forward cache, or tabs that are hidden while another
+        is in front.
     """
 
     def __init__(self, page, name, language="pt-BR", size=(1200, 800), full_browser=False):
@@ -172,6 +173,11 @@ class Person:
 
     def open(self, path="/"):
         self.driver.get(self.page.address + path)
+
+    def open_tab(self) -> None:
+        """Open an empty tab and switch to it, which hides the current one."""
+        assert self.full_browser, "the headless shell never hides a tab: pass full_browser=True"
+        self.driver.switch_to.new_window("tab")
 
     def log_in(self, path="/"):
         self.open(path)

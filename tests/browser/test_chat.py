@@ -42,7 +42,7 @@ class FaultTests(BrowserCase):
 class WalkthroughTests(BrowserCase):
     def test_main_features_work_in_one_session(self):
         """The steps share one board and one browser, because starting them takes longer than any step."""
-        bia = self.person("bia")
+        bia = self.person("bia", full_browser=True)
         for step in (
             self.check_login_and_empty_board,
             self.check_user_input_is_not_rendered_as_html,
@@ -183,7 +183,7 @@ class WalkthroughTests(BrowserCase):
         """All tabs share one event stream, because a browser opens at most six connections to a site."""
         texts = ["segunda aba", "terceira aba"]
         for text in texts:
-            bia.driver.switch_to.new_window("tab")
+            bia.open_tab()
             bia.open("/#longo")
             bia.send_posts(text)
             bia.wait_for_posts([text])

@@ -99,7 +99,7 @@ class DisplayTests(BrowserCase):
                 constructor(title, { body }) { localStorage.told = (localStorage.told ?? '') + body; }
             };
         """)
-        browser.switch_to.new_window("tab")
+        self.ana.open_tab()
         self.ana.open("/icon.svg")
         self.page.write("login", user="ana maria luz")
         for text in ("@ana maria luz", "@ana"):

@@ -67,12 +67,14 @@ class CookieBlockingPerson(Person):
         return super().start_browser(language)
 
 
-class WritingTests(BrowserCase):
+class WritingCase(BrowserCase):
+    full_browser = False
+
     def setUp(self):
         super().setUp()
         for channel in ("geral", "jogos"):
             self.page.write("channel", channel=channel)
-        self.ana = self.person("ana", language="en")
+        self.ana = self.person("ana", language="en", full_browser=self.full_browser)
         self.ana.log_in("/#geral")
         self.ana.find("#text")
 
@@ -87,31 +89,15 @@ class WritingTests(BrowserCase):
         self.ana.run("location.hash = arguments[0]", channel)
         self.ana.wait_until(lambda: self.ana.find("#title").text == f"#{channel}", channel)
 
-    def test_text_is_posted_verbatim_and_ime_enter_does_not_send(self):
-        """Indentation is preserved. In an input method, Enter only confirms the chosen characters."""
-        ana, code = self.ana, "    if ready:\n        go()\n"
-        self.paste(code)
-        field = ana.find("#text")
-        field.send_keys(Keys.ENTER)
-        shown = code.removesuffix("\n")
-        ana.wait_for_posts([shown])
-        (post,) = self.page.write("history", channel="geral")["messages"]
-        self.assertEqual(post["message"], code)
-        field.send_keys("   ", Keys.ENTER)  # nothing to post
-        field.clear()
-        field.send_keys("こんにちは")
-        for confirmed in ({"keyCode": 229}, {"isComposing": True}):  # in Safari, and in other browsers
-            ana.run(PRESS_ENTER, field, confirmed)
-            self.assertEqual(self.draft(), "こんにちは")
-        ana.run(PRESS_ENTER, field, {"keyCode": 13})
-        ana.wait_for_posts(["こんにちは"])
-        self.assertEqual(ana.post_texts(), [shown, "こんにちは"])
+
+class DraftTests(WritingCase):
+    full_browser = True
 
     def test_each_tab_has_its_own_draft(self):
         ana, long = self.ana, "Uma carta comprida"
         ana.find("#text").send_keys(long)
         first = ana.driver.current_window_handle
-        ana.driver.switch_to.new_window("tab")
+        ana.open_tab()
         ana.open("/#geral")
         ana.find("#text")
         self.assertEqual(self.draft(), "")
@@ -137,6 +123,28 @@ class WritingTests(BrowserCase):
         ana.wait_for_posts([long])
         ana.driver.refresh()
         self.assertEqual(self.draft(), "")
+
+
+class WritingTests(WritingCase):
+    def test_text_is_posted_verbatim_and_ime_enter_does_not_send(self):
+        """Indentation is preserved. In an input method, Enter only confirms the chosen characters."""
+        ana, code = self.ana, "    if ready:\n        go()\n"
+        self.paste(code)
+        field = ana.find("#text")
+        field.send_keys(Keys.ENTER)
+        shown = code.removesuffix("\n")
+        ana.wait_for_posts([shown])
+        (post,) = self.page.write("history", channel="geral")["messages"]
+        self.assertEqual(post["message"], code)
+        field.send_keys("   ", Keys.ENTER)  # nothing to post
+        field.clear()
+        field.send_keys("こんにちは")
+        for confirmed in ({"keyCode": 229}, {"isComposing": True}):  # in Safari, and in other browsers
+            ana.run(PRESS_ENTER, field, confirmed)
+            self.assertEqual(self.draft(), "こんにちは")
+        ana.run(PRESS_ENTER, field, {"keyCode": 13})
+        ana.wait_for_posts(["こんにちは"])
+        self.assertEqual(ana.post_texts(), [shown, "こんにちは"])
 
     def test_posting_works_when_storage_is_full(self):
         """Posts are also queued while the board is down."""
@@ -189,7 +197,7 @@ class LogoutTests(BrowserCase):
         ana.open()
         self.submit_login(ana, "ana", "segredo")
         first = ana.driver.current_window_handle
-        ana.driver.switch_to.new_window("tab")
+        ana.open_tab()
         ana.open("/#surpresa")
         ana.find("#private")
         ana.find("#text").send_keys("Não conte a ninguém")
@@ -236,7 +244,7 @@ class LogoutTests(BrowserCase):
         ana.wait_until(lambda: "@bia" in ana.run(READ_BY_ANA), "it counts as read")
         ana.run("location.hash = '#avisos'")
         ana.wait_for_posts(["um", "dois"])
-        ana.driver.switch_to.new_window("tab")  # hiding the page makes it save its read markers
+        ana.open_tab()  # hiding the page makes it save its read markers
         ana.open("/icon.svg")
         ana.wait_until(lambda: "avisos=2" in ana.run("return document.cookie"), "a cookie")
         ana.driver.switch_to.window(ana.driver.window_handles[0])
@@ -273,7 +281,7 @@ class TwoBoardsTests(SynchronousTestCase):
         proxy = subprocess.Popen([NGINX, "-p", folder.name, "-c", "nginx.conf"])
         self.addCleanup(proxy.wait)
         self.addCleanup(proxy.terminate)
-        self.ana = Person(self, "ana")
+        self.ana = Person(self, "ana", full_browser=True)
         self.addCleanup(self.ana.quit)
 
     def test_boards_on_one_host_share_no_browser_state(self):
@@ -302,7 +310,7 @@ class TwoBoardsTests(SynchronousTestCase):
         ana.find("#text").clear()
         ana.find("#text").send_keys(" ", Keys.BACKSPACE)
 
-        ana.driver.switch_to.new_window("tab")
+        ana.open_tab()
         ana.open("/b/")
         ana.find("#login-name").send_keys("ana", Keys.ENTER)
         ana.find("#text")
