@@ -39,10 +39,36 @@ class FaultTests(BrowserCase):
             person.wait_until_gone("#notice")
 
 
+class TabTests(BrowserCase):
+    def test_tabs_share_one_event_stream(self):
+        """All tabs share one event stream, because a browser opens at most six connections to a site."""
+        for channel in ("geral", "longo"):
+            self.page.write("channel", channel=channel)
+        bia = self.person("bia", full_browser=True)
+        bia.log_in("/#geral")
+        texts = ["segunda aba", "terceira aba"]
+        for text in texts:
+            bia.open_tab()
+            bia.open("/#longo")
+            bia.send_posts(text)
+            bia.wait_for_posts([text])
+
+        def connections():
+            return parse_metrics(self.page.role.get("/metrics")[1])["bulletin_web_listeners"]
+
+        bia.wait_until(lambda: connections() == 1, "one connection for three tabs")
+        bia.driver.close()  # the tab that holds the event stream
+        bia.driver.switch_to.window(bia.driver.window_handles[0])
+        bia.find("#channels [href='#longo']").click()
+        bia.wait_for_posts(texts)
+        self.page.write("publish", user="Ana", channel="longo", message="Quantas abas!")
+        bia.wait_for_posts(["Quantas abas!"])
+
+
 class WalkthroughTests(BrowserCase):
     def test_main_features_work_in_one_session(self):
         """The steps share one board and one browser, because starting them takes longer than any step."""
-        bia = self.person("bia", full_browser=True)
+        bia = self.person("bia")
         for step in (
             self.check_login_and_empty_board,
             self.check_user_input_is_not_rendered_as_html,
@@ -50,7 +76,6 @@ class WalkthroughTests(BrowserCase):
             self.check_scrolling_through_history,
             self.check_private_messages,
             self.check_refused_and_pending_posts,
-            self.check_tabs_share_one_event_stream,
             self.check_password_login,
             self.check_edit_and_delete,
             self.check_search_and_topic,
@@ -179,26 +204,6 @@ class WalkthroughTests(BrowserCase):
         bia.wait_for_posts(["Até já", "Volto logo"])
         self.assertEqual(bia.post_texts(), ["Oi, bia", "Oi, @Ana", "Até já", "Volto logo"])
 
-    def check_tabs_share_one_event_stream(self, bia):
-        """All tabs share one event stream, because a browser opens at most six connections to a site."""
-        texts = ["segunda aba", "terceira aba"]
-        for text in texts:
-            bia.open_tab()
-            bia.open("/#longo")
-            bia.send_posts(text)
-            bia.wait_for_posts([text])
-
-        def connections():
-            return parse_metrics(self.page.role.get("/metrics")[1])["bulletin_web_listeners"]
-
-        bia.wait_until(lambda: connections() == 1, "one connection for three tabs")
-        bia.driver.close()  # the tab that holds the event stream
-        bia.driver.switch_to.window(bia.driver.window_handles[0])
-        bia.find("#channels [href='#longo']").click()
-        bia.wait_for_posts(texts)
-        self.page.write("publish", user="Ana", channel="longo", message="Quantas abas!")
-        bia.wait_for_posts(["Quantas abas!"])
-
     def check_password_login(self, bia):
         """Once a user has a password, logging in requires it. The page's scripts never see the token."""
         before = bia.menu_entry("#leave").text
@@ -252,6 +257,8 @@ class WalkthroughTests(BrowserCase):
         self.ana.wait_for_posts(["Até logo"])
 
     def check_search_and_topic(self, bia):
+        self.page.write("publish", user="Ana", channel="longo", message="terceira aula")
+        bia.wait_for_posts(["terceira aula"])
         bia.find("#search-open").click()
         bia.find("#search-text").send_keys("terceira")
         bia.find("#found button")
@@ -264,7 +271,7 @@ class WalkthroughTests(BrowserCase):
         bia.find("#search-here").click()
         bia.wait_until(lambda: len(bia.find_all("#found button")) == everywhere, "those of this channel")
         bia.find("#found button").click()
-        self.assertEqual(bia.find(".found .text").text, "terceira aba")
+        self.assertEqual(bia.find(".found .text").text, "terceira aula")
         bia.find("#topic").click()
         bia.driver.switch_to.active_element.send_keys("Conversa longa", Keys.ENTER)
         bia.wait_until_gone("#settings")
