@@ -13,10 +13,8 @@ from typing import Any, Final
 
 from twisted.scripts import twistd
 
-from bulletin.roles.supervisor.fork import PRELOADED_MODULES
-
 _CONTEXT: Final = get_context("forkserver")
-_CONTEXT.set_forkserver_preload(["__main__", __name__, "bulletin.cli.admin", *PRELOADED_MODULES])
+_CONTEXT.set_forkserver_preload(["__main__", __name__, "bulletin.torture.preload"])
 
 
 class Forked:
