@@ -18,6 +18,8 @@ ALLOWED_UNIMPORTED = {
     "bulletin.client",
     # The in-memory store. It is shipped so that it is checked against the real store's interface.
     "bulletin.simulation.store",
+    # The fork server imports it by name.
+    "bulletin.torture.preload",
     # The exhaustive search, against which the other history checkers are tested.
     "bulletin.linearizability.search",
     # The checker that simulations use to verify a whole board against its log.
