@@ -63,11 +63,19 @@ class GroupTests(SynchronousTestCase):
         report = await bia.check_mentions("geral", "@ana @all @caio")
         self.assertEqual(report, MentionReport(("ana",), (), ("caio",), all_denied=True))
 
+        await ana.set_announcements("geral")
+        refused = self.failureResultOf(bia.publish("geral", "oi"), Refused).value
+        self.assertIs(refused.refusal.code, Code.FORBIDDEN)
+        await ana.set_announcements("geral", enabled=False)
+        self.assertEqual((await bia.publish("geral", "oi")).seq, 3)
+
         await ana.remove_user("bia")
         self.assertEqual([person.is_removed for person in await ana.people()], [False, True])
         refused = self.failureResultOf(bia.publish("geral", "oi"), Refused).value
         self.assertIs(refused.refusal.code, Code.USER_REMOVED)
         self.assertEqual((await ana.audit_log())[-1]["ajuste"], "banido")
+        await ana.restore_user("bia")
+        self.assertEqual([person.is_removed for person in await ana.people()], [False, False])
 
     def test_people_are_listed_across_pages(self):
         core = CoreBoard()
