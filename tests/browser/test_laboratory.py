@@ -19,7 +19,7 @@ from twisted.trial.unittest import SynchronousTestCase
 from bulletin.roles.laboratory.server_probe import DELAY_SECONDS
 from bulletin.torture.waiting import until
 from tests.browser.driver import AXE, MISSING
-from tests.browser.laboratory_board import LaboratoryBoard, Visitor
+from tests.browser.laboratory_board import FIRST_VISIBLE, LaboratoryBoard, Visitor
 
 SCREENSHOTS = os.environ.get("LABORATORY_SCREENSHOTS")
 PROJECTOR, PHONE = (1280, 720), (390, 844)
@@ -136,8 +136,13 @@ class LessonTests(SynchronousTestCase):
         student.post()
         student.wait_until(lambda: len(student.find_all("#posts li")) >= 2, "both posts")
         self.look(student, "2-live")
-        student.click_in_diagram(".event.local.posts .point")
-        student.find("#relations")
+
+        def choose_event():
+            student.click_in_diagram(".event.local.posts .point")
+            return student.run(FIRST_VISIBLE, "#relations", None)
+
+        # A live diagram may scroll between aiming and clicking.
+        student.wait_until(choose_event, "the relations of an event")
         for _ in range(30):  # the proxy and the broker get their messages concurrently, at the latest
             if all(student.find_all(f"#picture .event.{each}") for each in ("before", "after", "concurrent")):
                 break

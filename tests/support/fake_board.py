@@ -13,6 +13,7 @@ from bulletin.core.client.streams import Stream
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.wire import replies, requests
 from bulletin.core.wire.publications import Published, write_post
+from bulletin.core.wire.machines import MACHINES_REQUEST
 from bulletin.core.wire.replies import (
     ChannelCreated,
     ChannelNames,
@@ -51,7 +52,8 @@ class FakeBoard:
 
     def answer(self, body):
         incoming = requests.read(body)
-        self.seen.append(incoming)
+        if body != MACHINES_REQUEST:  # A client sends it before or after its first request.
+            self.seen.append(incoming)
         heading = incoming.header
         if self.refusal is not None:
             return replies.refuse(heading, self.refusal, 9, WALL_TIME)
