@@ -12,8 +12,8 @@ from bulletin.core.board.validation import visible_form
 from bulletin.core.client.streams import Stream
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.wire import replies, requests
-from bulletin.core.wire.publications import Published, write_post
 from bulletin.core.wire.machines import MACHINES_REQUEST
+from bulletin.core.wire.publications import Published, write_post
 from bulletin.core.wire.replies import (
     ChannelCreated,
     ChannelNames,
