@@ -15,7 +15,13 @@ from bulletin.roles.machine.invitations import Rejected, Rejection, Secret
 from bulletin.roles.machine.roster import Machine, Roster
 from bulletin.roles.machine.roster_file import save_roster
 from bulletin.roles.supervisor import join, logs
-from bulletin.roles.supervisor.layout import LAYOUT_FILE, load_layout, save_layout
+from bulletin.roles.supervisor.layout import (
+    LAYOUT_FILE,
+    is_port_free,
+    load_layout,
+    required_ports,
+    save_layout,
+)
 from bulletin.roles.supervisor.options import Options
 from bulletin.runtime import shutdown
 from bulletin.runtime.key_options import create_key_file
@@ -29,7 +35,11 @@ TIMEOUT_SECONDS = 60
 class OptionsTests(SynchronousTestCase):
     def setUp(self):
         self.directory = Path(self.mktemp()).absolute()
-        self.base = free_base_port()
+        # The encrypted ports lie outside the reserved block, so another test's board may be using them.
+        bases = iter(free_base_port, None)
+        self.base = next(
+            base for base in bases if all(map(is_port_free, required_ports(1, base, with_keys=True)))
+        )
         self.stderr = []
         self.patch(shutdown, "print_error", self.stderr.append)
 
