@@ -32,6 +32,24 @@ FAIL_NEXT_SET = """
     };
 """
 
+REFRESH_DURING_LOGIN = """
+    const original = fetch;
+    let isLoggingIn = false;
+    const { promise: refreshing, resolve } = Promise.withResolvers();
+    const closed = new Promise((done) => document.addEventListener('close', done, { capture: true }));
+    window.fetch = async (url, options) => {
+        if (url === 'api/login') {
+            isLoggingIn = true;
+            return (await Promise.all([original(url, options), refreshing]))[0];
+        }
+        if (!isLoggingIn || !url.startsWith('api/settings?') || url.includes('channel=')) return original(url, options);
+        window.fetch = original;
+        resolve();
+        return (await Promise.all([original(url, { ...options, credentials: 'omit' }), closed]))[0];
+    };
+"""
+"""The refresh that a new password causes is sent before the cookie arrives, and answered after the dialog has closed."""
+
 BUSY = "#channels [href='#busy']"
 
 
@@ -211,6 +229,7 @@ class InboxTests(BrowserCase):
             self.ana.run("location.hash = arguments[0]", address)
             self.ana.wait_for_posts([text])
             self.wait_for_total(0)
+        self.ana.run(REFRESH_DURING_LOGIN)
         self.ana.menu_entry("#password").click()
         self.ana.find("dialog[open] [type=password]").send_keys("uma senha")
         self.ana.find_all("dialog[open] [type=password]")[1].send_keys("uma senha", Keys.ENTER)

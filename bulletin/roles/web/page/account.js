@@ -129,6 +129,7 @@ export class Account {
         const passwords = had ? { password: typed[0], new_password: chosen } : { password: chosen };
         await enter({ user, ...passwords, device: device() });
         this.proven = true;
+        this.asked = insist(() => read('settings')); // a pending answer to a request without the new cookie would undo that
         if (!had) this.board.seen = new Map(Object.entries(this.board.read).filter(([, seq]) => seq)); // other devices are to know it, too
         for (const listener of this.listeners) listener();
         changed();
