@@ -320,6 +320,41 @@ class Reason(Enum):
         "Este canal já tem o máximo de mensagens fixadas. Desafixe uma antes.",
         "This channel already has the maximum number of pinned posts. Unpin one first.",
     )
+    POLL_OPTIONS = (
+        "opcoes",
+        "Uma enquete tem de 2 a 12 opções, todas diferentes. Corrija as opções.",
+        "A poll has 2 to 12 options, which must all differ. Correct the options.",
+    )
+    NOT_A_POLL = (
+        "sem_enquete",
+        "Esta mensagem não é uma enquete, ou foi apagada. Confira o número dela.",
+        "This post is not a poll, or was deleted. Check its number.",
+    )
+    NO_SUCH_OPTION = (
+        "opcao",
+        "A enquete não tem uma opção com este número. Escolha uma das que ela lista.",
+        "The poll has no option with this number. Choose one that it lists.",
+    )
+    SINGLE_CHOICE = (
+        "uma_opcao",
+        "Esta enquete aceita só uma resposta. Escolha uma opção.",
+        "This poll accepts only one answer. Choose one option.",
+    )
+    POLL_NOT_EDITABLE = (
+        "enquete",
+        "Uma enquete não pode ser editada. Apague-a e crie outra.",
+        "A poll cannot be edited. Delete it and create another one.",
+    )
+    GROUP_SIZE = (
+        "membros",
+        "Uma conversa em grupo tem de 3 a 50 pessoas, contando com você. Para duas, use mensagens privadas; para mais, um canal privado.",
+        "A group conversation has 3 to 50 people, including you. For two, use private messages; for more, a private channel.",
+    )
+    ONE_KIND = (
+        "tipo_de_canal",
+        "Um canal não pode ser de anúncios e de tópicos ao mesmo tempo. Escolha um tipo.",
+        "A channel cannot be both for announcements and threaded. Choose one kind.",
+    )
     UNKNOWN_PUSH_SERVICE = (
         "servico_push",
         "O mural não conhece o serviço de push deste navegador. Quem o opera pode permiti-lo com --push-origins.",
@@ -364,6 +399,8 @@ class Subject(Enum):
     TITLE = ("titulo", "O título", "The title")
     DISPLAY_NAME = ("apelido", "O nome de exibição", "The display name")
     BOARD = ("mural", "O nome do mural", "The board's name")
+    QUESTION = ("pergunta", "A pergunta", "The question")
+    OPTION = ("opcao", "Uma opção", "An option")
     PAGE = ("pagina", "O endereço da página", "The page's address")
 
     @property

@@ -1,21 +1,27 @@
 """The table of the search index that says which channel posts are meant for which user.
 
 It has a row for each user whom a post mentions or replies to, and one for a mention of everyone. So a query's cost
-depends on its results, not on the size of the board, and it needs no work limit behind which posts could hide.
+depends on its results, not on the size of the board, and it needs no work limit behind which posts could hide. A thread can
+have a thousand followers, so its replies get no row for those, and are looked up in `thread_index`.
 """
 
-from collections import deque
-from collections.abc import Iterator, Mapping
+import heapq
+import json
+from collections import defaultdict, deque
+from collections.abc import Iterable, Iterator, Mapping
 from contextlib import closing
-from itertools import islice
-from typing import Any, Final, NamedTuple
+from itertools import groupby, islice
+from typing import Any, Final, NamedTuple, TypeVar
 
 import apsw
 
 from bulletin.core.board.mentions import addressees
 from bulletin.core.board.model import Post
 from bulletin.core.board.selections import ForUser
+from bulletin.core.board.threads import THREAD_LIST, UNFOLLOWED
+from bulletin.core.limits import CLOCK_MAX
 from bulletin.core.store.records import SEQ_BITS, SEQ_MAX, post_key
+from bulletin.storage.thread_index import replies_of_others
 
 TABLES: Final = (
     """CREATE TABLE recipients (
@@ -29,14 +35,19 @@ TABLES: Final = (
 _EVERYONE: Final = ""
 _KEYS_PER_READ: Final = 100
 
+_ROOT: Final = "(SELECT root FROM replies WHERE replies.key = recipients.key)"
 _FOR_USER: Final = """
-    SELECT {columns} FROM recipients WHERE user = :user AND {condition} UNION
+    SELECT {columns} FROM recipients WHERE user = :user AND {condition}
+        AND (parent IS NULL OR {root} NOT IN (SELECT value FROM json_each(:unfollowed))) UNION
     SELECT {columns} FROM recipients WHERE user = '' AND author != :user AND position > :joined AND {condition}
     ORDER BY 1 DESC"""
-_NEWEST: Final = _FOR_USER.format(columns="clock, key", condition="clock < :before")
+_NEWEST: Final = _FOR_USER.format(columns="clock, key", condition="clock < :before", root=_ROOT)
 _IN_CHANNEL: Final = (
-    _FOR_USER.format(columns="key", condition="key > :after AND key < :before") + " LIMIT :limit"
+    _FOR_USER.format(columns=f"key, {_ROOT}", condition="key > :after AND key < :before", root=_ROOT)
+    + " LIMIT :limit"
 )
+
+T = TypeVar("T", int, tuple[int, int])
 
 
 class Recipient(NamedTuple):
@@ -91,11 +102,26 @@ def newest(
     connection: apsw.Connection, selection: ForUser, before: int, hidden: frozenset[int], limit: int
 ) -> list[tuple[int, int]]:
     """Return the clocks and keys of the posts for a user that have a clock below ``before``, newest first."""
-    rows: Any = connection.execute(
-        _NEWEST, {"user": selection.user, "joined": selection.joined, "before": before}
-    )
+    rows: Any = connection.execute(_NEWEST, _bindings(selection) | {"before": before})
+    followed = [
+        replies_of_others(connection, post_key(number, root), selection.user, post_key(number, after), before)
+        for number, root, after in selection.following
+        if after != UNFOLLOWED and number not in hidden
+    ]
     with closing(rows):
-        return list(islice(((clock, key) for clock, key in rows if key >> SEQ_BITS not in hidden), limit))
+        addressed = ((clock, key) for clock, key in rows if key >> SEQ_BITS not in hidden)
+        return list(islice(_union([addressed, *followed]), limit))
+
+
+def _bindings(selection: ForUser) -> dict[str, Any]:
+    unfollowed = [
+        post_key(number, root) for number, root, after in selection.following if after == UNFOLLOWED
+    ]
+    return {"user": selection.user, "joined": selection.joined, "unfollowed": json.dumps(unfollowed)}
+
+
+def _union(descending: Iterable[Iterator[T]]) -> Iterator[T]:
+    return (item for item, _ in groupby(heapq.merge(*descending, reverse=True)))
 
 
 def unread(connection: apsw.Connection, selection: ForUser, hidden: frozenset[int], limit: int) -> list[int]:
@@ -103,9 +129,20 @@ def unread(connection: apsw.Connection, selection: ForUser, hidden: frozenset[in
 
     The channels take turns, each with its newest post, so a flood in one of them displaces nothing in the others.
     """
-    markers = dict(selection.markers or ())
-    numbers = {*_channels(connection, selection.user), *_channels(connection, _EVERYONE)} - hidden
-    turns = deque(_above(connection, selection, number, markers.get(number, 0)) for number in sorted(numbers))
+    markers, bindings = dict(selection.markers or ()), _bindings(selection)
+    read = {post_key(number, root): post_key(number, seq) for number, root, seq in selection.thread_markers}
+    sources: defaultdict[int, list[Iterator[int]]] = defaultdict(list)
+    for number in {*_channels(connection, selection.user), *_channels(connection, _EVERYONE)}:
+        sources[number].append(_above(connection, bindings, number, markers.get(number, 0), read))
+    for number, root, after in selection.following:
+        if after != UNFOLLOWED:
+            first = post_key(number, root)
+            last_read = max(
+                post_key(number, min(max(after, markers.get(number, 0)), SEQ_MAX)), read.get(first, 0)
+            )
+            replies = replies_of_others(connection, first, selection.user, last_read, CLOCK_MAX + 1)
+            sources[number].append(key for _, key in replies)
+    turns = deque(_union(sources[number]) for number in sorted(sources.keys() - hidden))
     keys: list[int] = []
     while turns and len(keys) < limit:
         channel = turns.popleft()
@@ -123,13 +160,18 @@ def _channels(connection: apsw.Connection, user: str) -> Iterator[int]:
         yield number
 
 
-def _above(connection: apsw.Connection, selection: ForUser, number: int, seq: int) -> Iterator[int]:
-    """Yield the keys of a channel's posts for a user above ``seq``, newest first."""
-    after, before = post_key(number, min(seq, SEQ_MAX)), post_key(number, SEQ_MAX)
-    bindings = {"user": selection.user, "joined": selection.joined, "after": after, "limit": _KEYS_PER_READ}
+def _above(
+    connection: apsw.Connection, bindings: dict[str, Any], number: int, seq: int, read: Mapping[int, int]
+) -> Iterator[int]:
+    """Yield the keys of a channel's posts for a user above ``seq``, newest first.
+
+    :param read: maps the root of a thread to the key of the last post that was read in it.
+    """
+    before, listed = post_key(number, SEQ_MAX), read.get(post_key(number, THREAD_LIST), 0)
+    bindings = bindings | {"after": post_key(number, min(seq, SEQ_MAX)), "limit": _KEYS_PER_READ}
     while True:
         rows: Any = connection.execute(_IN_CHANNEL, bindings | {"before": before}).fetchall()
-        yield from (key for (key,) in rows)
+        yield from (key for key, root in rows if key > max(read.get(root or key, 0), 0 if root else listed))
         if len(rows) < _KEYS_PER_READ:
             return
-        (before,) = rows[-1]
+        before, _ = rows[-1]

@@ -7,32 +7,32 @@ here is derived from the tables.
 import contextlib
 import os
 import unicodedata
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Callable, Iterable, Iterator, Mapping
 from itertools import islice
 from pathlib import Path
-from typing import Any, Final, NamedTuple, Self
+from typing import Any, Concatenate, Final, NamedTuple, ParamSpec, Self, TypeVar
 
 import apsw
 
-from bulletin.core.board.selections import ForUser
 from bulletin.core.store.records import SEQ_BITS, post_key
-from bulletin.storage import recipient_index
+from bulletin.storage import recipient_index, thread_index
 from bulletin.storage.database import close_on_failure
 from bulletin.storage.filesystem import Files
 from bulletin.storage.server_directory import JOURNAL_SUFFIXES
 from bulletin.storage.tables import transaction
 
-VERSION: Final = f"5, Unicode {unicodedata.unidata_version}"
+VERSION: Final = f"6, Unicode {unicodedata.unidata_version}"
 """The index's version includes the Unicode version, because Unicode defines what a word is."""
+
+P = ParamSpec("P")
+T = TypeVar("T")
 
 _CACHE_KIB: Final = 4096
 _TABLES: Final = (
     "CREATE TABLE about (version TEXT, board BLOB)",
     "CREATE TABLE reached (number INTEGER PRIMARY KEY, seq INTEGER)",
     "CREATE TABLE clocks (key INTEGER PRIMARY KEY, clock INTEGER)",
-    # `root` is the key of the thread's first post.
-    "CREATE TABLE replies (key INTEGER PRIMARY KEY, root INTEGER, deleted INTEGER)",
-    "CREATE INDEX threads ON replies (root, key, deleted)",
+    *thread_index.TABLES,
     *recipient_index.TABLES,
     # The words are already normalised. `prefix` speeds up searches for two-letter prefixes, which match very
     # many words.
@@ -48,15 +48,14 @@ class IndexEntry(NamedTuple):
 
     :param places: the result of :func:`bulletin.core.board.search.index_terms`.
     :param words: the post's normalised words, separated by spaces.
-    :param parent: the key of the post that it replies to in a channel, or None.
+    :param reply: None unless the post is a reply in a channel.
     """
 
     key: int
     clock: int
     places: str
     words: str
-    parent: int | None
-    deleted: bool
+    reply: thread_index.Reply | None
     recipients: list[recipient_index.Recipient]
 
 
@@ -136,10 +135,7 @@ class SearchIndex:
             connection.executemany(
                 "INSERT OR REPLACE INTO clocks VALUES (?, ?)", [(entry.key, entry.clock) for entry in ordered]
             )
-            connection.executemany(
-                "INSERT OR REPLACE INTO replies VALUES (?1, coalesce((SELECT root FROM replies WHERE key = ?2), ?2), ?3)",
-                [(entry.key, entry.parent, entry.deleted) for entry in ordered if entry.parent is not None],
-            )
+            thread_index.put(connection, [entry.reply for entry in ordered if entry.reply is not None])
             recipient_index.put(connection, {entry.key: entry.recipients for entry in ordered})
             connection.executemany("INSERT OR REPLACE INTO reached VALUES (?, ?)", last_indexed.items())
 
@@ -156,7 +152,7 @@ class SearchIndex:
             if clocks:
                 self._connection.executemany("DELETE FROM posts WHERE rowid = ?", clocks)
                 self._connection.execute("DELETE FROM clocks WHERE key BETWEEN ? AND ?", keys)
-                self._connection.execute("DELETE FROM replies WHERE key BETWEEN ? AND ?", keys)
+                thread_index.remove(self._connection, *keys)
                 recipient_index.remove(self._connection, *keys)
 
     def find(self, fts_query: str, before: int, hidden: frozenset[int], limit: int) -> list[tuple[int, int]]:
@@ -174,45 +170,15 @@ class SearchIndex:
                 readable = ((clock, key) for clock, key in rows if (key or 0) >> SEQ_BITS not in hidden)
                 return list(islice(readable, limit))
 
-    def meant_for(
-        self, selection: ForUser, before: int, hidden: frozenset[int], limit: int
-    ) -> list[tuple[int, int]]:
-        """Like :meth:`find`, for the posts that are meant for a user.
+    def query(
+        self, run: Callable[Concatenate[apsw.Connection, P], T], /, *args: P.args, **kwargs: P.kwargs
+    ) -> T:
+        """Run a query of `recipient_index` or `thread_index`.
 
         :raises IndexUnusable: the index is damaged.
         """
         with _translate_errors():
-            return recipient_index.newest(self._connection, selection, before, hidden, limit)
-
-    def unread(self, selection: ForUser, hidden: frozenset[int], limit: int) -> list[int]:
-        """Return the keys of the posts above a user's read markers that are meant for the user.
-
-        :raises IndexUnusable: the index is damaged.
-        """
-        with _translate_errors():
-            return recipient_index.unread(self._connection, selection, hidden, limit)
-
-    def thread(self, key: int, after: int, limit: int) -> list[int]:
-        """Return the keys above ``after`` of the posts in a post's thread, oldest first.
-
-        :raises IndexUnusable: the index is damaged.
-        """
-        with _translate_errors():
-            root: Any = self._connection.execute("SELECT root FROM replies WHERE key = ?", (key,)).get or key
-            statement = "SELECT key FROM replies WHERE root = ? AND key > ? ORDER BY key LIMIT ?"
-            rows: Any = self._connection.execute(statement, (root, after, limit)).fetchall()
-        return [root] * (root > after) + [reply for (reply,) in rows]
-
-    def thread_sizes(self, after: int, before: int, limit: int) -> list[tuple[int, int]]:
-        """Return the first post's key and the number of undeleted replies for the newest threads in a range of keys.
-
-        :raises IndexUnusable: the index is damaged.
-        """
-        statement = """SELECT root, count(*) FROM replies WHERE root > ? AND root < ? AND NOT deleted
-            GROUP BY root ORDER BY root DESC LIMIT ?"""
-        with _translate_errors():
-            rows: Any = self._connection.execute(statement, (after, before, limit))
-            return list(rows)
+            return run(self._connection, *args, **kwargs)
 
     def close(self) -> None:
         """Close the file."""

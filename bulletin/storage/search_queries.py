@@ -6,11 +6,12 @@ or deleted post is never found. Only counts come from the index alone.
 
 from collections.abc import Callable, Iterable, Iterator
 from functools import partial
-from typing import assert_never
+from itertools import islice, takewhile
+from typing import Final, assert_never
 
 import apsw
 
-from bulletin.core.board.history import HistoryPage, PostCounts, build_search_page
+from bulletin.core.board.history import HistoryPage, PostCounts, ThreadPage, ThreadReplies, build_search_page
 from bulletin.core.board.mentions import is_meant_for
 from bulletin.core.board.model import Post, StreamKind
 from bulletin.core.board.search import (
@@ -22,13 +23,23 @@ from bulletin.core.board.search import (
     split_words,
     text_matches,
 )
-from bulletin.core.board.selections import ForUser, Listed, Thread, ThreadSizes, WithFiles
+from bulletin.core.board.selections import (
+    ForUser,
+    Listed,
+    ReceivedSince,
+    Thread,
+    ThreadRoots,
+    ThreadSizes,
+    WithFiles,
+)
 from bulletin.core.limits import CLOCK_MAX
 from bulletin.core.store.records import SEQ_BITS, SEQ_MAX, post_key
+from bulletin.storage import recipient_index, thread_index
 from bulletin.storage.legacy_mentions import LegacyMentions
-from bulletin.storage.recipient_index import recipients_of
 from bulletin.storage.search_index import IndexEntry, SearchIndex
 from bulletin.storage.tables import read_posts, read_searchable_text, read_stream
+
+_ROOTS_PER_READ: Final = 200
 
 
 def index_entries(tables: apsw.Connection, keys: Iterable[int], legacy: LegacyMentions) -> list[IndexEntry]:
@@ -38,10 +49,11 @@ def index_entries(tables: apsw.Connection, keys: Iterable[int], legacy: LegacyMe
         text, parent = read_searchable_text(tables, post), _parent_key(key, post)
         # Only attachments make the searchable text differ from the message.
         terms = index_terms(post, has_files=text != post.message)
-        recipients = recipients_of(key, legacy.resolve(post), parent, _replied_to(tables, key, post))
-        entries.append(
-            IndexEntry(key, post.clock, terms, " ".join(split_words(text)), parent, post.deleted, recipients)
+        recipients = recipient_index.recipients_of(
+            key, legacy.resolve(post), parent, _replied_to(tables, key, post)
         )
+        reply = None if parent is None else thread_index.reply_of(key, post)
+        entries.append(IndexEntry(key, post.clock, terms, " ".join(split_words(text)), reply, recipients))
     return entries
 
 
@@ -65,19 +77,37 @@ def run_query(
     selection = query.selection
     match selection:
         case Thread(stream, seq, since):
-            keys = index.thread(post_key(stream, seq), post_key(stream, min(since, SEQ_MAX)), query.limit + 1)
+            keys = index.query(
+                thread_index.thread,
+                post_key(stream, seq),
+                post_key(stream, min(since, SEQ_MAX)),
+                query.limit + 1,
+            )
             return build_search_page((post for _, post in read_posts(tables, keys)), query)
         case ThreadSizes(stream, since, before):
             end = post_key(stream, SEQ_MAX if before is None else min(before, SEQ_MAX))
-            sizes = index.thread_sizes(post_key(stream, min(since, SEQ_MAX)), end, query.limit)
+            sizes = index.query(
+                thread_index.thread_sizes, post_key(stream, min(since, SEQ_MAX)), end, query.limit
+            )
             return PostCounts(
                 (), False, counts=tuple((query.channel or "", key & SEQ_MAX, size) for key, size in sizes)
             )
+        case ThreadRoots():
+            found = list(islice(_threads(index, tables, selection), query.limit + 1))
+            page = build_search_page((post for post, _ in found), query)
+            return ThreadPage(page.posts, page.more, replies=tuple(replies for _, replies in found))
+        case ReceivedSince(time):
+            recent = takewhile(
+                lambda post: post.received >= time, _matching_posts(index, tables, query, hidden)
+            )
+            return build_search_page((post for post in recent if not post.imported), query)
         case ForUser(markers=None):
-            candidates = _candidates(partial(index.meant_for, selection), query, hidden)
-            return build_search_page(_meant_for(selection.user, tables, candidates, legacy), query)
+            candidates = _candidates(
+                lambda *batch: index.query(recipient_index.newest, selection, *batch), query, hidden
+            )
+            return build_search_page(_meant_for(selection, tables, candidates, legacy), query)
         case ForUser():
-            return _counts(tables, index.unread(selection, hidden, query.limit))
+            return _counts(tables, index.query(recipient_index.unread, selection, hidden, query.limit))
         case Listed():
             return run_without_index(tables, query)
         case WithFiles() | None:
@@ -93,6 +123,8 @@ def run_without_index(tables: apsw.Connection, query: SearchQuery) -> HistoryPag
             return build_search_page((post for _, post in posts if not post.deleted), query)
         case ThreadSizes() | ForUser(markers=frozenset()):
             return PostCounts((), more=False)
+        case ThreadRoots():
+            return ThreadPage((), more=False)
     return HistoryPage((), more=False)
 
 
@@ -111,13 +143,34 @@ def _matching_posts(
                 yield post
 
 
+def _threads(
+    index: SearchIndex, tables: apsw.Connection, selection: ThreadRoots
+) -> Iterator[tuple[Post, ThreadReplies]]:
+    """Yield the selected threads. One whose first post is deleted is not open, and is listed only while it has replies."""
+    after = post_key(selection.stream, selection.since)
+    before = post_key(
+        selection.stream, SEQ_MAX if selection.before is None else min(selection.before, SEQ_MAX)
+    )
+    while roots := index.query(thread_index.roots, after, before, _ROOTS_PER_READ):
+        for root in roots:
+            if str(root & SEQ_MAX) in (selection.resolved or ()):
+                continue
+            replies = index.query(thread_index.summarize, root)
+            for _, post in read_posts(tables, [root]):
+                if not post.deleted or (replies.count and selection.resolved is None):
+                    yield post, replies
+        before = roots[-1]
+
+
 def _meant_for(
-    user: str, tables: apsw.Connection, keys: Iterable[int], legacy: LegacyMentions
+    selection: ForUser, tables: apsw.Connection, keys: Iterable[int], legacy: LegacyMentions
 ) -> Iterator[Post]:
+    following = {(stream, root): after for stream, root, after in selection.following}
     for key in keys:
         for _, stored in read_posts(tables, [key]):
             post = legacy.resolve(stored)
-            if is_meant_for(user, post, _replied_to(tables, key, post)):
+            follows_after = following.get((key >> SEQ_BITS, post.thread))
+            if is_meant_for(selection.user, post, _replied_to(tables, key, post), follows_after):
                 yield post
 
 

@@ -3,9 +3,11 @@
 =================================  ==============================================================================================
 ``commands``, ``command_rules``    the commands in the log and their encoding; how a kind of command is declared
 ``state_machine``, ``state``       applies commands; the streams and settings that they change
-``posts``, ``marks``               declare and handle commands: posts and edits; reactions and pins
+``posts``, ``marks``               declare and handle commands: posts and edits; reactions, pins and votes
 ``accounts``, ``uploads``          the same for logins, new channels and links; for files
 ``setting_changes``, ``webhooks``  the same for settings; for webhooks
+``threads``                        the same for following, resolving and reading threads
+``group_conversations``            the same for group conversations
 ``imports``                        the same for users, channels and posts from another service
 ``actor``, ``audit_log``           who issued a command; the record of what administrators and moderators did
 ``names``, ``mentions``            users by name and display name; whom a text mentions
@@ -20,6 +22,7 @@
 ``shares``                         each user's share of the board's limits
 ``settings_store``                 their current values
 ``attachments``, ``reactions``     how files and reactions are stored
+``polls``                          how polls are stored and counted
 ``dedup``                          the deduplication window, which makes requests idempotent
 ``outcome``, ``rows``              the result of a command; the rows that it writes to the database
 ``hash_chain``                     the hash chain over the posts of a stream

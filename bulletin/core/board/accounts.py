@@ -34,6 +34,7 @@ from bulletin.core.board.settings import (
     PRIVATE,
     ROLE,
     SET_UP,
+    THREADED,
     TOKEN,
     USER_SHARE,
     VALUES_PER_SETTING_MAX,
@@ -55,10 +56,11 @@ _SECONDS_PER_DAY: Final = 86_400
 
 @value
 class ChannelKind(Payload):
-    """The payload of a command that creates a private channel or an announcement channel."""
+    """The payload of a command that creates a private, an announcement or a threaded channel."""
 
     private: bool = False
     announcements: bool = False
+    threads: bool = False
 
 
 def _check_channel_name(board: BoardState, actor: Actor, command: Command, _kind: object) -> None:
@@ -80,11 +82,12 @@ def _create_channel(board: BoardState, actor: Actor, command: Command, kind: Cha
     board.create_stream(StreamKind.CHANNEL, channel, actor.position)
     if actor.auth is AuthMethod.TOKEN:
         settings.set(ROLE, channel, actor.user, OWNER)
-    for setting, is_wanted in ((PRIVATE, kind.private), (ANNOUNCEMENTS, kind.announcements)):
-        if is_wanted:
-            settings.set(setting, channel, "", True)
-    if kind.private or kind.announcements:  # The audit log holds one entry for each command.
-        audit(settings, actor, PRIVATE if kind.private else ANNOUNCEMENTS, channel, "", True)
+    choices = {PRIVATE: kind.private, ANNOUNCEMENTS: kind.announcements, THREADED: kind.threads}
+    wanted = [setting for setting, is_wanted in choices.items() if is_wanted]
+    for setting in wanted:
+        settings.set(setting, channel, "", True)
+    if wanted:  # The audit log holds one entry for each command.
+        audit(settings, actor, wanted[0], channel, "", True)
     return Effect()
 
 

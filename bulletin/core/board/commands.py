@@ -96,13 +96,16 @@ class Findings(Payload):
         remembered, so the client can correct the request and keep its id.
     :param rejected_token: the id of the request's token, if that was not valid.
     :param anonymous_content: the content hash of the request as it was sent, if it had a token but named no user.
-    :param author: the author of the post to edit or delete. It is empty if a webhook wrote the post under the
+    :param author: the author of the post to edit, delete or resolve. It is empty if a webhook wrote the post under the
         requesting user's name, so that the user is not mistaken for the author.
     :param has_secret: whether the request had that post's secret, and the secret had not expired.
     :param by_administrator: whether that post has an administrator's badge.
     :param is_hook: whether the request came to a webhook's URL, but with a login's token, as a legacy webhook's does.
     :param mentions: the users whom the text of a post or an edit mentions by name.
     :param mentions_all: whether that text has ``@all`` or a synonym. The state machine checks the permission.
+    :param thread: the first post of the thread that the command replies in, follows or resolves; or 0 if unknown.
+    :param thread_authors: the authors of the posts that a reply answers, as far as the server has read them.
+    :param posts: the channel and the ``seq`` of each post to delete.
     """
 
     refusal: str = ""
@@ -115,6 +118,9 @@ class Findings(Payload):
     is_hook: bool = False
     mentions: tuple[str, ...] | list[str] = ()
     mentions_all: bool = False
+    thread: int = 0
+    thread_authors: tuple[str, ...] | list[str] = ()
+    posts: tuple[Any, ...] | list[Any] = ()
 
 
 NO_FINDINGS: Final = Findings()

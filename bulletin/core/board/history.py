@@ -20,6 +20,7 @@ from operator import attrgetter
 from typing import TypeVar
 
 from bulletin.core.board.model import Post, StreamKind
+from bulletin.core.board.polls import votes_bytes
 from bulletin.core.board.reactions import reactions_bytes
 from bulletin.core.board.search import SearchQuery, TypedFilter
 from bulletin.core.limits import PAGE_BYTES_MAX
@@ -83,6 +84,30 @@ class PostCounts(HistoryPage):
     """
 
     counts: tuple[tuple[str, int, int], ...] = ()
+
+
+@value
+class ThreadReplies:
+    """What the search index knows of a thread's undeleted replies.
+
+    :param last: the ``seq`` of the last one, or 0.
+    :param authors: in the order of their first reply.
+    :param authenticated: those of them who have replied with a login.
+    :param has_badge: whether a reply has an administrator's badge.
+    """
+
+    count: int = 0
+    last: int = 0
+    authors: tuple[str, ...] = ()
+    authenticated: tuple[str, ...] = ()
+    has_badge: bool = False
+
+
+@value
+class ThreadPage(HistoryPage):
+    """The first posts of threads, with the replies to each."""
+
+    replies: tuple[ThreadReplies, ...] = ()
 
 
 @value
@@ -183,7 +208,7 @@ def build_search_page(results: Iterator[Post], query: SearchQuery) -> HistoryPag
 
 
 def post_bytes(post: Post) -> int:
-    """Return how many bytes a post counts towards the size limit of a page: its text, names and reactions, in UTF-8.
+    """Return how many bytes a post counts towards the size limit of a page: its text, names, reactions and votes, in UTF-8.
 
     Any two posts fit. Otherwise a client that begins each page with the last post that it has would never advance.
     """
@@ -192,6 +217,8 @@ def post_bytes(post: Post) -> int:
         size += len(user.encode())
     for file in post.files:
         size += len(file.id) + len(file.name.encode()) + len(file.type)
+    if post.poll is not None:
+        size += len(post.message.encode()) + votes_bytes(post.poll.votes)
     return size + reactions_bytes(post.reactions) if post.reactions else size
 
 

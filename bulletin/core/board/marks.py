@@ -1,13 +1,14 @@
-"""The commands that mark a post: reactions and pins."""
+"""The commands that mark a post: reactions, pins and votes."""
 
 from typing import Final
 
 from bulletin.core.board.actor import Actor
 from bulletin.core.board.audit_log import audit
-from bulletin.core.board.command_rules import POST, Access, CommandRule, in_channel
+from bulletin.core.board.command_rules import CHANNEL, POST, Access, CommandRule, Effect, anybody, in_channel
 from bulletin.core.board.commands import AuthMethod, Command, Payload
 from bulletin.core.board.model import post_key
 from bulletin.core.board.permissions import may_pin
+from bulletin.core.board.polls import VOTERS_WITHOUT_PASSWORD_MAX, StoredPoll
 from bulletin.core.board.reactions import (
     EMOJIS_MAX,
     EMOJIS_PER_USER_MAX,
@@ -16,7 +17,7 @@ from bulletin.core.board.reactions import (
     emoji_key,
     emojis_of,
 )
-from bulletin.core.board.settings import PINNED, REACTION, SETTINGS_MAX
+from bulletin.core.board.settings import PINNED, POLL, REACTION, SETTINGS_MAX, VOTE
 from bulletin.core.board.settings_store import SettingsStore
 from bulletin.core.board.shares import check_room
 from bulletin.core.board.state import BoardState
@@ -105,4 +106,38 @@ def _pin(board: BoardState, actor: Actor, command: Command, pin: Pin) -> None:
 PIN: Final = CommandRule(
     kind=12, payload=Pin, handler=_pin,
     applies_to=POST, needs=Access.WRITE, who=in_channel(may_pin), when_muted=False,
+)  # fmt: skip
+
+
+@value
+class Vote(Payload):
+    """The payload of a command that replaces its user's vote in a poll. Without choices, it takes the vote back."""
+
+    seq: int
+    choices: list[int]
+
+
+def _vote(board: BoardState, actor: Actor, command: Command, vote: Vote) -> Effect:
+    settings, post = board.settings, post_key(command.target, vote.seq)
+    stored = settings.get(POLL, post)
+    if stored is None:
+        raise Refusal(Code.NO_SUCH_POST, "enquete")
+    poll, votes = StoredPoll(*stored), settings.get_all(VOTE, post)
+    if not all(1 <= choice <= poll.options for choice in vote.choices):
+        raise Refusal(Code.INVALID_FIELD, "opcoes")
+    if len(vote.choices) > 1 and not poll.multiple:
+        raise Refusal(Code.INVALID_FIELD, "varias")
+    if vote.choices and actor.user not in votes:
+        if not actor.owner and len(votes) >= VOTERS_WITHOUT_PASSWORD_MAX:
+            raise Refusal(Code.FULL, "opcoes")
+        check_room(settings, actor, "opcoes")
+    if vote.choices != votes.get(actor.user, []):
+        settings.set(VOTE, post, actor.user, vote.choices or None)
+    return Effect(seq=vote.seq)
+
+
+# The setting of a poll ends with its post, so the proposing server need not read that.
+CAST_VOTE: Final = CommandRule(
+    kind=19, payload=Vote, handler=_vote,
+    applies_to=CHANNEL, needs=Access.WRITE, who=anybody, when_muted=False,
 )  # fmt: skip

@@ -119,7 +119,18 @@ def addressees(post: Post, replied_to: str) -> set[str]:
     return set() if post.deleted or post.imported else {*(post.mentions or ()), replied_to} - {post.user, ""}
 
 
-def is_meant_for(user: str, post: Post, replied_to: str) -> bool:
-    """Return whether a user is one of a post's :func:`addressees`, or somebody else's post mentions everyone."""
-    is_for_everyone = post.may_mention_all and not (post.deleted or post.imported)
-    return (is_for_everyone and user != post.user) or user in addressees(post, replied_to)
+def is_meant_for(user: str, post: Post, replied_to: str, follows_after: int | None = None) -> bool:
+    """Return whether somebody else's post mentions a user or everyone, replies to the user, or is in a thread that they follow.
+
+    :param follows_after: the ``seq`` after which the user follows the post's thread; 0 if they have stopped, which also
+        silences replies to their own posts; or None.
+    """
+    if post.deleted or post.imported or user == post.user:
+        return False
+    if post.may_mention_all or user in (post.mentions or ()):
+        return True
+    return (
+        user == replied_to
+        if follows_after is None
+        else follows_after > 0 and (user == replied_to or post.seq > follows_after)
+    )

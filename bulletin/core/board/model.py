@@ -42,6 +42,27 @@ Reactions = tuple[tuple[str, tuple[str, ...]], ...]
 """The reactions to a post: each emoji with the users who chose it."""
 
 
+Votes = tuple[tuple[str, tuple[int, ...]], ...]
+"""The votes in a poll: each voter with the numbers of the options that they chose, from 1."""
+
+
+@value
+class Poll:
+    """A poll with its result.
+
+    :param multiple: whether a voter may choose several options.
+    :param counts: the number of votes for each option.
+    :param voters: the number of voters, of whom ``votes`` may lack some in a very large poll.
+    """
+
+    question: str
+    options: tuple[str, ...]
+    multiple: bool
+    counts: tuple[int, ...]
+    voters: int
+    votes: Votes
+
+
 @value
 class Post:
     """A post in a channel or an inbox.
@@ -70,7 +91,10 @@ class Post:
     :param by_administrator: whether its author was an administrator then, and posted it with a login.
     :param mentions: the users whom the text mentions by name, sorted. It is None in a private message, in a text
         without ``@``, and in the row of a legacy post (see :mod:`bulletin.core.board.legacy_mentions`).
-    :param files: the attachments. Like the reactions, they are stored as settings, not in the post's row.
+    :param thread: for a reply in a channel, the ``seq`` of its thread's first post. It is 0 in imported replies, in
+        those from before storage format 14, and in some replies to these; the search index knows their threads.
+    :param files: the attachments. Like the fields after it, they are stored as settings, not in the post's row.
+    :param resolved: whether the thread that the post begins is resolved.
     """
 
     kind: StreamKind
@@ -95,8 +119,11 @@ class Post:
     may_mention_all: bool = False
     by_administrator: bool = False
     mentions: tuple[str, ...] | None = None
+    thread: int = 0
     files: tuple[File, ...] = ()
     reactions: Reactions = ()
+    poll: Poll | None = None
+    resolved: bool = False
 
     @property
     def bot(self) -> bool:

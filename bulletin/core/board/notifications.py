@@ -2,11 +2,20 @@
 
 from bulletin.core.board.commands import AuthMethod
 from bulletin.core.board.mentions import is_meant_for
-from bulletin.core.board.model import Post, StreamKind
+from bulletin.core.board.model import Post, StreamKind, post_key
 from bulletin.core.board.permissions import may_read
-from bulletin.core.board.settings import NOTIFY, NOTIFY_ALL, NOTIFY_MENTIONS, NOTIFY_NONE, PUSH, READ_MARKER
+from bulletin.core.board.settings import (
+    FOLLOWING,
+    NOTIFY,
+    NOTIFY_ALL,
+    NOTIFY_MENTIONS,
+    NOTIFY_NONE,
+    PUSH,
+    READ_MARKER,
+)
 from bulletin.core.board.settings_store import SettingsStore
 from bulletin.core.board.state_machine import StateMachine
+from bulletin.core.board.threads import is_read_in_thread, thread_value
 from bulletin.core.value_class import value
 
 
@@ -37,7 +46,11 @@ def subscriptions(settings: SettingsStore, user: str, time: float) -> list[Store
 
 def notification_level(settings: SettingsStore, user: str, channel: str) -> str:
     """Return the level that a user chose for a channel, or else the channel's default."""
-    default = NOTIFY_ALL if settings.is_for_announcements(channel) else NOTIFY_MENTIONS
+    default = (
+        NOTIFY_ALL
+        if settings.is_for_announcements(channel) or settings.is_group(channel)
+        else NOTIFY_MENTIONS
+    )
     return settings.get(NOTIFY, user, channel) or default
 
 
@@ -68,8 +81,12 @@ def recipients(board: StateMachine, post: Post, replied_to: str) -> set[str]:
 
 def _wants(settings: SettingsStore, user: str, post: Post, replied_to: str) -> bool:
     level = notification_level(settings, user, post.stream)
+    follows_after = (
+        thread_value(settings, FOLLOWING, user, post_key(post.stream, post.thread)) if post.thread else None
+    )
     return (
         level != NOTIFY_NONE
-        and (level == NOTIFY_ALL or is_meant_for(user, post, replied_to))
+        and (level == NOTIFY_ALL or is_meant_for(user, post, replied_to, follows_after))
+        and not is_read_in_thread(settings, user, post)
         and may_read(settings, user, AuthMethod.TOKEN, post.kind, post.stream)
     )

@@ -13,6 +13,7 @@ from bulletin.core.board.model import StreamKind
 from bulletin.core.board.setting_rules import Closure
 from bulletin.core.board.settings import (
     ADMINISTRATOR,
+    ALL_MAY_MENTION_ALL,
     ANNOUNCEMENTS,
     CHANNEL_POLICY,
     CLOSURES,
@@ -40,14 +41,14 @@ _CHANNEL: Final = StreamKind.CHANNEL
 
 
 def has_admin_rights(settings: SettingsStore, user: str, auth: AuthMethod) -> bool:
-    """Return whether a user is an administrator, who has all permissions."""
+    """Return whether a user is an administrator, who has all permissions outside group conversations."""
     if auth is _ADMINISTRATOR:
         return True
     return auth is not _UNAUTHENTICATED and settings.get(ADMINISTRATOR, "", user) is not None
 
 
 def role_of(settings: SettingsStore, user: str, auth: AuthMethod, channel: str) -> str | None:
-    if has_admin_rights(settings, user, auth):
+    if has_admin_rights(settings, user, auth) and not settings.is_group(channel):
         return OWNER
     return None if auth is _UNAUTHENTICATED else settings.get(ROLE, channel, user)
 
@@ -121,7 +122,9 @@ def may_pin(settings: SettingsStore, user: str, auth: AuthMethod, channel: str) 
 
 def may_mention_all(settings: SettingsStore, user: str, auth: AuthMethod, channel: str) -> bool:
     """Return whether a user's ``@all`` notifies the readers of a channel."""
-    return auth is _WEBHOOK or is_moderator(settings, user, auth, channel) or not has_owner(settings, channel)
+    if auth is _WEBHOOK or settings.get(ALL_MAY_MENTION_ALL, channel):
+        return True
+    return is_moderator(settings, user, auth, channel) or not has_owner(settings, channel)
 
 
 def may_edit(

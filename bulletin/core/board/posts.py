@@ -7,16 +7,18 @@ import attrs
 from bulletin.core.board.actor import Actor
 from bulletin.core.board.attachments import file_stream_name, piece_count
 from bulletin.core.board.audit_log import audit
-from bulletin.core.board.command_rules import POST, Access, CommandRule, Target, anybody
+from bulletin.core.board.command_rules import BOARD, POST, Access, CommandRule, Effect, Target, anybody
 from bulletin.core.board.commands import AuthMethod, Command, Payload
 from bulletin.core.board.mentions import has_everyone_word
-from bulletin.core.board.model import Post, StreamHead, StreamKind
-from bulletin.core.board.permissions import may_edit, may_mention_all
+from bulletin.core.board.model import Post, StreamHead, StreamKind, post_key
+from bulletin.core.board.permissions import has_admin_rights, may_edit, may_mention_all
+from bulletin.core.board.polls import StoredPoll
 from bulletin.core.board.rows import EditRow
-from bulletin.core.board.settings import DELETED, EDITED, FILE, USER_SHARE
+from bulletin.core.board.settings import DELETED, EDITED, FILE, POLL, RECENT_DELETED, USER_SHARE
 from bulletin.core.board.settings_store import SettingsStore
-from bulletin.core.board.shares import take_share
+from bulletin.core.board.shares import check_room, take_share
 from bulletin.core.board.state import BoardState
+from bulletin.core.board.threads import follow_on_reply
 from bulletin.core.board.uploads import drop_file
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.value_class import value
@@ -39,11 +41,14 @@ class PostExtras(Payload):
     :param secret: the hash of the secret that lets the sender edit the post for a while; empty if there is
         none.
     :param files: the id, name, media type, width and height of each attachment.
+    :param poll_options: if the post is a poll, the number of its options (see :mod:`bulletin.core.board.polls`).
     """
 
     reply: int = 0
     secret: bytes = b""
     files: tuple[list[Any], ...] | list[list[Any]] = ()
+    poll_options: int = 0
+    poll_multiple: bool = False
 
 
 def _destination(kind: StreamKind, missing: Code, field: str) -> Target:
@@ -79,6 +84,8 @@ def _post(board: BoardState, actor: Actor, command: Command, extras: PostExtras 
         extras = None
     elif extras is not None:
         check_extras(board, actor, stream, extras)
+        if extras.poll_options:
+            check_room(settings, actor, "opcoes")
     if actor.user not in streams and actor.auth is not _WEBHOOK:
         take_share(settings, actor, USER_SHARE, "user")
         board.create_stream(_INBOX, actor.user, actor.position)
@@ -88,9 +95,17 @@ def _post(board: BoardState, actor: Actor, command: Command, extras: PostExtras 
     has_badge = _is_administrator_in_person(settings, actor)
     if extras is None:
         return board.append(actor, command, stream, 0, b"", to_all, has_badge, mentions)
-    post = board.append(actor, command, stream, extras.reply, extras.secret, to_all, has_badge, mentions)
+    thread = actor.findings.thread
+    if thread:
+        follow_on_reply(board, actor, stream)
+    post = board.append(
+        actor, command, stream, extras.reply, extras.secret, to_all, has_badge, mentions, thread
+    )
     attach_files(settings, stream.name, post.seq, extras)
-    return settings.with_files_and_reactions(post) if extras.files else post
+    if extras.poll_options:
+        poll = StoredPoll(extras.poll_options, extras.poll_multiple)
+        settings.set(POLL, post_key(stream.name, post.seq), "", list(poll))
+    return settings.complete_post(post) if extras.files or extras.poll_options else post
 
 
 PUBLISH: Final[CommandRule[PostExtras | None]] = CommandRule(
@@ -171,6 +186,8 @@ def _may_edit(settings: SettingsStore, actor: Actor, command: Command, edit: Pos
 def _edit(board: BoardState, actor: Actor, command: Command, edit: PostEdit) -> None:
     """Edit a post, or delete it if the new text is empty."""
     stream, seq, message = board.streams.by_name[command.target], edit.seq, command.message
+    if message and board.settings.get(POLL, post_key(stream.name, seq)):
+        raise Refusal(Code.FORBIDDEN, "enquete")  # the votes would seem to be for the new text
     to_all, mentions = (
         _mentions(board.settings, actor, stream, message) if actor.revision >= 3 else (None, None)
     )
@@ -179,13 +196,40 @@ def _edit(board: BoardState, actor: Actor, command: Command, edit: PostEdit) -> 
         remove_dependents(board, stream.name, seq - 1, seq)
     author = actor.findings.author or edit.author
     if actor.user != author or actor.auth is AuthMethod.ADMINISTRATOR:
-        channel = "" if edit.inbox else stream.name
+        channel = "" if edit.inbox or board.settings.is_group(stream.name) else stream.name
         audit(board.settings, actor, EDITED if message else DELETED, channel, author, seq)
 
 
 EDIT: Final = CommandRule(
     kind=5, payload=PostEdit, handler=_edit,
     applies_to=POST, needs=Access.WRITE, who=_may_edit, when_muted=False,
+)  # fmt: skip
+
+
+@value
+class RecentPosts(Payload):
+    """The payload of a command that deletes an author's recent posts, which the proposing server has found."""
+
+    author: str
+
+
+def _delete_recent(board: BoardState, actor: Actor, _command: Command, recent: RecentPosts) -> Effect:
+    """Delete the posts. The effect's ``seq`` is their number."""
+    found = actor.findings.posts
+    for channel, seq in found:
+        if seq > board.settings.purged_seq(channel):
+            number = board.streams.by_name[channel].number
+            board.rows.append(EditRow(number, seq, "", actor.user, actor.time, None, False))
+            remove_dependents(board, channel, seq - 1, seq)
+    if found:
+        audit(board.settings, actor, RECENT_DELETED, "", recent.author, len(found))
+    return Effect(seq=len(found))
+
+
+DELETE_RECENT: Final = CommandRule(
+    kind=21, payload=RecentPosts, handler=_delete_recent,
+    applies_to=BOARD, needs=Access.NONE, when_muted=True,
+    who=lambda settings, actor, *_: has_admin_rights(settings, actor.user, actor.auth),
 )  # fmt: skip
 
 

@@ -219,6 +219,8 @@ def index_terms(post: Post, *, has_files: bool) -> str:
 
     :func:`fts_expression` matches these tokens. They are not used to exclude channels that the user may not read.
     """
+    if post.deleted:
+        return ""
     terms = [_term(_AUTHOR, post.user)]
     if post.kind is StreamKind.INBOX:
         return " ".join(

@@ -40,17 +40,44 @@ class ThreadSizes:
 
 
 @value
+class ThreadRoots:
+    """Selects the first posts of threads between ``since`` and ``before``, newest first, and summarizes their replies.
+
+    :param resolved: the ``seq`` of the resolved threads, as strings, if only open ones are selected; or None.
+    """
+
+    stream: int
+    since: int
+    before: int | None
+    resolved: frozenset[str] | None
+
+
+@value
+class ReceivedSince:
+    """Selects the posts by the query's authors that the board has received since a time, except imported ones."""
+
+    time: float
+
+
+ThreadValues = frozenset[tuple[int, int, int]]
+"""Triples of a channel's number, a thread's root, and a ``seq``; see :mod:`bulletin.core.board.threads`."""
+
+
+@value
 class ForUser:
-    """Selects the channel posts that mention a user or reply to them.
+    """Selects the channel posts that mention a user, reply to them, or are in a thread that they follow.
 
     :param joined: the log position after which mentions of everyone include the user.
     :param markers: pairs of a channel's number and the user's read marker in it. If given, the posts above the
         markers are counted instead of returned.
+    :param thread_markers: the read positions in threads, which count like ``markers``.
     """
 
     user: str
     joined: int
     markers: frozenset[tuple[int, int]] | None = None
+    following: ThreadValues = frozenset()
+    thread_markers: ThreadValues = frozenset()
 
 
-Selection = WithFiles | Listed | Thread | ThreadSizes | ForUser
+Selection = WithFiles | Listed | Thread | ThreadSizes | ThreadRoots | ReceivedSince | ForUser

@@ -19,6 +19,7 @@ from bulletin.core.board.posts import purge_posts
 from bulletin.core.board.setting_rules import Audit, Ends, Key, Writer
 from bulletin.core.board.settings import (
     ADMINISTRATOR,
+    ANNOUNCEMENTS,
     ANNOUNCING,
     BANNED,
     BOARD_NAME,
@@ -36,6 +37,7 @@ from bulletin.core.board.settings import (
     RULES,
     SETTINGS_MAX,
     STORE_CLAIM,
+    THREADED,
     TITLE,
     TOPIC,
     VALUES_PER_SETTING_MAX,
@@ -51,6 +53,8 @@ from bulletin.core.value_class import value as value_class
 
 CLAIM_TOKENS_MAX: Final = 16
 """The board also knows earlier tokens of its claim, since a deposed leader's write may reach the store late."""
+
+_REPLACED_KIND: Final = {ANNOUNCEMENTS: THREADED, THREADED: ANNOUNCEMENTS}
 
 
 @value_class
@@ -97,6 +101,8 @@ def _check_names(board: BoardState, _actor: Actor, _command: Command, change: Se
 
 def _may_change(settings: SettingsStore, actor: Actor, _command: Command, change: SettingChange) -> bool:
     writer, user, auth, subject = RULES[change.setting].writer, actor.user, actor.auth, change.subject
+    if settings.is_group(subject):
+        return _is_leaving(actor, change) and auth is AuthMethod.TOKEN
     if has_admin_rights(settings, user, auth):
         return True
     if writer in (Writer.SELF, Writer.NAME) or change.setting == PUSH:
@@ -105,7 +111,7 @@ def _may_change(settings: SettingsStore, actor: Actor, _command: Command, change
         return False
     if actor.revision >= 3 and change.setting == MUTED and settings.is_administrator(change.which):
         return False  # an owner could otherwise keep administrators from moderating the channel
-    if change.setting == ROLE and change.which == user and change.value is None:
+    if _is_leaving(actor, change):
         return auth is not AuthMethod.UNAUTHENTICATED  # everybody may leave
     if change.setting == TOPIC and not (has_owner(settings, subject) or settings.restricts_posting(subject)):
         return not is_private(settings, subject)
@@ -113,6 +119,10 @@ def _may_change(settings: SettingsStore, actor: Actor, _command: Command, change
     if writer is Writer.MODERATOR and role == MODERATOR:
         return change.setting != MUTED or role_of(settings, change.which, AuthMethod.TOKEN, subject) != OWNER
     return role == OWNER
+
+
+def _is_leaving(actor: Actor, change: SettingChange) -> bool:
+    return change.setting == ROLE and change.which == actor.user and change.value is None
 
 
 def _change_setting(board: BoardState, actor: Actor, _command: Command, change: SettingChange) -> None:
@@ -126,7 +136,7 @@ def _change_setting(board: BoardState, actor: Actor, _command: Command, change: 
         stored = board.settings.get(change.setting, change.subject, change.which) or 0
         if stored > change.value:  # type: ignore[operator]
             return
-    if change.setting in (PRIVATE, *ANNOUNCING):
+    if change.setting in (PRIVATE, THREADED, *ANNOUNCING):
         _check_new_kind(board.settings, actor, change)
     _check_an_administrator_remains(board.settings, actor, change)
     _apply_change(board, actor, change)
@@ -136,11 +146,10 @@ def _change_setting(board: BoardState, actor: Actor, _command: Command, change: 
 
 def _is_stopped_by_mute(settings: SettingsStore, actor: Actor, change: SettingChange) -> bool:
     """Return whether a muted user tries to manage a channel. They may still leave it, and administrators are exempt."""
-    is_leaving = change.setting == ROLE and change.which == actor.user and change.value is None
     return (
         RULES[change.setting].of_channel
         and settings.is_muted(actor.user, change.subject, actor.time)
-        and not (is_leaving or has_admin_rights(settings, actor.user, actor.auth))
+        and not (_is_leaving(actor, change) or has_admin_rights(settings, actor.user, actor.auth))
     )
 
 
@@ -182,6 +191,7 @@ def _store_and_audit(board: BoardState, actor: Actor, change: SettingChange) -> 
     rule, row_count = RULES[change.setting], len(board.rows)
     stored = _store_value(board, actor, change)
     is_audited = len(board.rows) > row_count and actor.auth is not AuthMethod.UNAUTHENTICATED
+    is_audited = is_audited and not board.settings.is_group(change.subject)
     _apply_consequences(board, change)
     if is_audited and rule.audit in (Audit.VALUE, Audit.REDACTED):
         place = ("", change.subject) if rule.of_user else (change.subject, change.which)
@@ -193,10 +203,12 @@ def _apply_consequences(board: BoardState, change: SettingChange) -> None:
     """Change the settings that depend on one that was just stored."""
     settings = board.settings
     if change.setting == REMOVED:
-        stream = board.streams.by_name[change.subject]
-        if settings.purged_seq(stream.name) < stream.seq:
-            purge_posts(board, stream, stream.seq)
-        settings.remove_with(Ends.WITH_CHANNEL, stream.name)
+        _empty_channel(board, change.subject)
+    elif settings.is_group(change.subject) and not settings.get_all(ROLE, change.subject):
+        settings.set(REMOVED, change.subject, "", True)  # its last member has left
+        _empty_channel(board, change.subject)
+    elif change.value and settings.get(replaced := _REPLACED_KIND.get(change.setting, ""), change.subject):
+        settings.set(replaced, change.subject, "", None)
     elif change.setting == BANNED and change.value:
         _revoke_access(settings, Ends.WITH_REMOVAL, change.which)
     elif change.setting == ADMINISTRATOR and change.value:
@@ -204,6 +216,13 @@ def _apply_consequences(board: BoardState, change: SettingChange) -> None:
         drop_unused_links(settings, LinkKind.SETUP)
     elif change.setting == ADMINISTRATOR:
         drop_links(settings, lambda link: link.creator == change.which)
+
+
+def _empty_channel(board: BoardState, channel: str) -> None:
+    stream = board.streams.by_name[channel]
+    if board.settings.purged_seq(channel) < stream.seq:
+        purge_posts(board, stream, stream.seq)
+    board.settings.remove_with(Ends.WITH_CHANNEL, channel)
 
 
 def _revoke_access(settings: SettingsStore, event: Ends, user: str) -> None:
@@ -264,7 +283,10 @@ def _change_subscription(settings: SettingsStore, change: SettingChange) -> None
 def _check_new_kind(settings: SettingsStore, actor: Actor, change: SettingChange) -> None:
     """Refuse to turn a channel into a kind that the user may not create."""
     old = {setting: settings.get(setting, change.subject) is not None for setting in (PRIVATE, *ANNOUNCING)}
-    new = old | {change.setting: change.value is not None}
+    if change.setting != THREADED:
+        new = old | {change.setting: change.value is not None}
+    else:
+        new = old | {ANNOUNCEMENTS: old[ANNOUNCEMENTS] and change.value is None}
     if new != old:
         check_channel_kind(
             settings,

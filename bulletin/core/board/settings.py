@@ -44,6 +44,7 @@ They are named after the fields of the audited request. For a deleted or edited 
 """
 DELETED: Final = "apagar"
 EDITED: Final = "editar"
+RECENT_DELETED: Final = "apagar_recentes"
 SET_UP: Final = "configurar"
 PASSWORD_RESET: Final = "redefinir"  # noqa: S105 - an audit entry's name, not a password
 
@@ -227,6 +228,17 @@ ANNOUNCEMENTS: Final = declare("anuncios", Scope.CHANNEL, Key.NONE, TRUE,
     restricts=Closure(roles=(OWNER, MODERATOR), webhooks=True, only_posts=True, announces=True,
         reason=Reason.ANNOUNCEMENTS))
 
+THREADED: Final = declare("fios", Scope.CHANNEL, Key.NONE, TRUE,
+    Writer.OWNER, Reader.MEMBERS, Audit.VALUE, Ends.WITH_CHANNEL, restricts=False)
+"""Clients show only the first post of each thread. This setting and :data:`ANNOUNCEMENTS` replace each other."""
+
+ALL_MAY_MENTION_ALL: Final = declare("mencao_todos", Scope.CHANNEL, Key.NONE, TRUE,
+    Writer.OWNER, Reader.MEMBERS, Audit.VALUE, Ends.WITH_CHANNEL, restricts=False)
+
+GROUP: Final = declare("grupo", Scope.CHANNEL, Key.NONE, TRUE,
+    Writer.HANDLER, Reader.MEMBERS, Audit.NOTHING, Ends.WITH_CHANNEL, restricts=False)
+"""The channel is a group conversation, in which nobody has more than a member's permissions."""
+
 REMOVED: Final = declare("removido", Scope.CHANNEL, Key.NONE, TRUE,
     Writer.OWNER, Reader.NOBODY, Audit.VALUE, Ends.NEVER, restricts=False)
 """The channel was deleted."""
@@ -276,6 +288,14 @@ READ_MARKER: Final = declare("lido", Scope.OWN, Key.OTHER, count(minimum=0),
 NOTIFY: Final = declare("avisos", Scope.OWN, Key.CHANNEL, one_of(NOTIFY_ALL, NOTIFY_MENTIONS, NOTIFY_NONE),
     Writer.NAME, Reader.SELF, Audit.NOTHING, Ends.WITH_CHANNEL | Ends.WITH_PASSWORD, restricts=False)
 
+FOLLOWING: Final = declare("seguindo", Scope.OWN, Key.POST, INTERNAL,
+    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_PASSWORD, restricts=False)
+"""The post after which a thread's replies notify the user; see :mod:`bulletin.core.board.threads`."""
+
+THREAD_READ: Final = declare("lido_fios", Scope.OWN, Key.POST, INTERNAL,
+    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_PASSWORD, restricts=False)
+"""The last post that the user has read in a thread. It counts where it is above :data:`READ_MARKER`."""
+
 # Posts and files
 
 PINNED: Final = declare("fixado", Scope.CHANNEL, Key.SEQ, INTERNAL,
@@ -285,6 +305,18 @@ PINNED: Final = declare("fixado", Scope.CHANNEL, Key.SEQ, INTERNAL,
 REACTION: Final = declare("reacao", Scope.POST, Key.OTHER, INTERNAL,
     Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_POST, restricts=False)
 """The Lamport clock of each `StoredReaction`."""
+
+RESOLVED: Final = declare("resolvido", Scope.CHANNEL, Key.SEQ, INTERNAL,
+    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_POST, restricts=False)
+"""The thread that begins with this post is resolved."""
+
+POLL: Final = declare("enquete", Scope.POST, Key.NONE, INTERNAL,
+    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_POST, restricts=False)
+"""A `StoredPoll`."""
+
+VOTE: Final = declare("voto", Scope.POST, Key.USER, INTERNAL,
+    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_POST, restricts=False)
+"""The numbers of the options that a user has chosen."""
 
 FILE: Final = declare("arquivo", Scope.FILE, Key.NONE, INTERNAL,
     Writer.SERVER, Reader.NOBODY, Audit.NOTHING, Ends.NEVER, restricts=False)

@@ -10,6 +10,7 @@ from bulletin.core.board.attachments import FileIndex, StoredFile
 from bulletin.core.board.commands import secret_hash
 from bulletin.core.board.model import File, Post, StreamHead, post_key
 from bulletin.core.board.names import NameIndex
+from bulletin.core.board.polls import StoredPoll, read_poll
 from bulletin.core.board.reactions import group_reactions
 from bulletin.core.board.rows import PurgeRow, Row, SettingRow
 from bulletin.core.board.setting_rules import Ends, Key, Scope
@@ -21,21 +22,26 @@ from bulletin.core.board.settings import (
     CLOSURES,
     DISPLAY_NAME,
     FILE,
+    GROUP,
     LEGACY_WEBHOOK_DEVICE,
     MUTED,
     OPEN,
     PASSWORD,
     PINNED,
     POLICY,
+    POLL,
     PURGED,
     PUSH,
     REACTION,
     REMOVED,
+    RESOLVED,
     RESTRICTING,
+    ROLE,
     RULES,
     TITLE,
     TOKEN,
     VAPID_KEY,
+    VOTE,
     WEBHOOK,
 )
 
@@ -123,13 +129,18 @@ class SettingsStore:
             split = [(key, *key.rsplit(" ", 1)) for key in keys]
             return [key for key, name, seq in split if name == stream and int(seq) in seqs]
 
+        def seqs_among(keys: Mapping[str, Any]) -> list[str]:
+            if len(seqs) <= len(keys):
+                return [key for key in map(str, seqs) if key in keys]
+            return [key for key in keys if int(key) in seqs]
+
         for setting, rule in RULES.items():
             if Ends.WITH_POST not in rule.ends:
                 continue
             if rule.scope is Scope.POST:
                 self._remove(setting, posts_among(self.by_subject(setting)), list)
             elif rule.key is Key.SEQ:
-                self._remove(setting, [stream], lambda keys: [key for key in keys if int(key) in seqs])
+                self._remove(setting, [stream], seqs_among)
             else:
                 self._remove(setting, self.by_subject(setting), posts_among)
 
@@ -302,6 +313,17 @@ class SettingsStore:
     def is_archived(self, channel: str) -> bool:
         return channel in self._values.get(ARCHIVED, _EMPTY)
 
+    def is_group(self, channel: str) -> bool:
+        """Return whether a channel is a group conversation."""
+        return channel in self._values.get(GROUP, _EMPTY)
+
+    def groups_without(self, user: str) -> list[str]:
+        """Return the group conversations of which a user is not a member."""
+        return [group for group in self.by_subject(GROUP) if user not in self.get_all(ROLE, group)]
+
+    def is_resolved(self, channel: str, root: int) -> bool:
+        return str(root) in self.get_all(RESOLVED, channel)
+
     def is_for_announcements(self, channel: str) -> bool:
         return any(channel in self.by_subject(setting) for setting in ANNOUNCING)
 
@@ -324,18 +346,25 @@ class SettingsStore:
         value = self.get(FILE, id_)
         return None if value is None else StoredFile(*value)
 
-    def with_files_and_reactions(self, post: Post) -> Post:
-        """Return a post with its attachments and reactions filled in."""
-        ids = self.files.of_post(post.stream, post.seq)
-        reactions = self.get_all(REACTION, post_key(post.stream, post.seq))
-        if post.deleted or not (ids or reactions):
+    def complete_post(self, post: Post) -> Post:
+        """Return a post with the fields filled in that are stored as settings."""
+        key = post_key(post.stream, post.seq)
+        ids, reactions = self.files.of_post(post.stream, post.seq), self.get_all(REACTION, key)
+        poll, resolved = self.get(POLL, key), self.is_resolved(post.stream, post.seq)
+        if post.deleted or not (ids or reactions or poll or resolved):
             return post
         stored = {id_: file for id_ in ids if (file := self.file(id_)) is not None}
         files = [
             File(id_, file.name, file.type, file.size, file.width, file.height)
             for id_, file in sorted(stored.items(), key=lambda item: item[1].index)
         ]
-        return attrs.evolve(post, files=tuple(files), reactions=group_reactions(reactions))
+        return attrs.evolve(
+            post,
+            files=tuple(files),
+            reactions=group_reactions(reactions),
+            poll=poll and read_poll(post.message, StoredPoll(*poll), self.get_all(VOTE, key)),
+            resolved=resolved,
+        )
 
     def is_muted(self, user: str, channel: str, time: float) -> bool:
         """Return whether a user is muted on the whole board, or in ``channel`` if that is not empty."""

@@ -9,8 +9,18 @@ from typing import Final
 
 from bulletin.core.board.actor import Actor
 from bulletin.core.board.permissions import has_admin_rights
+from bulletin.core.board.rows import SettingRow
 from bulletin.core.board.setting_rules import Scope
-from bulletin.core.board.settings import ITEM_SHARE, PASSWORD, REACTION, RULES, SETTINGS_MAX, TOKEN, USAGE
+from bulletin.core.board.settings import (
+    ITEM_SHARE,
+    PASSWORD,
+    REACTION,
+    RULES,
+    SETTINGS_MAX,
+    TOKEN,
+    USAGE,
+    VOTE,
+)
 from bulletin.core.board.settings_store import SettingsStore
 from bulletin.core.errors import Code, Refusal
 
@@ -48,17 +58,23 @@ def check_item_share(settings: SettingsStore, actor: Actor, field: str) -> None:
     _check_share(settings, actor, ITEM_SHARE, field, actor.owner)
 
 
+def has_room_for(settings: SettingsStore, user: str) -> bool:
+    """Return whether a value of a setting can be added that counts for this user."""
+    holder = user if settings.has_password(user) else ""
+    return settings.size < SETTINGS_MAX and not _is_used_up(settings, ITEM_SHARE, holder)
+
+
 def count_items(settings: SettingsStore, actor: Actor) -> None:
     """Count the values of settings that a command has added or removed.
 
-    A reaction, and a setting of a user, count for that user, whoever removes them. Other values count for the actor.
+    A reaction, a vote, and a setting of a user count for that user, whoever removes them. Other values count for the actor.
     """
     changes: Counter[str] = Counter()
     for row in settings.added_or_removed:
         rule = RULES[row.setting]
         if rule.scope is Scope.BOARD or row.setting in (PASSWORD, TOKEN):
             continue  # these are bounded otherwise
-        user = row.subject if rule.of_user else row.which.split(" ", 1)[1] if row.setting == REACTION else ""
+        user = _user_of(row)
         if user or _is_counted(settings, actor):
             holder = (user if settings.has_password(user) else "") if user else actor.owner
             changes[holder] += -1 if row.value is None else 1
@@ -67,6 +83,18 @@ def count_items(settings: SettingsStore, actor: Actor) -> None:
             if not settings.is_administrator(holder):
                 _add_usage(settings, ITEM_SHARE, holder, amount)
     settings.added_or_removed.clear()
+
+
+def _user_of(row: SettingRow) -> str:
+    """Return the user for whom a value counts, or an empty string if that is the actor."""
+    if row.setting == REACTION:
+        return row.which.split(" ", 1)[1]
+    return row.which if row.setting == VOTE else row.subject if RULES[row.setting].of_user else ""
+
+
+def _is_used_up(settings: SettingsStore, share: str, holder: str) -> bool:
+    allowed: int = settings.get_or_default(share) * (1 if holder else SHARES_WITHOUT_PASSWORD)
+    return (settings.get(USAGE, "", f"{share} {holder}") or 0) >= allowed
 
 
 def _is_counted(settings: SettingsStore, actor: Actor) -> bool:
@@ -78,8 +106,7 @@ def _is_counted(settings: SettingsStore, actor: Actor) -> bool:
 
 
 def _check_share(settings: SettingsStore, actor: Actor, share: str, field: str, holder: str) -> None:
-    allowed = settings.get_or_default(share) * (1 if holder else SHARES_WITHOUT_PASSWORD)
-    if (settings.get(USAGE, "", f"{share} {holder}") or 0) >= allowed and _is_counted(settings, actor):
+    if _is_used_up(settings, share, holder) and _is_counted(settings, actor):
         raise Refusal(Code.SHARE_USED_UP, field)
 
 

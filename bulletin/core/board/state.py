@@ -69,9 +69,13 @@ class BoardState:
         """
         return self.streams.names(StreamKind.INBOX, after, bytes_max)
 
-    def channels(self, after: str | None, bytes_max: int) -> tuple[tuple[str, ...], bool]:
-        """Return one page of channel names in order of creation, and whether more follow (see :meth:`users`)."""
-        return self.streams.names(StreamKind.CHANNEL, after, bytes_max, self.settings.by_subject(REMOVED))
+    def channels(self, after: str | None, bytes_max: int, user: str = "") -> tuple[tuple[str, ...], bool]:
+        """Return one page of channel names in order of creation, and whether more follow (see :meth:`users`).
+
+        :param user: the user whose group conversations are included.
+        """
+        skipped = {*self.settings.by_subject(REMOVED), *self.settings.groups_without(user)}
+        return self.streams.names(StreamKind.CHANNEL, after, bytes_max, skipped)
 
     def channels_since(self, user: str, limit: int) -> list[str]:
         """Return the newest channels that were created after a user registered, up to ``limit``."""
@@ -133,6 +137,7 @@ class BoardState:
         may_mention_all: bool = False,
         by_administrator: bool = False,
         mentions: tuple[str, ...] | None = None,
+        thread: int = 0,
     ) -> Post:
         """Append a command's text to a stream: as a post of a channel or an inbox, or as a piece of a file."""
         id_, user, auth, clock = command.id, actor.user, actor.auth, actor.clock
@@ -166,9 +171,13 @@ class BoardState:
         )
         if mentions is None and "@" in command.message and actor.revision >= 3 and stream.kind is _CHANNEL:
             mentions = ()  # whichever command adds it, it must not pass for a legacy post
-        if may_mention_all or by_administrator or mentions is not None:
+        if may_mention_all or by_administrator or mentions is not None or thread:
             post = attrs.evolve(
-                post, may_mention_all=may_mention_all, by_administrator=by_administrator, mentions=mentions
+                post,
+                may_mention_all=may_mention_all,
+                by_administrator=by_administrator,
+                mentions=mentions,
+                thread=thread,
             )
         self.rows.append(PostRow(stream.number, post))
         return post

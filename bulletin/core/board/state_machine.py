@@ -24,7 +24,17 @@ from typing import Any, Final, Self
 import msgpack
 
 # Importing a module declares its commands.
-from bulletin.core.board import accounts, imports, marks, posts, setting_changes, uploads, webhooks  # noqa: F401
+from bulletin.core.board import (  # noqa: F401
+    accounts,
+    group_conversations,
+    imports,
+    marks,
+    posts,
+    setting_changes,
+    threads,
+    uploads,
+    webhooks,
+)
 from bulletin.core.board.actor import Actor
 from bulletin.core.board.command_rules import (
     COMMAND_RULES,

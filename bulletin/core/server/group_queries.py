@@ -9,22 +9,33 @@ from bulletin.core.board.imports import last_imported_seq
 from bulletin.core.board.legacy_mentions import is_legacy_user
 from bulletin.core.board.links import LinkKind, find_link
 from bulletin.core.board.mentions import find_mentions
-from bulletin.core.board.model import StreamKind
+from bulletin.core.board.model import StreamKind, post_key
 from bulletin.core.board.notifications import notification_level
 from bulletin.core.board.permissions import may_mention_all, may_read
 from bulletin.core.board.search import SearchQuery
-from bulletin.core.board.selections import ForUser, Listed, Selection, Thread, ThreadSizes, WithFiles
+from bulletin.core.board.selections import (
+    ForUser,
+    Listed,
+    Selection,
+    Thread,
+    ThreadSizes,
+    ThreadValues,
+    WithFiles,
+)
 from bulletin.core.board.settings import (
     ADMINISTRATOR,
     BOARD_NAME,
     DISPLAY_NAME,
+    FOLLOWING,
     LINK,
     MUTED,
     NOTIFY,
     NOTIFY_NONE,
     READ_MARKER,
+    THREAD_READ,
 )
 from bulletin.core.board.state_machine import StateMachine
+from bulletin.core.board.threads import THREAD_LIST, thread_value, thread_values
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.limits import KIB, PAGE_POSTS_MAX
 from bulletin.core.server.read_access import Askers, forbidden, hidden_channels, resolves
@@ -86,7 +97,10 @@ def count_reply(board: StateMachine, request: Request, page: PostCounts) -> Repl
         read = max(settings.get(READ_MARKER, user, name) or 0, settings.purged_seq(name))
         read = max(read, last_imported_seq(settings, name))
         if head.seq > read and name not in hidden and notification_level(settings, user, name) != NOTIFY_NONE:
-            channels.append(Unread(name, head.seq - read, tuple(seq for seq in mentions[name] if seq > read)))
+            seqs = tuple(seq for seq in mentions[name] if seq > read)
+            listed = thread_value(settings, THREAD_READ, user, post_key(name, THREAD_LIST)) or 0
+            if count := max(head.seq - max(read, listed), len(seqs)):
+                channels.append(Unread(name, count, seqs))
     channels.sort(key=lambda channel: not channel.mentions)
     return UnreadChannels(tuple(channels[:COUNTED_MAX]))
 
@@ -203,8 +217,9 @@ def _for_user(board: StateMachine, request: Request, query: ListMentions | Count
     inbox = board.streams.by_name[user]
     joined = 0 if is_legacy_user(settings, inbox) else inbox.position
     hidden = hidden_channels(board, request)
+    following = _thread_values(board, FOLLOWING, user)
     if isinstance(query, ListMentions):
-        selection = ForUser(user, joined)
+        selection = ForUser(user, joined, following=following)
         return SearchQuery("", None, hidden, "", query.before, query.limit, selection=selection)
     markers = frozenset(
         (head.number, seq)
@@ -212,5 +227,12 @@ def _for_user(board: StateMachine, request: Request, query: ListMentions | Count
         if (head := board.head(StreamKind.CHANNEL, channel)) is not None
     )
     muted = {channel for channel, level in settings.get_all(NOTIFY, user).items() if level == NOTIFY_NONE}
-    selection = ForUser(user, joined, markers)
+    selection = ForUser(user, joined, markers, following, _thread_values(board, THREAD_READ, user))
     return SearchQuery("", None, hidden | muted, "", None, COUNTED_MAX, selection=selection)
+
+
+def _thread_values(board: StateMachine, setting: str, user: str) -> ThreadValues:
+    split = ((key.rpartition(" "), seq) for key, seq in thread_values(board.settings, setting, user).items())
+    return frozenset(
+        (board.streams.by_name[channel].number, int(root), seq) for (channel, _, root), seq in split
+    )

@@ -1,4 +1,4 @@
-"""Reads the post that a command applies to before the command is proposed. The state machine holds no posts."""
+"""Reads the posts that a command applies to before the command is proposed. The state machine holds no posts."""
 
 from collections.abc import Callable
 from typing import Any, Final
@@ -7,15 +7,92 @@ from bulletin.core.board.command_rules import Draft, stream_kind_of
 from bulletin.core.board.commands import NO_FINDINGS, AuthMethod, Findings, secret_hash
 from bulletin.core.board.history import HistoryPage, PageQuery
 from bulletin.core.board.marks import PIN
-from bulletin.core.board.model import Post
+from bulletin.core.board.model import Post, StreamKind
+from bulletin.core.board.permissions import has_admin_rights
+from bulletin.core.board.search import Filters, SearchQuery
+from bulletin.core.board.selections import ReceivedSince
+from bulletin.core.board.settings import GROUP
+from bulletin.core.board.state_machine import StateMachine
+from bulletin.core.board.threads import FOLLOW, RESOLVE
 from bulletin.core.clocks import CorrectedClock, Instant
 from bulletin.core.errors import Code, Reason, Refusal
-from bulletin.core.server.request_steps import Read, Request
+from bulletin.core.server.request_steps import CATCH_UP, IndexQuery, Read, Request
 from bulletin.core.server.throttle import FAILED_GUESSES_MAX, UNGUESSABLE_LENGTH, Throttle
-from bulletin.core.wire.requests import EditPost, History, ReadLevel
+from bulletin.core.wire.requests import EditPost, History, Query, ReadLevel
 
 SECRET_VALID_SECONDS: Final = 600.0
 """For how long after posting the author can edit or delete a post with the post's secret, without a login."""
+
+ANCESTORS_MAX: Final = 50
+"""How many replies that don't store their thread are followed upwards to find it."""
+
+RECENT_SECONDS: Final = 86_400
+RECENT_BATCH_POSTS: Final = 200
+"""One command deletes up to this many of an author's posts of that time, so that other requests are not delayed."""
+
+
+async def _read(request: Request, query: Query) -> HistoryPage:
+    """Run a query for a write.
+
+    :raises Refusal: a retry may succeed. Any other refusal becomes the request's ``finding``, and the page is empty.
+    """
+    try:
+        page = await Read(query, trusted=True)
+    except Refusal as error:
+        if error.retry_after is not None:
+            # An earlier attempt of the same change may have reached the log through another server.
+            raise request.refusal(error.code) from None
+        request.finding = request.finding or error.as_value()
+        return HistoryPage((), more=False)
+    assert isinstance(page, HistoryPage)
+    return page
+
+
+async def _read_post(
+    request: Request, kind: StreamKind, stream: str, seq: int, level: ReadLevel = ReadLevel.LINEARIZABLE
+) -> Post | None:
+    page = await _read(request, History(level, PageQuery(kind, stream, None, seq - 1, None, 1)))
+    return next((post for post in page.posts if post.seq == seq), None)
+
+
+async def _find_thread(request: Request, post: Post) -> Findings:
+    """Return the thread of a channel's post, with the authors of the posts that were read to find it."""
+    chain = [post]
+    while post.reply and not post.thread:
+        parent = await _read_post(request, post.kind, post.stream, post.reply)
+        if parent is None or len(chain) == ANCESTORS_MAX:
+            return NO_FINDINGS
+        chain.append(post := parent)
+    authors = dict.fromkeys(one.user for one in chain if not one.bot)
+    return Findings(thread=post.thread or post.seq, thread_authors=tuple(authors))
+
+
+async def inspect_reply(request: Request, board: StateMachine, channel: str, parent_seq: int) -> Findings:
+    """Return the findings for a reply in a channel. The state machine refuses one to a post that doesn't exist."""
+    if not board.has_channel(channel):
+        await CATCH_UP
+    # A post's author and thread never change, so the cheaper local read is enough if it finds the post.
+    for level in (ReadLevel.LOCAL, ReadLevel.LINEARIZABLE) if board.has_channel(channel) else ():
+        if parent := await _read_post(request, StreamKind.CHANNEL, channel, parent_seq, level):
+            return await _find_thread(request, parent)
+    return NO_FINDINGS
+
+
+async def find_recent_posts(request: Request, board: StateMachine, author: str, time: float) -> Findings:
+    """Return the findings for the deletion of an author's recent posts. Only an administrator's request costs a search."""
+    if not has_admin_rights(board.settings, request.user, request.auth_method):
+        return NO_FINDINGS
+    groups, by_author = frozenset(board.settings.by_subject(GROUP)), Filters(frozenset([author]))
+    query = SearchQuery(
+        "", None, groups, "", None, RECENT_BATCH_POSTS, by_author, ReceivedSince(time - RECENT_SECONDS)
+    )
+    page = await _read(request, IndexQuery(ReadLevel.LINEARIZABLE, query))
+    # A group conversation may have been opened during the search.
+    return Findings(
+        posts=tuple(
+            (post.stream, post.seq) for post in page.posts if not board.settings.is_group(post.stream)
+        )
+    )
 
 
 class PostInspector:
@@ -33,23 +110,21 @@ class PostInspector:
         """
         operation = request.operation
         payload: Any = draft.payload
-        query = PageQuery(stream_kind_of(payload), draft.target, None, payload.seq - 1, None, 1)
-        try:
-            page = await Read(History(ReadLevel.LINEARIZABLE, query), trusted=True)
-        except Refusal as error:
-            if error.retry_after is not None:
-                # An earlier attempt of the same change may have reached the log through another server.
-                raise request.refusal(error.code) from None
-            request.finding = request.finding or error.as_value()
-            return NO_FINDINGS
-        assert isinstance(page, HistoryPage)
-        post = next((post for post in page.posts if post.seq == payload.seq), None)
+        post = await _read_post(request, stream_kind_of(payload), draft.target, payload.seq)
+        if post is not None and draft.rule in (FOLLOW, RESOLVE):
+            root = (await _find_thread(request, post)).thread or post.reply
+            if draft.rule is FOLLOW:
+                return Findings(thread=root)
+            if root != post.seq:
+                post = await _read_post(request, post.kind, post.stream, root)
         # A deleted post can be deleted again or unpinned, but not edited.
         is_deletion = (
             not draft.message if isinstance(operation, EditPost) else draft.rule is PIN and payload.removes
         )
         if post is None or (post.deleted and not is_deletion):
             request.finding = request.finding or Refusal(Code.NO_SUCH_POST, "seq")
+        if post is not None and draft.rule is RESOLVE:
+            return Findings(author="" if post.bot else post.user, thread=post.seq)
         if post is None or not isinstance(operation, EditPost):
             return NO_FINDINGS
         # A user who registers the name of a revoked webhook is not the author of its posts.

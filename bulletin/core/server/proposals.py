@@ -3,9 +3,12 @@
 from collections.abc import Callable, Hashable, Sequence
 from typing import Any, Final
 
+import attrs
+
 from bulletin.core.board.model import Post, StreamKind
 from bulletin.core.board.outcome import Outcome
 from bulletin.core.board.permissions import is_read_restricted
+from bulletin.core.board.rows import EditRow
 from bulletin.core.board.settings import IMPORTING
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.clocks import Instant
@@ -22,6 +25,9 @@ from bulletin.core.log.interface import (
 from bulletin.core.server.publisher import Publisher
 from bulletin.core.server.request_steps import Request
 from bulletin.core.server.similar_names import add_suggestion
+from bulletin.core.wire.group_replies import GroupOpened
+from bulletin.core.wire.group_requests import DeleteRecent
+from bulletin.core.wire.poll_requests import CastVote
 from bulletin.core.wire.publications import Head
 from bulletin.core.wire.requests import (
     CreateChannel,
@@ -31,6 +37,7 @@ from bulletin.core.wire.requests import (
     Write,
     result_of,
 )
+from bulletin.core.wire.thread_requests import ResolveThread
 
 ENTRY_BYTES_MAX: Final = 128 * KIB
 """The maximum total size of the commands that are batched into one entry."""
@@ -69,7 +76,20 @@ class Proposals:
 
     def complete(self, request: Request, outcome: Outcome, board: StateMachine, now: Instant) -> None:
         """Finish a request whose command this server has now applied: notify subscribers and pass on the result."""
-        post, settings, operation = outcome.post, board.settings, request.operation
+        operation = request.operation
+        assert isinstance(operation, Write)
+        self._announce(operation, outcome, board, now)
+        result = result_of(operation, outcome.answer)
+        if isinstance(result, Refusal):
+            finding = request.finding
+            is_finding = finding is not None and (finding.code, finding.field) == (result.code, result.field)
+            result = finding if finding and is_finding else add_suggestion(board, operation, result)
+        elif isinstance(result, GroupOpened):
+            result = attrs.evolve(result, channel=board.streams.by_number(outcome.answer.seq).name)
+        self._finished.append((request, result))
+
+    def _announce(self, operation: Write, outcome: Outcome, board: StateMachine, now: Instant) -> None:
+        post, settings = outcome.post, board.settings
         if post is not None and post.imported:
             # History is no news: nothing is published or pushed, except that the channel has opened.
             if settings.get(IMPORTING, post.stream) is None:
@@ -79,25 +99,17 @@ class Proposals:
             self._publisher.publish(post, now, secret=is_hidden)
             if self.on_post is not None:
                 self.on_post(post, now)
-        elif isinstance(operation, EditPost | React) and not outcome.answer.code:
-            # Publish even if an earlier attempt made the change: its server may have died before it notified the readers.
-            kind = StreamKind.INBOX if operation.inbox else StreamKind.CHANNEL
-            self._publisher.publish_post_change(Head(kind, operation.stream, operation.seq), now)
+        elif not outcome.answer.code and (changed := _changed_posts(board, operation, outcome)):
+            for head in changed:
+                self._publisher.publish_post_change(head, now)
         elif (isinstance(operation, SetSetting) and operation.channel and not outcome.answer.code) or (
             isinstance(operation, CreateChannel)
-            and (operation.private or operation.announcements)
+            and (operation.private or operation.announcements or operation.threads)
             and outcome.rows
         ):
             self._publisher.publish_settings_change(operation.channel, now)
         if post is None:
             self._publisher.publish_changed_rows(outcome.rows, now)
-        assert isinstance(operation, Write)
-        result = result_of(operation, outcome.answer)
-        if isinstance(result, Refusal):
-            finding = request.finding
-            is_finding = finding is not None and (finding.code, finding.field) == (result.code, result.field)
-            result = finding if finding and is_finding else add_suggestion(board, operation, result)
-        self._finished.append((request, result))
 
     def drain(self) -> list[Request]:
         """Forget all queued and proposed commands, and return their requests."""
@@ -106,3 +118,19 @@ class Proposals:
             requests += batch
         self.queued, self.in_flight = [], {}
         return requests
+
+
+def _changed_posts(board: StateMachine, operation: Write, outcome: Outcome) -> list[Head]:
+    """Return the existing posts that a successful request has changed.
+
+    A retry names its post again, since the first attempt's server may have died before it notified the readers.
+    """
+    if isinstance(operation, EditPost | React | CastVote | ResolveThread):
+        stream = board.streams.by_name[operation.stream]
+        return [Head(stream.kind, stream.name, outcome.answer.seq)]
+    rows = outcome.rows if isinstance(operation, DeleteRecent) else ()
+    return [
+        Head(StreamKind.CHANNEL, board.streams.by_number(row.number).name, row.seq)
+        for row in rows
+        if isinstance(row, EditRow)
+    ]

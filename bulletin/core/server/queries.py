@@ -29,6 +29,8 @@ from bulletin.core.board.settings import (
     ANNOUNCEMENTS,
     AUDIT_ENTRY_FIELDS,
     AUDIT_LOG,
+    FOLLOWING,
+    GROUP,
     IMPORTED_CHANNEL,
     INVITE_ONLY,
     LEGACY_WEBHOOK_DEVICE,
@@ -36,13 +38,17 @@ from bulletin.core.board.settings import (
     PRIVATE,
     PUSH,
     READ_MARKER,
+    ROLE,
     RULES,
+    THREAD_READ,
+    THREADED,
     TITLE,
     TOKEN,
     VALUES_PER_SETTING_MAX,
     WEBHOOK,
 )
 from bulletin.core.board.state_machine import StateMachine
+from bulletin.core.board.threads import thread_values
 from bulletin.core.board.webhooks import CHANGE_WEBHOOK
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.limits import LIST_BYTES_MAX
@@ -56,7 +62,7 @@ from bulletin.core.server.read_access import (
     hidden_channels,
     resolves,
 )
-from bulletin.core.server.request_steps import Request
+from bulletin.core.server.request_steps import IndexQuery, Request
 from bulletin.core.server.search_filters import extract_filters
 from bulletin.core.server.similar_names import unknown_name_refusal
 from bulletin.core.wire.envelope import Encoding
@@ -89,6 +95,8 @@ def resolve(board: StateMachine, request: Request, query: Query, *, trusted: boo
 
     :raises Refusal: the query is not allowed.
     """
+    if isinstance(query, IndexQuery):
+        return query.query
     if trusted:
         return _history_query(board, query.query) if isinstance(query, History) else Noted()
     if request.token and board.settings.get(TOKEN, request.user, request.token) is None:
@@ -182,7 +190,7 @@ def _list_users(board: StateMachine, request: Request, query: ListUsers) -> User
 
 @resolves(ListChannels, Askers.MEMBERS)
 def _list_channels(board: StateMachine, request: Request, query: ListChannels) -> ChannelNames:
-    names, more = board.channels(query.after, _list_bytes_max(request))
+    names, more = board.channels(query.after, _list_bytes_max(request), request.user)
     settings = board.settings
     hidden = {
         name
@@ -276,20 +284,27 @@ def _user_settings(board: StateMachine, request: Request, named_user: str) -> Se
     if settings.is_banned(user) and request.auth_method is not AuthMethod.ADMINISTRATOR:
         raise Refusal(Code.USER_REMOVED, "user")
     subjects = {Scope.BOARD: "", Scope.CHANNEL_OR_BOARD: "", Scope.OWN: user, Scope.USER: user}
+    others_groups = set(settings.groups_without(request.user))
     shown = declared_settings(board, Reader.MEMBERS, subjects) | {
         PASSWORD: settings.has_password(user),
         ADMINISTRATOR: request.auth_method is not AuthMethod.UNAUTHENTICATED
         and settings.is_administrator(user),
-        "privados": list(settings.by_subject(PRIVATE)),
-        ANNOUNCEMENTS: sorted(
-            name
-            for name in settings.by_subject(ANNOUNCEMENTS)
-            if _may_read(board, request, StreamKind.CHANNEL, name)
-        ),
+        "privados": [name for name in settings.by_subject(PRIVATE) if name not in others_groups],
+        "grupos": {
+            name: sorted(settings.get_all(ROLE, name))
+            for name in settings.by_subject(GROUP)
+            if name not in others_groups
+        },
     }
+    for kind in (ANNOUNCEMENTS, THREADED):
+        shown[kind] = sorted(
+            name for name in settings.by_subject(kind) if _may_read(board, request, StreamKind.CHANNEL, name)
+        )
     if has_admin_rights(settings, request.user, request.auth_method):
         shown["sem_dono"] = sorted(
-            name for name in settings.by_subject(PRIVATE) if not has_owner(settings, name)
+            name
+            for name in settings.by_subject(PRIVATE)
+            if not (has_owner(settings, name) or settings.is_group(name))
         )
     if imported := {
         name: last_imported_seq(settings, name)
@@ -299,6 +314,7 @@ def _user_settings(board: StateMachine, request: Request, named_user: str) -> Se
         shown["importados"] = imported
     if request.user == user or not settings.has_password(user):
         shown |= declared_settings(board, Reader.SELF, subjects)
+        shown |= {setting: thread_values(settings, setting, user) for setting in (FOLLOWING, THREAD_READ)}
         shown[PUSH] = bool(settings.get_all(PUSH, user))
         shown[TOKEN] = {
             id_: {
@@ -312,7 +328,7 @@ def _user_settings(board: StateMachine, request: Request, named_user: str) -> Se
     if request.user == user != "":
         # Posts in restricted channels are not published, so the client needs their heads.
         restricted = (
-            board.channels(None, LIST_BYTES_MAX)[0]
+            board.channels(None, LIST_BYTES_MAX, user)[0]
             if settings.policy == INVITE_ONLY
             else settings.by_subject(PRIVATE)
         )

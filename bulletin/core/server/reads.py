@@ -23,7 +23,14 @@ from typing import Any, Final
 
 import attrs
 
-from bulletin.core.board.history import HistoryPage, PageQuery, PostCounts, post_bytes, take_within_size
+from bulletin.core.board.history import (
+    HistoryPage,
+    PageQuery,
+    PostCounts,
+    ThreadPage,
+    post_bytes,
+    take_within_size,
+)
 from bulletin.core.board.model import StreamKind
 from bulletin.core.board.permissions import may_read
 from bulletin.core.board.search import SearchQuery
@@ -38,6 +45,7 @@ from bulletin.core.server.queries import resolve
 from bulletin.core.server.read_access import TableQuery
 from bulletin.core.server.read_queue import ReadQueue, WorkerSlots
 from bulletin.core.server.request_steps import Read, Request
+from bulletin.core.server.thread_queries import thread_list
 from bulletin.core.wire.replies import (
     FileRead,
     Result,
@@ -200,6 +208,10 @@ class Reads:
             self._finish(reading, FileRead(stored.name, stored.type, stored.size, pieces, page.more))
         elif isinstance(page, PostCounts):
             self._finish(reading, count_reply(self._board, reading.request, page))
+        elif isinstance(page, ThreadPage):
+            self._finish(
+                reading, thread_list(self._board.settings, page, self._decorate(page, reading.table_query))
+            )
         else:
             self._finish(reading, self._decorate(self._readable(page, reading), reading.table_query))
 
@@ -230,7 +242,7 @@ class Reads:
         """
         step = -1 if isinstance(table_query, PageQuery) and not table_query.forward else 1
         posts, ended = take_within_size(
-            map(self._board.settings.with_files_and_reactions, page.posts[::step]), post_bytes, PAGE_BYTES_MAX
+            map(self._board.settings.complete_post, page.posts[::step]), post_bytes, PAGE_BYTES_MAX
         )
         return HistoryPage(
             tuple(posts[::step]),

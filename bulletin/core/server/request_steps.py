@@ -9,7 +9,9 @@ import attrs
 from bulletin.core.board.commands import (
     AuthMethod,
 )
+from bulletin.core.board.search import SearchQuery
 from bulletin.core.errors import Code, Refusal
+from bulletin.core.value_class import value
 from bulletin.core.wire.replies import Result
 from bulletin.core.wire.requests import (
     DecodedRequest,
@@ -62,6 +64,13 @@ class Read(Step[Result]):
     query: Query
     trusted: bool = False
     is_fresh: bool = False
+
+
+@value
+class IndexQuery(Query):
+    """A query of the search index, for a trusted `Read`."""
+
+    query: SearchQuery
 
 
 @attrs.frozen

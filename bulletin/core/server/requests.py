@@ -32,7 +32,7 @@ from bulletin.core.board.dedup import hash_request
 from bulletin.core.board.mentions import find_mentions
 from bulletin.core.board.model import StreamKind
 from bulletin.core.board.permissions import check_permission, closures_of, may_read
-from bulletin.core.board.posts import EDIT, PUBLISH
+from bulletin.core.board.posts import DELETE_RECENT, EDIT, PUBLISH
 from bulletin.core.board.setting_changes import draft_change
 from bulletin.core.board.settings import ANNOUNCEMENTS, OPEN, PRIVATE, PUSH, TITLE
 from bulletin.core.board.state_machine import StateMachine
@@ -44,13 +44,13 @@ from bulletin.core.server.feed.query import list_changes
 from bulletin.core.server.file_requests import download, upload
 from bulletin.core.server.login import PasswordLogins
 from bulletin.core.server.passwords import SALT_BYTES
-from bulletin.core.server.post_inspection import PostInspector
+from bulletin.core.server.post_inspection import PostInspector, find_recent_posts, inspect_reply
 from bulletin.core.server.publisher import Publisher
 from bulletin.core.server.request_steps import CATCH_UP, Propose, Read, Request, Step
 from bulletin.core.server.similar_names import check_new_names, check_shown_name
 from bulletin.core.wire import broker as wire
 from bulletin.core.wire.feed import ListChanges
-from bulletin.core.wire.group_requests import LinkLogin, PinPost, SubscribePush
+from bulletin.core.wire.group_requests import DeleteRecent, LinkLogin, PinPost, SubscribePush
 from bulletin.core.wire.replies import Noted, Result, refuse, write
 from bulletin.core.wire.requests import (
     Download,
@@ -75,11 +75,16 @@ SALTS_PER_BATCH: Final = 64
 _RETRY_ELSEWHERE: Final = frozenset((Code.TIMED_OUT, Code.NO_LEADER, Code.NO_SERVERS))
 """The error codes that ask the broker to retry on another server before it tells the client."""
 
-_CHANNEL_KIND_REASONS: Final = {
-    PRIVATE: Reason.NO_PUBLIC_CHANNELS,
-    ANNOUNCEMENTS: Reason.NO_ANNOUNCEMENT_CHANNELS,
+_REASONS: Final[dict[tuple[Code, str | None], Reason]] = {
+    (Code.FORBIDDEN, PRIVATE): Reason.NO_PUBLIC_CHANNELS,
+    (Code.FORBIDDEN, ANNOUNCEMENTS): Reason.NO_ANNOUNCEMENT_CHANNELS,
+    (Code.FORBIDDEN, "enquete"): Reason.POLL_NOT_EDITABLE,
+    (Code.NO_SUCH_POST, "enquete"): Reason.NOT_A_POLL,
+    (Code.INVALID_FIELD, "opcoes"): Reason.NO_SUCH_OPTION,
+    (Code.INVALID_FIELD, "varias"): Reason.SINGLE_CHOICE,
+    (Code.INVALID_FIELD, "membros"): Reason.GROUP_SIZE,
 }
-"""Explains a refusal by the board's channel policy, whose field is the setting that the channel may not have or lack."""
+"""Explains the state machine's refusals, of which it keeps only the code and the field."""
 
 _PASSWORD_LOGINS: Final = (PasswordLogin, LinkLogin)
 _TOKEN_AUTH_METHODS: Final = (AuthMethod.TOKEN, AuthMethod.WEBHOOK)
@@ -160,7 +165,7 @@ class Requests:
         if is_authenticated and isinstance(operation, Write):
             assert isinstance(request.operation, Write)
             draft = request.operation.draft()  # Authentication may have added the user to it.
-            if draft is not None and draft.rule.applies_to is not POST:
+            if draft is not None and not _needs_reads(draft):
                 request.finding = check_new_names(board, request.operation)
                 return self.command(request, now, draft)
         request.steps = self._run(request, board, is_authenticated=is_authenticated)
@@ -226,8 +231,8 @@ class Requests:
         operation = request.operation
         if isinstance(operation, PinPost) and refusal.code is Code.FULL:
             return attrs.evolve(refusal, reason=Reason.TOO_MANY_PINS)
-        if refusal.code is Code.FORBIDDEN and refusal.field in _CHANNEL_KIND_REASONS:
-            return attrs.evolve(refusal, reason=_CHANNEL_KIND_REASONS[refusal.field])
+        if refusal.reason is None and (reason := _REASONS.get((refusal.code, refusal.field))):
+            return attrs.evolve(refusal, reason=reason)
         draft = operation.draft() if refusal.code is Code.FORBIDDEN and isinstance(operation, Write) else None
         if draft is None or isinstance(operation, PublishByWebhook) or not is_readable(draft.target):
             return refusal
@@ -354,7 +359,13 @@ class Requests:
         draft = operation.draft()
         if draft is None:
             return await self._run_push(request)
-        findings = await self._posts.inspect(request, draft) if draft.rule.applies_to is POST else NO_FINDINGS
+        findings = NO_FINDINGS
+        if isinstance(operation, DeleteRecent):
+            findings = await find_recent_posts(request, board, operation.author, self._time.read(self.now()))
+        elif draft.rule.applies_to is POST:
+            findings = await self._posts.inspect(request, draft)
+        elif parent := _replied_seq(draft):
+            findings = await inspect_reply(request, board, draft.target, parent)
         return await self.command(request, self.now(), draft, findings=findings)
 
     def _reauthenticate(self, request: Request) -> None:
@@ -401,6 +412,18 @@ class Requests:
         return await self.command(
             request, self.now(), draft_change(PUSH, operation.user, request.token, stored)
         )
+
+
+def _replied_seq(draft: Draft) -> int:
+    """Return the channel's post that a command replies to, or 0."""
+    return getattr(draft.payload, "reply", 0) if draft.rule is PUBLISH else 0
+
+
+def _needs_reads(draft: Draft) -> bool:
+    """Return whether the server must read posts before it proposes a command."""
+    if draft.payload is None:
+        return False
+    return draft.rule.applies_to is POST or draft.rule is DELETE_RECENT or _replied_seq(draft) > 0
 
 
 def _with_mentions(board: StateMachine, request: Request, draft: Draft, findings: Findings) -> Findings:

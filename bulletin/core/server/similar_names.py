@@ -22,6 +22,7 @@ from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.board.validation import visible_form
 from bulletin.core.errors import Code, Reason, Refusal, Subject
 from bulletin.core.wire.group_requests import CreateLink, LinkLogin, SetUp
+from bulletin.core.wire.poll_requests import CastVote, CreatePoll
 from bulletin.core.wire.requests import (
     CreateChannel,
     CreateWebhook,
@@ -65,7 +66,7 @@ def _check_texts(board: StateMachine, request: Write) -> Refusal | None:
         case React(removes=False):
             not_an_emoji = Refusal(Code.INVALID_FIELD, "emoji", Reason.NOT_AN_EMOJI)
             return check_shown_name(board, request.user) if is_emoji(request.emoji) else not_an_emoji
-        case CreateWebhook():
+        case CreateWebhook() | CastVote():
             return check_shown_name(board, request.user)
         case PasswordLogin(device=device) | LinkLogin(device=device):
             return check_label(device, "aparelho")
@@ -218,7 +219,7 @@ def _names_in(request: Write) -> tuple[tuple[StreamKind, str, str, bool], ...]:
             return ((StreamKind.CHANNEL, which, "qual", False),) if request.value else ()
         case CreateChannel(_, channel):
             return ((StreamKind.CHANNEL, channel, "canal", True),)
-        case Publish(user, channel):
+        case Publish(user, channel) | CreatePoll(user, channel):
             return (StreamKind.CHANNEL, channel, "canal", False), (StreamKind.INBOX, user, "user", True)
         case Send(user, receiver):
             return (StreamKind.INBOX, receiver, "receptor", False), (StreamKind.INBOX, user, "user", True)

@@ -33,11 +33,10 @@ SEQ_BITS: Final = 40
 
 SEQ_MAX: Final = (1 << SEQ_BITS) - 1
 
-_UNSTORED_FIELDS: Final = frozenset(("kind", "stream", "seq", "files", "reactions"))
+_UNSTORED_FIELDS: Final = frozenset(("kind", "stream", "seq", "files", "reactions", "poll", "resolved"))
 """The fields of `Post` that are not stored in the post's database row.
 
-Kind, stream and ``seq`` follow from the row's key. Attachments and reactions are stored in the settings
-table.
+Kind, stream and ``seq`` follow from the row's key. The others are stored in the settings table.
 """
 
 POST_FIELDS: Final = tuple(field.name for field in attrs.fields(Post) if field.name not in _UNSTORED_FIELDS)

@@ -11,6 +11,7 @@
   their results. Both modules encode and decode, for the server and for our own client.
 * :mod:`~bulletin.core.wire.group_requests`, :mod:`~bulletin.core.wire.group_replies`: the operations for setup, people, links,
   pins, threads and mentions; :mod:`~bulletin.core.wire.push_requests`: those for Web Push; :mod:`~bulletin.core.wire.feed`: the change feed.
+* :mod:`~bulletin.core.wire.thread_requests`, :mod:`~bulletin.core.wire.poll_requests`: the operations for threaded channels and for polls.
 * :mod:`~bulletin.core.wire.fields`: declarative encoding and validation of attributes;
   :mod:`~bulletin.core.wire.request_fields`: the fields that many requests share.
 * :mod:`~bulletin.core.wire.texts`, :mod:`~bulletin.core.wire.timestamps`: the line breaks and timestamps that clients send.
@@ -33,4 +34,11 @@ Pitfalls:
 """
 
 # The table of operations must be complete, whichever module is imported first.
-from bulletin.core.wire import feed, group_requests, import_requests, push_requests  # noqa: F401
+from bulletin.core.wire import (  # noqa: F401
+    feed,
+    group_requests,
+    import_requests,
+    poll_requests,
+    push_requests,
+    thread_requests,
+)

@@ -31,7 +31,7 @@ def _optional_name(names: str) -> Field:
     return Field(names, validation.name, "", always=True)
 
 
-def _objects(names: str, cls: type) -> Field:
+def objects_field(names: str, cls: type) -> Field:
     return Field(
         names, list_of(object_of(cls)), pack=lambda items: [to_fields(item, aliases=True) for item in items]
     )
@@ -73,8 +73,23 @@ class Person:
 class People(Reply):
     """One page of people, in order of registration."""
 
-    people: Annotated[tuple[Person, ...], _objects("pessoas people", Person)]
+    people: Annotated[tuple[Person, ...], objects_field("pessoas people", Person)]
     more: Annotated[bool, Field("mais more", FLAG)] = False
+
+
+@value
+class GroupOpened(Reply):
+    """The channel of a group conversation, and whether it already existed."""
+
+    channel: Annotated[str, Field("canal channel", validation.name)]
+    existing: Annotated[bool, Field("existente", FLAG)]
+
+
+@value
+class PostsDeleted(Reply):
+    """The number of posts that a request has deleted."""
+
+    count: Annotated[int, Field("apagadas deleted", _COUNT)]
 
 
 @value
@@ -115,7 +130,7 @@ class Link:
 class LinkList(Reply):
     """The valid links, in order of expiry."""
 
-    links: Annotated[tuple[Link, ...], _objects("links", Link)]
+    links: Annotated[tuple[Link, ...], objects_field("links", Link)]
 
 
 @value
@@ -137,7 +152,7 @@ class Unread:
     """What a user has not read in one channel.
 
     :param unread: the number of posts after the user's read marker.
-    :param mentions: the ``seq`` of those that mention the user or reply to them, in ascending order.
+    :param mentions: the ``seq`` of the unread posts that `ListMentions` would list, in ascending order.
     """
 
     channel: Annotated[str, Field("canal channel", validation.name)]
@@ -149,7 +164,7 @@ class Unread:
 class UnreadChannels(Reply):
     """The channels with unread posts, except those that the user has muted."""
 
-    channels: Annotated[tuple[Unread, ...], _objects("canais channels", Unread)]
+    channels: Annotated[tuple[Unread, ...], objects_field("canais channels", Unread)]
 
 
 @value

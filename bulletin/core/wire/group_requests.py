@@ -6,7 +6,7 @@ Importing this module adds them to the table of operations in :mod:`bulletin.cor
 import re
 from typing import Annotated, Any, Final
 
-from bulletin.core.board import accounts, marks, validation
+from bulletin.core.board import accounts, group_conversations, marks, posts, validation
 from bulletin.core.board.command_rules import Draft
 from bulletin.core.board.commands import token_id
 from bulletin.core.board.links import DEFAULT_DAYS, LinkKind
@@ -15,14 +15,16 @@ from bulletin.core.board.settings import BOARD_NAME, CHANNEL_POLICY, POLICY, RUL
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.limits import KIB, PAGE_POSTS_DEFAULT
 from bulletin.core.value_class import value
-from bulletin.core.wire.fields import Field, Fields, OneOf, from_fields, of_type, string
+from bulletin.core.wire.fields import Field, Fields, OneOf, from_fields, list_of, of_type, string
 from bulletin.core.wire.group_replies import (
     About,
+    GroupOpened,
     LinkChecked,
     LinkCreated,
     LinkList,
     MentionReport,
     People,
+    PostsDeleted,
     ReplyCounts,
     UnreadChannels,
 )
@@ -84,6 +86,40 @@ class ListPeople(Query):
     user: Annotated[str, OPTIONAL_USER] = ""
     which: Annotated[str, WHICH] = ""
     after: Annotated[str | None, Field("desde since", validation.name, None)] = None
+
+
+@operation("abrir grupo", "group", result=GroupOpened)
+@value
+class OpenGroup(Write):
+    """A request for the group conversation of the user and these others. It is created unless it exists."""
+
+    user: Annotated[str, OPTIONAL_USER]
+    members: Annotated[tuple[str, ...], Field("membros members", list_of(validation.name))]
+
+    def draft(self) -> Draft:
+        return group_conversations.OPEN_GROUP.draft(
+            "", group_conversations.GroupMembers(sorted(set(self.members)))
+        )
+
+    def result(self, answer: Answer) -> Reply:
+        return GroupOpened(
+            "", answer.existing
+        )  # The answer has the stream's number, whose name the server adds.
+
+
+@operation("apagar recentes", "delete_recent", result=PostsDeleted)
+@value
+class DeleteRecent(Write):
+    """A request to delete the next batch of what somebody has posted in the channels within the last day."""
+
+    user: Annotated[str, OPTIONAL_USER]
+    author: Annotated[str, Field("qual which", validation.name)]
+
+    def draft(self) -> Draft:
+        return posts.DELETE_RECENT.draft("", posts.RecentPosts(self.author))
+
+    def result(self, answer: Answer) -> Reply:
+        return PostsDeleted(answer.seq)
 
 
 # Links.
@@ -187,15 +223,20 @@ class SetUp(LinkLogin):
 # Pins, files and threads.
 
 
-@operation("fixar", "pin", result=Amended)
 @value
-class PinPost(Write):
-    """A request to pin a post of the channel ``stream``, or to unpin it."""
+class PostMark(Write):
+    """Base class of the requests that mark a post of the channel ``stream``, or remove the mark."""
 
     user: Annotated[str, _READER]
     stream: Annotated[str, _CHANNEL]
     seq: Annotated[int, SEQ]
     removes: Annotated[bool, Field("remover remove", is_true, default=False)] = False
+
+
+@operation("fixar", "pin", result=Amended)
+@value
+class PinPost(PostMark):
+    """A request to pin a post, or to unpin it."""
 
     def draft(self) -> Draft:
         return marks.PIN.draft(self.stream, marks.Pin(self.seq, self.removes))
@@ -249,7 +290,7 @@ class ShowThread(ChannelQuery):
 @operation("listar mencoes", "mentions", result=PublishedPage)
 @value
 class ListMentions(Query):
-    """A request for the posts that mention a user or reply to them, newest first. ``before`` is a Lamport clock."""
+    """A request for the posts that mention a user, reply to them or are in their threads, newest first. ``before`` is a Lamport clock."""
 
     user: Annotated[str, OPTIONAL_USER]
     before: Annotated[int | None, BEFORE] = None

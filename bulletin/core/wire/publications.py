@@ -16,7 +16,7 @@ from operator import attrgetter
 from typing import Annotated, Any, Final
 
 from bulletin.core.board import validation
-from bulletin.core.board.model import File, Post, Reactions, StreamKind
+from bulletin.core.board.model import File, Poll, Post, Reactions, StreamKind, Votes
 from bulletin.core.codec import pack, unpack
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.limits import (
@@ -29,6 +29,7 @@ from bulletin.core.limits import (
 from bulletin.core.value_class import value
 from bulletin.core.wire.envelope import parse_clock
 from bulletin.core.wire.fields import (
+    FLAG,
     Field,
     Fields,
     Integer,
@@ -80,6 +81,19 @@ def _reactions(raw: object, field: str) -> Reactions:
     return tuple((emoji, read(users, field)) for emoji, users in of_type(dict, raw, field).items())
 
 
+def _poll(raw: object, field: str) -> Poll:
+    poll = of_type(dict, raw, field)
+    return Poll(*(part.read(poll) for _, part in _POLL))
+
+
+def _votes(raw: object, field: str) -> Votes:
+    read = list_of(_COUNT)
+    return tuple(
+        (validation.name(user, field), read(choices, field))
+        for user, choices in of_type(dict, raw, field).items()
+    )
+
+
 _COUNT: Final = Integer(1, CLOCK_MAX)
 _TIME: Final = Real(-1e18, 1e18)
 _CLOCK: Final = Field("clock", _clock)
@@ -92,6 +106,14 @@ _FILE: Final = (
     ("size", Field("tamanho", _SIZE)),
     ("width", Field("largura", _SIZE, 0)),
     ("height", Field("altura", _SIZE, 0)),
+)
+_POLL: Final = (
+    ("question", Field("pergunta", validation.message)),
+    ("options", Field("opcoes", list_of(validation.message), pack=list)),
+    ("multiple", Field("varias", FLAG)),
+    ("counts", Field("contagens", list_of(_SIZE), pack=list)),
+    ("voters", Field("votantes", _SIZE)),
+    ("votes", Field("votos", _votes, pack=lambda votes: {user: list(choices) for user, choices in votes})),
 )
 
 
@@ -159,6 +181,11 @@ class Published:
         tuple[str, ...] | None, Field("mencoes", list_of(validation.name), None, pack=list)
     ] = None
     imported: Annotated[bool, Field("importada imported", lambda raw, _: raw is True, default=False)] = False
+    thread: Annotated[int, Field("fio thread", _COUNT, 0)] = 0
+    resolved: Annotated[bool, Field("resolvido resolved", lambda raw, _: raw is True, default=False)] = False
+    poll: Annotated[Poll | None, Field("enquete", _poll, None, pack=lambda poll: to_fields(poll, _POLL))] = (
+        None
+    )
 
     @property
     def written(self) -> float:

@@ -88,6 +88,7 @@ from bulletin.core.wire.request_fields import (
     CAREFUL,
     CHANNEL,
     LIMIT,
+    ONLY_HIGHER,
     OPTIONAL_CHANNEL,
     OPTIONAL_USER,
     SEQ,
@@ -205,7 +206,7 @@ class Attachment:
     height: Annotated[int, number_field("altura height", 0, PIXELS_MAX, 0)] = 0
 
 
-_REPLY: Final = Field(
+REPLY: Final = Field(
     "responde reply",
     # Earlier versions ignored this field, and other clients may use it for something else, so non-integers
     # are ignored.
@@ -215,7 +216,7 @@ _REPLY: Final = Field(
 )
 _FILE: Final = Field("arquivo file", _file)
 FILES: Final = Field("arquivos files", _files, (), pack=lambda files: [to_fields(file) for file in files])
-_SECRET: Final = Field("segredo secret", validation.secret, "")
+SECRET: Final = Field("segredo secret", validation.secret, "")
 
 
 # The table of operations.
@@ -391,7 +392,14 @@ class ListUsers(Query):
     after: Annotated[str | None, _AFTER] = None
 
 
-@operation("cadastrar canal", "channel", "cadastrarCanal", result=ChannelCreated)
+def _read_new_channel(fields: Fields) -> "CreateChannel":
+    request = from_fields(CreateChannel, fields)
+    if request.announcements and request.threads:
+        raise Refusal(Code.INVALID_FIELD, "fios", Reason.ONE_KIND)
+    return request
+
+
+@operation("cadastrar canal", "channel", "cadastrarCanal", result=ChannelCreated, read=_read_new_channel)
 @value
 class CreateChannel(Write):
     """A request to create a channel. ``user`` is empty if the request names none."""
@@ -401,12 +409,11 @@ class CreateChannel(Write):
     careful: Annotated[bool, CAREFUL] = False
     private: Annotated[bool, Field("privado private", is_true, default=False)] = False
     announcements: Annotated[bool, Field("anuncios announcements", is_true, default=False)] = False
+    threads: Annotated[bool, Field("fios threads", is_true, default=False)] = False
 
     def draft(self) -> Draft:
-        kind = accounts.ChannelKind(self.private, self.announcements)
-        return accounts.CREATE_CHANNEL.draft(
-            self.channel, kind if self.private or self.announcements else None
-        )
+        kind = accounts.ChannelKind(self.private, self.announcements, self.threads)
+        return accounts.CREATE_CHANNEL.draft(self.channel, None if kind == accounts.ChannelKind() else kind)
 
 
 @operation("listar canais", "channels", "listarCanal", "list_channels", result=ChannelNames)
@@ -426,9 +433,9 @@ class Publish(Write):
     channel: Annotated[str, CHANNEL]
     message: Annotated[str, MESSAGE]
     careful: Annotated[bool, CAREFUL] = False
-    reply: Annotated[int, _REPLY] = 0
+    reply: Annotated[int, REPLY] = 0
     files: Annotated[tuple[Attachment, ...], FILES] = ()
-    secret: Annotated[str, _SECRET] = ""
+    secret: Annotated[str, SECRET] = ""
 
     def draft(self) -> Draft:
         return posts.PUBLISH.draft(self.channel, _extras_of(self), self.message)
@@ -443,9 +450,9 @@ class Send(Write):
     receiver: Annotated[str, _RECEIVER]
     message: Annotated[str, MESSAGE]
     careful: Annotated[bool, CAREFUL] = False
-    reply: Annotated[int, _REPLY] = 0
+    reply: Annotated[int, REPLY] = 0
     files: Annotated[tuple[Attachment, ...], FILES] = ()
-    secret: Annotated[str, _SECRET] = ""
+    secret: Annotated[str, SECRET] = ""
 
     def draft(self) -> Draft:
         return posts.SEND.draft(self.receiver, _extras_of(self), self.message)
@@ -454,9 +461,13 @@ class Send(Write):
 def _extras_of(request: Publish | Send) -> posts.PostExtras | None:
     if not (request.secret or request.reply or request.files):
         return None
-    secret = secret_hash(request.secret.encode()) if request.secret else b""
     files = tuple([file.id, file.name, file.type, file.width, file.height] for file in request.files)
-    return posts.PostExtras(request.reply, secret, files)
+    return posts.PostExtras(request.reply, secret_of(request.secret), files)
+
+
+def secret_of(secret: str) -> bytes:
+    """Return what a post stores of its secret, which may be empty."""
+    return secret_hash(secret.encode()) if secret else b""
 
 
 def _read_upload(fields: Fields) -> "Upload":
@@ -585,7 +596,7 @@ def _read_edit(message: Field | None, fields: Fields) -> "EditPost":
     stream, receiver = OPTIONAL_CHANNEL.read(fields), ""
     if not stream:
         receiver = _OPTIONAL_RECEIVER.read(fields) or CHANNEL.refuse_missing(fields)
-    return EditPost(user, not stream, stream or receiver, SEQ.read(fields), text, _SECRET.read(fields))
+    return EditPost(user, not stream, stream or receiver, SEQ.read(fields), text, SECRET.read(fields))
 
 
 @operation("apagar", "delete", result=Amended, read=partial(_read_edit, None))
@@ -604,7 +615,7 @@ class EditPost(Write):
     stream: str
     seq: Annotated[int, SEQ]
     message: Annotated[str, Field("message", multiline(validation.new_message), "")]
-    secret: Annotated[str, _SECRET] = ""
+    secret: Annotated[str, SECRET] = ""
 
     def draft(self) -> Draft:
         return posts.EDIT.draft(self.stream, posts.PostEdit(self.inbox, self.seq, ""), self.message)
@@ -636,7 +647,6 @@ class React(Write):
         return marks.REACT.draft(self.stream, marks.Reaction(self.inbox, self.seq, self.emoji, self.removes))
 
 
-_ONLY_HIGHER: Final = Field("so_maior only_higher", is_true, default=False)
 _KEEP_WEBHOOKS: Final = Field("manter_ganchos keep_webhooks", is_true, default=False)
 
 
@@ -666,7 +676,7 @@ def _read_set(fields: Fields) -> "SetSetting":
     elif what == DISPLAY_NAME:
         which = WHICH.read(fields)
     keeps_webhooks = what == BANNED and _KEEP_WEBHOOKS.read(fields)
-    only_higher = what == READ_MARKER and raw is not None and _ONLY_HIGHER.read(fields)
+    only_higher = what == READ_MARKER and raw is not None and ONLY_HIGHER.read(fields)
     return SetSetting(OPTIONAL_USER.read(fields), what, channel, which, raw, keeps_webhooks, only_higher)
 
 
@@ -687,7 +697,7 @@ class SetSetting(Write):
     which: Annotated[str, WHICH]
     value: Annotated[Value, _VALUE]
     keeps_webhooks: Annotated[bool, _KEEP_WEBHOOKS] = False
-    only_higher: Annotated[bool, _ONLY_HIGHER] = False
+    only_higher: Annotated[bool, ONLY_HIGHER] = False
 
     def draft(self) -> Draft:
         what, subject, which, new = self.what, self.channel, self.which, self.value

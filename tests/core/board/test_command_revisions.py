@@ -30,7 +30,7 @@ class EarlierCommandTests(SynchronousTestCase):
         return self.apply(CommandKind.REACT, "geral", [False, 1, *payload], user, **fields)
 
     def reactions(self):
-        return self.driver.board.settings.with_files_and_reactions(self.post).reactions
+        return self.driver.board.settings.complete_post(self.post).reactions
 
     def test_emoji_stored_with_and_without_variation_selector_is_one_reaction(self):
         for user, emoji in (("ana", HEART), ("bia", RED_HEART), ("ana", RED_HEART)):

@@ -37,6 +37,9 @@ NOT_COVERED = {
     "secret",
     "files",
     "reactions",
+    "thread",
+    "poll",
+    "resolved",
 }
 """The fields outside a post's hash. ``kind`` and ``stream`` are in the initial hash; receipts don't cover the rest."""
 

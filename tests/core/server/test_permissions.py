@@ -143,6 +143,7 @@ TABLE = (
     Row("files", HERE, READ, FILE_NAME),
     Row("thread", {"seq": 1} | HERE, READ, TEXT),
     Row("reply_counts", HERE, READ),
+    Row("threads", HERE, READ, TEXT),
     Row("check_mentions", {"text": "@owner"} | HERE, READ),
     Row("mentions", {}, {state: callers - ANONYMOUS for state, callers in READ.items()}, TEXT),
     Row("unread", {}, {state: callers - ANONYMOUS for state, callers in READ.items()}, CHANNEL),
@@ -173,6 +174,22 @@ TABLE = (
     Row("test_push", {}, allow(ACCOUNTS)),
     Row("pin", {"seq": 1} | HERE, PIN),
     Row("pin", {"seq": 1, "remove": True} | HERE, PIN),
+    Row("resolve", {"seq": 1} | HERE, writing(MODERATORS, ownerless=MODERATORS - {"owner"})),
+    Row("resolve", {"seq": ...} | HERE, WRITE),
+    Row(
+        "follow",
+        {"seq": 1} | HERE,
+        {state: callers & named(PEOPLE)[state] for state, callers in READ.items()},
+    ),
+    Row(
+        "mark_thread",
+        {"thread": 1, "seq": 1} | HERE,
+        {state: callers & ACCOUNTS for state, callers in READ.items()},
+    ),
+    Row("poll", {"question": "Quando?", "options": ["hoje", "nunca"]} | HERE, POST),
+    Row("vote", {"seq": 2, "options": [1]} | HERE, WRITE),
+    Row("group", {"members": ["bystander", "legacy_webhook"]}, allow(ACCOUNTS - {"muted_everywhere"})),
+    Row("delete_recent", {"which": "nobody"}, ADMINISTER),
     Row("users", {}, LIST),
     Row("channels", {}, LIST),
     Row("settings", {}, LIST),
@@ -209,6 +226,7 @@ TABLE = (
     setting("silenciado", 1, MODERATE, which="bystander", **HERE),
     setting("papel", "membro", OWN, which="bystander", **HERE),
     setting("titulo", "Outro", OWN, **HERE),
+    setting("mencao_todos", True, OWN, **HERE),
     setting("guardar_dias", 30, OWN, **HERE),
     setting("guardar_posts", 1000, OWN, **HERE),
     setting("lido", 1, allow(ACCOUNTS), which=CHANNEL),
@@ -226,6 +244,7 @@ TABLE = (
     *(setting(share, 1 << 30, ADMINISTER) for share in ("cota_canais", "cota_itens", "cota_usuarios")),
     # These change the state, so they are last.
     setting("banido", True, ADMINISTER, which="bystander"),
+    setting("fios", True, OWN, **HERE),
     setting("anuncios", True, OWN, **HERE),
     setting("privado", True, OWN, **HERE),
     setting("arquivado", True, OWN, **HERE),
@@ -279,6 +298,7 @@ class PermissionTests(AccountsTestCase):
         if caller in STRANGER:
             self.done("login", user=caller)  # only a registered name can be mentioned
         self.done("publish", message=f"{TEXT} @{caller}", files=attached, **HERE, **bystander)
+        self.done("poll", question="Quando?", options=["hoje", "nunca"], **HERE, **bystander)
         self.done("pin", seq=1, **HERE, **owner)
         self.done("login", user="forgetful")
         self.administer("create_link", kind="reset", key=LINK_KEY, which="forgetful")

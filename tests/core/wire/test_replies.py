@@ -4,11 +4,13 @@ import itertools
 import json
 
 import msgpack
+from attrs import evolve
 from hypothesis import given, settings, strategies as st
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.board.history import HistoryPage
 from bulletin.core.board.links import LinkKind
+from bulletin.core.board.model import Poll
 from bulletin.core.board.outcome import Answer
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.limits import CLOCK_MAX
@@ -17,6 +19,7 @@ from bulletin.core.wire.envelope import Dialect, Encoding, Header, fallback_head
 from bulletin.core.wire.feed import Changes, Delivery
 from bulletin.core.wire.group_replies import (
     About,
+    GroupOpened,
     Link,
     LinkChecked,
     LinkCreated,
@@ -24,6 +27,7 @@ from bulletin.core.wire.group_replies import (
     MentionReport,
     People,
     Person,
+    PostsDeleted,
     ReplyCounts,
     Unread,
     UnreadChannels,
@@ -53,6 +57,7 @@ from bulletin.core.wire.replies import (
     write,
 )
 from bulletin.core.wire.requests import OPERATIONS_BY_NAME, result_of
+from bulletin.core.wire.thread_requests import ThreadList, ThreadSummary
 from tests.core.wire.test_publications import INBOX, NAMES, POSTS, post, published
 
 COMBINATIONS = [(dialect, encoding) for dialect in Dialect for encoding in Encoding]
@@ -87,6 +92,19 @@ EXAMPLES = {
         "ab:7", ("ana", None), is_complete=True, deliveries=(Delivery(({"event": "account"},), (0,)),)
     ),
     UnreadChannels: UnreadChannels((Unread("geral", 89, (7, 12)),)),
+    GroupOpened: GroupOpened("grupo-0f1e2d3c4b5a", existing=False),
+    PostsDeleted: PostsDeleted(3),
+    ThreadList: ThreadList(
+        (
+            evolve(
+                published(post()),
+                resolved=True,
+                poll=Poll("Quando?", ("hoje", "nunca"), True, (1, 1), 1, (("bia", (1, 2)),)),
+            ),
+        ),
+        more=True,
+        threads=(ThreadSummary(5, 2, 9, ("bia",), is_answered=True),),
+    ),
     PushKey: PushKey("BAAA"),
     PushTested: PushTested(410, "gone"),
     MentionReport: MentionReport(("ana",), ("bia",), ("caio",), all_denied=True),

@@ -10,17 +10,22 @@ from bulletin.core.board.rows import EditRow, PurgeRow, SettingRow, StreamRow
 from bulletin.core.board.setting_rules import Key, Reader, Scope
 from bulletin.core.board.settings import (
     DISPLAY_NAME,
+    FOLLOWING,
     IMPORTING,
     PASSWORD,
     PINNED,
+    POLL,
     PRIVATE,
     PURGED,
     PUSH,
     REACTION,
     READ_MARKER,
     REMOVED,
+    RESOLVED,
     ROLE,
     RULES,
+    THREAD_READ,
+    VOTE,
 )
 from bulletin.core.board.streams import StreamIndex
 
@@ -39,6 +44,8 @@ class Kind(Enum):
     MESSAGE = auto()  # the inbox; the sender
     EDIT = auto()  # the stream; the editor, if known
     REACTION = auto()  # the channel; the reaction's key
+    VOTE = auto()  # the channel; the voter
+    THREAD = auto()  # the user; the key of a thread that they follow or read
     CHANNEL = auto()  # the channel, whose settings changed
     LISTING = auto()  # the channel, which was created or deleted, or became private or public
     PERSON = auto()  # the user, as everybody sees them
@@ -88,7 +95,7 @@ class Journal:
                 indexes = self._post_indexes[post.stream] = deque(maxlen=COUNTED_POSTS_MAX)
             indexes.append(index)
             if type(rows[0]) is not StreamRow and type(rows[0]) is not SettingRow:
-                return  # the post has registered nobody, which is the common case
+                return  # the post has registered nobody and follows no thread, which is the common case
         elif post is not None:
             self._put(Change(Kind.MESSAGE, post.stream, post.seq, post.user), index)
         # A post takes its reactions with it. There may be more of them than the journal holds.
@@ -99,7 +106,7 @@ class Journal:
             elif isinstance(row, EditRow):
                 self._put(Change(Kind.EDIT, self._streams.by_number(row.number).name, row.seq, row.by), index)
             elif isinstance(row, SettingRow) and not (
-                removes_posts and RULES[row.setting].scope is Scope.POST
+                removes_posts and (RULES[row.setting].scope is Scope.POST or row.setting == RESOLVED)
             ):
                 for change in self._changes_of(row):
                     self._put(change, index)
@@ -111,7 +118,13 @@ class Journal:
             stream, seq = subject.rsplit(" ", 1)
             if setting == REACTION and self._streams.by_name[stream].kind is _CHANNEL:
                 return [Change(Kind.REACTION, stream, int(seq), which)]
-            return [Change(Kind.EDIT, stream, int(seq))]
+            if setting == VOTE:
+                return [Change(Kind.VOTE, stream, int(seq), which)]
+            return [] if setting == POLL else [Change(Kind.EDIT, stream, int(seq))]
+        if setting == RESOLVED:
+            return [Change(Kind.EDIT, subject, int(which))]
+        if setting in (FOLLOWING, THREAD_READ):
+            return [Change(Kind.THREAD, subject, detail=which)]
         if setting == READ_MARKER:
             return [Change(Kind.READ, subject, detail=which)]
         if rule.of_user:

@@ -16,9 +16,11 @@ from bulletin.core.board.history import HistoryPage, PageQuery, post_bytes
 from bulletin.core.board.imports import last_imported_seq
 from bulletin.core.board.model import Post, StreamKind, post_key
 from bulletin.core.board.permissions import is_private, is_read_restricted
+from bulletin.core.board.polls import StoredPoll, count_votes
 from bulletin.core.board.setting_rules import Reader, Scope
-from bulletin.core.board.settings import OPEN, REACTION, READ_MARKER
+from bulletin.core.board.settings import FOLLOWING, OPEN, POLL, REACTION, READ_MARKER, THREAD_READ, VOTE
 from bulletin.core.board.state_machine import StateMachine
+from bulletin.core.board.threads import thread_value
 from bulletin.core.codec import pack
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.limits import MIB, PAGE_BYTES_MAX
@@ -146,7 +148,7 @@ class _ChangedPosts:
         for (channel, seq), count in replies.items():
             parent = known.get((channel, seq))
             for post in [parent] if parent else await self._read_range(channel, seq - 1, 1):
-                quoted = attrs.evolve(post, reactions=())
+                quoted = attrs.evolve(post, reactions=(), poll=None)
                 size = count * post_bytes(quoted)  # each reply's event repeats it
                 if self._bytes + size <= PAGE_BYTES_MAX:
                     self._bytes += size
@@ -174,7 +176,7 @@ class _ChangedPosts:
 def _events(
     board: StateMachine, changes: list[Change], posts: _ChangedPosts, listeners: Listeners, time: float
 ) -> Iterator[tuple[Audience, Event]]:
-    """Yield each event with its audience. People come before their posts, and posts before their channel's head."""
+    """Yield each event with its audience. People and followed threads come before their posts, and posts before their channel's head."""
 
     def names(*kinds: Kind) -> list[str]:
         return list(dict.fromkeys(change.name for change in changes if change.kind in kinds))
@@ -188,7 +190,9 @@ def _events(
             None,
             {"event": "board", "settings": declared_settings(board, Reader.MEMBERS, {Scope.BOARD: ""})},
         )
+    yield from _thread_events(board, changes, listeners)
     yield from _post_events(board, posts, listeners)
+    yield from _vote_events(board, changes, listeners)
     yield from _reaction_events(board, [one for one in changes if one.kind is Kind.REACTION], listeners)
     listed = set(names(Kind.LISTING))
     for channel in names(Kind.CHANNEL, Kind.LISTING):
@@ -249,6 +253,47 @@ def _reaction_events(
         yield listeners.of_channel(channel), event
 
 
+def _vote_events(
+    board: StateMachine, changes: list[Change], listeners: Listeners
+) -> Iterator[tuple[Audience, Event]]:
+    """Yield an event for each poll, with its counts and only the votes that have changed."""
+    voters: dict[tuple[str, int], list[str]] = {}
+    for kind, channel, seq, user in changes:
+        if kind is Kind.VOTE:
+            voters.setdefault((channel, seq), []).append(user)
+    for (channel, seq), users in voters.items():
+        key = post_key(channel, seq)
+        if stored := board.settings.get(POLL, key):
+            votes = board.settings.get_all(VOTE, key)
+            result = {"counts": list(count_votes(StoredPoll(*stored), votes)), "voters": len(votes)}
+            changed = {user: votes.get(user, []) for user in users}
+            yield (
+                listeners.of_channel(channel),
+                {"event": "votes", "channel": channel, "seq": seq, **result, "votes": changed},
+            )
+
+
+def _thread_events(
+    board: StateMachine, changes: list[Change], listeners: Listeners
+) -> Iterator[tuple[Audience, Event]]:
+    for kind, user, _, key in changes:
+        if kind is Kind.THREAD and user in listeners:
+            channel, root = key.rsplit(" ", 1)
+            following, read = (
+                thread_value(board.settings, setting, user, key) for setting in (FOLLOWING, THREAD_READ)
+            )
+            yield (
+                listeners.of_users([user]),
+                {
+                    "event": "thread",
+                    "channel": channel,
+                    "seq": int(root),
+                    "following": following,
+                    "read": read,
+                },
+            )
+
+
 def _channel_events(
     board: StateMachine, channel: str, listeners: Listeners, *, is_listed: bool
 ) -> Iterator[tuple[Audience, Event]]:
@@ -257,7 +302,7 @@ def _channel_events(
         yield None, {"event": "channel", "channel": channel, "deleted": True}
         return
     readers = listeners.of_channel(channel)
-    if is_listed and is_private(board.settings, channel):
+    if is_listed and is_private(board.settings, channel) and not board.settings.is_group(channel):
         yield (
             tuple(sorted(set(range(len(listeners.users))).difference(readers or ()))),
             {"event": "channel", "channel": channel},

@@ -10,7 +10,7 @@ from urllib.parse import quote
 from bulletin.core.board.chosen_text import LAYOUT_CONTROLS, SHIELD
 from bulletin.core.board.lookalikes import search_form
 from bulletin.core.board.model import Post, StreamKind
-from bulletin.core.board.settings import TITLE
+from bulletin.core.board.settings import ROLE, TITLE
 from bulletin.core.board.settings_store import SettingsStore
 from bulletin.core.formatting.captions import split_attachment_lines
 from bulletin.core.formatting.names import delimited, quoted
@@ -20,6 +20,7 @@ PAYLOAD_BYTES_MAX: Final = 1900
 """Keeps the encrypted message below 2 KiB. RFC 8030 promises 4 KiB, but Firefox on Android refuses about 3."""
 
 BODY_LENGTH_MAX: Final = 200
+GROUP_NAMES_MAX: Final = 3
 
 BADGE: Final = f"{SHIELD}\ufe0f Admin"
 """Begins the title of an administrator's post, in English and in Portuguese. ``names/push-title.js`` has it too."""
@@ -45,12 +46,21 @@ def post_payload(settings: SettingsStore, post: Post, user: str, page: str) -> b
     if post.by_administrator:
         title = f"{BADGE} · {title}"
     if post.kind is StreamKind.CHANNEL:
-        title += f" · \u2068#{_in_title(settings.get(TITLE, post.stream) or post.stream)}\u2069"
+        title += f" · {_channel_label(settings, post, user)}"
         place = f"{quote(post.stream, safe='')}/{post.seq}"
     else:
         place = f"@{quote(post.user, safe='')}/{post.clock}"
     data = {"user": user, "seq": post.seq, "clock": post.clock, "time": round(post.received)}
     return _encode(title, _preview(post), conversation_of(post), f"{_with_slash(page)}#{place}", data)
+
+
+def _channel_label(settings: SettingsStore, post: Post, user: str) -> str:
+    """Return a channel's name, or for a group conversation the first few of its other members."""
+    if not settings.is_group(post.stream):
+        return f"\u2068#{_in_title(settings.get(TITLE, post.stream) or post.stream)}\u2069"
+    others = sorted(settings.get_all(ROLE, post.stream).keys() - {user, post.user})
+    names = [f"\u2068{_in_title(settings.display_name(other))}\u2069" for other in others[:GROUP_NAMES_MAX]]
+    return "👥 " + ", ".join(names + ["…"] * (len(others) > GROUP_NAMES_MAX))
 
 
 def trial_payload(page: str, language: str) -> bytes:

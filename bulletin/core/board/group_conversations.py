@@ -1,0 +1,69 @@
+"""The command that opens a group conversation: a private channel with a random name, no owner, and fixed members."""
+
+from typing import Final
+
+from bulletin.core.board.actor import Actor
+from bulletin.core.board.command_rules import BOARD, Access, CommandRule, Effect, anybody
+from bulletin.core.board.commands import AuthMethod, Command, Payload
+from bulletin.core.board.model import StreamKind
+from bulletin.core.board.settings import CHANNEL_SHARE, GROUP, MEMBER, PRIVATE, ROLE
+from bulletin.core.board.shares import check_room, take_share
+from bulletin.core.board.state import BoardState
+from bulletin.core.errors import Code, Refusal
+from bulletin.core.value_class import value
+
+GROUP_MEMBERS_MIN: Final = 3
+"""Two people have their private messages."""
+
+GROUP_MEMBERS_MAX: Final = 50
+
+_NAME_RANDOM_BYTES: Final = 6
+
+
+@value
+class GroupMembers(Payload):
+    """The payload of a command that opens a group conversation of its user and these others."""
+
+    others: tuple[str, ...] | list[str]
+
+
+def _open_group(board: BoardState, actor: Actor, command: Command, group: GroupMembers) -> Effect:
+    """Find or create the conversation of exactly these people. The effect's ``seq`` is the number of its stream."""
+    settings, members = board.settings, {actor.user, *group.others}
+    if actor.auth is not AuthMethod.TOKEN:
+        raise Refusal(Code.NOT_AUTHORIZED, "user")
+    for user in sorted(members):
+        if not board.has_user(user):
+            raise Refusal(Code.NO_SUCH_USER, "membros")
+        if settings.is_banned(user):
+            raise Refusal(Code.USER_REMOVED, "membros")
+        if not settings.has_password(user):
+            raise Refusal(Code.NO_PASSWORD, "membros")
+    if not GROUP_MEMBERS_MIN <= len(members) <= GROUP_MEMBERS_MAX:
+        raise Refusal(Code.INVALID_FIELD, "membros")
+    existing = [
+        board.streams.by_name[name]
+        for name in settings.by_subject(GROUP)
+        if settings.get_all(ROLE, name).keys() == members
+    ]
+    if existing:  # There are several if somebody has left a larger group.
+        latest = max(existing, key=lambda stream: (stream.received, stream.number))
+        return Effect(existing=True, seq=latest.number)
+    name = f"grupo-{command.salt[:_NAME_RANDOM_BYTES].hex()}"
+    if name in board.streams.by_name:
+        raise Refusal(Code.NAME_IN_USE, "canal")
+    board.check_channel_name(name, actor.revision)
+    check_room(settings, actor, "membros")
+    take_share(settings, actor, CHANNEL_SHARE, "membros")
+    board.create_stream(StreamKind.CHANNEL, name, actor.position)
+    settings.set(GROUP, name, "", True)
+    settings.set(PRIVATE, name, "", True)
+    for user in sorted(members):
+        settings.set(ROLE, name, user, MEMBER)
+    return Effect(seq=board.streams.by_name[name].number)
+
+
+OPEN_GROUP: Final = CommandRule(
+    kind=20, payload=GroupMembers, handler=_open_group,
+    applies_to=BOARD, needs=Access.NONE, who=anybody, when_muted=False,
+)  # fmt: skip

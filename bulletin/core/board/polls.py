@@ -1,0 +1,61 @@
+"""How polls are stored and counted.
+
+A poll is a post whose text has the question and a numbered line for each option, so every client can show it, and search
+and deletion need to know nothing of polls. The setting ``enquete`` says that the post is one, and each vote is a value of ``voto``.
+"""
+
+from collections import Counter
+from collections.abc import Mapping, Sequence
+from itertools import chain
+from typing import Final, NamedTuple
+
+from bulletin.core.board.model import Poll, Votes
+from bulletin.core.limits import KIB
+
+OPTIONS_MIN: Final = 2
+OPTIONS_MAX: Final = 12
+QUESTION_BYTES_MAX: Final = 1 * KIB
+OPTION_BYTES_MAX: Final = 256
+
+VOTERS_WITHOUT_PASSWORD_MAX: Final = 5000
+"""Names without a password can't join a poll that has this many voters."""
+
+LISTED_BYTES_MAX: Final = 96 * KIB
+"""The voters of a poll are listed up to this size, so that two posts always fit into a page. The counts stay exact."""
+
+_VOTER_OVERHEAD_BYTES: Final = 8
+_CHOICE_BYTES: Final = 4
+"""These also bound the number of values in a page."""
+
+
+class StoredPoll(NamedTuple):
+    """The number of a poll's options, and whether a voter may choose several."""
+
+    options: int
+    multiple: bool
+
+
+def poll_text(question: str, options: Sequence[str]) -> str:
+    return "\n".join([question, *(f"{number}. {option}" for number, option in enumerate(options, 1))])
+
+
+def count_votes(stored: StoredPoll, votes: Mapping[str, list[int]]) -> tuple[int, ...]:
+    counts = Counter(chain.from_iterable(votes.values()))
+    return tuple(counts[number] for number in range(1, stored.options + 1))
+
+
+def read_poll(text: str, stored: StoredPoll, votes: Mapping[str, list[int]]) -> Poll:
+    """Return the poll of a post with the result of :func:`poll_text`. Voters are sorted by name."""
+    question, *lines = text.split("\n")
+    listed: Votes = tuple((user, tuple(votes[user])) for user in sorted(votes))
+    while votes_bytes(listed) > LISTED_BYTES_MAX:
+        listed = listed[: len(listed) * 3 // 4]
+    options = tuple(line.partition(" ")[2] for line in lines)
+    return Poll(question, options, stored.multiple, count_votes(stored, votes), len(votes), listed)
+
+
+def votes_bytes(votes: Votes) -> int:
+    """Return how many bytes a poll's votes count towards the size limit of a page."""
+    return sum(
+        len(user.encode()) + _VOTER_OVERHEAD_BYTES + _CHOICE_BYTES * len(choices) for user, choices in votes
+    )

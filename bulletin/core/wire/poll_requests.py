@@ -1,0 +1,77 @@
+"""The operations that post a poll and vote in it."""
+
+from typing import Annotated, Final
+
+from bulletin.core.board import marks, posts, validation
+from bulletin.core.board.command_rules import Draft
+from bulletin.core.board.polls import (
+    OPTION_BYTES_MAX,
+    OPTIONS_MAX,
+    OPTIONS_MIN,
+    QUESTION_BYTES_MAX,
+    poll_text,
+)
+from bulletin.core.errors import Code, Reason, Refusal, Subject
+from bulletin.core.limits import CLOCK_MAX
+from bulletin.core.value_class import value
+from bulletin.core.wire.fields import Field, list_of, of_type, string
+from bulletin.core.wire.replies import Amended, Posted
+from bulletin.core.wire.request_fields import CAREFUL, CHANNEL, SEQ, USER, is_true, number_field
+from bulletin.core.wire.requests import REPLY, SECRET, Write, operation, secret_of
+
+_QUESTION: Final = validation.Text(QUESTION_BYTES_MAX, validation.is_blank, subject=Subject.QUESTION)
+_OPTION: Final = validation.Text(OPTION_BYTES_MAX, validation.is_blank, subject=Subject.OPTION)
+_CHOICES: Final = list_of(number_field("", 0, CLOCK_MAX).check, OPTIONS_MAX)
+
+
+def _one_line(raw: object, field: str) -> str:
+    return " ".join(string(raw, field).split())
+
+
+def _options(raw: object, field: str) -> tuple[str, ...]:
+    options = tuple(_OPTION(_one_line(option, field), field) for option in of_type(list, raw, field))
+    different = set(map(validation.visible_form, options))
+    if not OPTIONS_MIN <= len(different) == len(options) <= OPTIONS_MAX:
+        raise Refusal(Code.INVALID_FIELD, field, Reason.POLL_OPTIONS)
+    return options
+
+
+@operation("criar enquete", "poll", result=Posted)
+@value
+class CreatePoll(Write):
+    """A request to post a poll to a channel.
+
+    :param multiple: whether a voter may choose several options.
+    """
+
+    user: Annotated[str, USER]
+    channel: Annotated[str, CHANNEL]
+    question: Annotated[
+        str, Field("pergunta question", lambda raw, field: _QUESTION(_one_line(raw, field), field))
+    ]
+    options: Annotated[tuple[str, ...], Field("opcoes options", _options)]
+    multiple: Annotated[bool, Field("varias multiple", is_true, default=False)] = False
+    careful: Annotated[bool, CAREFUL] = False
+    reply: Annotated[int, REPLY] = 0
+    secret: Annotated[str, SECRET] = ""
+
+    def draft(self) -> Draft:
+        extras = posts.PostExtras(self.reply, secret_of(self.secret), (), len(self.options), self.multiple)
+        return posts.PUBLISH.draft(self.channel, extras, poll_text(self.question, self.options))
+
+
+@operation("votar", "vote", result=Amended)
+@value
+class CastVote(Write):
+    """A request to replace the user's vote in a poll.
+
+    :param choices: the numbers of the chosen options, from 1. None of them takes the vote back.
+    """
+
+    user: Annotated[str, Field("user", validation.name)]
+    stream: Annotated[str, Field("canal channel", validation.name)]
+    seq: Annotated[int, SEQ]
+    choices: Annotated[tuple[int, ...], Field("opcoes options", _CHOICES)]
+
+    def draft(self) -> Draft:
+        return marks.CAST_VOTE.draft(self.stream, marks.Vote(self.seq, sorted(set(self.choices))))

@@ -1,0 +1,90 @@
+"""The operations that list, follow and resolve threads, and save read positions in them."""
+
+from typing import Annotated, Final
+
+from bulletin.core.board import threads, validation
+from bulletin.core.board.command_rules import Draft
+from bulletin.core.limits import CLOCK_MAX, PAGE_POSTS_DEFAULT
+from bulletin.core.value_class import value
+from bulletin.core.wire.fields import FLAG, Field, Integer, list_of
+from bulletin.core.wire.group_replies import objects_field
+from bulletin.core.wire.group_requests import ChannelQuery, PostMark
+from bulletin.core.wire.replies import Amended, Noted, PublishedPage
+from bulletin.core.wire.request_fields import BEFORE, LIMIT, ONLY_HIGHER, OPTIONAL_USER, is_true, number_field
+from bulletin.core.wire.requests import Write, operation
+
+_COUNT: Final = Integer(0, CLOCK_MAX)
+
+
+@value
+class ThreadSummary:
+    """The undeleted replies of the thread that begins with post ``seq``.
+
+    :param last: the ``seq`` of the last one, or 0.
+    :param participants: the first few of their authors.
+    :param is_answered: whether an administrator or a moderator is among all their authors.
+    """
+
+    seq: Annotated[int, Field("seq", _COUNT)]
+    replies: Annotated[int, Field("respostas replies", _COUNT)]
+    last: Annotated[int, Field("ultima last", _COUNT)]
+    participants: Annotated[tuple[str, ...], Field("participantes participants", list_of(validation.name))]
+    is_answered: Annotated[bool, Field("respondido answered", FLAG)]
+
+
+@value
+class ThreadList(PublishedPage):
+    """The first posts of threads, newest first, and a summary for each."""
+
+    threads: Annotated[tuple[ThreadSummary, ...], objects_field("fios threads", ThreadSummary)] = ()
+
+
+@operation("listar fios", "threads", result=ThreadList)
+@value
+class ListThreads(ChannelQuery):
+    """A request for the threads that begin below the ``seq`` ``before``.
+
+    :param only_open: whether to leave out the resolved ones.
+    """
+
+    only_open: Annotated[bool, Field("abertos open", is_true, default=False)] = False
+    before: Annotated[int | None, BEFORE] = None
+    limit: Annotated[int, LIMIT] = PAGE_POSTS_DEFAULT
+
+
+@operation("resolver", "resolve", result=Amended)
+@value
+class ResolveThread(PostMark):
+    """A request to mark the thread of a post as resolved, or as open again."""
+
+    def draft(self) -> Draft:
+        return threads.RESOLVE.draft(self.stream, threads.ThreadMark(self.seq, self.removes))
+
+
+@operation("seguir", "follow", result=Amended)
+@value
+class FollowThread(PostMark):
+    """A request to be notified of later replies in the thread of a post, or to stop that."""
+
+    def draft(self) -> Draft:
+        return threads.FOLLOW.draft(self.stream, threads.ThreadMark(self.seq, self.removes))
+
+
+@operation("marcar fio", "mark_thread", result=Noted)
+@value
+class MarkThread(Write):
+    """A request to save that the user has read a thread up to post ``seq``.
+
+    :param root: the thread's first post, or 0 for the channel's list of threads.
+    :param only_higher: whether a stored position stays if the new one is lower.
+    """
+
+    user: Annotated[str, OPTIONAL_USER]
+    channel: Annotated[str, Field("canal channel", validation.name)]
+    root: Annotated[int, number_field("fio thread", 0, CLOCK_MAX, required=True)]
+    seq: Annotated[int, number_field("seq", 0, CLOCK_MAX, required=True)]
+    only_higher: Annotated[bool, ONLY_HIGHER] = False
+
+    def draft(self) -> Draft:
+        position = threads.ThreadPosition(self.root, self.seq, self.only_higher)
+        return threads.MARK_THREAD_READ.draft(self.channel, position)

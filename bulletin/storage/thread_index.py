@@ -1,0 +1,107 @@
+"""The table of the search index that says which replies belong to which thread."""
+
+from collections.abc import Iterable, Iterator
+from contextlib import closing
+from typing import Any, Final, NamedTuple
+
+import apsw
+
+from bulletin.core.board.commands import AuthMethod
+from bulletin.core.board.history import ThreadReplies
+from bulletin.core.board.model import Post
+from bulletin.core.store.records import SEQ_BITS, SEQ_MAX, post_key
+
+TABLES: Final = (
+    # `root` is the key of the thread's first post.
+    """CREATE TABLE replies (
+        key INTEGER PRIMARY KEY, root INTEGER, deleted INTEGER, clock INTEGER, author TEXT, authenticated INTEGER, badge INTEGER
+    )""",
+    "CREATE INDEX threads ON replies (root, key, deleted)",
+)
+
+
+class Reply(NamedTuple):
+    """A reply in a channel.
+
+    :param ancestor: the key of its thread's root or, if the post doesn't store that, of the post that it replies to.
+    """
+
+    key: int
+    ancestor: int
+    deleted: bool
+    clock: int
+    author: str
+    authenticated: bool
+    badge: bool
+
+
+def reply_of(key: int, post: Post) -> Reply:
+    ancestor = post_key(key >> SEQ_BITS, post.thread or post.reply)
+    return Reply(
+        key,
+        ancestor,
+        post.deleted,
+        post.clock,
+        post.user,
+        post.auth is AuthMethod.TOKEN,
+        post.by_administrator,
+    )
+
+
+def put(connection: apsw.Connection, replies: Iterable[Reply]) -> None:
+    """Add or replace replies, each after its ancestors."""
+    connection.executemany(
+        """INSERT OR REPLACE INTO replies
+        VALUES (?1, coalesce((SELECT root FROM replies WHERE key = ?2), ?2), ?3, ?4, ?5, ?6, ?7)""",
+        replies,
+    )
+
+
+def remove(connection: apsw.Connection, first: int, last: int) -> None:
+    connection.execute("DELETE FROM replies WHERE key BETWEEN ? AND ?", (first, last))
+
+
+def thread(connection: apsw.Connection, key: int, after: int, limit: int) -> list[int]:
+    """Return the keys above ``after`` of the posts in a post's thread, oldest first."""
+    root: Any = connection.execute("SELECT root FROM replies WHERE key = ?", (key,)).get or key
+    statement = "SELECT key FROM replies WHERE root = ? AND key > ? ORDER BY key LIMIT ?"
+    rows: Any = connection.execute(statement, (root, after, limit)).fetchall()
+    return [root] * (root > after) + [reply for (reply,) in rows]
+
+
+def thread_sizes(connection: apsw.Connection, after: int, before: int, limit: int) -> list[tuple[int, int]]:
+    """Return the root and the number of undeleted replies for the newest threads in a range of keys."""
+    statement = """SELECT root, count(*) FROM replies WHERE root > ? AND root < ? AND NOT deleted
+        GROUP BY root ORDER BY root DESC LIMIT ?"""
+    rows: Any = connection.execute(statement, (after, before, limit))
+    return list(rows)
+
+
+def roots(connection: apsw.Connection, after: int, before: int, limit: int) -> list[int]:
+    """Return the keys in a range of the newest posts that are no replies."""
+    statement = """SELECT key FROM clocks WHERE key > ? AND key < ?
+        AND NOT EXISTS (SELECT 1 FROM replies WHERE replies.key = clocks.key) ORDER BY key DESC LIMIT ?"""
+    rows: Any = connection.execute(statement, (after, before, limit))
+    return [key for (key,) in rows]
+
+
+def summarize(connection: apsw.Connection, root: int) -> ThreadReplies:
+    statement = """SELECT author, count(*), max(key), max(authenticated), max(badge) FROM replies
+        WHERE root = ? AND NOT deleted GROUP BY author ORDER BY min(key)"""
+    rows: Any = connection.execute(statement, (root,)).fetchall()
+    if not rows:
+        return ThreadReplies()
+    authors, counts, lasts, authenticated, badges = zip(*rows, strict=True)
+    proven = tuple(author for author, is_proven in zip(authors, authenticated, strict=True) if is_proven)
+    return ThreadReplies(sum(counts), max(lasts) & SEQ_MAX, authors, proven, any(badges))
+
+
+def replies_of_others(
+    connection: apsw.Connection, root: int, user: str, after: int, before_clock: int
+) -> Iterator[tuple[int, int]]:
+    """Yield the clocks and keys of a thread's undeleted replies above the key ``after``, newest first."""
+    statement = """SELECT clock, key FROM replies
+        WHERE root = ? AND key > ? AND clock < ? AND author != ? AND NOT deleted ORDER BY key DESC"""
+    rows: Any = connection.execute(statement, (root, after, before_clock, user))
+    with closing(rows):
+        yield from rows

@@ -1,0 +1,206 @@
+"""Tests of threaded channels, and of following, resolving and reading threads."""
+
+from bulletin.core.board import threads
+from bulletin.core.board.commands import NO_FINDINGS
+from bulletin.core.server import requests
+from tests.core.server.group_case import GroupTestCase
+from tests.core.server.test_push import PushCase
+
+
+class ThreadCase(GroupTestCase):
+    def setUp(self):
+        super().setUp()
+        self.dora = {"user": "dora", "token": self.token("dora")}
+
+    def threads(self, **fields):
+        return self.done("threads", **self.bia, channel="geral", **fields)
+
+    def unread(self, who):
+        return [(one["unread"], one["mentions"]) for one in self.done("unread", **who)["channels"]]
+
+    def read(self, who, root, seq, **fields):
+        self.done("mark_thread", **who, channel="geral", thread=root, seq=seq, **fields)
+
+    def settings(self, who, **fields):
+        return self.done("settings", **who, **fields)["settings"]
+
+    def restart(self):
+        for server in self.cluster.alive:
+            server.kill()
+        self.cluster.form()
+
+
+class KindTests(ThreadCase):
+    def kinds(self):
+        shown = self.settings(self.bia)
+        return shown["anuncios"], shown["fios"]
+
+    def test_channel_has_one_kind(self):
+        self.change(self.ana, "anuncios", True, channel="geral")
+        self.change(self.ana, "fios", None, channel="geral")
+        self.assertEqual(self.kinds(), (["geral"], []))
+        self.change(self.ana, "fios", True, channel="geral")
+        self.assertEqual(self.kinds(), ([], ["geral"]))
+        self.change(self.ana, "anuncios", True, channel="geral")
+        self.done("channel", **self.bia, channel="duvidas", threads=True)
+        self.assertEqual(self.kinds(), (["geral"], ["duvidas"]))
+        self.refused(
+            "campo_invalido", "channel", **self.ana, channel="ambos", threads=True, announcements=True
+        )
+
+    def test_owner_lets_everybody_mention_everyone(self):
+        self.say(self.bia, "@all antes")
+        self.change(self.ana, "mencao_todos", True, channel="geral")
+        self.say(self.bia, "@all depois")
+        self.assertEqual(self.listed("mentions", self.dora), ["@all depois"])
+
+
+class ListTests(ThreadCase):
+    def test_list_summarizes_direct_and_indirect_replies(self):
+        first, second = self.say(self.bia, "primeira"), self.say(self.dora, "segunda")
+        answer = self.say(self.caio, "resposta", reply=first)
+        last = self.say(self.ana, "réplica", reply=answer)
+        self.say(self.bia, "eu também", reply=second)
+        self.done("delete", **self.ana, channel="geral", seq=self.say(self.ana, "engano", reply=second))
+        page = self.threads()
+        self.assertEqual([post["message"] for post in page["messages"]], ["segunda", "primeira"])
+        self.assertEqual(
+            [
+                (one["seq"], one["replies"], one["last"], one["participants"], one["answered"])
+                for one in page["threads"]
+            ],
+            [(second, 1, last + 1, ["bia"], False), (first, 2, last, ["caio", "ana"], True)],
+        )
+        self.assertEqual([post.get("thread") for post in self.page()[:4]], [None, None, first, first])
+
+    def test_moderator_answers_only_with_a_login(self):
+        root = self.say(self.bia, "?")
+        self.say(self.caio, "sem senha", reply=root)
+        caio = {"user": "caio", "token": self.token("caio")}
+        self.change(self.ana, "papel", "moderador", channel="geral", which="caio")
+        self.assertFalse(self.threads()["threads"][0]["answered"])
+        self.say(caio, "com senha", reply=root)
+        self.assertTrue(self.threads()["threads"][0]["answered"])
+
+    def test_pages_of_open_threads_skip_resolved_and_deleted_ones(self):
+        roots = [self.say(self.bia, f"pergunta {number}") for number in range(6)]
+        reply = self.say(self.dora, "resposta", reply=roots[4])
+        self.say(self.dora, "fica", reply=roots[3])
+        self.refused("sem_permissao", "resolve", **self.dora, channel="geral", seq=reply)
+        self.assertEqual(self.done("resolve", **self.bia, channel="geral", seq=reply)["seq"], roots[4])
+        for seq in roots[:2]:
+            self.done("resolve", **self.ana, channel="geral", seq=seq)
+        self.done("resolve", **self.bia, channel="geral", seq=roots[0], remove=True)
+        for seq in roots[2:4]:
+            self.done("delete", **self.bia, channel="geral", seq=seq)
+        self.restart()
+        page = self.threads(open=True, limit=1)
+        rest = self.threads(open=True, before=page["messages"][-1]["seq"])
+        self.assertEqual(
+            [(one["more"], [post["seq"] for post in one["messages"]]) for one in (page, rest)],
+            [(True, [6]), (False, [1])],
+        )
+        listed = [(post["seq"], post.get("resolved")) for post in self.threads()["messages"]]
+        self.assertEqual(listed, [(6, None), (5, True), (4, None), (2, True), (1, None)])
+
+    def test_reply_finds_its_thread_through_replies_that_do_not_store_it(self):
+        async def no_findings(*_):
+            return NO_FINDINGS
+
+        root = self.say(self.bia, "antiga")
+        patch = self.patch(requests, "inspect_reply", no_findings)
+        old = self.say(self.dora, "segunda", reply=self.say(self.caio, "primeira", reply=root))
+        patch.restore()
+        self.say(self.ana, "nova", reply=old)
+        self.assertEqual([post.get("thread") for post in self.page()], [None, None, None, root])
+        self.assertEqual(self.listed("mentions", self.bia), ["nova", "primeira"])
+
+
+class FollowTests(ThreadCase):
+    def test_everybody_who_wrote_hears_of_later_replies_until_they_stop(self):
+        root = self.say(self.bia, "pergunta")
+        first = self.say(self.caio, "um", reply=root)
+        second = self.say(self.dora, "dois", reply=first)
+        self.say(self.ana, "três", reply=second)
+        heard = [self.listed("mentions", who) for who in (self.bia, self.caio, self.dora, self.ana)]
+        self.assertEqual(heard, [["três", "dois", "um"], ["três", "dois"], ["três"], []])
+        self.assertEqual(
+            self.done("follow", **self.bia, channel="geral", seq=second, remove=True)["seq"], root
+        )
+        self.say(self.ana, "quatro", reply=root)
+        mention = self.say(self.ana, "@bia cinco", reply=root)
+        self.restart()
+        self.assertEqual(self.listed("mentions", self.bia), ["@bia cinco"])
+        self.assertEqual(self.unread(self.bia), [(6, [mention])])
+        self.assertEqual(self.unread(self.dora), [(6, [4, 5, 6])])
+        self.say(self.bia, "voltei", reply=root)
+        self.say(self.dora, "seis", reply=second)
+        self.assertEqual(self.listed("mentions", self.bia)[0], "seis")
+
+    def test_reader_follows_without_writing_and_only_while_they_may_read(self):
+        self.private_channel("sala", "bia", "dora")
+        root = self.say(self.dora, "pergunta", "sala")
+        self.done("follow", **self.bia, channel="sala", seq=root)
+        self.change(self.dora, "papel", None, channel="sala", which="dora")
+        self.say(self.ana, "resposta", "sala", reply=root)
+        self.assertEqual(
+            (self.listed("mentions", self.bia), self.settings(self.dora)["seguindo"]), (["resposta"], {})
+        )
+        self.change(self.ana, "papel", None, channel="sala", which="bia")
+        self.assertEqual((self.listed("mentions", self.bia), self.unread(self.bia)), ([], []))
+
+    def test_events_announce_the_thread_before_its_reply(self):
+        root = self.say(self.bia, "pergunta")
+        cursor = self.done("changes", **self.bia)["cursor"]
+        self.say(self.dora, "resposta", reply=root)
+        self.done("resolve", **self.bia, channel="geral", seq=root)
+        deliveries = self.done("changes", **self.bia, cursor=cursor)["deliveries"]
+        thread, post, edit = (event for delivery in deliveries for event in delivery["events"])
+        self.assertEqual(
+            thread, {"event": "thread", "channel": "geral", "seq": root, "following": root, "read": None}
+        )
+        self.assertEqual((post["post"]["thread"], edit["post"]["resolved"]), (root, True))
+
+
+class PositionTests(ThreadCase):
+    def test_reading_the_list_leaves_the_replies_unread(self):
+        root = self.say(self.dora, "@bia pergunta")
+        replies = [
+            self.say(self.dora, "@bia detalhe", reply=root),
+            self.say(self.ana, "@bia outro", reply=root),
+        ]
+        self.read(self.bia, 0, replies[1])
+        self.assertEqual(self.unread(self.bia), [(2, replies)])
+        self.read(self.bia, root, replies[0])
+        self.read(self.bia, root, root, only_higher=True)
+        self.assertEqual(self.unread(self.bia), [(1, replies[1:])])
+        self.read(self.bia, root, 1000)
+        self.assertEqual(
+            (self.unread(self.bia), self.settings(self.bia)["lido_fios"]), ([], {"geral 0": 3, "geral 1": 3})
+        )
+
+    def test_positions_and_followed_threads_are_bounded_and_nothing_becomes_unread(self):
+        self.patch(threads, "THREADS_PER_USER_MAX", 3)
+        for _ in range(5):
+            root = self.say(self.bia, "pergunta")
+            self.read(self.bia, root, self.say(self.dora, "resposta", reply=root))
+        shown = self.settings(self.bia)
+        self.assertEqual(
+            [sorted(shown[name]) for name in ("seguindo", "lido_fios")],
+            [["geral 5", "geral 7", "geral 9"]] * 2,
+        )
+        self.assertEqual((shown["lido"], self.unread(self.bia)), ({"geral": 4}, [(6, [])]))
+
+
+class PushTests(PushCase):
+    def test_reply_is_pushed_to_followers_who_have_not_read_it_in_its_thread(self):
+        root = self.post("pergunta")
+        self.post("palpite", reply=root, **self.ana)
+        last = self.post("primeira", reply=root)
+        self.done("mark_thread", **self.ana, channel="geral", thread=0, seq=last)
+        self.assertEqual(self.bodies(), ["primeira"])
+        self.done("mark_thread", **self.ana, channel="geral", thread=root, seq=self.post("lida", reply=root))
+        self.assertEqual(self.bodies(), ["primeira"])
+        self.done("follow", **self.ana, channel="geral", seq=root, remove=True)
+        self.post("direta", reply=root + 1)
+        self.assertEqual(self.bodies(), ["primeira"])
