@@ -2,7 +2,7 @@
 
     python -m benchmarks.crowd [--pages 1000] [--policy invite|open] [--posts 300000] [--browser]
 
-Times are the processor time of all roles together. Every page must get every post and reaction, or the run fails. With ``--browser``,
+Times are the processor time of all roles together. Every page must get every post, reaction and vote, or the run fails. With ``--browser``,
 a real Chromium has the board open too, and its requests in each part are printed: the simulated pages must make the same.
 """
 
@@ -32,6 +32,8 @@ INVITATION = "i" * 22
 JOINING = 300
 """This many people join within a minute, and later react."""
 
+THREADED_CHANNEL, THREADS = "duvidas", 10_000
+
 STREAMS_MAX = 2000
 IN_FLIGHT = 256
 
@@ -52,14 +54,35 @@ def setup_key(board):
 
 def fill(board, posts, token):
     """Post to 30 channels; a tenth of the posts mentions somebody, and a seventh replies."""
-    socket = zmq.Context.instance().socket(zmq.DEALER)
-    socket.connect(board.broker_endpoint)
     channels = [f"canal{number}" for number in range(30 if posts else 0)]
     requests = [("channel", {"channel": name}) for name in channels]
     for number in range(posts):
         text = f"{'@prof ' * (number % 10 == 0)}mensagem {number} {'palavra ' * 10}"
         reply = {"reply": 1 + number // 60} if number % 7 == 0 and number > 1000 else {}
         requests.append(("publish", {"channel": channels[number % 30], "message": text, **reply}))
+    send_all(board, requests, token)
+
+
+def fill_threads(board, token):
+    """Create a threaded channel in which every thread has two replies, and all but one in a hundred are resolved."""
+    here, roots = {"channel": THREADED_CHANNEL}, range(1, THREADS + 1)
+    send_all(board, [("channel", here | {"threads": True})], token)
+    send_all(
+        board,
+        [("publish", here | {"message": f"pergunta {root} {'palavra ' * 10}"}) for root in roots],
+        token,
+    )
+    send_all(
+        board,
+        [("publish", here | {"message": "resposta " * 10, "reply": root}) for root in [*roots, *roots]],
+        token,
+    )
+    send_all(board, [("resolve", here | {"seq": root}) for root in roots if root % 100], token)
+
+
+def send_all(board, requests, token):
+    socket = zmq.Context.instance().socket(zmq.DEALER)
+    socket.connect(board.broker_endpoint)
     for start in range(0, len(requests), IN_FLIGHT):
         batch = requests[start : start + IN_FLIGHT]
         for service, data in batch:
@@ -121,6 +144,7 @@ class Hall:
         await self.teacher.ask("set", write=True, setting="anuncios", channel=CHANNEL, value=True)
         await self.announce()
         fill(self.board, self.options.posts, self.teacher.token)
+        fill_threads(self.board, self.teacher.token)
         await self.wait_for_idle_servers()
         if self.options.browser:
             self.browser = Person(self.web, "real")
@@ -186,6 +210,8 @@ class Hall:
         )
         await self.measure_posts(idle_rate)
         await self.measure_reactions()
+        await self.measure_votes()
+        await self.measure_threads()
         await self.measure_restart()
         with self.part(f"{STREAMS_MAX} pages are open") as notes:
             more = STREAMS_MAX - len(self.pages) - bool(self.browser)
@@ -225,6 +251,39 @@ class Hall:
             notes.append(f"99 % have a post meanwhile after {await self.post_and_wait():.2f} s")
             await reacting
             await self.until(lambda page: len(page.reactions) == JOINING)
+
+    async def measure_votes(self):
+        poll = {"channel": CHANNEL, "question": "Quando?", "options": ["sexta", "sábado"]}
+        post = {"channel": CHANNEL, "seq": (await self.teacher.ask("poll", write=True, **poll))["seq"]}
+        with self.part(f"{len(self.pages)} people vote within 30 s") as notes:
+            voting = asyncio.create_task(
+                self.spread(
+                    self.pages,
+                    30,
+                    lambda page: page.ask("vote", write=True, options=[random.randint(1, 2)], **post),
+                )
+            )
+            await asyncio.sleep(15)
+            notes.append(f"99 % have a post meanwhile after {await self.post_and_wait():.2f} s")
+            await voting
+            await self.until(lambda page: page.voters == len(self.pages))
+
+    async def measure_threads(self):
+        here = {"channel": THREADED_CHANNEL}
+        for name, fields in (("newest", {}), ("open", {"open": "true"})):
+            with self.part(f"{JOINING} people list the {name} of {THREADS} threads within 10 s"):
+                await self.spread(
+                    self.pages[:JOINING],
+                    10,
+                    lambda page, fields=fields: page.ask("threads", **here, **fields),
+                )
+        with self.part("10 replies in a thread"):
+            for page in self.pages[:10]:
+                seq = (
+                    await page.ask("publish", write=True, message="resposta " * 10, reply=THREADS, **here)
+                )["seq"]
+                await self.until(lambda page, seq=seq: seq in page.replies)
+                await asyncio.sleep(1)
 
     async def measure_restart(self):
         with self.part("the web role is killed, and a post is made as soon as it is back") as notes:

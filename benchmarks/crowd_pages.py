@@ -44,6 +44,8 @@ class Page:
         self.cursor = ""
         self.arrivals = {}
         self.reactions = set()
+        self.voters = 0
+        self.replies = set()
         self.is_current = asyncio.Event()
         self._idle, self._slots = [], asyncio.Semaphore(CONNECTIONS_MAX)
 
@@ -139,6 +141,10 @@ class Page:
         for event in events:
             if event["event"] == "post" and event["post"].get("channel") == CHANNEL:
                 self.arrivals.setdefault(event["post"]["seq"], time.monotonic())
+            elif event["event"] == "post" and "thread" in event["post"]:
+                self.replies.add(event["post"]["seq"])
+            elif event["event"] == "votes":
+                self.voters = event["voters"]
             elif event["event"] == "reactions":
                 self.reactions.update(*event["added"].values())
 

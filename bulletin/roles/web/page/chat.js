@@ -21,6 +21,7 @@ import { spokenAuthor } from './names/badge.js';
 import { openCard } from './names/card.js';
 import { Outbox } from './outbox.js';
 import { retryFiles } from './pictures.js';
+import { createPoll } from './polls/create.js';
 import { place } from './posts.js';
 import { boardName } from './profile/board-name.js';
 import { PrivacyNotice } from './profile/privacy.js';
@@ -119,6 +120,7 @@ export class Chat {
     });
     document.addEventListener('keydown', (event) => this.#key(event));
     find('newest').onclick = () => (this.conversation.hasSkipped() ? this.#start() : this.conversation.toNewest());
+    find('new-poll').onclick = () => this.#createPoll();
     find('keys-open').onclick = () => find('keys').showModal();
     for (const dialog of document.querySelectorAll('dialog')) {
       dialog.addEventListener('close', () => {
@@ -253,7 +255,7 @@ export class Chat {
       copyLink: () => this.#copy(publicUrl() + link(), 'linkCopied'),
       copyText: captionOf(post) && (() => this.#copy(captionOf(post), 'copied')),
       [pinned ? 'unpin' : 'pin']: inChannel && pins.mayPin && (() => this.#report(pins.set(post, !pinned))),
-      edit: writes && isMine && (() => this.#edit(post)),
+      edit: writes && isMine && !post.enquete && (() => this.#edit(post)),
       delete: !archived && (isMine || (inChannel && moderates)) && (() => this.#delete(post)),
     };
     const actions = Object.fromEntries(Object.entries(offered).filter(([, act]) => act));
@@ -267,7 +269,7 @@ export class Chat {
 
   /** Says why, if the board refuses a request. */
   #report(request) {
-    request.catch((error) => {
+    return request.catch((error) => {
       this.problem = reason(error);
       this.show();
     });
@@ -287,6 +289,19 @@ export class Chat {
     await insist(() => write('react', request));
     const own = { [emoji]: [this.user] };
     conversation.follow({ event: 'reactions', ...where, seq: post.seq, added: remove ? {} : own, removed: remove ? own : {} }); // the event may take a second
+  }
+
+  #createPoll() {
+    const { conversation, outbox, user } = this;
+    const fields = { user, channel: conversation.name.slice(1), reply: conversation.chain?.root?.seq, secret: outbox.secret };
+    createPoll(fields, () => outbox.newId(), () => conversation.toNewest());
+  }
+
+  async #vote({ channel, seq }, options) {
+    const { conversation, user } = this;
+    const request = { user, channel, seq, options, id: this.outbox.newId() };
+    await insist(() => write('vote', request));
+    conversation.follow({ event: 'votes', channel, seq, votes: { [user]: options } }); // the event may take a second
   }
 
   #edit(post, refused) {
@@ -309,7 +324,7 @@ export class Chat {
 
   #editLast() {
     const last = this.conversation?.posts.items.filter((post) => (post.src ?? post.user) === this.user && !post.deleted).at(-1);
-    if (last && this.#isMine(last)) this.#edit(last);
+    if (last && this.#isMine(last) && !last.enquete) this.#edit(last);
   }
 
   #delete(post) {
@@ -437,6 +452,7 @@ export class Chat {
         changed: () => this.show(),
         actions: (post) => this.#actions(post),
         react: (post, emoji) => this.#report(this.#react(post, emoji)),
+        vote: (post, choices) => this.#report(this.#vote(post, choices)),
         pins: this.topic.pins,
         missing: () => toast(say('noPost')),
         chain,
@@ -523,6 +539,7 @@ export class Chat {
       if (!conversation) return;
       const { chain } = conversation;
       if (chain) find('chain-back').href = this.#postAddress({ name: conversation.name, post: chain.seq });
+      find('new-poll').hidden = conversation.name[0] !== '#';
       this.#name(conversation.name);
       const below = chain ? 0 : this.board.unread(conversation.name);
       const { atEnd, items } = conversation.posts;

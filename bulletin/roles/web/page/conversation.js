@@ -2,6 +2,7 @@
 
 import { ignoreRefusal, insist, read } from './ask.js';
 import { postAddress } from './links/address.js';
+import { withVotes } from './polls/votes.js';
 import { PAGE, Posts, followsNews, place, rows } from './posts.js';
 import { Chain } from './replies/chain.js';
 import { ReplyCounts } from './replies/counts.js';
@@ -17,11 +18,11 @@ const isCovered = () => document.hidden || Boolean(document.querySelector('dialo
 export class Conversation {
   /**
    * name: '#geral' or '@bia'. changed() is called when there is something else to see.
-   * actions(post) gives the buttons of a post, {name: function}; react(post, emoji) adds a reaction, or takes it back.
+   * actions(post) gives the buttons of a post, {name: function}; react(post, emoji) adds a reaction, or takes it back; vote(post, choices) votes.
    * missing() is called if the post to show doesn't exist. `chain`: the number of a post, if only its reply chain is shown.
    */
-  constructor(name, { board, log, outbox, changed, actions, react, pins, missing, chain }) {
-    Object.assign(this, { name, board, log, outbox, changed, actions, react, pins, missing });
+  constructor(name, { board, log, outbox, changed, actions, react, vote, pins, missing, chain }) {
+    Object.assign(this, { name, board, log, outbox, changed, actions, react, vote, pins, missing });
     this.open = true; // false after the reader went elsewhere: answers that come later are dropped
     this.posts = new Posts();
     this.chain = chain ? new Chain(name.slice(1), chain) : null;
@@ -150,6 +151,7 @@ export class Conversation {
     else if (event === 'post') this.#live(post);
     else if (event === 'edit') this.#revised(post);
     else if (event === 'reactions' && (change.channel ?? '') === channel) this.#afterLoads(() => this.posts.map((each) => withReactions(each, change)));
+    else if (event === 'votes') this.#afterLoads(() => this.posts.map((each) => withVotes(each, change)));
     else if (event === 'channel' && change.channel === channel && change.apagado_ate) this.#afterLoads(() => this.#expire(change.apagado_ate));
     else if (event === 'channels' && this.guessedStart !== null) this.#correctStart();
     else if (event === 'loading') this.isOlderThanLoad = true;
@@ -325,6 +327,7 @@ export class Conversation {
     const context = {
       me, people, channels: board.labels(), name: board.shown(name), isChannel: name[0] === '#', archived, actions, react,
       answered: (number) => this.answered(number),
+      vote: (post, choices) => this.vote(post, choices).then(() => this.queue).then(() => this.open && this.show()),
       look: (number) => this.look(number),
       isPinned: (post) => this.pins.has(post),
       repliesTo: (post) => this.counts?.of(post),

@@ -48,6 +48,15 @@ interface ReactionsEvent {
   removed: Record<string, string[]>;
 }
 
+interface VotesEvent {
+  event: 'votes';
+  channel: string;
+  seq: number;
+  counts?: number[];
+  voters?: number;
+  votes: Record<string, number[]>;
+}
+
 interface ChannelEvent {
   event: 'channel';
   channel: string;
@@ -62,6 +71,7 @@ interface ChannelEvent {
 type BoardEvent =
   | { event: 'post' | 'edit'; post: Post; quoted?: Post }
   | ReactionsEvent
+  | VotesEvent
   | ChannelEvent
   | { event: 'stale'; channel?: string; seq?: number }
   | { event: 'people'; people: Profile[] }

@@ -14,6 +14,7 @@ import { avatar, botTag } from './names/avatar.js';
 import { badgeOf, shieldOf } from './names/badge.js';
 import { displayName } from './names/directory.js';
 import { filesOf } from './pictures.js';
+import { pollOf } from './polls/view.js';
 import { splitMention } from './replies/mention.js';
 import { language, say, wanted } from './sentences.js';
 import { beginning, hue } from './text.js';
@@ -158,12 +159,13 @@ function update(child, row, context) {
   const number = post ? post.responde : row.entry.reply;
   const answered = number && context.answered(number);
   const names = [row.author, answered?.src ?? answered?.user, ...Object.values(post?.reacoes ?? {}).flat()].map(displayName);
+  if (post?.enquete && child.querySelector('.poll')) pollOf(post, context, child.querySelector('.poll'));
   const channels = text?.includes('#') && context.channels.size;
   const version = JSON.stringify([post?.editada, post?.deleted, called, post?.reacoes, context.archived, answered && [answered.editada, answered.deleted], marks, names, channels]);
   if (child.dataset.version === version) return;
   child.dataset.version = version;
   const focused = child.contains(document.activeElement) && document.activeElement.dataset.action;
-  const [files, actions] = ['.files', '.actions'].map((kept) => child.querySelector(kept)); // a video may be playing
+  const [files, actions] = ['.files, .poll', '.actions'].map((kept) => child.querySelector(kept)); // a video may be playing
   setChildren(child, [...content(row, context, files), ...(actions && !post.deleted ? [actions] : [])]);
   if (focused) ([...child.querySelectorAll('[data-action]')].find((each) => each.dataset.action === focused) ?? child).focus({ preventScroll: true });
 }
@@ -190,12 +192,12 @@ function create(row) {
   return post;
 }
 
-/** `shown`: the post's files, if they are there. */
+/** `shown`: the post's files or its poll, if they are there. */
 function content(row, context, shown) {
   const { post } = row;
   const files = (post ? post.arquivos : row.entry.files) ?? [];
   const number = post ? post.responde : row.entry.reply;
-  const typed = post ? captionOf(post) : row.entry.text;
+  const typed = post ? (post.enquete?.pergunta ?? captionOf(post)) : row.entry.text;
   const answered = number && context.isChannel ? context.answered(number) : undefined;
   const [, rest] = splitMention(typed, answered?.user);
   const text = rest.trim() || files.length ? rest : typed;
@@ -213,6 +215,7 @@ function content(row, context, shown) {
     ...(number && number !== context.chainRoot && !post?.deleted ? [quote(number, context)] : []),
     ...(post?.deleted ? [element('p', { className: 'text muted' }, say('deleted'))] : text || !files.length ? [body(text, { ...context, me: highlightedUser(post, context), withAll: post?.todos })] : []),
     ...(files.length ? [shown ?? filesOf(files, context.me, !post)] : []),
+    ...(post?.enquete ? [pollOf(post, context, shown)] : []),
     ...(post?.edited ? [element('p', { className: 'muted edited' }, say('edited'))] : []),
     ...(post?.reacoes ? [reactions(post, context)] : []),
     ...(post && context.repliesTo(post) ? [replies(post, context)] : []),
@@ -317,7 +320,7 @@ function program({ text, whole = text, language: name }, inside) {
     speak(button.textContent);
     setTimeout(() => (button.textContent = say('copy')), 2000);
   };
-  return element('figure', { className: name ? '' : 'bare', dir: 'ltr' }, element('figcaption', {}, element('span', {}, name), button), element('pre', { className: 'code' }, ...inside));
+  return element('figure', { className: name ? '' : 'bare', dir: 'ltr' }, element('figcaption', {}, element('span', {}, name), button), element('pre', { className: 'code', tabIndex: 0 }, ...inside));
 }
 
 const STYLES = Object.entries({ mention: 'mark', code: 'code', bold: 'strong', italic: 'em', struck: 's' });

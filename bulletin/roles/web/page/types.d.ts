@@ -9,6 +9,16 @@ interface Attachment {
   altura?: number;
 }
 
+interface Poll {
+  pergunta: string;
+  opcoes: string[];
+  varias: boolean;
+  contagens: number[];
+  votantes: number;
+  /** The numbers of each voter's options, from 1. */
+  votos: Record<string, number[]>;
+}
+
 interface Post {
   type: 'channel' | 'user';
   id: string;
@@ -34,6 +44,7 @@ interface Post {
   mencoes?: string[];
   responde?: number;
   arquivos?: Attachment[];
+  enquete?: Poll;
   reacoes?: Record<string, string[]>;
 }
 

@@ -1,0 +1,119 @@
+// @ts-check
+// A poll's options and result. Its elements are kept while votes arrive, so that no click or focus is lost.
+
+import { element, icon } from '../dom.js';
+import { panel } from '../feedback/panel.js';
+import { displayName } from '../names/directory.js';
+import { say } from './sentences.js';
+import { choicesOf } from './votes.js';
+
+const TICK = 'M5.5 10.5l3 3 6-7';
+
+/**
+ * @typedef {object} PollContext
+ * @property {string} me
+ * @property {boolean} archived
+ * @property {(post: Post, choices: number[]) => Promise<unknown>} vote Never rejects.
+ */
+
+/** @type {WeakMap<Element, PollView>} */
+const views = new WeakMap();
+
+/**
+ * Returns the element of a post's poll.
+ * @param {Post & {enquete: Poll}} post
+ * @param {PollContext} context
+ * @param {Element | null} shown The poll's element, if it has one.
+ */
+export function pollOf(post, context, shown) {
+  const view = (shown && views.get(shown)) || new PollView(post, context);
+  view.update(post, context);
+  return view.element;
+}
+
+/** @param {number} count */
+const votesLabel = (count) => say(count === 1 ? 'oneVote' : 'votes', { count });
+
+class PollView {
+  /** @type {number[] | null} The user's latest choice, until the board has answered. */
+  #pending = null;
+  /** @type {Promise<unknown>} Votes are sent one at a time, so that the last one counts. */
+  #sending = Promise.resolve();
+  #total = element('span');
+  #showVotes = element('button', { type: 'button', className: 'plain', 'aria-haspopup': 'dialog', onclick: () => this.#openVoters() }, say('showVotes'));
+  #voters = element('div', { className: 'poll-voters', tabIndex: 0, role: 'group', 'aria-label': say('votesTitle') });
+
+  /**
+   * @param {Post & {enquete: Poll}} post
+   * @param {PollContext} context
+   */
+  constructor(post, context) {
+    this.post = post;
+    this.context = context;
+    const { pergunta, opcoes, varias } = post.enquete;
+    this.options = opcoes.map((text, index) => element('button', { type: 'button', className: 'plain option', onclick: () => this.#toggle(index + 1) },
+      element('span', { className: 'mark' }, icon(TICK)), element('bdi', {}, text),
+      element('span', { className: 'count', 'aria-hidden': 'true' }), element('span', { className: 'spoken' })));
+    this.element = element('div', { className: varias ? 'poll multiple' : 'poll', role: 'group', 'aria-label': pergunta },
+      element('p', { className: 'muted' }, `${say(varias ? 'chooseSeveral' : 'chooseOne')} ${say('isPublic')}`),
+      ...this.options,
+      element('footer', { className: 'muted' }, this.#total, this.#showVotes));
+    views.set(this.element, this);
+  }
+
+  update(post = this.post, context = this.context) {
+    this.post = post;
+    this.context = context;
+    const { contagens, votantes } = post.enquete;
+    const chosen = this.#chosen();
+    this.options.forEach((button, index) => {
+      button.disabled = context.archived;
+      button.setAttribute('aria-pressed', chosen.includes(index + 1));
+      button.style.setProperty('--share', `${votantes && (100 * contagens[index]) / votantes}%`);
+      button.querySelector('.count').textContent = contagens[index];
+      button.querySelector('.spoken').textContent = `: ${votesLabel(contagens[index])}`;
+    });
+    this.#total.textContent = say(votantes > 1 ? 'voters' : votantes ? 'oneVoter' : 'noVoters', { count: votantes });
+    this.#showVotes.hidden = !votantes;
+    if (this.#voters.isConnected) this.#listVoters();
+  }
+
+  #chosen() {
+    return this.#pending ?? choicesOf(this.post.enquete, this.context.me);
+  }
+
+  /** @param {number} number */
+  #toggle(number) {
+    const chosen = this.#chosen();
+    const others = this.post.enquete.varias ? chosen.filter((each) => each !== number) : [];
+    const choices = chosen.includes(number) ? others : [...others, number];
+    this.#pending = choices;
+    this.update();
+    this.#sending = this.#sending.then(async () => {
+      if (this.#pending !== choices) return;
+      await this.context.vote(this.post, choices);
+      if (this.#pending === choices) this.#pending = null;
+      this.update();
+    });
+  }
+
+  #openVoters() {
+    const dialog = panel('poll-votes', say('votesTitle'), this.#voters);
+    dialog.addEventListener('close', () => dialog.remove());
+    this.#listVoters();
+    dialog.showModal();
+  }
+
+  #listVoters() {
+    const { pergunta, opcoes, contagens, votos } = this.post.enquete;
+    const sections = opcoes.flatMap((text, index) => {
+      const names = Object.keys(votos).filter((user) => votos[user].includes(index + 1)).map(displayName).sort(new Intl.Collator().compare);
+      const unlisted = contagens[index] - names.length;
+      return [
+        element('h3', {}, element('bdi', {}, text), element('span', { className: 'muted' }, votesLabel(contagens[index]))),
+        element('ul', {}, ...[...names, ...(unlisted > 0 ? [say('unlisted', { count: unlisted })] : [])].map((name) => element('li', {}, element('bdi', {}, name)))),
+      ];
+    });
+    this.#voters.replaceChildren(element('p', { dir: 'auto' }, pergunta), ...sections);
+  }
+}
