@@ -133,10 +133,12 @@ class WhatsAppChat:
         self._archive: Final = archive
         self._path: Final = path
         folder = path[: path.rfind("/") + 1]
+        # Anybody in the chat can name a file. WhatsApp writes neither subfolders nor hidden files, so these are not its own.
         self._files: Final = {
-            name.removeprefix(folder).casefold(): name
-            for name in archive.sizes
-            if name.startswith(folder) and name != path
+            name.casefold(): each
+            for each in archive.sizes
+            if each.startswith(folder) and each != path
+            if "/" not in (name := each.removeprefix(folder)) and not name.startswith(".")
         }
         with archive.open(path) as file:
             while block := file.read(MESSAGE_BYTES_MAX):

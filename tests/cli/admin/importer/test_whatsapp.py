@@ -75,6 +75,16 @@ class ChatTests(ImportCase):
             self.imports(export, "--dry-run")
             self.assertEqual((self.shown("channel")[0]["files"], self.omitted()), (0, {"missing_files": 2}))
 
+    def test_chat_cannot_attach_subfolders_or_hidden_files_of_the_folder_that_it_was_unpacked_in(self):
+        names = ("bulletin-data/server1/board.sqlite", ".env.local", "prova.pdf")
+        for name in names:
+            self.write(f"home/{name}", "content")
+        self.write(
+            "home/turma.txt", "".join(f"25/12/2023 19:02 - Dora: {name} (file attached)\n" for name in names)
+        )
+        self.imports(self.folder / "home")
+        self.assertEqual([len(post.get("arquivos", ())) for post in self.posts()], [0, 0, 1])
+
     def test_ambiguous_dates_need_the_option(self):
         chat = self.write("turma.txt", "Turma de 2023\n01/02/2023 19:02 - Dora: oi\n")
         self.assert_refused("--date-order", chat)
