@@ -27,6 +27,11 @@ def is_phone_number(name: str) -> bool:
     return _PHONE_NUMBER.fullmatch(name) is not None
 
 
+def without_tilde(name: str) -> str:
+    """Remove the tilde that WhatsApp puts before a name that its bearer has chosen, unlike one in the exporter's contacts."""
+    return name.removeprefix("~").lstrip()
+
+
 def shorten(text: str, bytes_max: int) -> str:
     return text.encode()[:bytes_max].decode(errors="ignore").rstrip()
 
@@ -39,7 +44,7 @@ def clean_name(name: str, bytes_max: int = NAME_BYTES_MAX) -> str:
 def _lookup_key(name: str) -> str:
     """Return what the spellings of a name have in common. For a phone number, that is its digits."""
     name = clean_name(name, 4 * NAME_BYTES_MAX)
-    return re.sub(r"\D", "", name) if is_phone_number(name) else name.casefold()
+    return re.sub(r"\D", "", name) if is_phone_number(name) else name.casefold().replace("~ ", "~")
 
 
 class Renames:
@@ -137,7 +142,7 @@ class Namer:
         if person.key not in self._users:
             name = self.renames.find(person.key, person.name, person.display_name or person.name)
             if name is None:
-                name = self._unique(person.name, self._not_for_users)
+                name = self._unique(without_tilde(person.name), self._not_for_users)
             else:
                 name = name if name in self._exact else self._accounts.setdefault(name.casefold(), name)
                 self.mapped.add(name)

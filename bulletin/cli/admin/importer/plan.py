@@ -37,17 +37,22 @@ _SURROGATE: Final = re.compile("[\ud800-\udfff]")
 class Author:
     """Somebody who wrote a post or reacted to one.
 
-    :param person: who that is in the export.
+    :param people: who that is in the export. There are several if the file of names has merged them.
     """
 
     name: str
-    person: Person
+    people: list[Person] = attrs.Factory(list)
     posts: int = 0
     file_bytes: int = 0
 
     @property
+    def original(self) -> str:
+        """The name in the export."""
+        return self.people[0].name
+
+    @property
     def display_name(self) -> str:
-        name = clean_name(self.person.display_name)
+        name = clean_name(self.people[0].display_name)
         return "" if name == self.name else name
 
 
@@ -167,8 +172,11 @@ class Plan:
                     "The export has more than the limit of {most} authors. Export a shorter period."
                 )
                 raise UserError(template, most=AUTHORS_MAX)
-            self.authors[name] = Author(name, person)
-        return self.authors[name]
+            self.authors[name] = Author(name)
+        author = self.authors[name]
+        if person not in author.people:
+            author.people.append(person)
+        return author
 
     def _reactions(self, message: Message) -> dict[str, list[str]]:
         reactions: dict[str, list[str]] = {}

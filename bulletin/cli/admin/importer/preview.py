@@ -3,7 +3,7 @@
 from typing import Final
 
 from bulletin.cli.admin.command_runner import Admin
-from bulletin.cli.admin.importer.model import Omission
+from bulletin.cli.admin.importer.model import Omission, Person
 from bulletin.cli.admin.importer.names import is_phone_number
 from bulletin.cli.admin.importer.plan import Plan
 from bulletin.cli.admin.importer.target import Target
@@ -91,16 +91,21 @@ def _show_authors(admin: Admin, plan: Plan, target: Target) -> None:
             account = "new" if person is None else "imported"
         else:
             account = "existing" if person.has_password else "unprotected"
-        original = author.person.name
         admin.show.record(
-            type="author", user=author.name, original=original, posts=author.posts, account=account
+            type="author", user=author.name, original=author.original, posts=author.posts, account=account
         )
-        described = f"{original} ({author.display_name})" if author.display_name else original
+        described = ", ".join(map(_describe, author.people))
         cells = author.name, described, str(author.posts), admin.show.translate(_ACCOUNTS[account])
         rows.append(tuple(map(escape_controls, cells)))
     if rows:
         admin.show.line("")
         admin.print_table((N_("author"), N_("in the export"), N_("posts"), N_("account")), rows)
+
+
+def _describe(person: Person) -> str:
+    return (
+        person.name if person.display_name in {"", person.name} else f"{person.name} ({person.display_name})"
+    )
 
 
 def _warn(admin: Admin, plan: Plan, target: Target) -> None:
@@ -154,5 +159,5 @@ def show_conflicts(admin: Admin, plan: Plan, target: Target) -> bool:
             )
         )
     for author, owner in authors:
-        suggest(author.person.name, owner or placeholder)
+        suggest(author.original, owner or placeholder)
     return bool(channels or authors)

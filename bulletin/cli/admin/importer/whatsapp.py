@@ -19,7 +19,7 @@ from typing import Final, NamedTuple
 
 from bulletin.cli.admin.importer.archive import Archive
 from bulletin.cli.admin.importer.model import Message, Omission, Omissions, Person
-from bulletin.cli.admin.importer.names import Renames
+from bulletin.cli.admin.importer.names import Renames, without_tilde
 from bulletin.cli.admin.importer.whatsapp_dates import (
     MARKS,
     DateOrder,
@@ -53,7 +53,12 @@ _ANY_MARK: Final = re.compile("[\u200e\u200f]")
 _IPHONE_FILE: Final = re.compile(rf"<[^<>:：]{{1,40}}[:：]\s*(?P<name>[^<>]{{1,300}}?)\s*>[\s{MARKS}]*$")
 _ANDROID_FILE: Final = re.compile(r"(?P<name>.{1,300}\.\w{1,8})\s?[(<（](?P<words>[^()<>]{2,40})[)>）]")
 _MEDIA_NAME: Final = re.compile(r"[A-Z]{3}-\d{8}-WA\d+\.\w+|\d{8}-.+\.\w+")
-_ATTACHED: Final = re.compile(r"attach|anex|adjunt|joint|angeh|allegat|bijgevoegd", re.IGNORECASE)
+_ATTACHED: Final = re.compile(
+    r"file attached|(?:arquivo|ficheiro) anexado|archivo adjunto|fichier joint|datei angehängt|file allegato"
+    r"|bestand bijgevoegd",
+    re.IGNORECASE,
+)
+"""Matches Android's words after the name of a file. They matter only if the export lacks the file."""
 _OMITTED: Final = re.compile(
     r"<(?=[^<>]*(?:m[eéií]d[iy][aeä]|omit|ocult|revelad|мед[иі]|媒[体體]|メディア|미디어|وسائط|मीडिया|מדיה))[^<>]{3,40}>",
     re.IGNORECASE,
@@ -167,8 +172,8 @@ class WhatsAppChat:
         """
 
         def mention(match: re.Match[str]) -> str:
-            name = match[1] or match[2]
-            return "@" + (renames.find(_author_name(name)) or name)
+            name = _author_name(match[1] or match[2])
+            return "@" + (renames.find(name) or without_tilde(name))
 
         for key, entry in enumerate(self._entries(progress)):
             if key == 0:
@@ -209,7 +214,7 @@ class WhatsAppChat:
                 return [*lines[:-1], "" if is_title else caption], name
         if match := _ANDROID_FILE.fullmatch(without_marks(first).strip()):
             name = match["name"]
-            if self._find(name) or _MEDIA_NAME.fullmatch(name) or _ATTACHED.search(match["words"]):
+            if self._find(name) or _MEDIA_NAME.fullmatch(name) or _ATTACHED.fullmatch(match["words"]):
                 return [line for line in rest if line != name], name
         if _OMITTED.fullmatch(without_marks(first).strip()):
             return rest, ""
@@ -246,11 +251,10 @@ class WhatsAppChat:
 
 def _entry(number: int, line: str, phone: str, stamp: Stamp, rest: str) -> _Entry:
     match = _AUTHOR.match(rest)
+    author, text = (_author_name(match[1]) or "_", rest[match.end() :]) if match else ("", rest)
     # In a notice such as `Ana changed the name to "SD: turma 6"`, the colon lies within quotation marks.
-    has_author = match is not None and len(_QUOTATION_MARK.findall(match[1])) % 2 == 0
-    author, text = (
-        (_author_name(match[1]) or "_", rest[match.end() :]) if match and has_author else ("", rest)
-    )
+    if all(len(_QUOTATION_MARK.findall(part)) % 2 for part in (author, text)):
+        author, text = "", rest
     is_right_to_left = "\u200f" in line[: len(line) - len(rest)]
     marks = () if phone == "android" else ("\u200e", "\u200f") if is_right_to_left else ("\u200e",)
     return _Entry(number, stamp, author, [text], line.startswith(marks), marks)
@@ -263,8 +267,7 @@ def _trimmed(entry: _Entry) -> _Entry:
 
 
 def _author_name(written: str) -> str:
-    """Return a name without marks, and without the tilde of somebody who is not in the exporter's contacts."""
-    return " ".join(without_marks(written).split()).removeprefix("~").strip()
+    return " ".join(without_marks(written).split())
 
 
 def _is_notice(entry: _Entry) -> bool:

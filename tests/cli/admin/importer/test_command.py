@@ -14,7 +14,7 @@ from bulletin.cli.output import Console, Printer
 from bulletin.core.limits import MESSAGE_BYTES_MAX, PIECE_BYTES
 from bulletin.core.wire.publications import read_flat
 from bulletin.i18n import Language, UserError
-from tests.cli.admin.importer.case import START, ImportCase, said, ts, workspace
+from tests.cli.admin.importer.case import START, USERS, ImportCase, said, ts, workspace
 
 NUMBERS = [str(number) for number in range(30)]
 
@@ -155,6 +155,14 @@ class NameTests(ImportCase):
         self.imports(self.chat("Ana"), "--names", self.write("names.txt", "Ana = ANA"))
         self.assertEqual(self.lines(), ["ana: oi"])
         self.token("ana")
+
+    def test_preview_lists_everybody_whom_a_line_of_names_merges(self):
+        namesakes = [user | {"profile": {"real_name": "Dora Lima"}} for user in USERS]
+        export = self.zip(workspace(said(0, "a"), said(1, "b", "U2")) | {"users.json": namesakes})
+        self.run_import(
+            export, "--dry-run", "--names", self.write("names.txt", "Dora Lima = dl"), json_output=False
+        )
+        self.assertRegex(self.out, r"dl .*dora\.lima.*edu")
 
     def test_author_of_another_export_is_not_merged_unasked(self):
         self.imports(self.chat("Dora"))

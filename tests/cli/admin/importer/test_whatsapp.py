@@ -66,6 +66,24 @@ class ChatTests(ImportCase):
             )
             self.assertEqual(self.omitted(), {"notices": 2, "missing_files": 2})
 
+    def test_messages_that_resemble_notices_or_files_stay_whole(self):
+        lines = ['Edu "Dudu: oi', "Dora: Mandei o trabalho.pdf (segue em anexo, atrasado)"]
+        self.imports(self.write("turma.txt", "".join(f"25/12/2023 19:02 - {line}\n" for line in lines)))
+        self.assertEqual((self.lines(), self.omitted()), (lines, {}))
+
+    def test_self_chosen_name_does_not_pass_for_a_contact(self):
+        chat = self.write(
+            "turma.txt",
+            "[25/12/2023, 19:02:00] Dora: prova amanhã, @\u2068~Dora\u2069\n"
+            "[25/12/2023, 19:03:00] ~\u202fDora: cancelada\n",
+        )
+        self.imports(chat)
+        self.assertEqual(self.lines(), ["Dora: prova amanhã, @Dora", "Dora-2: cancelada"])
+        self.imports(
+            chat, "--channel", "outra", "--names", self.write("names.txt", "Dora = prof\n~Dora = aluna")
+        )
+        self.assertEqual(self.lines("outra"), ["prof: prova amanhã, @aluna", "aluna: cancelada"])
+
     def test_chat_cannot_attach_files_from_outside_the_export(self):
         secret = self.write("secret.txt", "secret")
         chat = "25/12/2023 19:02 - Dora: secret.txt (file attached)\n25/12/2023 19:02 - Dora: ../secret.txt (file attached)"
