@@ -11,6 +11,7 @@ class Omission(StrEnum):
     """The kinds of skipped items, which an import counts. The values are keys of the JSON output."""
 
     PRIVATE_CONVERSATIONS = auto()
+    UNLISTED_FOLDERS = auto()
     SKIPPED_CHANNELS = auto()
     NOTICES = auto()
     LEADING_LINES = auto()

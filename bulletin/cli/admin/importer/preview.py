@@ -14,6 +14,9 @@ from bulletin.runtime.escape import escape_controls
 
 _OMISSIONS: Final = {
     Omission.PRIVATE_CONVERSATIONS: N_("private channels and direct conversations: {number}"),
+    Omission.UNLISTED_FOLDERS: N_(
+        "folders that match no channel in channels.json, and may be private: {number}"
+    ),
     Omission.SKIPPED_CHANNELS: N_("channels that the file of names skips: {number}"),
     Omission.NOTICES: N_("joins and other notices: {number}"),
     Omission.LEADING_LINES: N_("lines before the first message: {number}"),

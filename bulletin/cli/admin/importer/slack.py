@@ -8,6 +8,7 @@ import re
 import unicodedata
 from collections import defaultdict
 from collections.abc import Callable, Iterator
+from contextlib import suppress
 from typing import Any, Final
 
 from bulletin.cli.admin.importer.archive import Archive
@@ -25,8 +26,8 @@ Node = dict[str, Any]
 
 _CHANNELS: Final = "channels.json"
 _PRIVATE_LISTS: Final = ("groups.json", "dms.json", "mpims.json")
-_DAY: Final = re.compile(r"([^/]+)/\d{4}-\d\d-\d\d\.json")
-_UPLOAD: Final = re.compile(r"__uploads/([^/]+)/[^/]+")
+_DAY: Final = re.compile(r"([^/]+)/\d{4}-\d\d-\d\d\.json", re.IGNORECASE)
+_UPLOAD: Final = re.compile(r"__uploads/([^/]+)/[^/]+", re.IGNORECASE)
 _TIMESTAMP: Final = re.compile(r"([0-9]{1,10})(?:\.([0-9]*))?")
 
 _NOTICE: Final = re.compile(
@@ -40,7 +41,7 @@ _REFERENCE: Final = re.compile(r"<([@#])([A-Z0-9]+)(?:\|[^<>]*)?>|(?<![\w<])([@#
 
 _FILE_ADDRESS: Final = re.compile(
     r"https?://(?:(?:[\w-]+\.)*(?:slack(?:-gov)?\.com/files[/-]|files[\w-]*\.slack(?:-gov)?\.com/|slack-files\.com/)"
-    r"|[^\s<>()]{0,2000}?[?&]\w+=xox[a-z][.-])[^\s<>()]*",
+    r"|[^\s<>()]{0,2000}?(?:=|%3d)xox[a-z][.-])[^\s<>()]*",
     re.IGNORECASE,
 )
 """Matches the address of a file at Slack, and any other address with an access token."""
@@ -64,7 +65,13 @@ def find_root(archive: Archive) -> str | None:
 
 
 def _folded(name: str) -> str:
-    return unicodedata.normalize("NFC", name).lower()
+    """Return what a channel's name has in common with the name of its folder."""
+    # Slack's ZIP doesn't declare its names as UTF-8, so Windows unpacks "reunião" as "reuni├úo".
+    for code_page in ("cp437", "cp850"):
+        with suppress(UnicodeError):
+            name = name.encode(code_page).decode()
+            break
+    return unicodedata.normalize("NFKC", name).lower()
 
 
 def _node(value: object) -> Node:
@@ -111,17 +118,16 @@ class SlackExport:
         self._omissions: Final = omissions
         self._name_of: Final = name_of
         self._progress: Final = progress
-        self._paths: Final = {
-            path.removeprefix(root).lower(): path for path in archive.sizes if path.startswith(root)
-        }
+        paths = {path.removeprefix(root): path for path in archive.sizes if path.startswith(root)}
+        self._indexes: Final = {name.lower(): path for name, path in paths.items() if "/" not in name}
         self._days: Final[dict[str, list[str]]] = defaultdict(list)
         self._uploads: Final[dict[str, str]] = {}
-        for relative, path in sorted(self._paths.items()):
+        for relative, path in sorted(paths.items()):
             if match := _UPLOAD.fullmatch(relative):
-                self._uploads[match[1]] = path
+                self._uploads[match[1].lower()] = path
             elif match := _DAY.fullmatch(relative):
                 archive.check_size(path, JSON_BYTES_MAX)
-                self._days[match[1]].append(path)
+                self._days[_folded(match[1])].append(path)
         self._read_bytes = 0
         self._total_bytes: Final = sum(archive.sizes[path] for days in self._days.values() for path in days)
         self._people: Final = {
@@ -141,10 +147,8 @@ class SlackExport:
             for entry in listed
             if (name := _text(entry, "name")) and _folded(name) not in private_folders
         }
-        # A folder that no list explains may be private too.
-        self._omissions[Omission.PRIVATE_CONVERSATIONS] = len(
-            private_folders | self._days.keys() - public.keys()
-        )
+        self._omissions[Omission.PRIVATE_CONVERSATIONS] = len(private_folders)
+        self._omissions[Omission.UNLISTED_FOLDERS] = len(self._days.keys() - public.keys() - private_folders)
         self._channel_names.update({_text(entry, "id"): entry["name"] for entry in public.values()})
         return [
             Channel(
@@ -159,7 +163,7 @@ class SlackExport:
         ]
 
     def _index(self, name: str) -> list[Node]:
-        return self._load(self._paths[name]) if name in self._paths else []
+        return self._load(self._indexes[name]) if name in self._indexes else []
 
     def _load(self, path: str) -> list[Node]:
         self._archive.check_size(path, JSON_BYTES_MAX)
@@ -193,10 +197,11 @@ class SlackExport:
         lines, files = [self._body(entry)], []
         shared = [entry["file"]] if "file" in entry and entry.get("subtype") != "file_comment" else []
         for file in map(_node, _list(entry.get("files")) or shared):
-            name, path = _text(file, "name", "title"), self._uploads.get(_text(file, "id").lower())
+            name = _without_addresses(_text(file, "name", "title"))
+            path = self._uploads.get(_text(file, "id").lower())
             if path is None:
                 self._omissions[Omission.MISSING_FILES] += 1
-                lines += [] if name in lines[0] else [_FILE_ADDRESS.sub(_REMOVED, name)]
+                lines += [] if name in lines[0] else [name]
             else:
                 files.append((path, name or path.rpartition("/")[2]))
         text = "\n".join(filter(None, lines))
@@ -221,13 +226,28 @@ class SlackExport:
 
     def _body(self, entry: Node) -> str:
         text = _text(entry, "text")
-        has_rich_text = any(_node(block).get("type") == "rich_text" for block in _list(entry.get("blocks")))
-        if text and "bot_id" not in entry and entry.get("subtype") != "bot_message":
-            return self._convert(
-                text
-            )  # A person's blocks repeat the text, and the attachments preview its links.
-        shown = entry | {"text": self._with_names(text)} | ({"blocks": []} if text and has_rich_text else {})
-        return _without_addresses(self._with_names(message_to_text(shown)))
+        if "bot_id" in entry or entry.get("subtype") == "bot_message":
+            has_rich_text = any(
+                _node(block).get("type") == "rich_text" for block in _list(entry.get("blocks"))
+            )
+            return self._render(entry | ({"blocks": []} if text and has_rich_text else {}))
+        # A person's blocks repeat the text. The attachments preview its links, unless they are forwarded messages.
+        attachments = list(map(_node, _list(entry.get("attachments"))))
+        previews = [each for each in attachments if not each.get("is_share")]
+        own = self._convert(text) if text else self._render(entry | {"attachments": previews})
+        return "\n".join([own, *(self._quote(each) for each in attachments if each.get("is_share"))]).strip(
+            "\n"
+        )
+
+    def _quote(self, forwarded: Node) -> str:
+        names = (_text(_node(file), "name", "title") for file in _list(forwarded.get("files")))
+        parts = _text(forwarded, "author_name"), _text(forwarded, "text"), *names
+        return "\n".join(f"> {line}" for line in self._convert("\n".join(filter(None, parts))).splitlines())
+
+    def _render(self, entry: Node) -> str:
+        """Return all that a message shows: its text, blocks and attachments."""
+        shown = message_to_text(entry | {"text": self._with_names(_text(entry, "text"))})
+        return _without_addresses(self._with_names(shown))
 
     def _convert(self, text: str) -> str:
         return _without_addresses(from_mrkdwn(self._with_names(text)))

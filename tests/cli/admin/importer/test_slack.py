@@ -34,6 +34,22 @@ class SlackTests(ImportCase):
             ],
         )
 
+    def test_forwarded_message_is_quoted(self):
+        forwarded = {
+            "is_share": True,
+            "author_name": "Eduardo",
+            "text": "prova\n<@U1>",
+            "files": [{"name": "a.pdf"}],
+        }
+        attachments = [forwarded]
+        self.imports(
+            self.zip(
+                workspace(said(0, "vejam", attachments=attachments), said(1, "", attachments=attachments))
+            )
+        )
+        quote = "> Eduardo\n> prova\n> @dora.lima\n> a.pdf"
+        self.assertEqual(self.texts(channel="turma"), [f"vejam\n{quote}", quote])
+
     def test_whole_channel_is_sorted_and_threads_span_days(self):
         files = workspace(
             said(9, "resposta", thread_ts=ts(1), subtype="thread_broadcast"),
@@ -65,7 +81,7 @@ class SlackTests(ImportCase):
             for name in ("chefia", "notas", "D1", "outro")
         }
         self.imports(self.zip(files))
-        self.assertEqual(self.omitted(), {"private_conversations": 4})
+        self.assertEqual(self.omitted(), {"private_conversations": 3, "unlisted_folders": 1})
         self.assertEqual(self.done("channels")["channels"], ["geral", "turma", "vazio"])
         self.assertNotIn("edu", self.done("users")["users"])
 
@@ -76,9 +92,11 @@ class SlackTests(ImportCase):
             said(1, "<https://acme.slack.com/files/U1/SECRET/b.pdf|b.pdf>", file={"name": "b.pdf"}),
             said(2, f"veja <{address}> e https://cdn.example.org/c?t=xoxe-SECRET"),
             said(3, "", bot_id="B1", attachments=[{"image_url": address}]),
+            said(4, "<https://slack-imgs.com/?url=https%3A%2F%2Ffiles.slack.com%2Fa%3Ft%3Dxoxe-SECRET>"),
+            said(5, "", files=[{"id": "F1", "title": address}]),
         )
-        self.imports(self.zip(files))
-        self.assertEqual(self.texts(channel="turma"), ["a.pdf", "b.pdf", "veja […] e […]", "[…]"])
+        self.imports(self.zip(files | {"__uploads/F1/a.pdf": b"pdf"}))
+        self.assertEqual(self.texts(channel="turma"), ["a.pdf", "b.pdf", "veja […] e […]", *["[…]"] * 3])
         self.assertEqual(self.omitted(), {"missing_files": 3})
 
     def test_unpacked_and_repacked_exports_give_the_same_posts(self):
@@ -99,7 +117,9 @@ class SlackTests(ImportCase):
             {path.replace("ã", "??"): content for path, content in files.items()}, "slack.zip"
         )
         unflagged.write_bytes(unflagged.read_bytes().replace(b"reuni??o", "reunião".encode()))
+        garbled = {path.encode().decode("cp850"): content for path, content in files.items()}
         exports = (
+            self.zip(garbled, "unpacked-on-windows.zip"),
             self.zip(on_a_mac, "mac.zip"),
             self.zip(on_windows, "windows.zip"),
             self.folder / "folder",
