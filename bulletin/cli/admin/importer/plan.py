@@ -101,7 +101,7 @@ class Plan:
 
     @property
     def export(self) -> str:
-        """A digest of the export that doesn't depend on names or time zones. It identifies the users that it creates."""
+        """A digest of the channels that are not skipped, whatever the names and the time zone. It marks the new users."""
         return self._export_digest.hexdigest()
 
     def add(self, channels: Sequence[Channel], progress: Callable[[int, int], object]) -> None:
@@ -156,8 +156,9 @@ class Plan:
         for part, (text, attached) in enumerate(parts):
             post = SpooledPost(author.name, message.time, text, attached, {} if part else reactions)
             self.spool.add(channel.name, message.key, part, message.parent, post)
-            # Without the paths of files, which change if the export is repacked.
-            digest.update(f"{message.key} {message.parent} {post._replace(files=[])!a}".encode())
+            # Files count by their sizes, since their paths change if the export is repacked.
+            sizes = [self.archive.sizes[path] for path, _ in attached]
+            digest.update(f"{message.key} {message.parent} {post._replace(files=[])!a} {sizes}".encode())
 
     def _clean(self, text: str) -> str:
         text, damaged = _SURROGATE.subn("\ufffd", text)

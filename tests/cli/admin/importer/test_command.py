@@ -86,6 +86,11 @@ class WritingTests(ImportCase):
             self.assertEqual(self.texts(channel="turma"), NUMBERS)
         self.assertEqual(self.done("publish", user="ana", channel="turma", message="oi")["seq"], 31)
 
+    def test_export_with_files_is_not_taken_for_the_same_one_without(self):
+        files = workspace(said(0, "", files=[{"id": "F1", "name": "a.pdf"}]))
+        self.imports(self.zip(files))
+        self.assert_refused("#turma", self.zip(files | {"__uploads/F1/a.pdf": b"pdf"}))
+
     def test_posts_stay_in_order_when_the_leader_dies_within_a_batch(self):
         def replace_leader():
             self.cluster.leader.kill()
