@@ -19,7 +19,7 @@ from bulletin.cli.admin.importer.names import Namer, Renames
 from bulletin.cli.admin.importer.plan import Plan
 from bulletin.cli.admin.importer.preview import show_conflicts, show_preview
 from bulletin.cli.admin.importer.reset_links import write_links
-from bulletin.cli.admin.importer.target import Target, fetch_progress, fetch_target
+from bulletin.cli.admin.importer.target import Target, fetch_target, with_progress
 from bulletin.cli.admin.importer.whatsapp_dates import DateOrder
 from bulletin.cli.admin.importer.writer import Writer
 from bulletin.cli.parser import EXIT_OK, EXIT_REFUSED, YES, Argument
@@ -107,15 +107,12 @@ async def import_(admin: Admin, export: Path, **options: Any) -> int:
     namer = Namer(renames, target.people)
     plan = Plan(archive, Spool(), namer, target.settings[FILE_SIZE_LIMIT], is_private=options["private"])
     await admin.run_in_thread(partial(_fill, plan, read, options["channel"]))
-    target = attrs.evolve(target, progress=await fetch_progress(admin, plan))
+    target = await with_progress(admin, target, plan)
     show_preview(admin, plan, target)
     if show_conflicts(admin, plan, target):
         return EXIT_REFUSED
     target.check_limits(plan, admin.command("limits"))
-    if (
-        links is not None
-        and len(target.new_authors(plan)) + len(target.progress.locked) > VALUES_PER_SETTING_MAX
-    ):
+    if links is not None and len(target.locked_authors(plan)) > VALUES_PER_SETTING_MAX:
         template = N_(
             "A board can have only {most} links at a time. Omit --links, and issue them one by one."
         )
@@ -206,9 +203,9 @@ async def _import(admin: Admin, plan: Plan, target: Target, links: Path | None, 
         await writer.write()
     summary = show.language.count("Imported {number} post.", "Imported {number} posts.", writer.written)
     show.result([summary], type="imported", posts=writer.written)
-    # Read both again: people may have been removed, or have chosen a password.
-    people, locked = (await fetch_target(admin)).people, (await fetch_progress(admin, plan)).locked
-    names = sorted(name for name in locked if not people[name].is_removed)
+    # Read the board again: people may have been removed, or have chosen a password.
+    target = await with_progress(admin, await fetch_target(admin), plan)
+    names = sorted(author.name for author in target.locked_authors(plan))
     if links is not None:
         await write_links(admin, writer, names, target.settings[PAGE_URL], links)
     elif names:

@@ -15,14 +15,10 @@ def _list_imports(board: StateMachine, request: Request, query: ListImports) -> 
         raise forbidden(request)
     settings = board.settings
     channels = settings.by_subject(IMPORTED_CHANNEL)
-    users = {
-        name: user
-        for name, stored in settings.by_subject(IMPORTED_USER).items()
-        if (user := ImportedUser(*stored[""])).source == query.source
-    }
+    users = {name: ImportedUser(*stored[""]) for name, stored in settings.by_subject(IMPORTED_USER).items()}
     return ImportProgress(
         {name: ImportedChannel(*stored[""]).source for name, stored in channels.items()},
         {name: imported_count(settings, name) for name in channels},
-        tuple(users),
+        tuple(name for name, user in users.items() if user.source == query.source),
         tuple(name for name, user in users.items() if user.verifier_hash == settings.verifier_hash(name)),
     )

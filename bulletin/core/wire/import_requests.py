@@ -107,7 +107,7 @@ class ImportProgress(Reply):
     :param sources: the source of each imported channel.
     :param posts: the number of posts that each of them has got so far.
     :param users: the users that were imported from the source in the request.
-    :param locked: those of them who have not chosen a password yet.
+    :param locked: the imported users, from any source, who have not chosen a password yet.
     """
 
     sources: Annotated[dict[str, str], Field("origens sources", _sources)]

@@ -35,7 +35,8 @@ async def write_links(admin: Admin, writer: Writer, names: list[str], page: str 
         template = N_("Cannot write {file}: {why}. Run the same command with another file for --links.")
         raise UserError(template, file=path, why=error.strerror) from None
     template = N_(
-        "Reset links written to {file}: {number}. Give each only to its person. They expire in {days} days."
+        "Reset links written to {file}: {number}. Give each only to its person. They expire in {days} days, "
+        "and replace any earlier links of these people."
     )
     admin.show.say(template, file=path, number=len(keys), days=LINK_DAYS)
     if not page:

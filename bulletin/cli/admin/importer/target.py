@@ -47,6 +47,15 @@ class Target:
     def new_authors(self, plan: Plan) -> list[Author]:
         return [author for author in plan.authors.values() if author.name not in self.people]
 
+    def locked_authors(self, plan: Plan) -> list[Author]:
+        """Return the authors who need a reset link: the new ones, and those of any import who have not used theirs."""
+        locked = set(self.progress.locked)
+        return [
+            author
+            for name, author in plan.authors.items()
+            if name not in self.people or (name in locked and not self.people[name].is_removed)
+        ]
+
     def can_be_member(self, name: str) -> bool:
         """Return whether an author can get a role. New authors can, since they are locked by a password."""
         person = self.people.get(name)
@@ -107,7 +116,8 @@ async def fetch_target(admin: Admin) -> Target:
     return Target(await fetch_settings(admin), people, frozenset(channels.names), other_names)
 
 
-async def fetch_progress(admin: Admin, plan: Plan) -> ImportProgress:
+async def with_progress(admin: Admin, target: Target, plan: Plan) -> Target:
+    """Add what earlier imports have written. That needs the plan, which in turn needs the rest of the target."""
     progress = await send_request(admin, ListImports(_LEVEL, plan.export))
     assert isinstance(progress, ImportProgress)
-    return progress
+    return attrs.evolve(target, progress=progress)

@@ -46,19 +46,17 @@ class Writer:
 
     async def _create_users(self) -> None:
         plan, target = self._plan, self._target
-        new = target.new_authors(plan)
         await self.require(
             ImportUser(author.name, plan.export, verifier_of(token_bytes(SALT_BYTES), token_bytes(32)))
-            for author in new
+            for author in target.new_authors(plan)
         )
-        unnamed = {name for name in target.progress.locked if not target.people[name].display_name}
-        unnamed.update(author.name for author in new)
+        named = {name for name, person in target.people.items() if person.display_name}
         # Display names come last, because one that looks like a later user's name would block that user.
         await self.require(
             (
-                SetSetting("", DISPLAY_NAME, "", name, author.display_name)
-                for name, author in plan.authors.items()
-                if name in unnamed and author.display_name
+                SetSetting("", DISPLAY_NAME, "", author.name, author.display_name)
+                for author in target.locked_authors(plan)
+                if author.display_name and author.name not in named
             ),
             tolerated=Code.NAME_IN_USE,
         )

@@ -153,6 +153,15 @@ class NameTests(ImportCase):
         )
         self.token("Dora", "minha")
 
+    def test_links_are_also_for_authors_whom_an_earlier_import_has_locked(self):
+        self.token("ana")
+        self.imports(self.chat("Dora", "Edu"))
+        links, names = self.folder / "links.csv", self.write("names.txt", "Dora = Dora\nAna = ana")
+        self.imports(self.chat("Ana", "Dora", "Gil"), "--channel", "nova", "--names", names, "--links", links)
+        self.assertEqual(
+            [row[0] for row in csv.reader(links.read_text("utf-8-sig").splitlines())], ["Dora", "Gil"]
+        )
+
     def test_author_gets_an_existing_account_only_through_the_file_of_names(self):
         self.token("ana")
         self.assert_refused("Ana = ana", self.chat("Ana"))
