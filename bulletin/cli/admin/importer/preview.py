@@ -4,7 +4,7 @@ from typing import Final
 
 from bulletin.cli.admin.command_runner import Admin
 from bulletin.cli.admin.importer.model import Omission, Person
-from bulletin.cli.admin.importer.names import is_phone_number
+from bulletin.cli.admin.importer.names import has_phone_number, is_phone_number
 from bulletin.cli.admin.importer.plan import Plan
 from bulletin.cli.admin.importer.target import Target
 from bulletin.cli.output import format_time
@@ -117,15 +117,32 @@ def _warn(admin: Admin, plan: Plan, target: Target) -> None:
             more = ["…"] if len(names) > _NAMES_SHOWN_MAX else []
             admin.show.notice(template, number=len(names), names=", ".join(names[:_NAMES_SHOWN_MAX] + more))
 
-    new_names = [
-        *(channel.name for channel in plan.channels),
-        *(author.name for author in target.new_authors(plan)),
-    ]
+    channels = [channel.name for channel in plan.channels]
+    new_authors = [author.name for author in target.new_authors(plan)]
     warn(
         N_(
             "Warning: phone numbers will become names that others can see ({number}): {names}. Rename them with --names."
         ),
-        list(filter(is_phone_number, new_names)),
+        [*filter(is_phone_number, channels), *filter(has_phone_number, new_authors)],
+    )
+    warn(
+        N_(
+            "Warning: --private hides the posts, but the whole board will see the new accounts' names: {names}"
+        ),
+        new_authors if plan.is_private else [],
+    )
+    warn(
+        N_(
+            "Warning: these accounts have no password, so whoever sets one can edit and delete their imported "
+            "posts: {names}. Ask their owners to set one first."
+        ),
+        [
+            name
+            for name in plan.authors
+            if name in plan.namer.mapped
+            and (person := target.people.get(name))
+            and not (person.has_password or person.is_removed)
+        ],
     )
     warn(N_("Warning: these lines of the file of names match nothing: {names}"), plan.namer.renames.unused())
     warn(

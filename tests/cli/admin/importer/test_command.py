@@ -3,6 +3,7 @@
 import csv
 import io
 import json
+import re
 import stat
 from base64 import b64decode
 from datetime import UTC
@@ -200,6 +201,18 @@ class NameTests(ImportCase):
         ):
             self.imports(chat, "--names", self.write("names.csv", names))
             self.assertEqual((self.lines(), self.err), (["Dora: sou @Dora"], ""))
+
+    def test_names_that_are_exposed_or_can_be_claimed_get_a_warning(self):
+        self.token("ana")
+        names = self.write("names.txt", "Ana = ana\nCaio = caio")
+        chat = self.chat("Ana", "Caio", "Dora", "Edu (11) 98765-4321")
+
+        def warned(*options):
+            self.run_import(chat, "--dry-run", "--names", names, *options)
+            return re.findall(r"\b(?:ana|caio|Dora|Edu)\b", self.err)
+
+        self.assertEqual(set(warned()), {"caio", "Edu"})
+        self.assertEqual(set(warned("--private")), {"caio", "Dora", "Edu"})
 
     def test_invalid_file_of_names_is_refused_with_its_line(self):
         self.assert_refused("Line 2", self.chat("Dora"), "--names", self.write("names.txt", "# quem\nDora\n"))
