@@ -35,7 +35,7 @@ from bulletin.roles.web.slack.mrkdwn import with_double_tildes
 from bulletin.runtime.text_input import read_lines
 
 CHAT_BYTES_MAX: Final = 10**9
-MESSAGE_BYTES_MAX: Final = 2 * MIB
+_ENTRY_BYTES_MAX: Final = 2 * MIB
 """WhatsApp itself allows 65,536 characters."""
 
 _FIRST_MESSAGE_LINE_MAX: Final = 20
@@ -146,8 +146,8 @@ class WhatsAppChat:
             if "/" not in (name := each.removeprefix(folder)) and not name.startswith(".")
         }
         with archive.open(path) as file:
-            while block := file.read(MESSAGE_BYTES_MAX):
-                if len(block) == MESSAGE_BYTES_MAX and b"\n" not in block and b"\r" not in block:
+            while block := file.read(_ENTRY_BYTES_MAX):
+                if len(block) == _ENTRY_BYTES_MAX and b"\n" not in block and b"\r" not in block:
                     raise self._too_long()
 
     def date_orders(
@@ -237,7 +237,7 @@ class WhatsAppChat:
                 elif entry is not None:
                     entry.lines.append(line)
                     length += len(line) + 1
-                    if length > MESSAGE_BYTES_MAX:
+                    if length > _ENTRY_BYTES_MAX:
                         raise self._too_long()
         if entry is not None:
             yield _trimmed(entry)
@@ -246,7 +246,7 @@ class WhatsAppChat:
         template = N_(
             "{file} has a message of more than {most} MiB, so it is no chat as WhatsApp exports it."
         )
-        return UserError(template, file=self._path, most=MESSAGE_BYTES_MAX // MIB)
+        return UserError(template, file=self._path, most=_ENTRY_BYTES_MAX // MIB)
 
 
 def _entry(number: int, line: str, phone: str, stamp: Stamp, rest: str) -> _Entry:

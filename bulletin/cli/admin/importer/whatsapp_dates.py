@@ -23,14 +23,13 @@ _TIME_FIRST: Final = re.compile(rf"(?P<before>\D{{0,8}}){_TIME}(?P<after>\D{{1,1
 
 _AFTERNOON: Final = re.compile(
     r"^(?:pm|ip|ch|ös|μμ|pp|em|du|odp|م)$|noon|evening|tarde|nachm|mittag|abend|middag|avond|sore|siang|下午|中午|傍晚|午後|오후"
-    r"|शाम|दोपहर|अपराह्न|дня|вечера|אחה"
+    r"|meiodia|mediod|शाम|दोपहर|अपराह्न|дня|вечера|אחה"
 )
 _MORNING: Final = re.compile(
     r"^(?:am|ap|sa|öö|πμ|дп|fm|de|dop|ص)$|morning|manh|mañana|madrugada|vorm|morgen|ochtend|pagi|上午|凌晨|清晨|早上|午前|오전"
     r"|सुबह|पूर्वाह्न|утра|לפנה"
 )
 _NIGHT: Final = re.compile(r"night|noite|noche|nacht|malam|晚上|रात|ночи")
-_NOON: Final = re.compile(r"meiodia|mediod")
 
 _BUDDHIST_OFFSET: Final = 543
 _JAPANESE_ERAS: Final = {"R": 2018, "H": 1988}
@@ -91,7 +90,7 @@ def _hour(hour: int, period: str) -> tuple[int, str]:
         return hour % 12, ""
     if _NIGHT.search(words):
         return (hour + 12 if 5 < hour < 12 else hour % 12), ""
-    if _AFTERNOON.search(words) or _NOON.search(words):
+    if _AFTERNOON.search(words):
         return hour % 12 + 12, ""
     return hour, words
 
