@@ -119,6 +119,9 @@ def _warn(admin: Admin, plan: Plan, target: Target) -> None:
 
     channels = [channel.name for channel in plan.channels]
     new_authors = [author.name for author in target.new_authors(plan)]
+    mapped = [
+        target.people[name] for name in sorted(plan.namer.mapped & plan.authors.keys() & target.people.keys())
+    ]
     warn(
         N_(
             "Warning: phone numbers will become names that others can see ({number}): {names}. Rename them with --names."
@@ -136,13 +139,7 @@ def _warn(admin: Admin, plan: Plan, target: Target) -> None:
             "Warning: these accounts have no password, so whoever sets one can edit and delete their imported "
             "posts: {names}. Ask their owners to set one first."
         ),
-        [
-            name
-            for name in plan.authors
-            if name in plan.namer.mapped
-            and (person := target.people.get(name))
-            and not (person.has_password or person.is_removed)
-        ],
+        [account.name for account in mapped if not (account.has_password or account.is_removed)],
     )
     warn(N_("Warning: these lines of the file of names match nothing: {names}"), plan.namer.renames.unused())
     warn(

@@ -235,9 +235,8 @@ class SlackExport:
         attachments = list(map(_node, _list(entry.get("attachments"))))
         previews = [each for each in attachments if not each.get("is_share")]
         own = self._convert(text) if text else self._render(entry | {"attachments": previews})
-        return "\n".join([own, *(self._quote(each) for each in attachments if each.get("is_share"))]).strip(
-            "\n"
-        )
+        quotes = [self._quote(each) for each in attachments if each.get("is_share")]
+        return "\n".join(filter(None, (own, *quotes)))
 
     def _quote(self, forwarded: Node) -> str:
         names = (_text(_node(file), "name", "title") for file in _list(forwarded.get("files")))
