@@ -5,7 +5,6 @@ name differs from an existing one only in case, accents or whitespace, the exist
 """
 
 import asyncio
-import mimetypes
 import os
 import re
 import socket
@@ -53,6 +52,7 @@ from bulletin.core.wire import replies, requests
 from bulletin.core.wire.publications import Published
 from bulletin.core.wire.replies import LoggedIn, Posted, PublishedPage
 from bulletin.core.wire.requests import Query, ReadLevel, Write
+from bulletin.runtime.media_types import guess_media_type
 
 LOGIN_ATTEMPTS_MAX: Final = 20
 """Maximum login attempts while the board is overloaded, as it is when a whole class logs in at once."""
@@ -379,7 +379,7 @@ class Board(GroupOperations):
         ask = partial(self.link.ask, expected=replies.PieceStored)
         try:
             for number, path in enumerate(map(Path, paths)):
-                media_type = mimetypes.guess_type(path.name)[0] or requests.UNKNOWN_TYPE
+                media_type = guess_media_type(path.name) or requests.UNKNOWN_TYPE
                 ids = _upload_ids(f"{self.user} {post_id} {number}")
                 for file_id in ids:
                     with path.open("rb") as source:

@@ -30,6 +30,7 @@ ACCOUNTS = {
 ADMINISTRATOR = "caio"
 OPEN_NAME = "dora"
 GENERAL, PRIVATE, UNOWNED, SHORT, LASTING, EMPTY = "geral", "turma", "livre", "curto", "longo", "vazio"
+THREADED = "duvidas"
 RETAINED_POSTS = 4
 """The retention limit of the channel ``curto``."""
 
@@ -196,9 +197,35 @@ class SampleUsers:
             self.set(ADMINISTRATOR, "cota_canais", 50)
             self.write("ana", "channel", channel="de-ana", private=True)
             self.write(ADMINISTRATOR, "publish", channel=GENERAL, message="@bia, com selo")
+        if self.supports("poll"):
+            self.add_threads_and_polls()
+
+    def add_threads_and_polls(self):
+        self.notes["threads"] = True
+        here = {"channel": THREADED}
+        self.write("ana", "channel", threads=True, **here)
+        self.set("ana", "mencao_todos", True, THREADED)
+        self.write("bia", "poll", question="Quando?", options=["sexta", "sábado"], multiple=True, **here)
+        self.write(OPEN_NAME, "vote", seq=1, options=[1, 2], **here)
+        for parent, user in enumerate(("eva", "ana", OPEN_NAME), 1):
+            self.write(user, "publish", message="resposta", reply=parent, **here)
+        self.write("bia", "resolve", seq=1, **here)
+        self.write("eva", "follow", seq=1, remove=True, **here)
+        self.write("bia", "mark_thread", thread=1, seq=2, **here)
+        self.write(
+            "bia",
+            "publish",
+            channel=self.write("ana", "group", members=["bia", "eva"])["channel"],
+            message="a três",
+        )
+        self.write("hugo", "publish", message="spam", **here)
+        self.write(ADMINISTRATOR, "delete_recent", which="hugo")
 
     def observe_group_data(self):
-        return {
+        threads = (
+            {"threads": self.call("bia", "threads", channel=THREADED)} if "threads" in self.notes else {}
+        )
+        return threads | {
             "about": self.call("", "about"),
             "people": self.call(ADMINISTRATOR, "people"),
             "pins": self.call("bia", "pins", channel=GENERAL),

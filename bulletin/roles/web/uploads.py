@@ -4,7 +4,6 @@ An upload that the board would refuse is rejected from its headers, before the b
 body is forwarded to the board piece by piece as it arrives.
 """
 
-import mimetypes
 import os
 from collections.abc import Awaitable, Callable
 from functools import partial
@@ -35,6 +34,7 @@ from bulletin.roles.web.body import Body, Disconnected
 from bulletin.roles.web.downloads import user_and_token
 from bulletin.roles.web.errors import HttpResponse, header, refusal_response
 from bulletin.roles.web.http_channel import StreamingRequest
+from bulletin.runtime.media_types import guess_media_type
 
 SPOOLED_UPLOADS_MAX: Final = 16
 """The maximum number of concurrent uploads without a ``Content-Length``.
@@ -160,5 +160,5 @@ def _build_post(request: StreamingRequest, user: str, channel: str, id_: str, na
     scheme = "https" if request.isSecure() else "http"
     line = attachment_line(f"{scheme}://{header(request, 'host')}", id_, name)
     text = "\n".join(filter(None, (dict(query_fields(request)).get("message"), line)))
-    content_type = mimetypes.guess_type(name)[0] or UNKNOWN_TYPE
+    content_type = guess_media_type(name) or UNKNOWN_TYPE
     return Publish(user, channel, text, files=(Attachment(id_, name, content_type),))

@@ -1,6 +1,5 @@
 """Writes a plan to the board. Every step can be repeated, so an interrupted import continues where it stopped."""
 
-import mimetypes
 from base64 import b64encode
 from collections.abc import Callable, Iterable, Sequence
 from secrets import token_bytes, token_hex
@@ -19,6 +18,7 @@ from bulletin.core.server.passwords import SALT_BYTES, verifier_of
 from bulletin.core.wire.import_requests import ImportChannel, ImportPost, ImportUser
 from bulletin.core.wire.requests import UNKNOWN_TYPE, Attachment, SetSetting, Upload, Write
 from bulletin.i18n import UserError
+from bulletin.runtime.media_types import guess_media_type
 
 
 class Writer:
@@ -111,7 +111,7 @@ class Writer:
                 await self.require(
                     [Upload(author, id_, size, number, b64encode(file.read(PIECE_BYTES)).decode())]
                 )
-        return Attachment(id_, name, mimetypes.guess_type("/" + name)[0] or UNKNOWN_TYPE)
+        return Attachment(id_, name, guess_media_type(name) or UNKNOWN_TYPE)
 
     async def require(self, requests: Iterable[Write], *, tolerated: Code | None = None) -> None:
         """Send requests that don't depend on each other.
