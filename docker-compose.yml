@@ -139,7 +139,10 @@ services:
       - sh
       - -ec
       - |
-        date --date "$$BULLETIN_BACKUP_TIME" "+Nightly backups start at %R %Z."
+        if ! date --date "$$BULLETIN_BACKUP_TIME" "+Nightly backups start at %R %Z."; then
+          echo "BULLETIN_BACKUP_TIME must be a time such as 05:30. Nightly backups start at 03:00 UTC." >&2
+          BULLETIN_BACKUP_TIME=03:00
+        fi
         # A backup locks the directory of a stopped server, which must not happen while the servers start.
         until bulletin-health servidor:8080 > /dev/null; do sleep 5; done
         while :; do

@@ -53,6 +53,11 @@ class InstallTests(SynchronousTestCase):
         self.assertTrue(named)
         self.assertEqual([name for name in named if not (self.root / name).exists()], [])
 
+    def test_no_failed_preparation_keeps_the_backup_from_telling_doctor_that_it_is_due(self):
+        self.install()
+        unit = (self.units / "bulletin-backup.service").read_text()
+        self.assertEqual(set(re.findall(r"^ExecStartPre=(.)", unit, re.MULTILINE)), {"-"})
+
     def test_host_configures_a_closed_board_behind_caddy_and_keeps_other_settings(self):
         self.install()
         options, caddy = self.root / "etc/bulletin/board.env", self.root / "etc/caddy"
