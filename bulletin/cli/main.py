@@ -24,6 +24,7 @@ from bulletin.cli.parser import Argument, Command, CommandParser
 from bulletin.client.config import SAVED_OPTIONS, Config
 from bulletin.client.connection import Refused
 from bulletin.core.errors import N_, Code
+from bulletin.runtime.errors import UsageError
 from bulletin.runtime.help_text import format_columns, wrap_paragraph
 from bulletin.runtime.linux_only import LINUX_ONLY, require_linux
 from bulletin.runtime.option_types import Option
@@ -109,7 +110,16 @@ def broker_address(address: str) -> str:
 
     A URL, such as that of the board's web page, is reduced to its host and port. For ``http``, the port is
     lowered by `WEB_PORT_OFFSET` to get the broker's port. Any other address is returned unchanged.
+
+    :raises UsageError: the URL is an HTTPS one. Using its host would send the password unencrypted.
     """
+    if address.strip().lower().startswith("https://"):
+        raise UsageError(
+            N_(
+                "an https:// address works only in a browser or with the HTTP API. Ask the board's administrator "
+                "whether it accepts terminal clients, and for its host name and --board-key"
+            )
+        )
     match = _URL.fullmatch(address.strip())
     if match is None:
         return address

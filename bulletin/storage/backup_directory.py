@@ -76,12 +76,17 @@ def list_backups(target: Path) -> list[Path]:
 def most_complete(backups: Sequence[Path]) -> Path:
     """Return the newest complete backup, unless a later one of its board has more although it may be incomplete.
 
+    Backups without users and channels are the last resort: a board that has lost its data starts over empty, and
+    is backed up like that.
+
     :param backups: as `list_backups` returns them, at least one.
     """
     candidates: list[tuple[bytes, int, bool, Path]] = []
     for file in reversed(backups):
         try:
-            with open_backup(file) as backup:
+            with open_backup(file) as backup, report_damage(file, DAMAGED_BACKUP_MESSAGE):
+                if backup.connection.execute("SELECT 1 FROM streams LIMIT 1").get is None:
+                    continue
                 is_complete = not may_be_incomplete(backup.connection)
                 candidates.append((backup.document.cluster, backup.last[0], is_complete, file))
         except UserError:
@@ -90,6 +95,8 @@ def most_complete(backups: Sequence[Path]) -> Path:
             continue  # an older backup that is damaged can't be the better one
         if is_complete:
             break
+    if not candidates:
+        return backups[-1]
     board = candidates[-1 if candidates[-1][2] else 0][0]
     return max((each for each in candidates if each[0] == board), key=itemgetter(1, 2))[3]
 

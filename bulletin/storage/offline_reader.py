@@ -137,16 +137,6 @@ def read_board_id(directory: Path) -> bytes:
         return _require_document(directory, connection).cluster
 
 
-def is_unused(directory: Path) -> bool:
-    """Return whether a server's tables have neither a user nor a channel."""
-    with (
-        report_io_errors(directory),
-        report_damage(directory, DAMAGED_SERVER_MESSAGE),
-        closing(_open_tables(directory)) as connection,
-    ):
-        return connection.execute("SELECT 1 FROM streams LIMIT 1").fetchone() is None
-
-
 def open_immutable(path: Path) -> apsw.Connection:
     """Open a database that nobody changes, without creating journal files."""
     uri = f"file:{quote(os.fsencode(path))}?immutable=1"

@@ -10,6 +10,7 @@ from twisted.trial.unittest import SynchronousTestCase
 from bulletin.cli.admin import Options as AdminOptions
 from bulletin.cli.main import Options, broker_address
 from bulletin.i18n import UserError
+from bulletin.runtime.errors import UsageError
 
 
 class SavedConfigTests(SynchronousTestCase):
@@ -107,6 +108,9 @@ class AddressTests(SynchronousTestCase):
             ("ipc://A", "ipc://A"),
         ):
             self.assertEqual(broker_address(pasted), address)
+
+    def test_https_address_is_not_downgraded_to_plaintext(self):
+        self.assertRaises(UsageError, broker_address, " HTTPS://board.example.org/#invite=key")
 
 
 class HelpTests(SynchronousTestCase):

@@ -23,7 +23,7 @@ from bulletin.storage.backup import Freshness, back_up
 from bulletin.storage.backup_directory import back_up_to
 from bulletin.storage.log_replay import PostSummary
 from bulletin.storage.offline_errors import no_data_error
-from bulletin.storage.offline_reader import find_newest_server, find_server_directories, is_in_use, is_unused
+from bulletin.storage.offline_reader import find_newest_server, find_server_directories, is_in_use
 
 
 @command(
@@ -54,18 +54,11 @@ async def backup(
     if (file is None) == (to is None) or (keep is not None and to is None):
         admin.show.notice(N_("Specify either FILE, or --to DIRECTORY. --keep needs --to."))
         return EXIT_USAGE
-    if (
-        scheduled and read_status(admin.options["data"]).due is None
-    ):  # so that doctor also notices if the first run fails
-        update_status(admin, due=admin.now().wall)
+    if scheduled and read_status(admin.options["data"]).due is None:
+        update_status(admin, due=admin.now().wall)  # so that doctor also notices if the first run fails
     next_run = {"due": admin.now().wall + INTERVAL_SECONDS} if scheduled else {}
     path = parse_path(str(to) if file is None else file)
     server, freshness = await _choose_server(admin)
-    if scheduled and freshness is Freshness.CURRENT and is_unused(server):
-        # After the loss of its data a board starts empty, and `restore` would take its backup for the newest.
-        admin.show.say(N_("The board has no users or channels yet, so there is nothing to back up."))
-        update_status(admin, **next_run)
-        return EXIT_OK
     if to is None:
         others = find_server_directories(admin.options["data"])
         contents = await admin.run_in_thread(

@@ -104,7 +104,7 @@ def _choose_backup(admin: Admin, path: Path) -> Path:
     template = N_("Restoring the newest backup, {file}.")
     if best != backups[-1]:
         template = N_(
-            "Restoring {file}. The newer backups were made without a quorum, so they may lack posts."
+            "Restoring {file}. The newer backups are empty, or were made without a quorum and may lack posts."
         )
     admin.show.say(template, file=best)
     return best

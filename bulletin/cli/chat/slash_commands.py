@@ -619,7 +619,7 @@ async def help_(session: Session, command_name: str | None) -> None:
     show.say(N_("More commands (see {help}): {others}"), help=show.usage("help"), others=" ".join(others))
     show.say(N_("Type // to begin a message with /. Put quotes around names with spaces."))
     show.say(N_("Tab completes a word. Up and Ctrl-R bring back earlier lines. Ctrl-D quits."))
-    show.say(N_("Alt-Enter starts a new line. Ctrl-C clears the input; press it twice to quit."))
+    show.say(N_("Alt-Enter or Esc Enter starts a new line. Ctrl-C clears input; twice, it quits."))
 
 
 @command("fim", "quit", N_("quit; unsent messages are sent next time"), aliases=("exit",))

@@ -6,10 +6,10 @@ import shutil
 import time
 from pathlib import Path
 
-from twisted.internet.defer import Deferred, succeed
+from twisted.internet.defer import Deferred
 from twisted.trial.unittest import TestCase
 
-from bulletin.cli.admin import Options, backup
+from bulletin.cli.admin import Options
 from bulletin.cli.admin.backup_status import STATUS_FILE, read_status
 from bulletin.cli.admin.command_runner import Admin
 from bulletin.cli.admin.doctor import check_backups
@@ -133,21 +133,16 @@ class BackupCommandTests(TestCase):
         self.assertEqual(status, 0)
         self.assertIn(STATUS_FILE.encode(), self.err.getvalue())
 
-    async def test_schedule_skips_a_board_that_has_started_over_empty(self):
+    async def test_restore_passes_over_the_backups_of_a_board_that_has_started_over_empty(self):
         empty, backups = Path(self.mktemp()), self.data / "backups"
         disk = SqliteHarness.unsynced(self, empty)
         disk.begin()
         disk.stop()
-        running = DirectoryLock(empty)
-        running.acquire()
-        self.addCleanup(running.release)
-        self.patch(backup, "has_current_tables", lambda *_: succeed(True))
-        for data in (self.data, empty):
+        for number, (data, posts) in enumerate(((empty, 0), (self.data, 1), (empty, 1), (empty, 1))):
             status, _ = await self.run_command("--data", data, "backup", "--to", backups, "--scheduled")
             self.assertEqual(status, 0)
-        self.assertGreater(read_status(empty).due, time.time())
-        _, (restored,) = await self.run_command("--data", self.data / "new", "restore", backups)
-        self.assertEqual(restored["posts"], 1)
+            _, (restored,) = await self.run_command("--data", empty.parent / str(number), "restore", backups)
+            self.assertEqual(restored["posts"], posts)
 
     async def test_restore_that_was_killed_can_be_repeated(self):
         await self.run_command("--data", self.data, "backup", self.file)
