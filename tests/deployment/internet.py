@@ -12,7 +12,6 @@ import json
 import os
 import re
 import secrets
-import shutil
 import subprocess
 import tempfile
 import time
@@ -179,7 +178,9 @@ networks:
 
     def sh(self, lines):
         # sudo would drop the variables that select the engine and the project.
-        lines = lines.replace("sudo ", "")
+        lines = lines.replace("sudo ", "").replace(
+            "bulletin_", f"{self._environment['COMPOSE_PROJECT_NAME']}_"
+        )
         return run("sh", "-ec", lines, env=self._environment, folder=self._clone, stdin=subprocess.DEVNULL)
 
     def install(self):
@@ -198,11 +199,13 @@ networks:
 
     def lose_data(self):
         """Delete the data, and let an empty board start."""
+        self.sh("echo BULLETIN_BACKUP_TIME=5h30 >> .env")  # a mistyped time must not end the backups
         self.sh("docker compose down --volumes && docker compose up -d --wait")
 
     def restore(self):
-        shutil.chown(self._backups / self.backups()[-1], 0, 0)  # as if it was copied back
+        run("chown", "-R", "0:0", self._backups)  # as if they were copied back
         self.type_block("restore --name")
+        self.sh("docker compose exec servidor sh -c 'ls /var/lib/bulletin/*.old/servidor-1/board.sqlite'")
 
 
 class SystemdMachine(Machine):
@@ -230,9 +233,18 @@ class SystemdMachine(Machine):
             f"cd /etc/caddy && echo '{self._internet.pebble_certificate}' > pebble.pem\n"
             f"echo '{CADDY_OPTIONS}' | cat - Caddyfile > new && mv new Caddyfile"
         )
+        self._check_failures("\n".join(rest))
         output = self.type("\n".join(rest))
         check(not self.sh("systemd-analyze verify bulletin-backup.timer 2>&1"), "the timer has problems")
         return output
+
+    def _check_failures(self, install):
+        """Check that an installation that fails leaves Caddy, and then the board, running."""
+        self.sh(f"cd /etc/caddy && cp Caddyfile saved && printf '{HOST} {{\\n}}\\n' >> Caddyfile")
+        self.type(f"! {install}")
+        self.sh("systemctl restart caddy && mv /etc/caddy/saved /etc/caddy/Caddyfile")
+        self.type(f"! {install.replace('sudo', 'PIP_NO_INDEX=1')}")
+        self.sh("systemctl is-active bulletin-board && systemctl is-active bulletin-backup.timer")
 
     def reboot(self):
         run("docker", "restart", "--time", "60", self._container)
@@ -256,7 +268,7 @@ class SystemdMachine(Machine):
 
     def restore(self):
         self.sh(f"chown -R root: {BACKUPS}")  # as if they were copied back
-        self.type_block("board restore")
+        self.sh("umask 077\n" + documented_commands(PAGE, "board restore"))
         eventually(lambda: self.type_block("add server2"), "the servers are promoted")
 
 
@@ -321,10 +333,10 @@ def follow_page(machine, internet):
     say("Losing the data")
     machine.lose_data()
     check_closed(internet)
-    wait_for_doctor(machine, "scheduled, but there is none yet")
+    wait_for_doctor(machine, "The last backup succeeded")
 
     say("Restoring")
-    check(machine.backups() == nightly, f"the backups have changed: {machine.backups()}")
+    check(set(machine.backups()) > set(nightly), f"an empty backup should be the newest: {machine.backups()}")
     machine.restore()
     check_posts(internet, ["before the reboot", "in the evening"])
     check_closed(internet)
