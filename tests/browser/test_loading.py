@@ -16,8 +16,12 @@ class LoadingTests(BrowserCase):
         ana.wait_until(lambda: ana.run("return sessionStorage.loads") == "2", "a reload")
 
         command("Network.setBlockedURLs", {"urls": []})
-        ana.open()
-        ana.find("#login-name")
+        ana.log_in()
+
+        command("Network.setBlockedURLs", {"urls": ["*.admin.*.js"]})
+        ana.run("document.getElementById('open-people').click()")
+        ana.find("#question button:not(.plain)").click()
+        ana.wait_until(lambda: ana.run("return sessionStorage.loads") == "4", "a reload on request")
 
 
 class InstallationTests(BrowserCase):
