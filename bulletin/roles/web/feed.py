@@ -5,7 +5,7 @@ only makes the next poll come sooner, so a lost one delays an event and loses no
 """
 
 from collections.abc import Callable
-from functools import partial
+from functools import cache, partial
 from typing import Any, Final
 
 import attrs
@@ -18,7 +18,7 @@ from bulletin.core.errors import Code, Refusal
 from bulletin.core.wire.feed import Changes, ListChanges
 from bulletin.core.wire.publications import ChangeNotice, Heads, Publication, Published
 from bulletin.core.wire.requests import PRESENCE_INTERVAL_SECONDS, ReadLevel
-from bulletin.roles.web.streams import STREAMS_MAX, EventStream
+from bulletin.roles.web.streams import STREAMS_MAX, EventStream, encode_event
 
 IDLE_POLL_SECONDS: Final = 2.0
 """The longest time between two polls."""
@@ -162,16 +162,24 @@ class ChangeFeed:
         changes, due_at = finished.outcome, self._due_at
         self._is_polling, self._due_at = False, float("inf")
         if not isinstance(changes, Changes):
-            if isinstance(changes, Refusal) and changes.retry_after is None:
-                self._cursor = ""  # the same request would fail again
-            self._poll_at(self._seconds() + MERGE_SECONDS)
-            for admitted in admissions:
-                admitted.errback(changes if isinstance(changes, Refusal) else Refusal(Code.TIMED_OUT))
+            self._poll_failed(
+                changes if isinstance(changes, Refusal) else Refusal(Code.TIMED_OUT), admissions
+            )
             return
         self._poll_at(min(due_at, self._polled_at + IDLE_POLL_SECONDS))
         self._deliver(changes, subscriptions)
         for admitted, user in zip(admissions, changes.users[len(subscriptions) :], strict=True):
             admitted.callback(user)
+
+    def _poll_failed(self, refusal: Refusal, admissions: list[Deferred[str | None]]) -> None:
+        if refusal.retry_after is None:
+            self._cursor = ""  # the same request would fail again
+        self._poll_at(self._seconds() + MERGE_SECONDS)
+        self.broadcast(encode_event("lost", {}))
+        for subscription in self._subscriptions:
+            subscription.written_at = float("-inf")  # the next batch tells the page that the board is back
+        for admitted in admissions:
+            admitted.errback(refusal)
 
     def _deliver(self, changes: Changes, subscriptions: list[Subscription]) -> None:
         """Write to each stream once, with all of its events."""
@@ -181,6 +189,7 @@ class ChangeFeed:
             encoded = pack_json(delivery.events)[1:-1]
             for position in range(len(events)) if delivery.to is None else delivery.to:
                 events[position].append(encoded)
+        join = cache(b",".join)  # streams with the same events share one copy
         for subscription, user, own in zip(subscriptions, changes.users, events, strict=False):
             if user is None:
                 self.remove(subscription)
@@ -189,12 +198,10 @@ class ChangeFeed:
                 if not changes.is_complete:
                     self._send(subscription, changes.cursor, b"")  # the page sees the gap
                 elif own or now - subscription.written_at >= CURSOR_SECONDS:
-                    self._send(subscription, subscription.cursor, b",".join(own))
+                    self._send(subscription, subscription.cursor, join(tuple(own)))
 
     def _send(self, subscription: Subscription, since: str, events: bytes) -> None:
         """Send all events of a page between the cursor ``since`` and the current one."""
         subscription.cursor, subscription.written_at = self._cursor, self._seconds()
-        subscription.stream.write(
-            b'event: changes\ndata: {"since":"%s","cursor":"%s","events":[%s]}\n\n'
-            % (since.encode(), self._cursor.encode(), events)
-        )
+        head = f'event: changes\ndata: {{"since":"{since}","cursor":"{self._cursor}","events":['
+        subscription.stream.write(head.encode(), events, b"]}\n\n")

@@ -4,10 +4,13 @@ from collections.abc import Callable
 from typing import Final
 
 from bulletin.core.wire.requests import PRESENCE_INTERVAL_SECONDS
-from bulletin.roles.web.streams import encode_event
+from bulletin.roles.web.streams import STREAMS_MAX, encode_event
 
 PRESENCE_TIMEOUT_SECONDS: Final = 3 * PRESENCE_INTERVAL_SECONDS
 """A user is shown as away after this long without a presence announcement."""
+
+ONLINE_USERS_MAX: Final = 2 * STREAMS_MAX
+"""Further users are not shown as online. Every stream gets all names, and on an open board anybody can announce any name."""
 
 
 class OnlineUsers:
@@ -24,6 +27,8 @@ class OnlineUsers:
 
     def note(self, user: str) -> None:
         if user not in self._announced_at:
+            if len(self._announced_at) >= ONLINE_USERS_MAX:
+                return
             self._arrived.add(user)
         self._announced_at[user] = self._seconds()
 

@@ -1,6 +1,6 @@
 """The web role's open event streams: their connections, and each user's share of them."""
 
-from collections import Counter
+from collections import Counter, deque
 from collections.abc import Iterator
 from typing import Final
 
@@ -15,6 +15,9 @@ STREAMS_MAX: Final = 2000
 
 UNREAD_BYTES_MAX: Final = 256 * 1024
 """A listener with more unread bytes than this is disconnected. It reconnects and reads what it missed."""
+
+WRITE_BYTES_MAX: Final = 32 * 1024
+"""Longer data is handed to a connection in pieces, as it drains. Twisted keeps a copy of its own for each connection."""
 
 RETRY_FIELD: Final = b"retry: 500\n\n"
 """The server-sent events field that tells browsers to reconnect after 500 ms."""
@@ -37,20 +40,34 @@ class EventStream:
         self._request = request
         self._paused = False
         self._unread = 0
+        """The bytes that were added since the client last kept up."""
+        self._backlog: Final[deque[memoryview]] = deque()
+        """What waits for the connection to drain. Other streams share these bytes."""
         request.setHeader("content-type", "text/event-stream; charset=utf-8")
         request.setHeader("x-accel-buffering", "no")  # stops nginx from buffering events
         request.registerProducer(self, True)
         request.write(RETRY_FIELD)
 
-    def write(self, data: bytes) -> None:
-        if not data:
-            return
+    def write(self, *parts: bytes) -> None:
+        """Send the concatenation of some parts. A long part is not copied until the connection can take it."""
+        size = sum(map(len, parts))
         if self._paused:
-            self._unread += len(data)
-            if self._unread > UNREAD_BYTES_MAX:
-                self.abort()
-                return
-        self._request.write(data)
+            self._unread += size
+        elif size <= WRITE_BYTES_MAX:
+            self._request.write(b"".join(parts))
+            return
+        if self._unread > UNREAD_BYTES_MAX:
+            self.abort()
+        else:
+            self._backlog.extend(map(memoryview, parts))
+            self._write_backlog()
+
+    def _write_backlog(self) -> None:
+        while self._backlog and not self._paused:
+            part = self._backlog.popleft()
+            if len(part) > WRITE_BYTES_MAX:
+                self._backlog.appendleft(part[WRITE_BYTES_MAX:])
+            self._request.write(bytes(part[:WRITE_BYTES_MAX]))
 
     def end(self) -> None:
         """End the response, and close the connection."""
@@ -71,7 +88,9 @@ class EventStream:
 
     def resumeProducing(self) -> None:
         self._paused = False
-        self._unread = 0
+        self._write_backlog()
+        if not self._backlog:
+            self._unread = 0
 
     def stopProducing(self) -> None:
         """Do nothing: the stream is removed when its request finishes."""

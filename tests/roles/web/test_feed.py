@@ -9,8 +9,9 @@ from bulletin.core.server.feed import journal
 from bulletin.core.server.feed.journal import COUNTED_POSTS_MAX
 from bulletin.core.wire import requests
 from bulletin.core.wire.feed import ListChanges
-from bulletin.roles.web import streams
+from bulletin.roles.web import presence, streams
 from bulletin.roles.web.feed import CURSOR_SECONDS, IDLE_POLL_SECONDS, MERGE_SECONDS
+from bulletin.roles.web.service import REQUEST_TIMEOUT_SECONDS
 from tests.core.server.group_case import GroupTestCase
 from tests.support.fake_browser import WebTestCase
 
@@ -131,6 +132,46 @@ class DeliveryTests(FeedTestCase):
         self.assertEqual(
             {user for name, data in ana.events if name == "present" for user in data["here"]}, {"ana", "bia"}
         )
+
+    def test_names_that_a_visitor_announces_do_not_flood_the_pages(self):
+        self.patch(presence, "ONLINE_USERS_MAX", 3)
+        ana = self.open(self.ana)
+        self.relay()
+        for letter in "abcdef":
+            self.done("present", user=f"visitante {letter}")
+        self.relay(1.1)
+        here = [user for name, data in ana.events if name == "present" for user in data["here"]]
+        self.assertEqual((here[0], len(here)), ("ana", 3))
+
+    def test_long_batch_is_written_only_as_fast_as_its_connection_drains(self):
+        page, texts = self.open(self.bia), [letter * 60_000 for letter in "abcdef"]
+        self.relay(MERGE_SECONDS)
+        transport, write = page.transport, page.transport.write
+
+        def write_and_fill_up(data):
+            write(data)
+            transport.producer.pauseProducing()
+
+        transport.writeSequence = lambda parts: write_and_fill_up(b"".join(parts))
+        for text in texts:
+            self.say(self.ana, text)
+        self.relay()
+        self.say(self.ana, "later")
+        self.relay()
+        for _ in range(30):
+            before = len(transport.value())
+            transport.producer.resumeProducing()
+            self.assertLess(len(transport.value()) - before, streams.WRITE_BYTES_MAX + 100)
+        self.assertEqual((self.posts(page), page.closed), ([*texts, "later"], False))
+
+    def test_page_is_told_when_the_servers_stop_answering_and_when_they_are_back(self):
+        page = self.open(self.bia)
+        self.sockets.silent.add("tcp://127.0.0.1:5555")
+        self.pass_time(IDLE_POLL_SECONDS + REQUEST_TIMEOUT_SECONDS + 0.2)
+        self.assertEqual(page.events[-1][0], "lost")
+        self.sockets.silent.clear()
+        self.pass_time(MERGE_SECONDS + 0.1)
+        self.assertEqual(page.events[-1][0], "changes")
 
 
 class CursorTests(FeedTestCase):
