@@ -7,14 +7,15 @@ import { backOff } from './backoff.js';
 /** After a restart of all servers, every page loads everything. They spread that over about twice this time. */
 const RELOAD_SECONDS = 2;
 
+const boardOf = (/** @type {string} */ cursor) => cursor.split(':')[0];
+
 /**
  * Whether a cursor is later than another, or of another board.
  * @param {string} cursor
  * @param {string} other
  */
 function isAhead(cursor, other) {
-  const [[board, index], [otherBoard, otherIndex]] = [cursor.split(':'), other.split(':')];
-  return board !== otherBoard || Number(index) > Number(otherIndex);
+  return boardOf(cursor) !== boardOf(other) || Number(cursor.split(':')[1]) > Number(other.split(':')[1]);
 }
 
 export class Follower {
@@ -25,7 +26,7 @@ export class Follower {
 
   /**
    * @param {import('./store.js').Store} store
-   * @param {(board: string) => Promise<unknown>} loadAll It gets the board's id.
+   * @param {(board: string, hasGoneBack: boolean) => Promise<unknown>} loadAll It gets the board's id, and whether the board lacks changes that were applied here.
    */
   constructor(store, loadAll) {
     this.store = store;
@@ -50,7 +51,8 @@ export class Follower {
   /** @param {Batch} batch */
   async #apply({ since, cursor, events }) {
     if (!this.#cursor) return this.#reload(cursor);
-    if (isAhead(since, this.#cursor)) return this.#catchUp();
+    // An empty range is where the board is now. If that is behind this page, the board may have gone back to a copy of its data.
+    if (isAhead(since, this.#cursor) || (since === cursor && cursor !== this.#cursor)) return this.#catchUp();
     if (!isAhead(cursor, this.#cursor)) return; // another tab's stream has brought it
     this.#cursor = cursor;
     for (const event of events) this.store.apply(event);
@@ -61,17 +63,17 @@ export class Follower {
     const { cursor, complete, deliveries } = await insist(() => read('changes', { cursor: this.#cursor }));
     if (!complete) {
       await backOff(RELOAD_SECONDS, 0);
-      return this.#reload(cursor);
+      return this.#reload(cursor, isAhead(this.#cursor, cursor));
     }
     this.#cursor = cursor;
     for (const { events } of deliveries) for (const event of events) this.store.apply(event, true);
   }
 
   /** @param {string} cursor One that the board had reached before the load. */
-  async #reload(cursor) {
+  async #reload(cursor, hasGoneBack = false) {
     this.#cursor = '';
     try {
-      await this.loadAll(cursor.split(':')[0]);
+      await this.loadAll(boardOf(cursor), hasGoneBack);
       this.#cursor = cursor;
     } catch (error) {
       if (!(error instanceof Refused)) throw error; // the login has ended, or else the next batch tries again

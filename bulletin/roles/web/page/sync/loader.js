@@ -23,23 +23,29 @@ export class Loader {
 
   /**
    * @param {import('./store.js').Store} store
-   * @param {() => void} replaced Called instead of a load if the board is another one than this browser knows.
+   * @param {() => void} replaced Called instead of a load if the board is another one than this browser knows, or an earlier state of it.
    */
   constructor(store, replaced) {
     this.store = store;
     this.replaced = replaced;
-    this.follower = new Follower(store, (board) => this.#loadAll(board));
+    this.follower = new Follower(store, (board, hasGoneBack) => this.#loadAll(board, hasGoneBack));
     /** Reads the user's settings and the channels again. */
     this.reloadLists = coalesced(() => this.follower.inTurn(() => this.#loadLists()).catch(ignoreRefusal));
     this.reloadSettings = coalesced(() => this.follower.inTurn(async () => store.setSettings((await ask('settings')).settings)).catch(ignoreRefusal));
     store.onChange((change) => this.#follow(change));
   }
 
-  /** @param {string} board The board's id. */
-  async #loadAll(board) {
+  /**
+   * @param {string} board The board's id.
+   * @param {boolean} hasGoneBack
+   */
+  async #loadAll(board, hasGoneBack) {
     const known = this.#board || this.store.marks.board();
     this.store.marks.setBoard((this.#board = board));
-    if (known && known !== board) return this.replaced();
+    if (hasGoneBack || (known && known !== board)) {
+      this.store.seen.clear(); // saving these would mark the board's next posts as read
+      return this.replaced();
+    }
     this.store.signal({ event: 'loading' });
     await Promise.all([this.#loadLists(), this.#loadPeople(), this.#loadInbox()]);
     this.store.signal({ event: 'loaded' });

@@ -2,6 +2,7 @@
 // The page's event stream. All tabs of a user share one, because browsers allow only six connections to a site.
 //
 // Every new tab opens a stream. The tab with the youngest stream shares its messages with the others, which close theirs.
+// A tab also opens one when it comes to the front, because browsers suspend hidden tabs.
 // (Web Locks would choose a tab, too, but browsers have them only with HTTPS.) The cursors show each tab what a change of streams has lost.
 
 import { Refused, Unavailable, read } from '../ask.js';
@@ -12,6 +13,7 @@ const SILENCE = 25000; // ms; the web role sends `alive` every 10 s
 const FIRST_RETRY_SECONDS = 0.5;
 
 /**
+ * `lost` means that the stream has failed, or that the web role can't reach the servers. The next `changes` ends that.
  * @typedef {{kind: 'changes', data: Batch} | {kind: 'present', data: {here: string[], gone: string[]}} | {kind: 'opened' | 'alive' | 'lost' | 'left'}} Message
  */
 
@@ -33,12 +35,10 @@ export class Stream {
     this.tabs = /** @type {BroadcastChannel} */ (connect(user));
     this.tabs.onmessage = ({ data }) => this.#fromOtherTab(data);
     setInterval(() => this.#check(), 5000);
-    document.addEventListener('visibilitychange', () => this.#check());
+    document.addEventListener('visibilitychange', () => (document.hidden || this.#source ? this.#check() : this.open()));
     addEventListener('online', () => this.#source && this.open());
-    addEventListener('pagehide', () => {
-      if (this.#source) this.tabs.postMessage({ born: this.#born, kind: 'left' });
-      this.#close();
-    });
+    addEventListener('pagehide', () => this.#leave());
+    document.addEventListener('freeze', () => this.#leave());
     addEventListener('pageshow', (event) => event.persisted && this.open());
     this.open();
   }
@@ -52,7 +52,7 @@ export class Stream {
       this.#born = Date.now() + Math.random();
       this.#share({ kind: 'opened' });
     };
-    for (const kind of /** @type {const} */ (['changes', 'present', 'alive'])) {
+    for (const kind of /** @type {const} */ (['changes', 'present', 'alive', 'lost'])) {
       source.addEventListener(kind, ({ data }) => {
         this.#heard = Date.now();
         if (kind === 'alive') this.#failures = 0; // not before: a full web role may close the stream again
@@ -75,6 +75,12 @@ export class Stream {
     } catch (error) {
       if (!(error instanceof Refused || error instanceof Unavailable)) throw error;
     }
+  }
+
+  /** Hands the stream over to another tab. */
+  #leave() {
+    if (this.#source) this.tabs.postMessage({ born: this.#born, kind: 'left' });
+    this.#close();
   }
 
   #close() {
