@@ -46,6 +46,8 @@ from bulletin.core.server.read_access import TableQuery
 from bulletin.core.server.read_queue import ReadQueue, WorkerSlots
 from bulletin.core.server.request_steps import Read, Request
 from bulletin.core.server.thread_queries import thread_list
+from bulletin.core.wire.feed import ListChanges
+from bulletin.core.wire.group_requests import ListPeople
 from bulletin.core.wire.replies import (
     FileRead,
     Result,
@@ -64,6 +66,9 @@ READ_BATCH_MAX: Final = 16
 
 The limit is low because one turn may have to encode all of these replies, of up to 2 MiB each.
 """
+
+_SLOW_OPERATIONS: Final = ListChanges, ListPeople
+"""Each of these ends a batch. A whole batch of them could delay the leader's heartbeats until an election."""
 
 
 @attrs.define(eq=False)
@@ -168,7 +173,8 @@ class Reads:
             reading = self._unresolved.take()
             reading.table_query = self._resolve(reading)
             if reading.table_query is None:
-                budget -= 1  # It was answered, or now waits for a barrier.
+                # It was answered, or now waits for a barrier.
+                budget = 0 if isinstance(reading.request.operation, _SLOW_OPERATIONS) else budget - 1
             else:
                 self._queue_for_tables(reading)
         self.needs_turn |= bool(self._unresolved)

@@ -15,6 +15,9 @@ from bulletin.core.wire.requests import Query, operation
 LISTENERS_MAX: Final = 5000
 """The maximum number of listeners in one request."""
 
+PRESENT_MAX: Final = 250
+"""The maximum number of listeners that one request announces as online. Each costs a publication."""
+
 NAME_PREFIX: Final = "@"
 """Marks a listener who has a name instead of a token."""
 
@@ -79,4 +82,4 @@ class ListChanges(Query):
     user: Annotated[str, OPTIONAL_USER] = ""
     cursor: Annotated[str, Field("cursor", validation.name, "")] = ""
     listeners: Annotated[tuple[str, ...], Field("ouvintes listeners", _listeners, (), pack="\n".join)] = ()
-    present: Annotated[int, number_field("presentes present", 0, LISTENERS_MAX, 0)] = 0
+    present: Annotated[int, number_field("presentes present", 0, PRESENT_MAX, 0)] = 0

@@ -6,6 +6,7 @@ only makes the next poll come sooner, so a lost one delays an event and loses no
 
 from collections.abc import Callable
 from functools import cache, partial
+from operator import attrgetter
 from typing import Any, Final
 
 import attrs
@@ -15,7 +16,7 @@ from bulletin.client.connection import BoardConnection
 from bulletin.core.client.caller import FinishedCall
 from bulletin.core.codec import pack_json
 from bulletin.core.errors import Code, Refusal
-from bulletin.core.wire.feed import Changes, ListChanges
+from bulletin.core.wire.feed import PRESENT_MAX, Changes, ListChanges
 from bulletin.core.wire.publications import ChangeNotice, Heads, Publication, Published
 from bulletin.core.wire.requests import PRESENCE_INTERVAL_SECONDS, ReadLevel
 from bulletin.roles.web.streams import STREAMS_MAX, EventStream, encode_event
@@ -139,6 +140,7 @@ class ChangeFeed:
             return
         self._is_polling, self._polled_at = True, now
         due = [one for one in self._subscriptions if one.wants_events and one.present_until <= now]
+        due = sorted(due, key=attrgetter("present_until"))[:PRESENT_MAX]
         for subscription in due:
             subscription.present_until = now + PRESENCE_INTERVAL_SECONDS
         subscriptions = list(dict.fromkeys((*due, *self._subscriptions)))

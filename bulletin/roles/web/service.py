@@ -38,7 +38,7 @@ CLOSING_CONNECTIONS_MAX: Final = 1024
 CHANNEL_REFRESH_INTERVAL_SECONDS: Final = 2.0
 """How often to check for new channels and lost publications."""
 
-PRESENCE_INTERVAL_SECONDS: Final = 1.0
+PRESENCE_EVENT_INTERVAL_SECONDS: Final = 1.0
 KEEPALIVE_INTERVAL_SECONDS: Final = 10.0
 
 TCP_USER_TIMEOUT_SECONDS: Final = 30.0
@@ -119,7 +119,7 @@ class Web(Role):
             milliseconds = round(1000 * TCP_USER_TIMEOUT_SECONDS)
             self._port.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_USER_TIMEOUT, milliseconds)
         self.every(CHANNEL_REFRESH_INTERVAL_SECONDS, self.events.refresh_channels)
-        self.every(PRESENCE_INTERVAL_SECONDS, self.streams.broadcast_presence)
+        self.every(PRESENCE_EVENT_INTERVAL_SECONDS, self.streams.broadcast_presence)
         self.every(KEEPALIVE_INTERVAL_SECONDS, self.streams.keep_alive)
 
     def _call_later(self, seconds: float, function: Callable[[], object]) -> Any:

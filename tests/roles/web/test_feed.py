@@ -1,15 +1,16 @@
 """Tests the page's event stream, with a web role in front of three servers in memory."""
 
+from functools import partial
 from random import Random
 from urllib.parse import urlencode
 
 import msgpack
 
-from bulletin.core.server.feed import journal
+from bulletin.core.server.feed import journal, query, selection
 from bulletin.core.server.feed.journal import COUNTED_POSTS_MAX
 from bulletin.core.wire import requests
 from bulletin.core.wire.feed import ListChanges
-from bulletin.roles.web import presence, streams
+from bulletin.roles.web import feed, presence, streams
 from bulletin.roles.web.feed import CURSOR_SECONDS, IDLE_POLL_SECONDS, MERGE_SECONDS
 from bulletin.roles.web.service import REQUEST_TIMEOUT_SECONDS
 from tests.core.server.group_case import GroupTestCase
@@ -52,6 +53,9 @@ class FeedTestCase(GroupTestCase, WebTestCase):
     def events(self, stream, kind):
         batches = [data for name, data in stream.events if name == "changes"]
         return [event for batch in batches for event in batch["events"] if event["event"] == kind]
+
+    def online(self, stream):
+        return [user for name, data in stream.events if name == "present" for user in data["here"]]
 
     def posts(self, stream, kind="post"):
         return [event["post"]["message"] for event in self.events(stream, kind)]
@@ -116,6 +120,28 @@ class DeliveryTests(FeedTestCase):
         )
         self.assertEqual(self.posts(page), [])
 
+    def test_channel_with_too_many_changed_posts_is_stale_and_the_others_are_not(self):
+        self.patch(selection, "POST_CHANGES_MAX", 3)
+        self.done("channel", **self.ana, channel="calmo")
+        posts = [(channel, self.say(self.ana, "a", channel)) for channel in ("geral",) * 3 + ("calmo",)]
+        page = self.open(self.bia)
+        for channel, seq in posts:
+            self.done("react", **self.ana, channel=channel, seq=seq, emoji="👍")
+        self.say(self.ana, "novo")
+        self.relay()
+        channels = [[one["channel"] for one in self.events(page, kind)] for kind in ("stale", "reactions")]
+        self.assertEqual((channels, self.posts(page)), ([["geral"], ["calmo"]], ["novo"]))
+
+    def test_crowd_is_announced_as_online_over_several_polls(self):
+        self.patch(feed, "PRESENT_MAX", 1)
+        names = ["dora", "edu", "fabi"]
+        for name in names:
+            self.done("login", user=name)
+        pages = [self.request(f"/api/feed?user={name}") for name in names]
+        self.relay(2 * IDLE_POLL_SECONDS + 0.2)
+        self.relay(1.1)
+        self.assertEqual(sorted(self.online(pages[0])), names)
+
     def test_replies_to_a_long_post_do_not_make_pages_reload(self):
         seq = self.say(self.bia, "x" * 65_000)
         page = self.open(self.ana)
@@ -129,9 +155,7 @@ class DeliveryTests(FeedTestCase):
         ana = self.open(self.ana)
         self.open(self.bia)
         self.relay(1.1)
-        self.assertEqual(
-            {user for name, data in ana.events if name == "present" for user in data["here"]}, {"ana", "bia"}
-        )
+        self.assertEqual(sorted(self.online(ana)), ["ana", "bia"])
 
     def test_names_that_a_visitor_announces_do_not_flood_the_pages(self):
         self.patch(presence, "ONLINE_USERS_MAX", 3)
@@ -140,7 +164,7 @@ class DeliveryTests(FeedTestCase):
         for letter in "abcdef":
             self.done("present", user=f"visitante {letter}")
         self.relay(1.1)
-        here = [user for name, data in ana.events if name == "present" for user in data["here"]]
+        here = self.online(ana)
         self.assertEqual((here[0], len(here)), ("ana", 3))
 
     def test_long_batch_is_written_only_as_fast_as_its_connection_drains(self):
@@ -198,6 +222,38 @@ class CursorTests(FeedTestCase):
         self.assertEqual(
             [(event["event"], event["post"]["deleted"]) for event in delivery["events"]], [("edit", True)]
         )
+
+    def test_only_changes_that_concern_the_user_count_as_too_many(self):
+        self.patch(query, "REPLY_CHANGES_MAX", 2)
+        self.private_channel("segredo")
+        cursor = self.done("changes", **self.bia)["cursor"]
+        for _ in range(3):
+            post = {"channel": "segredo", "seq": self.say(self.ana, "a", "segredo")}
+            self.done("react", **self.ana, **post, emoji="👍")
+        answers = [self.done("changes", **who, cursor=cursor) for who in (self.ana, self.bia)]
+        self.assertEqual([answer["complete"] for answer in answers], [False, True])
+
+    def test_sender_learns_of_a_reaction_to_a_private_message_that_does_not_fit_the_reply(self):
+        self.patch(query, "READS_MAX", 0)
+        seq = self.done("message", **self.bia, to="ana", message="oi")["seq"]
+        cursor = self.done("changes", **self.bia)["cursor"]
+        self.done("react", **self.ana, to="ana", seq=seq, emoji="👍")
+        [delivery] = self.done("changes", **self.bia, cursor=cursor)["deliveries"]
+        self.assertEqual(delivery["events"], [{"event": "stale"}])
+
+    def test_slow_operations_do_not_share_a_reactor_turn(self):
+        """Heartbeats are sent between turns. The replies of one turn leave in one message."""
+        cursor, turns = self.done("changes", **self.bia)["cursor"], []
+        self.say(self.ana, "oi")
+        for server in self.cluster.servers:
+            self.patch(server, "to_brokers", partial(self.note_turn, turns, server.to_brokers))
+        calls = [self.cluster.send(name, **self.bia, cursor=cursor) for name in ("changes", "people") * 12]
+        self.cluster.until(lambda: all(call.ok for call in calls))
+        self.assertEqual(max(turns), 1)
+
+    def note_turn(self, turns, send, messages):
+        turns.append(sum(len(getattr(message, "replies", ())) for _, message in messages))
+        send(messages)
 
     def test_forgotten_or_foreign_cursor_is_reported_as_a_gap(self):
         self.patch(journal, "CHANGES_MAX", 1)

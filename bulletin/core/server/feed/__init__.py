@@ -1,5 +1,6 @@
 """The change feed, which tells what has changed since a cursor, and who may see it.
 
-``journal`` remembers which things the recent log entries changed. ``query`` answers the ``changes`` operation with their
-current state, for the listeners that ``audience`` admits. ``docs/internals/events.md`` describes the whole data flow.
+``journal`` remembers which things the recent log entries changed. ``query`` answers the ``changes`` operation with the current
+state of those that ``selection`` picks, for the listeners that ``audience`` admits.
+``docs/internals/events.md`` describes the whole data flow.
 """

@@ -27,6 +27,8 @@ class Listeners:
         """The name of each listener, which may be empty; or None if the listener is refused."""
         self._positions: Final[dict[str, list[int]]] = {}
         """A name with a password is here only by its token, so a position has all permissions of its name."""
+        self._readers: Final[dict[str, Audience]] = {}
+        """The audiences of the private channels that were asked for."""
         for position, user in enumerate(self.users):
             if user is not None:
                 self._positions.setdefault(user, []).append(position)
@@ -52,4 +54,6 @@ class Listeners:
         """Return the listeners who may read a channel."""
         if not is_private(self._settings, channel):
             return None
-        return self.of_users(self._settings.get_all(ROLE, channel))
+        if channel not in self._readers:
+            self._readers[channel] = self.of_users(self._settings.get_all(ROLE, channel))
+        return self._readers[channel]

@@ -26,6 +26,7 @@ from bulletin.core.errors import Code, Refusal
 from bulletin.core.limits import MIB, PAGE_BYTES_MAX
 from bulletin.core.server.feed.audience import Audience, Listeners
 from bulletin.core.server.feed.journal import COUNTED_POSTS_MAX, Change, Journal, Kind
+from bulletin.core.server.feed.selection import select_changes
 from bulletin.core.server.group_queries import describe_person
 from bulletin.core.server.queries import declared_settings, shared_channel_settings
 from bulletin.core.server.request_steps import Read, Request
@@ -42,6 +43,9 @@ READ_SECONDS_MAX: Final = 1.0
 
 REPLY_BYTES_MAX: Final = 1 * MIB
 """The size limit of a reply. Above it, listeners do a full reload."""
+
+REPLY_CHANGES_MAX: Final = 2500
+"""Listeners also reload if more changes than this concern them. Describing so many takes about a tenth of a second."""
 
 _POSITION_BYTES: Final = 4
 """Counted for each listener of a delivery, which also bounds the number of values in a reply."""
@@ -75,15 +79,19 @@ async def list_changes(
         # A name without a password can't write under every policy.
         if board.has_user(user) and (board.settings.has_password(user) or board.settings.policy == OPEN):
             announce(user)
+    incomplete = Changes(cursor, listeners.users, is_complete=False, deliveries=())
     if since is None or not journal.horizon <= since <= applied:
-        return Changes(cursor, listeners.users, is_complete=False, deliveries=())
-    changes, posts = journal.changes_after(since), _ChangedPosts(board, seconds)
+        return incomplete
+    changes, stale_channels = select_changes(board, journal.changes_after(since), listeners)
+    if len(changes) > REPLY_CHANGES_MAX:
+        return incomplete
+    posts = _ChangedPosts(board, seconds, stale_channels)
     if await posts.read(journal.posts_after(since), changes, listeners):
+        # Table reads finish in batches, so wait for a reactor turn that no other slow operation has.
+        await Read(Query(ReadLevel.LOCAL), trusted=True)
         listeners = Listeners(board.settings, credentials, request.time)
-    deliveries = _group(_events(board, changes, posts, listeners, request.time))
-    size = sum(len(pack(one.events)) + _POSITION_BYTES * len(one.to or ()) for one in deliveries)
-    fits = size <= REPLY_BYTES_MAX
-    return Changes(cursor, listeners.users, fits, deliveries if fits and listeners else ())
+    deliveries = _group(_events(board, changes, posts, listeners, request.time)) if listeners else ()
+    return Changes(cursor, listeners.users, deliveries is not None, deliveries or ())
 
 
 def _index_in(cursor: str, journal: Journal) -> int | None:
@@ -94,7 +102,7 @@ def _index_in(cursor: str, journal: Journal) -> int | None:
 class _ChangedPosts:
     """Reads the new and changed posts that any listener may see, within the limits of a reply."""
 
-    def __init__(self, board: StateMachine, seconds: Callable[[], float]) -> None:
+    def __init__(self, board: StateMachine, seconds: Callable[[], float], stale_channels: list[str]) -> None:
         self._board: Final = board
         self._seconds: Final = seconds
         self._deadline: Final = seconds() + READ_SECONDS_MAX
@@ -102,7 +110,7 @@ class _ChangedPosts:
         self.edited: Final[list[Post]] = []
         self.quoted: Final[dict[tuple[str, int], Post]] = {}
         """The posts that those reply to, by channel and number."""
-        self.stale_channels: Final[dict[str, None]] = {}
+        self.stale_channels: Final = dict.fromkeys(stale_channels)
         self.stale_users: Final[set[str]] = set()
         """The channels, and the users' private conversations, that have changes that were not read."""
         self._reads = self._bytes = 0
@@ -126,17 +134,13 @@ class _ChangedPosts:
         return self._reads > 0
 
     async def _read_change(self, change: Change, listeners: Listeners) -> None:
-        name, is_inbox = change.name, self._board.has_user(change.name)
-        if is_inbox:
-            is_wanted = name in listeners or change.detail in listeners or not change.detail
-        else:
-            is_wanted = self._board.has_channel(name) and listeners.of_channel(name) != ()
-        if not is_wanted:
-            return
+        name = change.name
         found = await self._read_range(name, change.seq - 1, 1)
         (self.new if change.kind is Kind.MESSAGE else self.edited).extend(found)
-        if not found and is_inbox:
-            self.stale_users.update(filter(None, (name, change.detail)))
+        if not found and self._board.has_user(name):
+            # An unknown sender may be any listener. A page that asks for itself is told, but not a whole crowd.
+            sender = change.detail or (listeners.users[0] if len(listeners.users) == 1 else None)
+            self.stale_users.update(filter(None, (name, sender)))
         elif not found:
             self.stale_channels[name] = None
 
@@ -321,9 +325,12 @@ def _channel_events(
     )
 
 
-def _group(events: Iterable[tuple[Audience, Event]]) -> tuple[Delivery, ...]:
-    """Join consecutive events that have the same audience, and drop those that have none."""
-    return tuple(
-        Delivery(tuple(event for _, event in group), audience)
-        for audience, group in groupby((one for one in events if one[0] != ()), key=itemgetter(0))
-    )
+def _group(events: Iterable[tuple[Audience, Event]]) -> tuple[Delivery, ...] | None:
+    """Join consecutive events that have the same audience, and drop those that have none. Return None if they don't fit."""
+    deliveries, size = [], 0
+    for audience, group in groupby((one for one in events if one[0] != ()), key=itemgetter(0)):
+        deliveries.append(Delivery(tuple(event for _, event in group), audience))
+        size += len(pack(deliveries[-1].events)) + _POSITION_BYTES * len(audience or ())
+        if size > REPLY_BYTES_MAX:
+            return None
+    return tuple(deliveries)

@@ -1,0 +1,47 @@
+"""Picks the changes that one reply describes. Describing them takes the reactor's time, so their number is limited."""
+
+from collections import Counter
+from functools import cache
+from typing import Final
+
+from bulletin.core.board.state_machine import StateMachine
+from bulletin.core.server.feed.audience import Listeners
+from bulletin.core.server.feed.journal import Change, Kind
+
+POST_CHANGES_MAX: Final = 1000
+"""The maximum number of edits, reactions and votes in channels. The channels with the most are reported as stale instead."""
+
+_OF_USERS: Final = Kind.READ, Kind.THREAD, Kind.ACCOUNT
+_OF_POSTS: Final = Kind.REACTION, Kind.VOTE, Kind.EDIT, Kind.MESSAGE
+
+
+def select_changes(
+    board: StateMachine, changes: list[Change], listeners: Listeners
+) -> tuple[list[Change], list[str]]:
+    """Return the changes that may concern a listener, and the channels whose posts have too many of them."""
+
+    @cache
+    def is_readable(name: str) -> bool:
+        return board.has_channel(name) and listeners.of_channel(name) != ()
+
+    selected: list[Change] = []
+    counts: Counter[str] = Counter()
+    for change in changes:
+        kind, name, _, sender = change
+        if kind in _OF_USERS:
+            is_wanted = name in listeners
+        elif kind not in _OF_POSTS:
+            is_wanted = True
+        elif is_wanted := is_readable(name):
+            counts[name] += 1
+        else:
+            is_wanted = board.has_user(name) and (name in listeners or sender in listeners or not sender)
+        if is_wanted:
+            selected.append(change)
+    stale: dict[str, None] = {}
+    total = counts.total()
+    for channel, count in counts.most_common():
+        if total <= POST_CHANGES_MAX:
+            break
+        stale[channel], total = None, total - count
+    return [one for one in selected if one.name not in stale or one.kind not in _OF_POSTS], list(stale)
