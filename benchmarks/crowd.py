@@ -9,6 +9,7 @@ a real Chromium has the board open too, and its requests in each part are printe
 import argparse
 import asyncio
 import contextlib
+import itertools
 import json
 import random
 import resource
@@ -17,7 +18,7 @@ import subprocess
 import sys
 import tempfile
 import time
-from collections import Counter
+from collections import Counter, OrderedDict
 from pathlib import Path
 
 import msgpack
@@ -36,6 +37,7 @@ THREADED_CHANNEL, THREADS = "duvidas", 10_000
 
 STREAMS_MAX = 2000
 IN_FLIGHT = 256
+REQUEST_NUMBERS = itertools.count()
 
 
 def setup_key(board):
@@ -83,15 +85,16 @@ def fill_threads(board, token):
 def send_all(board, requests, token):
     socket = zmq.Context.instance().socket(zmq.DEALER)
     socket.connect(board.broker_endpoint)
-    for start in range(0, len(requests), IN_FLIGHT):
-        batch = requests[start : start + IN_FLIGHT]
-        for service, data in batch:
-            socket.send_multipart(
-                [b"", msgpack.packb({"service": service, "data": {"user": "prof", "token": token, **data}})]
-            )
+    waiting = OrderedDict((f"fill-{next(REQUEST_NUMBERS)}", request) for request in requests)
+    while batch := list(itertools.islice(waiting.items(), IN_FLIGHT)):
+        for id_, (service, data) in batch:
+            fields = {"user": "prof", "token": token, "id": id_, **data}
+            socket.send_multipart([b"", msgpack.packb({"service": service, "data": fields})])
         for _ in batch:
             reply = msgpack.unpackb(socket.recv_multipart()[-1])["data"]
-            assert "erro" not in reply, reply
+            if "tente_em" not in reply:
+                assert "erro" not in reply, reply
+                del waiting[reply["id"]]
     socket.close()
 
 
