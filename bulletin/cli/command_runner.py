@@ -13,7 +13,7 @@ from twisted.internet.defer import CancelledError
 from bulletin import invocation
 from bulletin.cli.foreground_job import Job
 from bulletin.cli.moderation import report_mute_expiry
-from bulletin.cli.output import Printer, describe_refusal, unknown_outcome_advice
+from bulletin.cli.output import Printer, describe_refusal, unknown_outcome_advice, with_culprit
 from bulletin.cli.parser import EXIT_NO_ANSWER, EXIT_OK, EXIT_REFUSED, CommandParser
 from bulletin.cli.progress import Progress
 from bulletin.client.api import Board
@@ -143,11 +143,8 @@ class CommandRunner(Job):
         suggestion = await self.board.near(refused)
         id_ = self.board.last_id if self._posting else None
         retry_command = None if id_ is None else command_with_id(self.options, id_)
-        show.refused(
-            refusal,
-            describe_refusal(refusal, refused.sentence, show.language, retry_command, suggestion),
-            id_,
-        )
+        explanation = describe_refusal(refusal, refused.sentence, show.language, retry_command, suggestion)
+        show.refused(refusal, with_culprit(refused, explanation), id_)
         if refusal.code is Code.FORBIDDEN and refusal.reason is None and self.link.caller.token is None:
             self._show_hint(N_("If you have a password, log in first: {login} --password"), refused)
         elif refusal.code is Code.MUTED:
@@ -183,11 +180,10 @@ class CommandRunner(Job):
 def command_with_id(options: CommandParser, id_: str) -> str:
     """Return this process's command line with ``--id`` added, so that running it again posts at most once."""
     argv = [*invocation.launch_arguments(), *sys.argv[1:]]
-    words, arguments, text = options.words, options.arguments, options.parameters["text"]
-    before, command_options = (
-        argv[: -len(words)],
-        words[: -len(arguments)],
-    )  # the text may be omitted with --file
+    words, arguments = options.words, options.arguments
+    before = argv[: -len(words)]
+    if "text" in options.parameters:  # it may have come from standard input, or be omitted with --file
+        words = [*words[: -len(arguments)], arguments[0], options.parameters["text"]]
     user_option = [] if options["user"] in argv else ["--user", options["user"]]
     id_option = [] if options["id"] else ["--id", id_]
-    return SYSTEM.command_line([*before, *user_option, *id_option, *command_options, arguments[0], text])
+    return SYSTEM.command_line([*before, *user_option, *id_option, *words])

@@ -1,7 +1,7 @@
 """The table of the client's commands, and the parser for their global options."""
 
 import sys
-from collections.abc import Awaitable, Callable, Collection, Sequence
+from collections.abc import Awaitable, Callable, Collection, Mapping, Sequence
 from functools import partial
 from pathlib import Path
 from typing import Any, ClassVar, Final
@@ -9,9 +9,18 @@ from typing import Any, ClassVar, Final
 import attrs
 
 from bulletin import invocation
-from bulletin.cli import finding, login, parser as table, profile, webhooks
+from bulletin.cli import (
+    finding,
+    login,
+    members,
+    moderation,
+    parser as table,
+    polls,
+    profile,
+    threads,
+    webhooks,
+)
 from bulletin.cli.command_runner import CommandRunner
-from bulletin.cli.moderation import describe_channel, parse_subcommand, subcommand_help
 from bulletin.cli.outage_notice import OutageMonitor
 from bulletin.cli.output import BOARD_RESET_NOTICE, CommandContext, Printer
 from bulletin.cli.parser import JSON, YES, Argument, Command, CommandParser
@@ -19,7 +28,7 @@ from bulletin.cli.post_warnings import warn_about_mentions, warn_about_privacy, 
 from bulletin.cli.progress import Progress
 from bulletin.client.connection import NoAnswer, Refused, as_definite
 from bulletin.client.options import CONNECTION_OPTIONS, EXACT, LANG, TEXT, complete_connection_options
-from bulletin.core.board.settings import ANNOUNCEMENTS, PRIVATE, REMOVED
+from bulletin.core.board.settings import ANNOUNCEMENTS, PRIVATE, THREADED
 from bulletin.core.client.caller import Unreachable
 from bulletin.core.client.naming import normalize_name
 from bulletin.core.client.reader import Delivered, Event, Failed, Revised, WasReset
@@ -153,8 +162,14 @@ command("people", N_("list the users with their display names and status"), "")(
 
 @command("channels", N_("list the channels, oldest first"), "", options=(LOCAL,))
 async def channels(client: CommandRunner, *, local: bool) -> None:
-    for channel in await client.board.channels(local=local):
-        client.show.result([escape_controls(channel)], channel=channel)
+    names, groups = await client.board.channels(local=local), await client.board.groups(local=local)
+    for channel in names:
+        # Scripts read each line as a channel's name.
+        is_described = channel in groups and client.show.console.out.isatty()
+        line = members.describe_group(channel, groups[channel]) if is_described else escape_controls(channel)
+        client.show.result(
+            [line], channel=channel, **{"members": groups[channel]} if channel in groups else {}
+        )
 
 
 @command(
@@ -167,12 +182,13 @@ async def channels(client: CommandRunner, *, local: bool) -> None:
         Option(
             "announcements", FLAG, N_("only owners, moderators and webhooks can post; everybody can react")
         ),
+        Option("threads", FLAG, N_("show only the first post of each thread, for questions or incidents")),
     ),
 )
-async def create(client: CommandRunner, channel: str, *, private: bool, announcements: bool) -> None:
-    is_new = await client.board.create(channel, private=private, announcements=announcements)
-    if not is_new and (private or announcements):
-        await _require_kind(client, channel, private=private, announcements=announcements)
+async def create(client: CommandRunner, channel: str, **kind: bool) -> None:
+    is_new = await client.board.create(channel, **kind)
+    if not is_new and any(kind.values()):
+        await _require_kind(client, channel, kind)
     name = client.board.spelled(channel)
     message = N_("Channel {channel} created.") if is_new else N_("Channel {channel} already exists.")
     client.show.say(message, channel=escape_controls(name))
@@ -181,10 +197,11 @@ async def create(client: CommandRunner, channel: str, *, private: bool, announce
         await warn_if_archived(client.board, client.show, channel)
 
 
-async def _require_kind(client: CommandRunner, channel: str, *, private: bool, announcements: bool) -> None:
-    """Fail if an existing channel is more open than was asked for, so that nobody posts secrets in it."""
+async def _require_kind(client: CommandRunner, channel: str, kind: Mapping[str, bool]) -> None:
+    """Fail if an existing channel is not of the kind that was asked for, so that nobody posts secrets in it."""
     settings = await client.board.settings(channel)
-    if (private and not settings[PRIVATE]) or (announcements and not settings[ANNOUNCEMENTS]):
+    setting_by_option = {"private": PRIVATE, "announcements": ANNOUNCEMENTS, "threads": THREADED}
+    if any(kind[option] and not settings.get(setting) for option, setting in setting_by_option.items()):
         raise UserError(
             N_("{channel} already exists as another kind of channel. Choose another name."), channel=channel
         )
@@ -220,6 +237,56 @@ async def send(client: CommandRunner, user: str, text: str, reply: int | None, *
     post = partial(client.board.send, user, text, reply=reply or 0)
     await _post(client, post, user, N_("Sent to {stream} as #{seq}."), **options)
     await _warn_about_privacy(client, user)
+
+
+command(
+    "group",
+    N_("open a conversation with several people"),
+    N_(
+        "Prints the channel of your conversation with these people, for post and read. The same people get the "
+        "same channel again. Everybody needs a password. Without USER, lists your group conversations."
+    ),
+    Argument(N_("USER"), "words", optional=True, many=True),
+    options=(Option("leave", FLAG, N_("leave the conversation for good; USER may also be its channel")),),
+    needs_user=True,
+)(members.group)
+
+
+CHOICES: Final = Argument(N_("OPTION"), "choices", many=True)
+
+
+@command(
+    "poll",
+    N_("post a poll in a channel"),
+    N_("Posts a question with 2 to 12 options. Everybody sees who voted for what."),
+    CHANNEL,
+    Argument(N_("QUESTION"), "question"),
+    CHOICES,
+    options=(Option("multiple", FLAG, N_("let each voter choose several options")), REPLY, ID, RECEIPT),
+    needs_user=True,
+)
+async def poll(
+    client: CommandRunner, channel: str, question: str, choices: tuple[str, ...], **options: Any
+) -> None:
+    multiple, reply = options.pop("multiple"), options.pop("reply") or 0
+    post = partial(client.board.poll, channel, question, *choices, multiple=multiple, reply=reply)
+    await _post(client, post, channel, N_("Posted in {stream} as #{seq}."), file=None, **options)
+    if _shows_warnings(client):
+        await warn_about_mentions(client.board, client.show, channel, "\n".join((question, *choices)))
+
+
+command(
+    "vote",
+    N_("vote in a poll"),
+    N_(
+        "Votes in poll NUMBER, and shows its counts. OPTION is an option's number or text. A new vote replaces your earlier one."
+    ),
+    CHANNEL,
+    NUMBER,
+    attrs.evolve(CHOICES, optional=True),
+    options=(Option("remove", FLAG, N_("take your vote back")),),
+    needs_user=True,
+)(polls.vote)
 
 
 def _shows_warnings(client: CommandRunner) -> bool:
@@ -410,7 +477,7 @@ command(
 command(
     "mentions",
     N_("show the posts that mention you or reply to you"),
-    N_("Shows the posts that mention you or reply to one of your posts, newest first."),
+    N_("Shows the posts that mention you, reply to you or are in a thread that you follow, newest first."),
     options=(OLDER, limit_option(20)),
     needs_user=True,
     portuguese="mencoes",
@@ -418,12 +485,54 @@ command(
 
 
 command(
+    "unread",
+    N_("count the unread posts, or mark posts as unread or read"),
+    N_(
+        "Shows how many posts you have not read in each channel. With NUMBER, marks that post and the later ones "
+        "as unread; for a private message that you received, use your own name as CHANNEL. Marking needs a password."
+    ),
+    attrs.evolve(CHANNEL, optional=True),
+    attrs.evolve(NUMBER, optional=True),
+    options=(
+        Option("clear", FLAG, N_("mark CHANNEL as read; without one, all channels and private messages")),
+    ),
+    needs_user=True,
+)(threads.unread)
+
+
+@command(
     "thread",
-    N_("show a post with its chain of replies"),
-    N_("Shows a chain of replies from its first post. NUMBER may be any post of the chain."),
+    N_("show a thread, or list the threads"),
+    N_(
+        "Shows a thread: a post with all its replies. NUMBER may be any post of it. Without NUMBER, lists the "
+        "first post of each thread, newest last."
+    ),
+    CHANNEL,
+    attrs.evolve(NUMBER, optional=True),
+    options=(
+        Option("open", FLAG, N_("list only the threads that are not resolved")),
+        attrs.evolve(BEFORE, doc=N_("list the last threads that begin before this number")),
+        attrs.evolve(limit_option(PAGE_POSTS_DEFAULT), doc=N_("the maximum number of threads in the list")),
+        Option("follow", FLAG, N_("be notified of later replies in the thread")),
+        Option("unfollow", FLAG, N_("stop being notified of replies in the thread")),
+    ),
+)
+async def thread(client: CommandRunner, channel: str, seq: int | None, **options: Any) -> None:
+    if options["follow"] or options["unfollow"]:
+        assert isinstance(client.options, Options)
+        client.options.require_user()
+    await threads.thread(client, channel, seq, **options)
+
+
+command(
+    "resolve",
+    N_("mark a thread as resolved"),
+    N_("Marks a thread as resolved. Its author and moderators can. NUMBER may be any post of it."),
     CHANNEL,
     NUMBER,
-)(finding.thread)
+    options=(Option("remove", FLAG, N_("reopen the thread")),),
+    needs_user=True,
+)(threads.resolve)
 
 
 @command(
@@ -452,7 +561,7 @@ command(
     N_(
         "Shows or sets your notification level for a channel, on all your devices. all: every post. mentions: "
         "mentions and replies to you. none: the channel is muted. The default is mentions, or all in an "
-        "announcement channel."
+        "announcement channel and a group conversation."
     ),
     CHANNEL,
     LEVEL,
@@ -616,32 +725,40 @@ command(
     ),
     CHANNEL,
     Argument(N_("COMMAND"), "words", optional=True, many=True),
-    options=(YES,),
-    subcommands=subcommand_help,
+    options=(YES, moderation.DELETE_RECENT),
+    subcommands=moderation.subcommand_help,
 )
-async def channel(client: CommandRunner, channel: str, words: tuple[str, ...], *, yes: bool) -> None:
-    if words:
-        setting, value, user = parse_subcommand(words, client.options)
-        if setting == REMOVED and not yes:
+async def channel(
+    client: CommandRunner, channel: str, words: tuple[str, ...], *, yes: bool, delete_recent: bool
+) -> None:
+    change, values, users = moderation.parse_subcommand(words, client.options) if words else ("", {}, [])
+    if delete_recent:
+        await moderation.check_delete_recent(client.board, change, users)
+    if change:
+        if change == "delete" and not yes:
             await client.confirm(
                 N_("Permanently delete {channel} and all its posts? [y/N]"), channel=escape_controls(channel)
             )
-        await client.board.set(setting, value, channel=channel, which=user)
-        if setting == REMOVED:
+        await moderation.apply_subcommand(client.board, channel, change, values, users)
+        if delete_recent:
+            await moderation.delete_recent(client, users[0])
+        if change == "delete":
             client.show.say(N_("{channel} was deleted."), channel=escape_controls(channel))
             client.show.record(channel=channel, removido=True)
             return
     try:
         settings = await client.board.settings(channel)
     except Refused as refused:
-        if not words or refused.refusal.code is not Code.FORBIDDEN:
+        if not words or refused.refusal.code not in {Code.FORBIDDEN, Code.NO_SUCH_CHANNEL}:
             raise
         # An administrator has changed a private channel from outside, or a member has left it.
+        # A group conversation is deleted when its last member leaves.
         client.show.say(N_("{channel} was changed. Only its members can see its settings."), channel=channel)
         client.show.record(channel=channel)
         return
     name, now = client.board.spelled(channel), client.now().wall
-    client.show.result(describe_channel(client.show.language, name, settings, now), channel=name, **settings)
+    lines = moderation.describe_channel(client.show.language, name, settings, now)
+    client.show.result(lines, channel=name, **settings)
 
 
 command(

@@ -3,16 +3,21 @@
 import re
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import suppress
-from typing import Any, Final
+from typing import Any, Final, cast, get_args
 
-from bulletin.cli.output import Printer, format_time, shown_name
+from bulletin.cli.members import SEPARATORS, set_roles
+from bulletin.cli.output import CommandContext, Printer, format_time, shown_name
 from bulletin.cli.parser import CommandParser
 from bulletin.client.api import Board
 from bulletin.client.connection import NoAnswer, Refused
+from bulletin.client.conversations import ChannelKind
 from bulletin.core.board.commands import Value
 from bulletin.core.board.settings import (
+    ADMINISTRATOR,
+    ALL_MAY_MENTION_ALL,
     ANNOUNCEMENTS,
     ARCHIVED,
+    GROUP,
     KEEP_DAYS,
     KEEP_POSTS,
     MEMBER,
@@ -22,18 +27,28 @@ from bulletin.core.board.settings import (
     PRIVATE,
     REMOVED,
     ROLE,
+    THREADED,
     TITLE,
     TOPIC,
 )
 from bulletin.core.errors import N_
 from bulletin.core.limits import CLOCK_MAX
-from bulletin.i18n import Language
+from bulletin.i18n import Language, UserError
 from bulletin.runtime.errors import UsageError
 from bulletin.runtime.escape import escape_controls
-from bulletin.runtime.option_types import integer
+from bulletin.runtime.option_types import FLAG, Option, integer
 from bulletin.transport.endpoints import quote_input
 
 _USER: Final = (N_("USER"),)
+USERS: Final = (N_("USER…"),)
+
+DELETE_RECENT: Final = Option(
+    "delete-recent",
+    FLAG,
+    N_(
+        "when an administrator mutes or removes a user: delete their posts of the last 24 hours, in all channels"
+    ),
+)
 
 CHANNEL_SUBCOMMANDS: Final[dict[str, tuple[tuple[str, ...], str]]] = {
     "topic": ((N_("TEXT"),), N_("set the channel's topic; '' removes it")),
@@ -44,11 +59,13 @@ CHANNEL_SUBCOMMANDS: Final[dict[str, tuple[tuple[str, ...], str]]] = {
     "private": ((), N_("only members can read and write")),
     "public": ((), N_("everybody can read and write")),
     "announcements": ((), N_("only owners, moderators and webhooks can post; everybody can react")),
-    "discussion": ((), N_("everybody who can read the channel can post again")),
-    "member": (_USER, N_("add a user as a member")),
-    "moderator": (_USER, N_("make a user a moderator, who can delete posts, mute users and set the topic")),
-    "owner": (_USER, N_("make a user an owner, who can also manage members and roles")),
-    "remove": (_USER, N_("remove a user's membership or role")),
+    "threads": ((), N_("show only the first post of each thread, for questions or incidents")),
+    "discussion": ((), N_("an ordinary channel again, neither for announcements nor threaded")),
+    "mention-all": ((N_("WHO"),), N_("choose who may use @all: everybody or moderators")),
+    "member": (USERS, N_("add users as members")),
+    "moderator": (USERS, N_("make a user a moderator, who can delete posts, mute users and set the topic")),
+    "owner": (USERS, N_("make a user an owner, who can also manage members and roles")),
+    "remove": (USERS, N_("remove a user's membership or role")),
     "mute": ((N_("USER"), N_("TIME")), N_("mute a user for a time, such as 10m, 2h or 1d")),
     "ban": (_USER, N_("ban a user from posting")),
     "unmute": (_USER, N_("let a muted or banned user post again")),
@@ -73,8 +90,6 @@ _FIXED_VALUES: Final[dict[str, tuple[str, Value]]] = {
     "delete": (REMOVED, True),
     "private": (PRIVATE, True),
     "public": (PRIVATE, None),
-    "announcements": (ANNOUNCEMENTS, True),
-    "discussion": (ANNOUNCEMENTS, None),
     "member": (ROLE, MEMBER),
     "moderator": (ROLE, MODERATOR),
     "owner": (ROLE, OWNER),
@@ -84,6 +99,8 @@ _FIXED_VALUES: Final[dict[str, tuple[str, Value]]] = {
     "unban": (MUTED, None),
 }
 """The setting and the value of each subcommand that takes no value from the user."""
+
+_MAY_MENTION_ALL: Final = {"everybody": True, "todos": True, "moderators": None, "moderadores": None}
 
 _SECONDS_PER_UNIT: Final = {"s": 1, "m": 60, "min": 60, "h": 3600, "d": 86_400}
 
@@ -99,8 +116,8 @@ def subcommand_help(language: Language) -> list[tuple[str, str]]:
     return rows
 
 
-def parse_subcommand(words: Sequence[str], program: CommandParser) -> tuple[str, Value, str]:
-    """Parse a subcommand, and return the setting, its new value, and the user it applies to (or "").
+def parse_subcommand(words: Sequence[str], program: CommandParser) -> tuple[str, dict[str, str], list[str]]:
+    """Parse a subcommand, and return its name, its arguments by placeholder, and the users it applies to.
 
     :param words: the words that follow the channel's name.
     :raises UsageError: the words are not a valid subcommand.
@@ -112,14 +129,48 @@ def parse_subcommand(words: Sequence[str], program: CommandParser) -> tuple[str,
     arguments, _ = CHANNEL_SUBCOMMANDS[change]
     if arguments == ("TEXT",) and words:
         words = [" ".join(words)]
+    if arguments == USERS and words:
+        return change, {}, words
     if len(words) != len(arguments):
         usage = map(program.language.translate, ("CHANNEL", change, *arguments))
         raise UsageError(
             N_("type it like this: {usage}"), usage=f"{program.runnable_command} {' '.join(usage)}".strip()
         )
     values = dict(zip(arguments, words, strict=True))
+    return change, values, [values["USER"]] if "USER" in values else []
+
+
+async def apply_subcommand(
+    board: Board, channel: str, change: str, values: Mapping[str, str], users: Sequence[str]
+) -> None:
+    """Change a channel. The last three parameters are the result of `parse_subcommand`."""
+    if change in get_args(ChannelKind):
+        await board.set_channel_kind(channel, cast("ChannelKind", change))
+        return
     setting, value = setting_for(change, values)
-    return setting, value, values.get("USER", "")
+    if setting == ROLE:
+        await set_roles(board, channel, value, users)
+    else:
+        await board.set(setting, value, channel=channel, which=users[0] if users else "")
+
+
+async def check_delete_recent(board: Board, change: str, users: Sequence[str]) -> None:
+    """Refuse `DELETE_RECENT` before a subcommand is applied, so that the command is not done by half."""
+    if change not in {"mute", "ban", "remove"} or len(users) != 1 or SEPARATORS.search(users[0]):
+        raise UsageError(N_("--delete-recent works only when you mute, ban or remove one user"))
+    if not (await board.settings())[ADMINISTRATOR]:
+        raise UserError(N_("Nothing was changed, because only administrators can use --delete-recent."))
+
+
+async def delete_recent(host: CommandContext, user: str) -> None:
+    count = await host.board.delete_recent(user)
+    report_deleted(host.show, host.board.spelled(user), count)
+
+
+def report_deleted(show: Printer, user: str, count: int) -> None:
+    """Print how many of a user's recent posts were deleted."""
+    show.say(N_("Posts by {user} of the last 24 hours that were deleted: {number}"), user=user, number=count)
+    show.record(type="deleted", user=user, deleted=count)
 
 
 def setting_for(change: str, values: Mapping[str, str]) -> tuple[str, Value]:
@@ -131,6 +182,12 @@ def setting_for(change: str, values: Mapping[str, str]) -> tuple[str, Value]:
         return _FIXED_VALUES[change]
     if change == "mute":
         return MUTED, parse_duration(values["TIME"])
+    if change == "mention-all":
+        if (who := values["WHO"].strip().lower()) not in _MAY_MENTION_ALL:
+            raise UsageError(
+                N_("{given} is not a choice. Type everybody or moderators"), given=quote_input(who)
+            )
+        return ALL_MAY_MENTION_ALL, _MAY_MENTION_ALL[who]
     if change in {"topic", "title"}:
         return TOPIC if change == "topic" else TITLE, values["TEXT"].strip() or None
     number = integer(0, CLOCK_MAX).parse(values["NUMBER"])
@@ -157,10 +214,20 @@ def describe_channel(
     :param now: the current Unix time.
     """
     say = language.translate
+    if settings.get(GROUP):
+        yield say(
+            N_("{channel}: a group conversation. Only its members can read and write."), channel=channel
+        )
+        yield say(N_("Members: {users}"), users=", ".join(map(shown_name, sorted(settings[ROLE]))))
+        return
     topic = settings[TOPIC] or say(N_("no topic"))
     title = f" ({escape_controls(settings[TITLE])})" if settings.get(TITLE) else ""
     yield f"{escape_controls(channel)}{title}: {escape_controls(topic)}"
     yield say(_describe_access(settings))
+    if settings.get(THREADED):
+        yield say(N_("Threaded: each post begins a thread, which can be marked as resolved."))
+    if settings.get(ALL_MAY_MENTION_ALL):
+        yield say(N_("Everybody can use @all."))
     if days := settings.get(KEEP_DAYS):
         yield language.count(
             "Posts are deleted after {number} day.", "Posts are deleted after {number} days.", days
@@ -169,6 +236,11 @@ def describe_channel(
         yield language.count("Only the last post is kept.", "Only the last {number} posts are kept.", posts)
     if pins := settings.get("fixados"):
         yield say(N_("Pinned: {numbers}"), numbers=", ".join(f"#{seq}" for seq in pins))
+    yield from _describe_people(language, settings, now)
+
+
+def _describe_people(language: Language, settings: Mapping[str, Any], now: float) -> Iterator[str]:
+    say = language.translate
     if OWNER not in settings[ROLE].values():
         yield say(N_("This channel has no owner. An administrator can assign one."))
     for role, message in (

@@ -3,7 +3,7 @@
 import errno
 import json
 import re
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 from datetime import UTC, datetime, tzinfo
 from typing import IO, Any, Final, Protocol
 
@@ -12,6 +12,8 @@ import attrs
 from bulletin import invocation
 from bulletin.client.api import Board
 from bulletin.client.attachments import text_with_attachments
+from bulletin.client.connection import Refused
+from bulletin.core.board.model import Poll
 from bulletin.core.clocks import Instant
 from bulletin.core.errors import N_, Code, Refusal
 from bulletin.core.formatting.names import delimited
@@ -28,6 +30,12 @@ _CLEAR_LINE: Final = "\r\x1b[K"
 CONTINUATION_PREFIX: Final = "    | "
 """The prefix of a post's continuation lines, which keeps its text from posing as another post."""
 
+DETAIL_INDENT: Final = "    "
+"""The prefix of the lines that the board adds below a post, such as its reactions."""
+
+NAMES_LISTED_MAX: Final = 10
+
+CULPRIT_CHARACTERS_MAX: Final = 64
 
 BADGE: Final = "[admin]"
 """Marks an administrator's post, in both languages. It stands between the number and the time, where no name can."""
@@ -38,9 +46,35 @@ def shown_name(name: str) -> str:
     return escape_controls(delimited(name))
 
 
-def reaction_lines(post: Published) -> list[str]:
+def name_list(names: Sequence[str], most: int = NAMES_LISTED_MAX) -> str:
+    """Return the first names with commas between them, followed by an ellipsis if there are more."""
+    return ", ".join([*map(shown_name, names[:most]), *("…" if len(names) > most else "")])
+
+
+def describe_poll(language: Language, poll: Poll) -> str:
+    """Return how many have voted in a poll, and by which rules."""
+    rules = (
+        N_("Poll with several answers, {voters}. Everybody sees who voted for what.")
+        if poll.multiple
+        else N_("Poll with one answer, {voters}. Everybody sees who voted for what.")
+    )
+    voters = language.count("{number} voter", "{number} voters", poll.voters)
+    return language.translate(
+        rules, voters=voters if poll.voters else language.translate(N_("no voters yet"))
+    )
+
+
+def poll_results(language: Language, poll: Poll) -> list[tuple[str, str, list[str]]]:
+    """Return each option of a poll, its number of votes in words, and its voters."""
     return [
-        f"    {escape_controls(emoji)} {', '.join(map(shown_name, users))}" for emoji, users in post.reactions
+        (
+            option,
+            language.count("{number} vote", "{number} votes", count)
+            if count
+            else language.translate(N_("no votes")),
+            [user for user, choices in poll.votes if number in choices],
+        )
+        for number, (option, count) in enumerate(zip(poll.options, poll.counts, strict=False), 1)
     ]
 
 
@@ -196,15 +230,30 @@ class Printer:
         lines = [
             f"{where}#{post.seq}{badge} {when} {shown_name(post.user)}{reply_mark}: {first}",
             *(CONTINUATION_PREFIX + line for line in rest),
-            *reaction_lines(post),
+            *self.detail_lines(post),
         ]
         self.result(
             lines, **({"type": "revised", "post": to_flat_fields(post)} if revised else to_flat_fields(post))
         )
 
+    def detail_lines(self, post: Published) -> list[str]:
+        """Return the lines below a post's text: a poll's result, the reactions, and whether the thread is resolved."""
+        lines = []
+        if post.poll is not None:
+            for number, (option, votes, voters) in enumerate(poll_results(self.language, post.poll), 1):
+                result = f"{votes}: {name_list(voters)}" if voters else votes
+                lines.append(f"{number}. {escape_controls(option)} ({result})")
+            lines.append(describe_poll(self.language, post.poll))
+        lines += [
+            f"{escape_controls(emoji)} {name_list(users, len(users))}" for emoji, users in post.reactions
+        ]
+        if post.resolved:
+            lines.append("✓ " + self.translate(N_("resolved")))
+        return [DETAIL_INDENT + line for line in lines]
+
     def post_text(self, post: Published) -> str:
         """Return the text of a post with its attachments, marked if it was imported, edited or deleted."""
-        text = text_with_attachments(post.message or "", post.files)
+        text = text_with_attachments(post.poll.question if post.poll else post.message or "", post.files)
         deleted, edited = self.language.translate(N_("(deleted)")), self.language.translate(N_("(edited)"))
         imported = self.language.translate(N_("(imported)"))
         if post.deleted:
@@ -277,6 +326,16 @@ def describe_refusal(
     if not refusal.definite:
         text += " " + unknown_outcome_advice(language, again)
     return text
+
+
+def with_culprit(refused: Refused, explanation: str) -> str:
+    """Put the person or poll option that was refused before the explanation, since a command may name several."""
+    name, refusal = refused.name, refused.refusal
+    is_person = refusal.code in {Code.NO_SUCH_USER, Code.NO_PASSWORD, Code.USER_REMOVED}
+    if not name or not (refusal.field == "opcoes" or (is_person and refusal.field in {"qual", "membros"})):
+        return explanation
+    shortened = name if len(name) <= CULPRIT_CHARACTERS_MAX else name[:CULPRIT_CHARACTERS_MAX] + "…"
+    return f"{shown_name(shortened)}: {explanation}"
 
 
 def crash_message(language: Language, program: str = invocation.CLIENT) -> str:

@@ -4,6 +4,7 @@ from collections.abc import Mapping
 from typing import Any, Final
 
 from bulletin.cli.output import CommandContext
+from bulletin.client.conversations import GROUPS
 from bulletin.core.board.settings import (
     ANNOUNCEMENTS,
     DISPLAY_NAME,
@@ -45,7 +46,8 @@ def notification_levels(settings: Mapping[str, Any]) -> dict[str, str]:
 
     :param settings: the result of `Board.settings` without a channel.
     """
-    return dict.fromkeys(settings.get(ANNOUNCEMENTS, ()), NOTIFY_ALL) | dict(settings.get(NOTIFY, {}))
+    notifying = (*settings.get(ANNOUNCEMENTS, ()), *settings.get(GROUPS, ()))
+    return dict.fromkeys(notifying, NOTIFY_ALL) | dict(settings.get(NOTIFY, {}))
 
 
 def with_display_name(user: str, display_name: str) -> str:

@@ -18,6 +18,7 @@ their fields. Its modules are internal:
 
     api, runner               `Board`; `run`
     group, links              the methods of `Board` for running a group; the keys and URLs of links
+    conversations, polls      its methods for threads, votes, groups and read positions; refused poll options
     connection, reactor       sockets and timers; the event loop
     broker_pool               the connections to brokers; ``known_machines`` remembers their addresses
     config, options           saved settings and tokens; the connection options
@@ -31,7 +32,7 @@ from bulletin.client.connection import NoAnswer, Refused
 from bulletin.client.links import NewLink
 from bulletin.client.runner import run
 from bulletin.core.board.links import LinkKind
-from bulletin.core.board.model import File, StreamKind
+from bulletin.core.board.model import File, Poll, StreamKind
 from bulletin.core.board.search import TypedFilter
 from bulletin.core.client.caller import Unreachable
 from bulletin.core.client.reader import Caught, Delivered, Event, Failed, Revised, WasReset
@@ -40,6 +41,7 @@ from bulletin.core.errors import Character, Code, Reason, Refusal, Subject
 from bulletin.core.wire.group_replies import About, Link, LinkChecked, MentionReport, Person, Unread
 from bulletin.core.wire.publications import Published
 from bulletin.core.wire.replies import LoggedIn, Posted, PublishedPage, Receipt, Webhook
+from bulletin.core.wire.thread_requests import ThreadList, ThreadSummary
 
 __all__ = [
     "About",
@@ -60,6 +62,7 @@ __all__ = [
     "NewWebhook",
     "NoAnswer",
     "Person",
+    "Poll",
     "Posted",
     "Published",
     "PublishedPage",
@@ -71,6 +74,8 @@ __all__ = [
     "Stream",
     "StreamKind",
     "Subject",
+    "ThreadList",
+    "ThreadSummary",
     "TypedFilter",
     "Unreachable",
     "Unread",

@@ -35,8 +35,9 @@ from bulletin.client.connection import (
     Refused,
     as_definite,
 )
+from bulletin.client.conversations import ConversationOperations
 from bulletin.client.downloads import save
-from bulletin.client.group import GroupOperations
+from bulletin.client.polls import refused_option
 from bulletin.client.suggestions import closest_match
 from bulletin.core.board.commands import Value
 from bulletin.core.board.history import PageQuery
@@ -49,6 +50,7 @@ from bulletin.core.errors import Code, Refusal
 from bulletin.core.formatting.captions import split_attachment_lines
 from bulletin.core.limits import CHANNELS_MAX, NAME_BYTES_MAX, PAGE_POSTS_DEFAULT, USERS_MAX
 from bulletin.core.wire import replies, requests
+from bulletin.core.wire.poll_requests import CreatePoll
 from bulletin.core.wire.publications import Published
 from bulletin.core.wire.replies import LoggedIn, Posted, PublishedPage
 from bulletin.core.wire.requests import Query, ReadLevel, Write
@@ -110,7 +112,7 @@ class NewWebhook:
     address: str
 
 
-class Board(GroupOperations):
+class Board(ConversationOperations):
     """A client that acts as one user of a board, with a coroutine for each operation.
 
     :param link: the open connection to the board.
@@ -259,14 +261,17 @@ class Board(GroupOperations):
             after = page.names[-1]
         return dict(list(channels.items())[:most])
 
-    async def create(self, channel: str, *, private: bool = False, announcements: bool = False) -> bool:
+    async def create(
+        self, channel: str, *, private: bool = False, announcements: bool = False, threads: bool = False
+    ) -> bool:
         """Create a channel, unless it exists. An existing channel keeps its kind.
 
         :param private: whether only its members can read it. This needs a login with a password.
         :param announcements: whether only its owners, moderators and webhooks can post. So does this.
+        :param threads: whether it shows only the first post of each thread. So does this.
         :returns: whether it is new.
         """
-        request = requests.CreateChannel(self.user, channel, self._careful, private, announcements)
+        request = requests.CreateChannel(self.user, channel, self._careful, private, announcements, threads)
         return not (await self.ask(request, replies.ChannelCreated)).existing
 
     async def settings(self, channel: str = "") -> dict[str, Any]:
@@ -347,10 +352,31 @@ class Board(GroupOperations):
         clock = (await self.received(user, reply)).clock if reply else 0
         return await self._post(requests.Send(self.user, user, text, self._careful, clock), **extras)
 
+    async def poll(
+        self,
+        channel: str,
+        question: str,
+        *options: str,
+        multiple: bool = False,
+        reply: int = 0,
+        id: str | None = None,  # noqa: A002 - the wire's own word
+    ) -> Posted:
+        """Post a poll with 2 to 12 options. ``reply`` and ``id`` are as for `publish`.
+
+        :param multiple: whether a voter may choose several options.
+        """
+        request = CreatePoll(
+            self.user, channel, question, options, multiple, self._careful, reply, self._secret_for(id)
+        )
+        return await self.ask(request, Posted, id=id)
+
+    def _secret_for(self, id_: str | None) -> str:
+        is_callers_id = id_ is not None and _GENERATED_ID.fullmatch(id_) is None
+        return self.secret or ("" if is_callers_id else self._default_secret)
+
     async def _post(self, request: requests.Publish | requests.Send, **extras: Unpack[PostOptions]) -> Posted:
         id_ = extras.get("id")
-        is_callers_id = id_ is not None and _GENERATED_ID.fullmatch(id_) is None
-        request = attrs.evolve(request, secret=self.secret or ("" if is_callers_id else self._default_secret))
+        request = attrs.evolve(request, secret=self._secret_for(id_))
         if not extras.get("files"):
             return await self.ask(request, Posted, id=id_)
         self.last_id = id_ = id_ or self.link.caller.next_id()
@@ -724,7 +750,9 @@ def _read_level(*, local: bool) -> ReadLevel:
 
 
 def _refused_name(request: Write | Query, field: str | None) -> str | None:
-    """Return the user or channel name that was refused, given the protocol field that the refusal cites."""
+    """Return the user, channel or poll option that was refused, given the protocol field that the refusal cites."""
+    if isinstance(request, CreatePoll) and field == "opcoes":
+        return refused_option(request.options)
     if isinstance(request, requests.EditPost | requests.React) and request.inbox and field == "user":
         field = "receptor"  # the board reports the field "user" for both the sender and the recipient
     source = request.query if isinstance(request, requests.History) else request

@@ -52,7 +52,7 @@ class Refused(Exception):
 
     :param refusal: the error code and its details.
     :param sentence: the error message that the board sent.
-    :param name: the user or channel name that was refused, if known.
+    :param name: the user, channel or poll option that was refused, if known.
     """
 
     def __init__(self, refusal: Refusal, sentence: str, name: str | None = None) -> None:
@@ -132,6 +132,7 @@ class BoardConnection:
         """Called with each event of the followed streams; see :class:`~bulletin.core.client.reader.Reader`."""
         self.on_link_change: Callable[[int | None, bool], object] | None = None
         """Called on connect and disconnect, with the broker's index (None for the proxies) and the new state."""
+        self.on_heads: Callable[[publications.Heads], object] | None = None
         self.on_change_notice: Callable[[publications.ChangeNotice], object] | None = None
         """Called with each change notice, while a stream is followed. Notices may be lost."""
         self.proxies = settings.proxies
@@ -339,7 +340,9 @@ class BoardConnection:
     def _on_publication(self, topic: bytes, body: bytes) -> None:
         if topic != PRESENCE_TOPIC:
             self.reader.receive(topic, body)
-            if topic != CHANGES_TOPIC or self.on_change_notice is None:
+            if not (
+                (topic == CHANGES_TOPIC and self.on_change_notice) or (topic == HEADS_TOPIC and self.on_heads)
+            ):
                 return
         with suppress(Refusal):  # ignore a malformed publication, as the reader does
             publication = publications.read(topic, body)
@@ -347,6 +350,8 @@ class BoardConnection:
                 self._on_presence(publication.user)
             elif self.on_change_notice is not None and isinstance(publication, publications.ChangeNotice):
                 self.on_change_notice(publication)
+            elif self.on_heads is not None and isinstance(publication, publications.Heads):
+                self.on_heads(publication)
 
     def _tick(self) -> None:
         assert self._pool is not None

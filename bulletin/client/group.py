@@ -180,7 +180,7 @@ class GroupOperations(ABC):
     # Mentions and notifications
 
     async def mentions(self, *, before: int | None = None, limit: int = PAGE_POSTS_DEFAULT) -> PublishedPage:
-        """Return the posts that mention the user or reply to them, newest first. ``before`` is a Lamport clock."""
+        """Return the posts that mention the user, reply to them or are in their threads, newest first. ``before`` is a Lamport clock."""
         return await self.ask(requests.ListMentions(_LEVEL, self.user, before, limit), PublishedPage)
 
     async def unread(self) -> tuple[replies.Unread, ...]:

@@ -108,6 +108,10 @@ class NameCache:
         wanted = _folded(normalize_name(typed))
         return next((user for user, shown in self.display_names.items() if _folded(shown) == wanted), None)
 
+    def find_user(self, typed: str) -> str | None:
+        """Return the user whose name or display name was typed, or None."""
+        return self.users.resolve(typed) or self.user_shown_as(typed)
+
     def users_matching(self, prefix: str, most: int) -> list[str]:
         """Return up to ``most`` users whose name, or a word of whose display name, starts with a prefix."""
         wanted = f" {prefix.casefold()}"

@@ -4,7 +4,7 @@ from pathlib import Path
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.cli.chat import slash_commands
+from bulletin.cli.chat import conversation_commands, slash_commands  # noqa: F401 - registers the commands
 from bulletin.cli.commands import Options
 from bulletin.cli.moderation import CHANNEL_SUBCOMMANDS
 from bulletin.client.api import Board
@@ -39,6 +39,15 @@ ENTRY_POINTS = {
     "pins": ("pins", "pin", "pin"),
     "thread": ("thread", "thread", "thread"),
     "mentions": ("mentions", "mentions", "mentions"),
+    "threads": ("threads", "thread", "threads"),
+    "resolve": ("resolve", "resolve", "resolve"),
+    "follow": ("follow_thread", "thread", "follow"),
+    "mark_thread": ("mark_thread", "unread", "unread"),
+    "unread": ("unread", "unread", None),  # a session counts for itself, since it knows what it has shown
+    "poll": ("poll", "poll", "poll"),
+    "vote": ("vote", "vote", "vote"),
+    "group": ("group", "group", "group"),
+    "delete_recent": ("delete_recent", "channel", "delete-recent"),
     "check_mentions": ("check_mentions", "publish", "say"),
     # Links are issued by the administration commands, and opened in a browser.
     "create_link": ("create_invitation", None, None),
@@ -53,7 +62,6 @@ ENTRY_POINTS = {
     "about": ("about", None, None),
     "files": ("files", None, None),
     "reply_counts": ("reply_counts", None, None),
-    "unread": ("unread", None, None),
     "changes": (None, None, None),
     "subscribe_push": (None, None, None),
     "push_key": (None, None, None),
@@ -71,7 +79,7 @@ class TableTests(SynchronousTestCase):
         offered = (set(dir(Board)), {command.name for command in Options.commands}, session)
         for column, names in zip(zip(*ENTRY_POINTS.values(), strict=True), offered, strict=True):
             self.assertEqual(set(column) - {None} - names, set())
-        self.assertEqual({"delete-channel", *CHANNEL_SUBCOMMANDS} - session, set())
+        self.assertEqual({"delete-channel", "threaded", *CHANNEL_SUBCOMMANDS} - session, set())
 
 
 class SessionTests(SessionTestCase):

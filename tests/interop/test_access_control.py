@@ -109,16 +109,37 @@ class AccessControlTests(BoardTestCase):
                 {"user": caio, "setting": "apelido", "which": ana},
                 {"user": ana, "setting": "avisos", "which": public, "value": "nada"},
                 {"user": caio, "channel": public, "setting": "anuncios", "value": True},
+                {"user": caio, "channel": public, "setting": "fios", "value": True},
+                {"user": caio, "channel": public, "setting": "mencao_todos", "value": True},
             ),
             "settings": ({"channel": private}, {"user": ana}),
             "present": ({"user": ana},),
-            **dict.fromkeys(("pins", "files", "reply_counts"), ({"channel": private},)),
+            **dict.fromkeys(("pins", "files", "reply_counts", "threads"), ({"channel": private},)),
             "thread": ({"channel": private, "seq": 1},),
             "check_mentions": ({"channel": private, "text": "@all"},),
             **dict.fromkeys(
                 ("mentions", "unread", "changes", "subscribe_push", "test_push"), ({"user": ana},)
             ),
             "pin": ({"user": ana, "channel": public, "seq": 1}, {"user": caio, "channel": public, "seq": 1}),
+            "resolve": (
+                {"user": ana, "channel": public, "seq": 1},
+                {"user": caio, "channel": public, "seq": 1},
+                {"user": caio, "channel": private, "seq": 1},
+            ),
+            **{
+                operation: (
+                    {"user": ana, "channel": public, **fields},
+                    {"user": caio, "channel": private, **fields},
+                )
+                for operation, fields in {
+                    "follow": {"seq": 1},
+                    "mark_thread": {"thread": 1, "seq": 1},
+                    "poll": {"question": "falso", "options": ["sim", "não"]},
+                    "vote": {"seq": 1, "options": [1]},
+                }.items()
+            },
+            "group": ({"user": ana, "members": [bia, caio]},),
+            "delete_recent": ({"user": caio, "which": ana}, {"user": ana, "which": ana}, {"which": ana}),
             "create_link": (
                 {"user": caio, "kind": "reset", "which": ana, "key": key},
                 {"kind": "setup", "key": key},

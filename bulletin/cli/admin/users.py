@@ -8,7 +8,7 @@ from typing import Any, Final
 from bulletin.cli.admin.command_runner import Admin, command
 from bulletin.cli.admin.control_client import fetch_settings, send_request
 from bulletin.cli.admin.links import issue_link
-from bulletin.cli.moderation import parse_duration
+from bulletin.cli.moderation import DELETE_RECENT, parse_duration, report_deleted
 from bulletin.cli.output import format_time
 from bulletin.cli.parser import YES, Argument
 from bulletin.core.board import settings
@@ -16,8 +16,8 @@ from bulletin.core.board.commands import Value
 from bulletin.core.board.links import LinkKind
 from bulletin.core.errors import N_
 from bulletin.core.limits import TOKEN_DAYS_MAX
-from bulletin.core.wire.group_replies import People, Person
-from bulletin.core.wire.group_requests import ListPeople
+from bulletin.core.wire.group_replies import People, Person, PostsDeleted
+from bulletin.core.wire.group_requests import DeleteRecent, ListPeople
 from bulletin.core.wire.replies import LoggedIn, Webhook, WebhookList
 from bulletin.core.wire.requests import (
     ListWebhooks,
@@ -88,7 +88,11 @@ def _parse_value(action: str | None, argument: str | None) -> Value:
         N_("ACTION"), "action", choice("reset", "password", "token", *_SETTING_BY_ACTION), optional=True
     ),
     Argument(N_("VALUE"), "argument", optional=True),
-    options=(YES, Option("keep-webhooks", FLAG, N_("with remove: keep the webhooks that the user created"))),
+    options=(
+        YES,
+        Option("keep-webhooks", FLAG, N_("with remove: keep the webhooks that the user created")),
+        DELETE_RECENT,
+    ),
     short="user",
 )
 async def users(
@@ -97,13 +101,34 @@ async def users(
     action: str | None,
     argument: str | None,
     *,
-    yes: bool,
-    keep_webhooks: bool,
+    delete_recent: bool,
+    **options: bool,
 ) -> None:
     value = _parse_value(action, argument)
+    if delete_recent and not (action in {"mute", "remove"} and value):
+        raise UsageError(N_("--delete-recent works only when you mute, ban or remove one user"))
     if not name:
         await _list_users(admin)
         return
+    await _apply_action(admin, name, action, value, **options)
+    if delete_recent:
+        await _delete_recent(admin, name)
+
+
+async def _delete_recent(admin: Admin, name: str) -> None:
+    total = 0
+    while True:
+        reply = await send_request(admin, DeleteRecent("", name))
+        assert isinstance(reply, PostsDeleted)
+        if not reply.count:
+            break
+        total += reply.count
+    report_deleted(admin.show, name, total)
+
+
+async def _apply_action(
+    admin: Admin, name: str, action: str | None, value: Value, *, yes: bool, keep_webhooks: bool
+) -> None:
     if action == "token":
         await _new_token(admin, name, yes=yes)
         return

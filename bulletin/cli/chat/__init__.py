@@ -5,10 +5,12 @@
     service.py          runs a session, prompts for a user name, and returns the exit status
     session.py          logs in, and executes input lines
     line_parser.py      parses and completes input lines
-    slash_commands.py   the commands that exist only in sessions
+    slash_commands.py   the commands that exist only in sessions; conversation_commands.py has those for threads,
+                        polls and groups
     outbox.py           queues writes until the board acknowledges them
     subscriptions.py    follows channels and the inbox, and tracks read positions
-    people.py           fetches display names and notification levels
+    groups.py           follows the group conversations that have unread posts
+    people.py           fetches display names and the user's settings
     presence.py         tracks who is online
     retrying_client.py  a client that caches names and retries while the board is unreachable
     renderer.py         formats posts, notices and errors

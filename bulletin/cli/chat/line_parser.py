@@ -20,6 +20,7 @@ from bulletin.runtime.option_types import OptionType
 
 OPTIONAL_CHANNEL: Final = attrs.evolve(CHANNEL, optional=True)
 OPTIONAL_USER: Final = attrs.evolve(USER, optional=True)
+USERS: Final = attrs.evolve(USER, many=True)
 TEXT: Final = POST_TEXT
 OPTIONAL_TEXT: Final = attrs.evolve(TEXT, optional=True)
 POST: Final = Argument(N_("#NUMBER"), "seq", OptionType(int), optional=True)
@@ -176,6 +177,15 @@ def _split_name(text: str, *, is_last: bool) -> tuple[str, str]:
     return (text.strip(), "") if is_last else _split_first_word(text)
 
 
+def split_words(text: str) -> list[str]:
+    """Split a text at its whitespace, except within quotes."""
+    words, rest = [], text.strip()
+    while rest:
+        word, rest = _split_name(rest, is_last=False)
+        words.append(word)
+    return words
+
+
 def _parse_arguments(command: Command, rest: str, language: Language) -> dict[str, Any]:
     """Return the keyword arguments for a command's function.
 
@@ -229,6 +239,8 @@ def partial_name(before: str) -> tuple[str, str] | None:
     if match is None or command is None or not command.arguments:
         return None
     key, prefix = command.arguments[0].key, match[2]
+    if command.arguments[0] == USERS:  # complete the last name of the list
+        prefix = re.sub(r'(?:"[^"]*"[\s,]*|[^\s,"]*[\s,]+)*', "", prefix, count=1)
     is_name = key == CHANNEL.key or (key == USER.key and re.fullmatch(r'"[^"]*|[^\s"]*', prefix))
     return (key, prefix) if is_name else None
 

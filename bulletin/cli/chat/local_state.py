@@ -14,6 +14,7 @@ import attrs
 from bulletin.core.board.model import StreamKind
 from bulletin.core.errors import Refusal
 from bulletin.core.wire import requests
+from bulletin.core.wire.poll_requests import CreatePoll
 from bulletin.core.wire.requests import CreateChannel, Publish, Send
 from bulletin.runtime.private_files import replace_private
 
@@ -27,7 +28,16 @@ _DECODE_ERRORS: Final = (
     Refusal,
 )
 
-QueuedRequest = Publish | Send | CreateChannel
+QueuedRequest = Publish | Send | CreatePoll | CreateChannel
+
+
+def text_of(request: Publish | Send | CreatePoll) -> str:
+    """Return the text of an unsent post as it can be typed again."""
+    return (
+        " | ".join((request.question, *request.options))
+        if isinstance(request, CreatePoll)
+        else request.message
+    )
 
 
 Landmark = tuple[StreamKind, str, int, str]
@@ -170,6 +180,13 @@ def _to_record(entry: OutboxEntry) -> dict[str, Any]:
             record |= {"channel": channel, "message": message, "reply": reply, "secret": secret}
         case Send(_, receiver, message, reply=reply, secret=secret):
             record |= {"receiver": receiver, "message": message, "reply": reply, "secret": secret}
+        case CreatePoll(_, channel, question, options, multiple, secret=secret):
+            record |= {
+                "channel": channel,
+                "poll": [question, *options],
+                "multiple": multiple,
+                "secret": secret,
+            }
         case CreateChannel(_, channel, careful):
             record |= {"create": channel, "careful": careful}
     if entry.landmark is not None:
@@ -182,6 +199,11 @@ def _from_record(record: dict[str, Any]) -> OutboxEntry:
     request: QueuedRequest
     if "create" in record:
         request = CreateChannel(user, record["create"], careful=record["careful"])
+    elif "poll" in record:
+        question, *options = record["poll"]
+        request = CreatePoll(
+            user, record["channel"], question, tuple(options), record["multiple"], secret=secret
+        )
     elif "channel" in record:
         request = Publish(
             user, record["channel"], record["message"], reply=record.get("reply", 0), secret=secret

@@ -11,7 +11,7 @@ from functools import partial
 import attrs
 from twisted.internet.defer import Deferred, succeed
 
-from bulletin.cli.chat.local_state import LocalState, OutboxEntry, QueuedRequest
+from bulletin.cli.chat.local_state import LocalState, OutboxEntry, QueuedRequest, text_of
 from bulletin.cli.chat.people import People
 from bulletin.cli.chat.retrying_client import RetryingClient
 from bulletin.cli.chat.subscriptions import Subscriptions
@@ -22,6 +22,7 @@ from bulletin.core.board.model import StreamKind
 from bulletin.core.board.validation import visible_form
 from bulletin.core.client.streams import Stream
 from bulletin.core.errors import N_, Code
+from bulletin.core.wire.poll_requests import CreatePoll
 from bulletin.core.wire.replies import ChannelCreated, Posted, Reply
 from bulletin.core.wire.requests import CreateChannel, Publish, Send
 from bulletin.i18n import UserError
@@ -216,9 +217,9 @@ class Outbox:
                     await self._on_refused(request, outcome)
                 case CreateChannel(_, channel), ChannelCreated(existing):
                     await self._on_created(channel, existing=existing)
-                case Publish(_, channel, text), Posted(seq=seq):
+                case (Publish(_, channel) | CreatePoll(_, channel)) as request, Posted(seq=seq):
                     await self._on_posted(Stream(StreamKind.CHANNEL, channel), seq)
-                    await warn_about_mentions(self._board, self._renderer, channel, text)
+                    await warn_about_mentions(self._board, self._renderer, channel, text_of(request))
                 case Send(_, receiver), Posted(seq=seq):
                     await self._on_posted(Stream(StreamKind.INBOX, receiver), seq)
                     await self._people.check_privacy(receiver)
@@ -260,7 +261,7 @@ class Outbox:
         """Tell the user why an entry was refused, and what to do."""
         refusal = refused.refusal
         near = None if refusal.similar else await self._board.near(refused)
-        reason = self._renderer.explain(Refused(as_definite(refusal), refused.sentence), near)
+        reason = self._renderer.explain(Refused(as_definite(refusal), refused.sentence, refused.name), near)
         self._report_unsent(request, reason, definite=refusal.definite)
         if isinstance(request, CreateChannel):
             channel, similar = request.channel, refusal.similar
@@ -271,14 +272,15 @@ class Outbox:
                 template = N_("To create {channel} anyway, type the command again.")
                 self._renderer.notice(template, channel=channel)
         elif refusal.code is Code.MUTED and self._board.is_interactive:
-            channel = request.channel if isinstance(request, Publish) else ""
+            channel = "" if isinstance(request, Send) else request.channel
             await report_mute_expiry(self._board, self._renderer, channel, self._renderer.now().wall)
 
     def _report_unsent(self, request: QueuedRequest, reason: str, *, definite: bool = True) -> None:
         """Report that an entry was not sent, and show its text so that it can be copied."""
         match request:
-            case Publish(_, name, text):
-                template = N_("Not posted in {name}. {why}")
+            case Publish(_, name) | CreatePoll(_, name):
+                template, text = N_("Not posted in {name}. {why}"), text_of(request)
+                name = self._renderer.group_label(name) or name
             case Send(_, name, text):
                 template = N_("Not sent to {name}. {why}")
             case CreateChannel(_, name):

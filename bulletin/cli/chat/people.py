@@ -1,11 +1,14 @@
-"""Keeps a session's display names and notification levels current, and warns of unprotected conversations."""
+"""Keeps a session's display names and the user's settings current, and warns of unprotected conversations."""
 
 from contextlib import suppress
+from typing import Any
 
 from bulletin.cli.chat.retrying_client import RetryingClient
 from bulletin.cli.post_warnings import warn_about_privacy
 from bulletin.cli.profile import notification_levels
 from bulletin.client.connection import NoAnswer, Refused
+from bulletin.client.conversations import GROUPS
+from bulletin.core.board.settings import FOLLOWING
 from bulletin.core.wire.group_replies import Person
 from bulletin.core.wire.publications import ChangeNotice
 
@@ -22,32 +25,39 @@ class People:
         self._checked_partners: set[str] = set()
 
     async def load(self) -> None:
-        """Fetch all display names, and the user's notification levels."""
+        """Fetch all display names, and the user's settings."""
         with suppress(Refused, NoAnswer):
             for person in await self._board.people():
                 self._learn(person)
-        await self.load_levels()
+        await self.load_settings()
 
     def _learn(self, person: Person) -> None:
         self._board.names.set_display_name(person.name, person.display_name, is_removed=person.is_removed)
 
-    async def load_levels(self) -> None:
-        with suppress(Refused, NoAnswer):
-            self._renderer.notification_levels = notification_levels(await self._board.settings())
+    async def load_settings(self) -> dict[str, Any]:
+        """Fetch the user's notification levels, groups and followed threads. Return the settings, or nothing after a failure."""
+        try:
+            settings = await self._board.settings()
+        except (Refused, NoAnswer):
+            return {}
+        self._renderer.notification_levels = notification_levels(settings)
+        self._renderer.groups = settings.get(GROUPS, {})
+        self._renderer.following = settings.get(FOLLOWING, {})
+        return settings
 
     def on_change_notice(self, notice: ChangeNotice) -> None:
         """Fetch again what the board has announced as changed."""
         for user in notice.people:
             self._board.start(self.refresh(user))
         if notice.settings:  # the default level is different in an announcement channel
-            self._board.start(self.load_levels())
+            self._board.start(self.load_settings())
 
     async def refresh(self, user: str) -> None:
         with suppress(Refused, NoAnswer):
             if person := await self._board.person(user):
                 self._learn(person)
         if user == self._board.user:
-            await self.load_levels()
+            await self.load_settings()
 
     async def check_privacy(self, partner: str) -> None:
         """Warn, once in a session, if anybody can read a side of the conversation with this user."""

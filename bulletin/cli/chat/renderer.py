@@ -9,7 +9,7 @@ import wcwidth
 from twisted.internet.defer import Deferred
 
 from bulletin.cli.chat.line_parser import commands_by_name, quote_name, slash_name, usage
-from bulletin.cli.chat.local_state import QueuedRequest
+from bulletin.cli.chat.local_state import QueuedRequest, text_of
 from bulletin.cli.output import (
     BADGE,
     CONTINUATION_PREFIX,
@@ -17,20 +17,22 @@ from bulletin.cli.output import (
     describe_refusal,
     escaped_lines,
     format_time,
-    reaction_lines,
+    name_list,
     shown_name,
+    with_culprit,
 )
 from bulletin.cli.profile import with_display_name
 from bulletin.client.connection import Refused
 from bulletin.client.suggestions import NameCache
 from bulletin.core.board.mentions import find_mentions
-from bulletin.core.board.model import StreamKind
+from bulletin.core.board.model import StreamKind, post_key
 from bulletin.core.board.settings import NOTIFY_ALL, NOTIFY_NONE
+from bulletin.core.board.threads import UNFOLLOWED
 from bulletin.core.clocks import Instant
 from bulletin.core.errors import N_, Code
 from bulletin.core.formatting.names import delimited
 from bulletin.core.wire.publications import Published
-from bulletin.core.wire.requests import CreateChannel, Publish
+from bulletin.core.wire.requests import CreateChannel, Send
 from bulletin.i18n import UserError
 from bulletin.runtime.errors import UsageError, as_sentence
 from bulletin.runtime.escape import escape_controls
@@ -43,6 +45,9 @@ The user can still ask for the full text.
 """
 
 SUMMARY_WIDTH_MAX: Final = 60
+
+GROUP_NAMES_MAX: Final = 4
+"""How many members of a group conversation are named in the prompt and before its posts."""
 
 INDENT: Final = " " * len(CONTINUATION_PREFIX)
 """The indent of wrapped lines."""
@@ -124,8 +129,13 @@ class Renderer(Printer):
         """The user's most recent post among those that were shown."""
         self.notification_levels: dict[str, str] = {}
         """The user's notification level in each channel. In all others, mentions notify."""
+        self.groups: dict[str, list[str]] = {}
+        """The members of the user's group conversations, by channel."""
+        self.following: dict[str, int] = {}
+        """By the `post_key` of a thread, the post after which the user follows it, or 0 if they have stopped."""
 
         self._own_posts: set[tuple[str, int]] = set()
+        self._resolved_posts: set[tuple[str, int]] = set()
         self._last_revision: Published | None = None
 
     @property
@@ -187,7 +197,9 @@ class Renderer(Printer):
             refusal.code is Code.FORBIDDEN and not self.is_authenticated
         )
         if self.screen is None or not needs_login:
-            return describe_refusal(refusal, refused.sentence, self.language, near=near)
+            return with_culprit(
+                refused, describe_refusal(refusal, refused.sentence, self.language, near=near)
+            )
         advice = (
             N_(
                 "Your password was changed, or you were logged out from another device. To log in "
@@ -219,17 +231,11 @@ class Renderer(Printer):
             return
         if revised:  # the user who changed a post is notified twice
             self._last_revision = post
-        if post.user == self.user and (self.last_own_post is None or self.last_own_post.clock <= post.clock):
-            self.last_own_post = post
-        if post.user == self.user:
-            self._own_posts.add((post.stream, post.seq))
+        self._remember(post, new=new)
         is_channel, is_for_user = post.kind is StreamKind.CHANNEL, self._is_for_user(post)
         partner = post.stream if post.user == self.user else post.user
-        where = (
-            (Style.CHANNEL, shown_name(post.stream))
-            if is_channel
-            else (Style.PRIVATE, f"@{shown_name(partner)}")
-        )
+        private = self.group_label(post.stream) if is_channel else f"@{shown_name(partner)}"
+        where = (Style.PRIVATE, private) if private else (Style.CHANNEL, shown_name(post.stream))
         clock = f" L{post.clock}" if self.shows_clocks else ""
         reply_mark = f" ↩ #{post.reply}" if post.reply else ""
         author_style = AUTHOR_STYLES[zlib.crc32(post.user.encode()) % len(AUTHOR_STYLES)]
@@ -242,13 +248,15 @@ class Renderer(Printer):
             (Style.TEXT, f"{reply_mark}: "),
         )
         lines, is_complete = self._truncate(self.post_text(post), full=full)
-        style = Style.PRIVATE if is_for_user else Style.TEXT
+        is_highlighted = is_for_user or (post.stream in self.groups and post.user != self.user)
+        style = Style.PRIVATE if is_highlighted else Style.TEXT
         rows: list[Row] = []
         for line in lines:
             prefix: Row = ((Style.DETAIL, CONTINUATION_PREFIX),) if rows else header
             first, *others = self._wrap(line, wcwidth.wcswidth(plain(prefix)), INDENT)
             rows += [(*prefix, (style, first)), *(((style, other),) for other in others)]
-        rows += [((Style.DETAIL, line),) for line in reaction_lines(post)]
+        detail_style = style if post.poll else Style.DETAIL
+        rows += [((detail_style, line),) for line in self.detail_lines(post)]
         if not is_complete:
             command = (
                 f"{self.command('history')} {quote_name(post.stream)}"
@@ -260,6 +268,36 @@ class Renderer(Printer):
         level = self.notification_levels.get(post.stream) if post.user != self.user else NOTIFY_NONE
         is_news = new and not post.imported
         self._print(rows, bell=is_news and level != NOTIFY_NONE and (is_for_user or level == NOTIFY_ALL))
+
+    def _remember(self, post: Published, *, new: bool) -> None:
+        """Record what later posts and commands need to know about a post that is shown."""
+        key, is_own = (post.stream, post.seq), post.user == self.user
+        if is_own:
+            self._own_posts.add(key)
+            if self.last_own_post is None or self.last_own_post.clock <= post.clock:
+                self.last_own_post = post
+        (self._resolved_posts.add if post.resolved else self._resolved_posts.discard)(key)
+        # The board does the same: a reply makes its author follow the thread, and whom it answers, unless they have stopped.
+        thread = post_key(post.stream, post.thread)
+        if new and post.thread and is_own:
+            self.following[thread] = self.following.get(thread) or post.seq - 1
+        elif new and post.thread and (post.stream, post.reply) in self._own_posts:
+            self.following.setdefault(thread, post.seq - 1)
+
+    def shows_resolved(self, post: Published) -> bool:
+        """Return whether a post was marked as resolved when it was last shown."""
+        return (post.stream, post.seq) in self._resolved_posts
+
+    def group_label(self, channel: str) -> str:
+        """Return ``@ana, bia, caio`` for a group conversation. For other channels, and in a script, return nothing."""
+        is_shown = channel in self.groups and self.screen is not None
+        return f"@{name_list(self.groups[channel], GROUP_NAMES_MAX)}" if is_shown else ""
+
+    def translate(self, template: str, **values: object) -> str:
+        """Like `Printer.translate`, but a ``channel`` or ``stream`` that is a group conversation is named by its members."""
+        for name in values.keys() & {"channel", "stream"}:
+            values[name] = self.group_label(str(values[name])) or values[name]
+        return super().translate(template, **values)
 
     def label(self, user: str) -> str:
         """Return a user's name with the display name. A script gets only the name."""
@@ -285,8 +323,12 @@ class Renderer(Printer):
         """Return a one-line summary of an unsent request."""
         if isinstance(request, CreateChannel):
             return f"{self.command('create')} {escape_controls(request.channel)}"
-        where = request.channel if isinstance(request, Publish) else f"@{request.receiver}"
-        return f"{escape_controls(where)}: {one_line(request.message)}"
+        where = (
+            f"@{request.receiver}"
+            if isinstance(request, Send)
+            else self.group_label(request.channel) or request.channel
+        )
+        return f"{escape_controls(where)}: {one_line(text_of(request))}"
 
     def print_columns(self, names: Iterable[str]) -> None:
         """Print names in as many columns as fit."""
@@ -310,12 +352,15 @@ class Renderer(Printer):
             (self.console.print_error if is_notice else self.console.print_line)(plain(row))
 
     def _is_for_user(self, post: Published) -> bool:
-        """Return whether a post is a private message to the user, mentions the user, or replies to the user."""
+        """Return whether a post is a private message to the user, mentions or answers the user, or is in a followed thread."""
         if post.imported:
             return False
         if post.user == self.user or post.kind is StreamKind.INBOX:
             return post.user != self.user
-        if (post.stream, post.reply) in self._own_posts:
+        after = self.following.get(post_key(post.stream, post.thread))
+        if after != UNFOLLOWED and (
+            (post.stream, post.reply) in self._own_posts or (after and post.seq > after)
+        ):
             return True
         if post.mentions is not None:
             return post.may_mention_all or self.user in post.mentions

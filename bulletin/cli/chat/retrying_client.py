@@ -99,7 +99,8 @@ class RetryingClient(Board):
         try:
             await command
         except Refused as refused:
-            self.renderer.error(self.renderer.explain(refused))
+            near = await self.near(refused) if refused.refusal.field == "membros" else None
+            self.renderer.error("{why}", why=self.renderer.explain(refused, near))
         except NoAnswer:
             self.report_timeout()
         except UserError as error:
@@ -156,7 +157,7 @@ class RetryingClient(Board):
 
     # Coroutines
 
-    def start(self, coroutine: Coroutine[Any, Any, None]) -> "Deferred[None]":
+    def start(self, coroutine: Coroutine[Any, Any, Any]) -> "Deferred[None]":
         """Run a coroutine in the background, and report unexpected failures."""
         return Deferred.fromCoroutine(coroutine).addErrback(self._on_failure)
 

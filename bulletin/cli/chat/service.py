@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Any, Final
 
 from twisted.internet.defer import Deferred
 
-from bulletin.cli.chat import slash_commands  # noqa: F401 - registers the commands
+from bulletin.cli.chat import conversation_commands, slash_commands  # noqa: F401 - registers the commands
 from bulletin.cli.chat.renderer import Renderer
 from bulletin.cli.chat.session import Session
 from bulletin.cli.command_runner import CommandRunner

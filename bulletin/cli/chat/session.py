@@ -12,6 +12,7 @@ from twisted.internet.defer import Deferred, succeed
 from twisted.logger import Logger
 
 from bulletin.cli.chat.draft_warning import DraftWarning
+from bulletin.cli.chat.groups import Groups
 from bulletin.cli.chat.line_parser import (
     Completion,
     ParsedCommand,
@@ -43,6 +44,9 @@ SAVE_STATE_INTERVAL_SECONDS: Final = 5.0
 
 SAVE_MARKERS_INTERVAL_SECONDS: Final = 10.0
 """How often the read markers are sent to the board."""
+
+LOAD_SETTINGS_INTERVAL_SECONDS: Final = 60.0
+"""How often the user's settings are fetched, for missed group posts and for threads followed on other devices."""
 
 PENDING_ROWS_MAX: Final = 3
 """The maximum number of unsent messages shown above the prompt."""
@@ -80,6 +84,7 @@ class Session:
         self.people = People(self.board)
         self.subscriptions = Subscriptions(self.board, self.people, self._state)
         self.outbox = Outbox(self.board, self.subscriptions, self.people, self._state, exact=exact)
+        self._groups = Groups(self.board, self.people, self.subscriptions)
         self._draft_warning = DraftWarning(self.board)
         self.presence: Presence | None = None
         self.has_quit = False
@@ -94,7 +99,8 @@ class Session:
 
     @property
     def prompt(self) -> str:
-        channel = "" if self.outbox.channel is None else f"@{escape_controls(self.outbox.channel)}"
+        name = self.outbox.channel
+        channel = "" if name is None else self.show.group_label(name) or f"@{escape_controls(name)}"
         return f"{escape_controls(self.board.user)}{channel}> "
 
     def pending_rows(self) -> list[Row]:
@@ -170,6 +176,9 @@ class Session:
         client.every(
             SAVE_MARKERS_INTERVAL_SECONDS, lambda: self.board.start(self.subscriptions.save_markers())
         )
+        await self._groups.follow_unread(is_news=False)
+        client.link.on_heads = self._groups.on_heads
+        client.every(LOAD_SETTINGS_INTERVAL_SECONDS, lambda: self.board.start(self._groups.follow_unread()))
         with suppress(Refused, NoAnswer):
             await self.board.refresh_names()
             unread_counts = (await self.subscriptions.unread_counts()).items()

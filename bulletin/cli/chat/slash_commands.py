@@ -10,7 +10,7 @@ from contextlib import suppress
 from pathlib import Path
 from typing import Any, Final
 
-from bulletin.cli import commands, finding, profile
+from bulletin.cli import commands, finding, members, moderation, profile, threads
 from bulletin.cli.chat.line_parser import (
     COMMANDS,
     COUNT,
@@ -19,6 +19,7 @@ from bulletin.cli.chat.line_parser import (
     OPTIONAL_USER,
     POST,
     TEXT,
+    USERS,
     ParsedCommand,
     all_names,
     command,
@@ -26,17 +27,17 @@ from bulletin.cli.chat.line_parser import (
     parse_line,
     quote_name,
     slash_name,
+    split_words,
     usage,
 )
 from bulletin.cli.chat.renderer import one_line
 from bulletin.cli.chat.session import Session
 from bulletin.cli.commands import CHANNEL, DISPLAY_NAME, EMOJI, FILE, LEVEL, NUMBER, USER
-from bulletin.cli.moderation import CHANNEL_SUBCOMMANDS, describe_channel, setting_for
+from bulletin.cli.moderation import CHANNEL_SUBCOMMANDS, describe_channel
 from bulletin.cli.outage_notice import OutageKind
 from bulletin.cli.parser import Argument
 from bulletin.client.connection import NoAnswer, Refused
 from bulletin.client.suggestions import KnownNames
-from bulletin.core.board.commands import Value
 from bulletin.core.board.model import StreamKind
 from bulletin.core.board.settings import REMOVED, RULES, TOPIC, TOPIC_BYTES_MAX
 from bulletin.core.client.naming import normalize_name
@@ -79,10 +80,19 @@ _NUMBERED_TEXT: Final = re.compile(
 )
 async def join(session: Session, channel: str) -> None:
     channel = await _resolve_channel(session, channel)
+    if not (
+        channel in session.board.names.channels
+        or session.outbox.is_creating(channel)
+        or channel in session.subscriptions.followed
+    ):
+        raise _no_such_channel_error(session, channel)
+    await enter(session, channel)
+
+
+async def enter(session: Session, channel: str) -> None:
+    """Follow a channel, and make it the current one."""
     is_new = channel not in session.subscriptions.followed and not session.outbox.is_creating(channel)
     if is_new:
-        if channel not in session.board.names.channels:
-            raise _no_such_channel_error(session, channel)
         await session.subscriptions.follow(channel)
     session.outbox.set_channel(channel)
     session.outbox.announce_channel()
@@ -123,9 +133,9 @@ async def channels(session: Session) -> None:
     await session.board.refresh_names()
     notes = {name: str(number) for name, number in (await session.subscriptions.unread_counts()).items()}
     private = session.show.translate(N_("private"))
-    with suppress(Refused):  # an older board has no private channels
-        for name in (await session.board.settings()).get("privados") or ():
-            notes[name] = f"{private}, {notes[name]}" if name in notes else private
+    for name in (await session.people.load_settings()).get("privados") or ():
+        kind = session.show.group_label(name) or private
+        notes[name] = f"{kind}, {notes[name]}" if name in notes else kind
     _print_names(session, session.board.names.channels, notes)
     if not len(session.board.names.channels):
         template = N_("There are no channels yet. To create one, type {create}")
@@ -140,7 +150,8 @@ async def topic(session: Session, text: str | None) -> None:
     text = to_single_line(text.strip())
     if not RULES[TOPIC].values.accepts(text):
         raise UserError(N_("A topic is one line of at most {most} bytes."), most=TOPIC_BYTES_MAX)
-    await _change_setting(session, TOPIC, "", None if text == "-" else text)
+    await session.board.set(TOPIC, None if text == "-" else text, channel=session.outbox.require_channel())
+    await _print_settings(session)
 
 
 @command(
@@ -152,7 +163,7 @@ async def topic(session: Session, text: str | None) -> None:
 )
 async def notify(session: Session, level: str | None) -> None:
     await profile.notify(session, session.outbox.require_channel(), level)
-    await session.people.load_levels()
+    await session.people.load_settings()
 
 
 async def _print_settings(session: Session) -> None:
@@ -163,25 +174,33 @@ async def _print_settings(session: Session) -> None:
         session.show.line(line)
 
 
-async def _change_setting(session: Session, setting: str, user: str, value: Value) -> None:
-    """Change a setting of the current channel, and print the new settings."""
-    await session.board.set(setting, value, channel=session.outbox.require_channel(), which=user)
-    await _print_settings(session)
+async def split_names(session: Session, text: str) -> list[str]:
+    """Split a typed list of people at its spaces, unless it is one person's name, or has commas or line breaks."""
+    known = session.board.names
+    if (name := await session.board.resolve_name(text.strip(), known.users)) in known.users:
+        return [name]
+    is_pasted = members.SEPARATORS.search(text) and '"' not in text
+    return [text] if is_pasted else split_words(text.replace('",', '" ,'))
 
 
-def _add_channel_command(change: str, portuguese: str, *aliases: str) -> None:
+def _add_channel_command(change: str, portuguese: str, *aliases: str, name: str = "") -> None:
     """Register a slash command that applies a subcommand of ``channel`` to the current channel."""
     parameters, summary = CHANNEL_SUBCOMMANDS[change]
 
-    async def run(session: Session, user: str = "", **values: Any) -> None:
-        session.outbox.require_channel()
-        setting, value = setting_for(change, values | {"TEXT": ""} if values.get("TEXT") == "-" else values)
-        await _change_setting(session, setting, await session.board.resolve_user(user) if user else "", value)
+    async def run(session: Session, user: str | tuple[str] = "", **values: Any) -> None:
+        channel = session.outbox.require_channel()
+        if isinstance(user, tuple):
+            users = await split_names(session, *user)
+        else:
+            users = [await session.board.resolve_user(user)] if user else []
+        if values.get("TEXT") == "-":
+            values["TEXT"] = ""
+        await moderation.apply_subcommand(session.board, channel, change, values, users)
+        await _print_settings(session)
 
-    arguments = (
-        USER if name == "USER" else Argument(name, name, is_text=name == "TEXT") for name in parameters
-    )
-    command(portuguese, change, summary, *arguments, aliases=aliases, listed=False)(run)
+    known = {"USER": USER, "USER…": USERS}
+    arguments = (known.get(each) or Argument(each, each, is_text=each == "TEXT") for each in parameters)
+    command(portuguese, name or change, summary, *arguments, aliases=aliases, listed=False)(run)
 
 
 _add_channel_command("mute", "silenciar")
@@ -191,6 +210,8 @@ _add_channel_command("private", "privado")
 _add_channel_command("public", "publico")
 _add_channel_command("announcements", "anuncios")
 _add_channel_command("discussion", "discussao")
+_add_channel_command("threads", "em-topicos", name="threaded")  # /threads only lists them
+_add_channel_command("mention-all", "mencao-todos")
 _add_channel_command("member", "membro", "invite", "convidar")
 _add_channel_command("moderator", "moderador", "op")
 _add_channel_command("owner", "dono")
@@ -200,6 +221,17 @@ _add_channel_command("archive", "arquivar")
 _add_channel_command("unarchive", "desarquivar")
 _add_channel_command("keep-days", "guardar-dias")
 _add_channel_command("keep-posts", "guardar-posts")
+
+
+@command(
+    "apagar-recentes",
+    "delete-recent",
+    N_("for administrators: delete a user's posts of the last 24 hours, in all channels"),
+    USER,
+    listed=False,
+)
+async def delete_recent(session: Session, user: str) -> None:
+    await moderation.delete_recent(session, await session.board.resolve_name(user, session.board.names.users))
 
 
 @command("apagar-canal", "delete-channel", N_("delete the channel with all its posts"), CHANNEL, listed=False)
@@ -448,14 +480,38 @@ async def history(session: Session, channel: str | None, number: int | None) -> 
         raise _no_such_channel_error(session, channel) from None
 
 
-@command("nao-lidas", "unread", N_("show the unread posts that were skipped"), listed=False)
-async def unread(session: Session) -> None:
-    await session.subscriptions.show_skipped(session.outbox.channel)
+@command(
+    "nao-lidas",
+    "unread",
+    N_("show the unread posts that were skipped, or mark message #NUMBER as unread"),
+    POST,
+    listed=False,
+)
+async def unread(session: Session, seq: int | None) -> None:
+    if seq is None:
+        await session.subscriptions.show_skipped(session.outbox.channel)
+        return
+    channel = session.outbox.require_channel()
+    await session.subscriptions.save_markers()
+    await threads.mark_unread(session, channel, NUMBER.kind.parse(str(seq)))
+    session.subscriptions.keep_unread(channel)
 
 
-@command("lidas", "read", N_("mark the skipped posts as read"), listed=False)
-async def read(session: Session) -> None:
-    session.subscriptions.dismiss_skipped(session.outbox.channel)
+@command(
+    "lidas",
+    "read",
+    N_("mark the skipped posts as read; add all for everything"),
+    Argument(N_("all"), "which", optional=True),
+    listed=False,
+)
+async def read(session: Session, which: str | None) -> None:
+    if which is None:
+        session.subscriptions.dismiss_skipped(session.outbox.channel)
+    elif which.lower() in {"all", "tudo", "todas"}:
+        await threads.mark_read(session)
+        session.subscriptions.forget_skipped()
+    else:
+        raise UserError(N_("Type it like this: {usage}"), usage=session.show.usage("read"))
 
 
 @command("caixa", "inbox", N_("show your private messages, or those with a user"), OPTIONAL_USER, COUNT)

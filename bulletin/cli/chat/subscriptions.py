@@ -90,19 +90,29 @@ class Subscriptions:
 
     @property
     def channels(self) -> list[str]:
-        """The followed channels, without the inbox."""
-        return [channel for channel in self.followed if channel is not None]
+        """The followed channels, without the inbox and the group conversations."""
+        return [each for each in self.followed if each is not None and each not in self._renderer.groups]
 
-    async def follow(self, channel: str | None) -> None:
+    async def follow_if_unread(self, channel: str, head: int, *, is_news: bool) -> None:
+        """Follow a channel if the user has not read it up to post ``head``. With ``is_news``, the unread posts ring the bell."""
+        if channel in self.followed or head <= self._markers.get(channel, 0):
+            return
+        await self.load_markers()  # another device may have read them
+        if head > (read := self._markers.get(channel, 0)):
+            await self.follow(channel, news_after=read if is_news else None)
+
+    async def follow(self, channel: str | None, news_after: int | None = None) -> None:
         """Follow a channel from its read position, or from its most recent posts if it has none.
 
         In a script, wait until the backlog has been shown.
+
+        :param news_after: the post after which even the backlog counts as just arrived.
         """
         since = await self._resume_position(channel)
         if channel in self.followed:
             return
         caught_up: Deferred[None] = Deferred()
-        self.followed[channel] = self._board.start(self._show_events(channel, since, caught_up))
+        self.followed[channel] = self._board.start(self._show_events(channel, since, caught_up, news_after))
         self.skip_resume(channel)
         if not self._board.is_interactive:
             await caught_up
@@ -130,7 +140,9 @@ class Subscriptions:
             self._board.link.exists(stream, seq)
             await shown
 
-    async def _show_events(self, channel: str | None, since: int | None, caught_up: "Deferred[None]") -> None:
+    async def _show_events(
+        self, channel: str | None, since: int | None, caught_up: "Deferred[None]", news_after: int | None
+    ) -> None:
         renderer, is_interactive = self._renderer, self._board.is_interactive
         names = () if channel is None else (channel,)
         last = INITIAL_POSTS if channel is not None or is_interactive else 0
@@ -141,7 +153,8 @@ class Subscriptions:
             match event:
                 case Delivered(stream, post):
                     first = first or post.seq
-                    self._deliver(stream, channel, post, new=caught_up.called)
+                    is_new = caught_up.called or (news_after is not None and post.seq > news_after)
+                    self._deliver(stream, channel, post, new=is_new)
                 case Caught() if not caught_up.called:
                     self._last_shown.setdefault(channel, (0, ""))
                     caught_up.callback(None)
@@ -149,9 +162,12 @@ class Subscriptions:
                     first = None
                     self._on_reset(channel)
                 case Revised(_, post) if first is not None and post.seq >= first:
+                    # Not for reactions and votes, which would repeat the post each time.
                     if (
-                        post.deleted or post.edited is not None
-                    ):  # not for reactions, which would repeat the post each time
+                        post.deleted
+                        or post.edited is not None
+                        or post.resolved != renderer.shows_resolved(post)
+                    ):
                         renderer.post(post, revised=True)
                 case Failed(_, error) if not is_interactive and not caught_up.called:
                     self.followed.pop(channel, None)
@@ -241,6 +257,11 @@ class Subscriptions:
         self._close_gap(channel)
         self.mark_read()
         self._renderer.notice(N_("{stream} is marked as read."), stream=self._stream(channel).name)
+
+    def forget_skipped(self) -> None:
+        """Stop offering the skipped posts, because everything was marked as read."""
+        for channel in tuple(self._gaps):
+            self._close_gap(channel)
 
     def _stream_with_gap(self, current: str | None) -> str | None:
         if not self._gaps:
@@ -349,6 +370,11 @@ class Subscriptions:
             ):
                 self._set_marker(name, seq)
 
+    def keep_unread(self, channel: str) -> None:
+        """Forget what was read in a channel, so that the session doesn't undo a mark as unread."""
+        for markers in (self._markers, self._unconfirmed, self._unsaved):
+            markers.pop(channel, None)
+
     async def save_markers(self) -> None:
         """Send changed read markers to the board. Failures are ignored: the next post read updates the marker."""
         unsaved, self._unsaved = self._unsaved, {}
@@ -374,6 +400,7 @@ class Subscriptions:
     def save_state(self, current: str | None) -> None:
         """Save the read positions and subscriptions for the next session."""
         if self._board.is_interactive:
-            following = sorted([*self.to_resume, *self.channels], key=lambda name: name == current)
+            channels = [*self.channels, *([current] if current and current in self._renderer.groups else ())]
+            following = sorted(dict.fromkeys([*self.to_resume, *channels]), key=lambda name: name == current)
             last = self._last_shown | {channel: gap.last_shown for channel, gap in self._gaps.items()}
             self._state.save_read_state(ReadState(last, following, self._renderer.ignored))

@@ -6,6 +6,7 @@
     channels/geral.html, geral.jsonl          a channel
     channels/geral.files/12-1/plano.pdf       the first attachment of post 12
     private/bia.html, bia.jsonl, bia.files    the private conversation with bia
+    private/grupo-1f0c9a7be342.html, …        a group conversation
 """
 
 import json
@@ -20,6 +21,7 @@ import attrs
 
 from bulletin.client.downloads import EXTENSION_BYTES_MAX, safe_name
 from bulletin.core.errors import N_
+from bulletin.core.formatting.names import delimited
 from bulletin.core.wire.publications import Published
 from bulletin.i18n import UserError
 from bulletin.system.windows import Windows, is_device_name
@@ -60,8 +62,10 @@ class Conversation:
     """A channel or a private conversation, with the totals of its export.
 
     :param name: the name of the channel or of the other user.
+    :param private: whether it is the conversation with one other user.
     :param title: the channel's title or the other user's display name, or empty.
     :param last: the Unix time of the newest post, or 0.
+    :param members: the user names of a group conversation's members, or nothing.
     """
 
     name: str
@@ -71,14 +75,21 @@ class Conversation:
     posts: int = 0
     files: int = 0
     last: float = 0.0
+    members: list[str] = attrs.Factory(list)
+
+    @property
+    def folder(self) -> str:
+        return PRIVATE if self.private or self.members else CHANNELS
 
     @property
     def label(self) -> str:
+        if self.members:
+            return ", ".join(f"@{delimited(user)}" for user in self.members)
         return f"{'@' if self.private else '#'}{self.name}"
 
     def path(self, extension: str) -> PurePosixPath:
         """Return the path of one of its files, relative to the export directory."""
-        return PurePosixPath(PRIVATE if self.private else CHANNELS, file_stem(self.name) + extension)
+        return PurePosixPath(self.folder, file_stem(self.name) + extension)
 
     def cursor(self, post: Published) -> int:
         """Return the number by which pages and replies refer to a post of this conversation."""

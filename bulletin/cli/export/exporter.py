@@ -94,8 +94,10 @@ class Exporter:
         """Write the conversations, and an index of those that are complete, even after a failure."""
         show, directory = self._host.show, self._directory
         board_name = await self._load_names()
+        groups = await self._host.board.groups()
         try:
             for number, conversation in enumerate(conversations, 1):
+                conversation.members = groups.get(conversation.name, [])
                 self._position = f"[{number}/{len(conversations)}] {escape_controls(conversation.label)}"
                 try:
                     await self._write(conversation)
@@ -134,6 +136,7 @@ class Exporter:
         self._host.show.result(
             [self._status(conversation)],
             **{"user" if conversation.private else "channel": conversation.name},
+            **{"members": conversation.members} if conversation.members else {},
             posts=conversation.posts,
             files=conversation.files,
             html=str(self._directory.root / conversation.path(".html")),
@@ -148,6 +151,10 @@ class Exporter:
             settings = await self._host.board.settings(conversation.name)
             conversation.title, conversation.topic = settings.get(TITLE) or "", settings[TOPIC]
             pinned = settings.get("fixados", ())
+        if self._display_names.keys() & conversation.members:
+            conversation.title = ", ".join(
+                self._display_names.get(user, user) for user in conversation.members
+            )
         page = ConversationPage(self._host.show, conversation, self._display_names, pinned)
         with (
             self._directory.replace(conversation.path(".html")) as html,

@@ -10,11 +10,11 @@ from string import Template
 from typing import Final
 from urllib.parse import quote
 
-from bulletin.cli.export.directory import INDEX, Conversation
+from bulletin.cli.export.directory import CHANNELS, INDEX, PRIVATE, Conversation
 from bulletin.cli.export.markup import Html, element, escaped, format_text, start_tag
-from bulletin.cli.output import Printer, format_time
+from bulletin.cli.output import Printer, describe_poll, format_time, poll_results
 from bulletin.client.attachments import format_size
-from bulletin.core.board.model import File
+from bulletin.core.board.model import File, Poll
 from bulletin.core.errors import N_, PORTUGUESE
 from bulletin.core.formatting.captions import split_attachment_lines
 from bulletin.core.formatting.names import delimited
@@ -43,8 +43,8 @@ def describe_totals(language: Language, conversation: Conversation) -> str:
 def render_index(show: Printer, title: str, conversations: Sequence[Conversation], now: float) -> str:
     """Return the page that links to all conversations."""
     parts = [_head(show, title), element("header", element("h1", title)), start_tag("main")]
-    for private, heading in ((False, N_("Channels")), (True, N_("Private conversations"))):
-        items = [_index_item(show, each) for each in conversations if each.private is private]
+    for folder, heading in ((CHANNELS, N_("Channels")), (PRIVATE, N_("Private conversations"))):
+        items = [_index_item(show, each) for each in conversations if each.folder == folder]
         if items:
             parts += [element("h2", show.translate(heading)), element("ul", *items, class_="conversations")]
     return "\n".join((*parts, _foot(show, now)))
@@ -101,7 +101,7 @@ class ConversationPage:
         heading = "" if day == self._day else element("h2", day, class_="day")
         self._day = day
         cursor, author = self._conversation.cursor(post), self._name(post.user)
-        text, _ = split_attachment_lines(post.message or "", post.files)
+        text, _ = split_attachment_lines(post.poll.question if post.poll else post.message or "", post.files)
         text = self._without_reply_mention(post, text)
         if post.deleted:
             text = self._show.translate(N_("(deleted)"))
@@ -157,8 +157,13 @@ class ConversationPage:
             if post.by_administrator
             else ""
         )
+        resolved = (
+            element("span", "✓ ", self._show.translate(N_("resolved")), class_="resolved")
+            if post.resolved
+            else ""
+        )
         return element(
-            "header", element("b", self._name(post.user), dir="auto"), badge, element("small", link)
+            "header", element("b", self._name(post.user), dir="auto"), badge, element("small", link), resolved
         )
 
     def _body(self, post: Published, text: str, paths: Sequence[PurePosixPath | None]) -> Iterator[Html]:
@@ -170,6 +175,8 @@ class ConversationPage:
             author = element("b", self._name(user) or "↩")
             yield element("a", author, " ", excerpt, class_="reply", href=f"#{post.reply}")
         yield element("div", *format_text(text), class_="text", dir="auto")
+        if post.poll:
+            yield self._poll(post.poll)
         if post.files:
             yield element("ul", *map(self._attachment, post.files, paths), class_="files")
         if post.reactions:
@@ -178,6 +185,22 @@ class ConversationPage:
                 for emoji, users in post.reactions
             )
             yield element("ul", *reactions, class_="reactions")
+
+    def _poll(self, poll: Poll) -> Html:
+        language = self._show.language
+        options = (
+            element(
+                "li",
+                element("bdi", option),
+                element("b", votes),
+                element("small", ", ".join(map(self._name, voters))),
+                style=f"--share:{count / max(poll.voters, 1):.0%}",
+            )
+            for (option, votes, voters), count in zip(poll_results(language, poll), poll.counts, strict=False)
+        )
+        return element(
+            "div", element("ul", *options), element("small", describe_poll(language, poll)), class_="poll"
+        )
 
     def _attachment(self, file: File, path: PurePosixPath | None) -> Html:
         name = element("bdi", file.name)

@@ -1,5 +1,6 @@
 """The command that opens a group conversation: a private channel with a random name, no owner, and fixed members."""
 
+import re
 from typing import Final
 
 from bulletin.core.board.actor import Actor
@@ -18,6 +19,13 @@ GROUP_MEMBERS_MIN: Final = 3
 GROUP_MEMBERS_MAX: Final = 50
 
 _NAME_RANDOM_BYTES: Final = 6
+
+_NAME: Final = re.compile(f"grupo-[0-9a-f]{{{2 * _NAME_RANDOM_BYTES}}}")
+
+
+def is_group_name(name: str) -> bool:
+    """Return whether a name has the form of a group conversation's. An ordinary channel may have it too."""
+    return _NAME.fullmatch(name) is not None
 
 
 @value

@@ -82,7 +82,7 @@ class Failed:
 
 @attrs.frozen
 class Revised:
-    """A post that was already delivered has been edited or deleted. This event is best effort, and may be lost.
+    """A post that was already delivered has changed, as by an edit, a deletion or a vote. This event is best effort, and may be lost.
 
     :param post: the post's current state.
     """
@@ -109,6 +109,7 @@ class Progress:
         known.
     :param failures: the number of consecutive failed fetches.
     :param refused: whether the last fetch was refused permanently.
+    :param revising: the changed posts that are being fetched, and whether each has changed again meanwhile.
     """
 
     next: int | None
@@ -122,6 +123,7 @@ class Progress:
     caught_up: bool = False
     failures: int = 0
     refused: bool = False
+    revising: dict[int, bool] = attrs.Factory(dict)
 
 
 class Reader:
@@ -230,8 +232,14 @@ class Reader:
         progress = self.streams.get(stream)
         if progress is None or progress.next is None or seq >= progress.next:
             return
+        # When a class votes, one fetch at a time covers all the votes that arrived before it.
+        is_fetching = progress.revising[seq] = seq in progress.revising
+        if is_fetching:
+            return
 
         def on_page(finished: FinishedCall) -> None:
+            if progress.revising.pop(seq):
+                self._on_change(stream, seq)
             if isinstance(finished.outcome, PublishedPage) and finished.outcome.posts:
                 self._events.append(Revised(stream, finished.outcome.posts[0]))
                 self._emit_events()

@@ -34,6 +34,7 @@ from bulletin.core.wire.requests import (
     SetSetting,
     Write,
 )
+from bulletin.core.wire.thread_requests import MarkThread
 
 _LOGINS: Final = (Login, PasswordLogin, SetUp)
 _CREATIONS: Final = (CreateChannel, CreateWebhook, SetUp)
@@ -217,8 +218,8 @@ def _names_in(request: Write) -> tuple[tuple[StreamKind, str, str, bool], ...]:
             return ((StreamKind.INBOX, which, "qual", False),)
         case SetSetting(what=what, which=which) if RULES[what].key is Key.CHANNEL:
             return ((StreamKind.CHANNEL, which, "qual", False),) if request.value else ()
-        case CreateChannel(_, channel):
-            return ((StreamKind.CHANNEL, channel, "canal", True),)
+        case CreateChannel(_, channel) | CastVote(_, channel) | MarkThread(_, channel):
+            return ((StreamKind.CHANNEL, channel, "canal", isinstance(request, CreateChannel)),)
         case Publish(user, channel) | CreatePoll(user, channel):
             return (StreamKind.CHANNEL, channel, "canal", False), (StreamKind.INBOX, user, "user", True)
         case Send(user, receiver):

@@ -14,6 +14,8 @@ from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.limits import ITEMS_MAX, NESTING_MAX, REQUEST_BYTES_MAX
 from bulletin.core.wire import replies, requests
 from bulletin.core.wire.envelope import Dialect, Encoding, Envelope
+from bulletin.core.wire.group_requests import OpenGroup
+from bulletin.core.wire.poll_requests import CastVote, CreatePoll
 from bulletin.core.wire.requests import OPERATIONS_BY_NAME, PasswordLogin, Upload, Write
 from bulletin.roles.web.cookies import (
     bearer_token,
@@ -33,6 +35,13 @@ _DEVICE_KEY: Final = re.compile("[0-9a-f]{1,64}")
 """A damaged cookie must not make the login invalid."""
 
 _ANY_RESULT: Final[Any] = replies.Result
+
+_LIST_FIELDS: Final = {
+    CreatePoll.operation: ("opcoes", "options"),
+    CastVote.operation: ("opcoes", "options"),
+    OpenGroup.operation: ("membros", "members"),
+}
+"""The names of the field that a form repeats for each item of a list."""
 
 SECRET_FIELDS: Final = frozenset({"ficha", "token"})
 """These fields are ignored in a query string, because URLs end up in logs and browser histories."""
@@ -67,17 +76,23 @@ def query_fields(request: StreamingRequest) -> list[tuple[str, str]]:
     return parse_form(request.uri.partition(b"?")[2].decode())
 
 
-def _convert_numbers(name: str, fields: list[tuple[str, str]]) -> dict[str, Any]:
-    """Convert the form fields that the operation declares as numeric from text to integers."""
-    numbers = OPERATIONS_BY_NAME[name].numbers
-    return {
-        field: int(text) if field in numbers and text.isdecimal() and len(text) < 17 else text
-        for field, text in fields
-    }
+def _convert_form(name: str, pairs: list[tuple[str, str]]) -> dict[str, Any]:
+    """Convert the texts of a form to the integers and lists that the operation expects. A list omits empty items."""
+    operation = OPERATIONS_BY_NAME[name]
+    lists = _LIST_FIELDS.get(operation, ())
+    numbers = operation.numbers.union(lists if operation is CastVote.operation else ())
+    fields: dict[str, Any] = {}
+    for field, text in pairs:
+        value = int(text) if field in numbers and text.isdecimal() and len(text) < 17 else text
+        if field in lists:
+            fields.setdefault(field, []).extend([value] if text else [])
+        else:
+            fields[field] = value
+    return fields
 
 
 def _fields_in_query(request: StreamingRequest, name: str) -> dict[str, Any]:
-    return _convert_numbers(name, [pair for pair in query_fields(request) if pair[0] not in SECRET_FIELDS])
+    return _convert_form(name, [pair for pair in query_fields(request) if pair[0] not in SECRET_FIELDS])
 
 
 def _has_binary_body(request: StreamingRequest) -> bool:
@@ -100,7 +115,7 @@ def _request_fields(request: StreamingRequest, name: str) -> dict[str, Any]:
             return fields | {"dados": request.content.read()}
     text = _decode_text(request.content.read()).strip()
     if _FORM_START.match(text):
-        return _convert_numbers(name, parse_form(text))
+        return _convert_form(name, parse_form(text))
     fields = unpack_json(
         text.encode() or b"{}", bytes_max=REQUEST_BYTES_MAX, nesting_max=NESTING_MAX, items_max=ITEMS_MAX
     )

@@ -5,7 +5,7 @@ exist and where each one currently ends. The web role has no credentials, so for
 it receives only sequence numbers. It forwards those, and each listener fetches the posts with its own token.
 """
 
-from collections.abc import Callable
+from collections.abc import Callable, Collection
 from functools import partial
 from typing import Any
 
@@ -13,6 +13,7 @@ import attrs
 from twisted.logger import Logger
 
 from bulletin.client.connection import BoardConnection
+from bulletin.core.board.group_conversations import is_group_name
 from bulletin.core.board.model import StreamKind
 from bulletin.core.client.caller import FinishedCall
 from bulletin.core.client.reader import Caught, Delivered, Event, Failed, Revised, WasReset
@@ -68,6 +69,8 @@ class EventHub:
         self._listeners: dict[Listener, None] = {}
         self._private: dict[Stream, int] = {}
         """For each stream that only logged-in users may read, the last post number announced to browsers."""
+        self._listed: Collection[str] = ()
+        """The channels in the board's latest list, which omits group conversations."""
         self._refreshing = self._refresh_again = False
 
     def __len__(self) -> int:
@@ -148,7 +151,7 @@ class EventHub:
         if self.board_reachable:
             if requires_login and not self.requires_login:
                 self.close()  # browsers reconnect and authenticate
-            self.requires_login = requires_login
+            self.requires_login, self._listed = requires_login, seqs.keys()
             if self._listeners:
                 for name, seq in seqs.items():
                     self._update_channel(Stream(StreamKind.CHANNEL, name), seq)
@@ -245,7 +248,7 @@ class EventHub:
         For a private stream, tell its listeners to fetch the post. For an unknown channel, reload the channel
         list.
         """
-        if self.requires_login and stream.kind is StreamKind.CHANNEL:
+        if (self.requires_login and stream.kind is StreamKind.CHANNEL) or self._is_group(stream):
             self._private.setdefault(stream, 0)
         if stream in self._private:
             if seq > self._private[stream]:
@@ -254,9 +257,16 @@ class EventHub:
         elif stream.kind is StreamKind.CHANNEL and stream not in self._reader.streams:
             self.refresh_channels()  # a new channel
 
+    def _is_group(self, stream: Stream) -> bool:
+        return (
+            stream.kind is StreamKind.CHANNEL
+            and is_group_name(stream.name)
+            and stream.name not in self._listed
+        )
+
     def _send_fetch(self, stream: Stream, seq: int) -> None:
         """Tell the browsers that follow a private stream to fetch post ``seq`` with their own credentials."""
-        if stream in self._private:
+        if stream in self._private or self._is_group(stream):
             key = "channel" if stream.kind is StreamKind.CHANNEL else "user"
             self._send_event(stream, "fetch", {key: stream.name, "seq": seq})
 
@@ -272,8 +282,13 @@ class EventHub:
         self._private.pop(stream, None)
 
     def _send_event(self, stream: Stream | None, name: str, fields: dict[str, Any]) -> None:
-        """Send an event to the listeners that follow a stream, or to all of them if ``stream`` is None."""
-        data = encode_event(name, fields)
+        """Send an event to the listeners that follow a stream, or to all of them if ``stream`` is None.
+
+        Only a listener that names a group conversation follows it, so that outsiders don't learn of it.
+        """
+        data, is_group = encode_event(name, fields), stream is not None and self._is_group(stream)
         for listener in tuple(self._listeners):
+            if is_group and not listener.channels:
+                continue
             if listener.has_heads and (stream is None or listener.is_following(stream)):
                 listener.write(data)

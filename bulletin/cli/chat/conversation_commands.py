@@ -1,0 +1,122 @@
+"""The slash commands for threads, polls and group conversations."""
+
+import re
+from typing import Final
+
+from bulletin.cli import members, polls, threads
+from bulletin.cli.chat.line_parser import USERS, command, split_words
+from bulletin.cli.chat.session import Session
+from bulletin.cli.chat.slash_commands import DEFAULT_PAGE_POSTS, enter, leave, split_names
+from bulletin.cli.commands import NUMBER
+from bulletin.cli.parser import Argument
+from bulletin.core.errors import N_
+from bulletin.core.wire.poll_requests import CreatePoll
+from bulletin.i18n import UserError
+
+_MULTIPLE: Final = re.compile(r"--(?:multiple|v[aá]rias)\s+", re.IGNORECASE)
+
+# Threads
+
+
+@command(
+    "topicos",
+    "threads",
+    N_("list the threads of this channel; add open for the unresolved ones"),
+    Argument(N_("open"), "which", optional=True),
+    listed=False,
+)
+async def list_threads(session: Session, which: str | None) -> None:
+    if which is not None and which.lower().removeprefix("--") not in {"open", "abertos"}:
+        raise UserError(N_("Type it like this: {usage}"), usage=session.show.usage("threads"))
+    channel = session.outbox.require_channel()
+    await threads.list_threads(session, channel, only_open=which is not None, limit=DEFAULT_PAGE_POSTS)
+
+
+@command("resolver", "resolve", N_("mark the thread of message #NUMBER as resolved"), NUMBER, listed=False)
+async def resolve(session: Session, seq: int) -> None:
+    await threads.resolve(session, session.outbox.require_channel(), seq)
+
+
+@command("reabrir", "reopen", N_("reopen the thread of message #NUMBER"), NUMBER, listed=False)
+async def reopen(session: Session, seq: int) -> None:
+    await threads.resolve(session, session.outbox.require_channel(), seq, remove=True)
+
+
+@command("seguir", "follow", N_("follow the thread of message #NUMBER"), NUMBER, listed=False)
+async def follow(session: Session, seq: int) -> None:
+    await _set_following(session, seq, remove=False)
+
+
+@command("nao-seguir", "unfollow", N_("stop following the thread of message #NUMBER"), NUMBER, listed=False)
+async def unfollow(session: Session, seq: int) -> None:
+    await _set_following(session, seq, remove=True)
+
+
+async def _set_following(session: Session, seq: int, *, remove: bool) -> None:
+    await threads.follow(session, session.outbox.require_channel(), seq, remove=remove)
+    await session.people.load_settings()
+
+
+# Polls
+
+
+@command(
+    "enquete",
+    "poll",
+    N_("post a poll; begin with --multiple to allow several answers"),
+    Argument(N_("QUESTION | OPTION | OPTION…"), "text", is_text=True),
+    echoed=False,
+    listed=False,
+)
+async def poll(session: Session, text: str) -> None:
+    multiple = _MULTIPLE.match(text)
+    rest = text[multiple.end() :] if multiple else text
+    parts = [part.strip() for part in re.split(r"[|\n]", rest) if part.strip()]
+    if len(parts) == 1 and rest.startswith(("'", '"')):
+        parts = split_words(rest)  # as in a shell
+    if len(parts) < 2:
+        session.show.report_unsent(text, N_("Type it like this: {usage}"), usage=session.show.usage("poll"))
+        return
+    channel = session.outbox.require_channel()
+    session.outbox.enqueue(
+        CreatePoll(session.board.user, channel, parts[0], tuple(parts[1:]), bool(multiple))
+    )
+
+
+@command(
+    "votar",
+    "vote",
+    N_("vote in poll #NUMBER; - takes your vote back"),
+    NUMBER,
+    Argument(N_("OPTION…"), "text"),
+    listed=False,
+)
+async def vote(session: Session, seq: int, text: str) -> None:
+    removes = text == "-"
+    await polls.vote(
+        session, session.outbox.require_channel(), seq, () if removes else (text,), remove=removes
+    )
+
+
+# Group conversations
+
+
+@command(
+    "grupo", "group", N_("open a conversation with several people"), USERS, enters_channel=True, listed=False
+)
+async def group(session: Session, user: tuple[str]) -> None:
+    channel = await members.open_group(session.board, await split_names(session, *user))
+    await session.people.load_settings()
+    await enter(session, channel)
+
+
+@command("sair-do-grupo", "leave-group", N_("leave this group conversation for good"), listed=False)
+async def leave_group(session: Session) -> None:
+    channel = session.outbox.require_channel()
+    if channel not in await session.board.groups():
+        raise UserError(N_("{channel} is not a group conversation."), channel=channel)
+    await session.outbox.flush(session.client.link.settings.timeout)  # a last message needs the membership
+    await session.board.leave(channel)
+    await leave(session, channel)
+    session.board.names.channels.pop(channel, None)
+    await session.people.load_settings()

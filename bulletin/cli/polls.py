@@ -1,0 +1,36 @@
+"""The ``vote`` command."""
+
+from collections.abc import Sequence
+
+from bulletin.cli.output import CommandContext
+from bulletin.client.connection import Refused
+from bulletin.client.suggestions import KnownNames
+from bulletin.core.board.model import Poll, StreamKind
+from bulletin.core.client.streams import Stream
+from bulletin.core.errors import N_, Code, Reason, Refusal
+from bulletin.runtime.errors import UsageError
+
+
+async def vote(host: CommandContext, channel: str, seq: int, choices: Sequence[str], *, remove: bool) -> None:
+    """Vote for options, given by number or text, or take the vote back. Then print the poll with its counts."""
+    if bool(choices) == remove:
+        raise UsageError(N_("name the options that you vote for, or take your vote back with --remove"))
+    board, stream = host.board, Stream(StreamKind.CHANNEL, channel)
+    post = await board.fetch(stream, seq)
+    if post is None or post.poll is None:
+        raise Refused(Refusal(Code.NO_SUCH_POST, "seq", None if post is None else Reason.NOT_A_POLL), "")
+    await board.vote(channel, seq, *(number for typed in choices for number in _numbers(post.poll, typed)))
+    host.show.post(await board.fetch(stream, seq) or post)
+
+
+def _numbers(poll: Poll, typed: str) -> list[int]:
+    """Return the options that a word chooses: ``2``, ``1,3`` or ``sexta``. An option's number wins over another's text."""
+    numbers = {str(number): number for number in range(1, len(poll.options) + 1)}
+    option = KnownNames(dict.fromkeys(poll.options)).resolve(typed)
+    if option is not None and typed not in numbers:
+        return [poll.options.index(option) + 1]
+    parts = typed.replace(",", " ").split() or [typed]
+    if wrong := [part for part in parts if part not in numbers]:
+        culprit = wrong[0] if wrong[0].isdecimal() else typed
+        raise Refused(Refusal(Code.INVALID_FIELD, "opcoes", Reason.NO_SUCH_OPTION), "", culprit)
+    return [numbers[part] for part in parts]

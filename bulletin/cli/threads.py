@@ -1,0 +1,126 @@
+"""The commands that list, follow and resolve threads, and ``unread``."""
+
+from typing import Any
+
+from bulletin.cli import finding
+from bulletin.cli.members import describe_group
+from bulletin.cli.output import DETAIL_INDENT, CommandContext, Printer, name_list
+from bulletin.core.errors import N_
+from bulletin.core.wire.fields import to_fields
+from bulletin.core.wire.publications import to_flat_fields
+from bulletin.core.wire.thread_requests import ThreadSummary
+from bulletin.runtime.errors import UsageError
+from bulletin.runtime.escape import escape_controls
+
+
+async def thread(host: CommandContext, channel: str, seq: int | None, **options: Any) -> None:
+    """Print, follow or unfollow the thread of a post. Without a number, list the channel's threads."""
+    follows, unfollows, only_open = (options.pop(name) for name in ("follow", "unfollow", "open"))
+    if follows and unfollows:
+        raise UsageError(N_("use either --follow or --unfollow, not both"))
+    if seq is None:
+        if follows or unfollows:
+            raise UsageError(
+                N_("--{option} needs the number of a post"), option="follow" if follows else "unfollow"
+            )
+        await list_threads(host, channel, only_open=only_open, **options)
+    elif only_open or options["before"] is not None:
+        raise UsageError(N_("--open and --before select from the list of threads. Leave out the number"))
+    elif follows or unfollows:
+        await follow(host, channel, seq, remove=unfollows)
+    else:
+        await finding.thread(host, channel, seq)
+
+
+async def list_threads(host: CommandContext, channel: str, *, only_open: bool, **page: Any) -> None:
+    """Print the first post of each thread with a summary of its replies, newest last."""
+    show, listed = host.show, await host.board.threads(channel, only_open=only_open, **page)
+    for post, summary in reversed([*zip(listed.posts, listed.threads, strict=True)]):
+        if show.json:
+            show.record(**to_flat_fields(post) | to_fields(summary, aliases=True))
+        else:
+            show.post(post)
+            show.line(DETAIL_INDENT + _describe_replies(show, summary))
+    if not listed.posts:
+        message = (
+            N_("There are no open threads in {channel}.") if only_open else N_("There are no messages yet.")
+        )
+        show.notice(message, channel=host.board.spelled(channel))
+    elif listed.more:
+        show.next_page_hint("--before", listed.posts[-1].seq)
+
+
+def _describe_replies(show: Printer, summary: ThreadSummary) -> str:
+    if not summary.replies:
+        return show.translate(N_("no replies"))
+    count = show.language.count("{number} reply", "{number} replies", summary.replies)
+    text, answered = f"{count}: {name_list(summary.participants)}", N_("a moderator has answered")
+    return f"{text}; {show.translate(answered)}" if summary.is_answered else text
+
+
+async def follow(host: CommandContext, channel: str, seq: int, *, remove: bool = False) -> None:
+    root = await host.board.follow_thread(channel, seq, remove=remove)
+    message = (
+        N_("You no longer follow thread #{seq} in {stream}.")
+        if remove
+        else N_("You follow thread #{seq} in {stream}. Its replies count as mentions.")
+    )
+    host.show.say(message, seq=root, stream=host.board.spelled(channel))
+    host.show.record(seq=root)
+
+
+async def resolve(host: CommandContext, channel: str, seq: int, *, remove: bool = False) -> None:
+    root = await host.board.resolve(channel, seq, remove=remove)
+    message = (
+        N_("Reopened thread #{seq} in {stream}.") if remove else N_("Resolved thread #{seq} in {stream}.")
+    )
+    host.show.say(message, seq=root, stream=host.board.spelled(channel))
+    host.show.record(seq=root)
+
+
+async def unread(host: CommandContext, channel: str | None, seq: int | None, *, clear: bool) -> None:
+    """Mark a post as unread, or with ``clear`` everything as read. Otherwise print the unread counts."""
+    if clear and seq is not None:
+        raise UsageError(N_("--clear marks a whole channel as read. Leave out the number"))
+    if clear:
+        await mark_read(host, channel)
+    elif channel is not None and seq is not None:
+        await mark_unread(host, channel, seq)
+    else:
+        await _print_counts(host, channel)
+
+
+async def mark_read(host: CommandContext, channel: str | None = None) -> None:
+    await host.board.mark_read(channel)
+    name = channel and host.board.spelled(channel)
+    host.show.say(
+        N_("{stream} is marked as read.") if name else N_("Everything is marked as read."), stream=name
+    )
+    host.show.record(channel=name)
+
+
+async def mark_unread(host: CommandContext, channel: str, seq: int) -> None:
+    await host.board.mark_unread(channel, seq)
+    host.show.say(
+        N_("Marked as unread from #{seq} on in {stream}."), seq=seq, stream=host.board.spelled(channel)
+    )
+    host.show.record(seq=seq)
+
+
+async def _print_counts(host: CommandContext, channel: str | None) -> None:
+    board, show = host.board, host.show
+    if channel is not None:
+        await board.settings(channel)  # refuses a wrong name, and finds the board's spelling
+    counts = [
+        each for each in await board.unread() if channel is None or each.channel == board.spelled(channel)
+    ]
+    groups = await board.groups()
+    for each in counts:
+        name = each.channel
+        label = describe_group(name, groups[name]) if name in groups else escape_controls(name)
+        totals = [show.language.count("{number} post", "{number} posts", each.unread)]
+        if each.mentions:
+            totals.append(show.language.count("{number} mention", "{number} mentions", len(each.mentions)))
+        show.result([f"{label}: {', '.join(totals)}"], **to_fields(each, aliases=True))
+    if not counts:
+        show.notice(N_("There are no unread posts in the channels."))

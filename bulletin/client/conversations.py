@@ -1,0 +1,200 @@
+"""The coroutines of `Board` for threads, votes, group conversations and read positions."""
+
+from abc import abstractmethod
+from collections.abc import Iterable
+from typing import Final, Literal
+
+from bulletin.client.connection import Refused
+from bulletin.client.group import GroupOperations
+from bulletin.core.board.model import StreamKind, post_key
+from bulletin.core.board.settings import ANNOUNCEMENTS, READ_MARKER, ROLE, THREAD_READ, THREADED
+from bulletin.core.board.threads import THREAD_LIST
+from bulletin.core.client.streams import Stream
+from bulletin.core.errors import Code, Reason, Refusal
+from bulletin.core.limits import PAGE_POSTS_DEFAULT, PAGE_POSTS_MAX
+from bulletin.core.wire.group_replies import GroupOpened, Person, PostsDeleted
+from bulletin.core.wire.group_requests import DeleteRecent, OpenGroup
+from bulletin.core.wire.poll_requests import CastVote
+from bulletin.core.wire.publications import Published
+from bulletin.core.wire.replies import Amended, Noted, PublishedPage, SettingsShown
+from bulletin.core.wire.requests import ReadLevel, SetSetting, ShowSettings
+from bulletin.core.wire.thread_requests import (
+    FollowThread,
+    ListThreads,
+    MarkThread,
+    ResolveThread,
+    ThreadList,
+)
+
+ChannelKind = Literal["discussion", "announcements", "threads"]
+
+GROUPS: Final = "grupos"
+"""The field of a user's settings that maps each of their group conversations to its members."""
+
+
+def check_members(people: Iterable[Person]) -> None:
+    """Raise `Refused`, with the name, for the first person who can't be a member of a private conversation."""
+    for person in people:
+        if person.is_removed or not person.has_password:
+            code = Code.USER_REMOVED if person.is_removed else Code.NO_PASSWORD
+            raise Refused(Refusal(code, "membros"), "", person.name)
+
+
+class ConversationOperations(GroupOperations):
+    """A base class of `bulletin.client.Board`, which implements the abstract members."""
+
+    @abstractmethod
+    def spelled(self, name: str) -> str: ...
+
+    @abstractmethod
+    async def channels(self) -> dict[str, int | None]: ...
+
+    @abstractmethod
+    async def fetch(self, stream: Stream, seq: int) -> Published | None: ...
+
+    @abstractmethod
+    async def page(self, stream: Stream, *, since: int | None = ..., limit: int = ...) -> PublishedPage: ...
+
+    # Threads
+
+    async def set_channel_kind(self, channel: str, kind: ChannelKind) -> None:
+        """Make a channel one for ``discussion``, ``announcements`` or ``threads``. That ends its former kind."""
+        if kind != "discussion":
+            await self.set({"announcements": ANNOUNCEMENTS, "threads": THREADED}[kind], True, channel=channel)
+            return
+        await self.set(ANNOUNCEMENTS, None, channel=channel)
+        try:
+            await self.set(THREADED, None, channel=channel)
+        except Refused as refused:
+            if refused.refusal.code is not Code.INVALID_FIELD:  # older servers have no threaded channels
+                raise
+
+    async def threads(
+        self,
+        channel: str,
+        *,
+        only_open: bool = False,
+        before: int | None = None,
+        limit: int = PAGE_POSTS_DEFAULT,
+    ) -> ThreadList:
+        """Return the first posts of a channel's threads, newest first, and a summary of each one's replies.
+
+        :param only_open: whether to leave out the resolved threads.
+        :param before: list only the threads that begin before the post with this number.
+        """
+        request = ListThreads(ReadLevel.LINEARIZABLE, self.user, channel, only_open, before, limit)
+        return await self.ask(request, ThreadList)
+
+    async def resolve(self, channel: str, seq: int, *, remove: bool = False) -> int:
+        """Mark the thread of a post as resolved, or reopen it. Return the number of its first post."""
+        return (await self.ask(ResolveThread(self.user, channel, seq, remove), Amended)).seq
+
+    async def follow_thread(self, channel: str, seq: int, *, remove: bool = False) -> int:
+        """Count later replies in the thread of a post as mentions, or stop that. Return the number of its first post."""
+        return (await self.ask(FollowThread(self.user, channel, seq, remove), Amended)).seq
+
+    # Polls
+
+    async def vote(self, channel: str, seq: int, *options: int) -> None:
+        """Vote for the options with these numbers, from 1, in place of an earlier vote. Without any, take that back."""
+        await self.ask(CastVote(self.user, channel, seq, options), Amended)
+
+    # Group conversations
+
+    async def group(self, *users: str) -> str:
+        """Return the channel of the user's conversation with exactly these others. It is created unless it exists.
+
+        :raises Refused: its ``name`` is the user at fault, if there is one.
+        """
+        try:
+            return (await self.ask(OpenGroup(self.user, users), GroupOpened)).channel
+        except Refused as refused:
+            if refused.refusal.field != "membros" or refused.refusal.reason is Reason.GROUP_SIZE:
+                raise
+            people = []  # The board names nobody, so look them up, which also corrects the spelling.
+            for user in users:
+                if (person := await self.person(user)) is None:
+                    raise Refused(Refusal(Code.NO_SUCH_USER, "membros"), "", user) from None
+                people.append(person)
+            check_members(people)
+            if (spelled := tuple(person.name for person in people)) == users:
+                raise
+        return await self.group(*spelled)
+
+    async def groups(self, *, local: bool = False) -> dict[str, list[str]]:
+        """Return the members of each of the user's group conversations, by the name of its channel.
+
+        :param local: read from a single server. This works without a quorum, but the result may be stale.
+        """
+        if self.link.caller.token is None:
+            return {}
+        request = ShowSettings(ReadLevel.LOCAL if local else ReadLevel.LINEARIZABLE, self.user, "")
+        return dict((await self.ask(request, SettingsShown)).settings.get(GROUPS, {}))
+
+    async def leave(self, channel: str) -> None:
+        """Give up the membership of a group conversation, or the role in a channel."""
+        await self.set(ROLE, None, channel=channel, which=self.user)
+
+    # Read positions
+
+    async def mark_thread(self, channel: str, thread: int, seq: int) -> None:
+        """Save that the user has read the thread whose first post is ``thread`` up to post ``seq``.
+
+        With ``thread`` 0, the position is that in the channel's list of threads, and covers no reply.
+        """
+        await self.ask(MarkThread(self.user, channel, thread, seq), Noted)
+
+    async def mark_unread(self, channel: str, seq: int) -> None:
+        """Mark a post and the later ones of its conversation as unread, on all of the user's devices.
+
+        :param channel: a channel, or your own name for a private message to you.
+        """
+        in_inbox = channel == self.user
+        post = await self.fetch(Stream(StreamKind.INBOX if in_inbox else StreamKind.CHANNEL, channel), seq)
+        if post is None:
+            raise Refused(Refusal(Code.NO_SUCH_POST, "seq"), "")
+        settings, name = await self.settings(), post.user if in_inbox else post.stream
+        read = settings.get(READ_MARKER, {}).get(name, 0 if name in settings.get("novos", ()) else seq)
+        await self.set(READ_MARKER, min(read, seq - 1), which=name)
+        for thread in (THREAD_LIST, post.thread or post.reply or seq):
+            if settings.get(THREAD_READ, {}).get(post_key(name, thread), 0) >= seq:
+                await self.mark_thread(name, thread, seq - 1)
+
+    async def mark_read(self, channel: str | None = None) -> None:
+        """Mark a channel as read, with all its threads. Without one, mark all channels and private messages."""
+        if channel is None:
+            heads = await self.channels() | await self._last_received()
+        else:
+            page = await self.page(Stream(StreamKind.CHANNEL, channel), limit=1)
+            heads = {self.spelled(channel): page.head}
+        markers = (await self.settings()).get(READ_MARKER, {})
+        for name, seq in heads.items():
+            if seq and seq > markers.get(name, 0):
+                await self.ask(SetSetting(self.user, READ_MARKER, "", name, seq, only_higher=True), Noted)
+
+    async def _last_received(self) -> dict[str, int]:
+        """Return the number of the last private message from each sender."""
+        last: dict[str, int] = {}
+        since = 0
+        while True:
+            page = await self.page(Stream(StreamKind.INBOX, self.user), since=since, limit=PAGE_POSTS_MAX)
+            last |= {post.user: post.seq for post in page.posts}
+            if not (page.more and page.posts):
+                return last
+            since = page.posts[-1].seq
+
+    # Moderation
+
+    async def delete_recent(self, user: str) -> int:
+        """Delete what a user or webhook has posted in the channels in the last 24 hours. Only administrators may.
+
+        :returns: the number of deleted posts.
+        """
+        name, total = self.spelled(user), 0
+        while count := (await self.ask(DeleteRecent(self.user, name), PostsDeleted)).count:
+            total += count
+        if not total and (person := await self.person(name)) and person.name != name:
+            return await self.delete_recent(
+                person.name
+            )  # the board accepts a misspelled name, and finds nothing
+        return total
