@@ -45,7 +45,7 @@ LOGFILE: Final = "--logfile"
 
 
 COMMON_COMMANDS: Final = (
-    *("connect", "interactive", "login", "channels", "create", "publish", "send", "history", "inbox"),
+    *("connect", "interactive", "login", "create", "publish", "send", "history", "inbox"),
     *("tail", "search", "channel"),
 )
 """The commands that get their own line in the help. The others are only named, so that it fits one screen."""

@@ -20,9 +20,7 @@ async def thread(host: CommandContext, channel: str, seq: int | None, **options:
         raise UsageError(N_("use either --follow or --unfollow, not both"))
     if seq is None:
         if follows or unfollows:
-            raise UsageError(
-                N_("--{option} needs the number of a post"), option="follow" if follows else "unfollow"
-            )
+            raise UsageError(N_("--follow and --unfollow need the number of a post"))
         await list_threads(host, channel, only_open=only_open, **options)
     elif only_open or options["before"] is not None:
         raise UsageError(N_("--open and --before select from the list of threads. Leave out the number"))

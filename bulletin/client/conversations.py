@@ -149,6 +149,7 @@ class ConversationOperations(GroupOperations):
 
         :param channel: a channel, or your own name for a private message to you.
         """
+        self._require_token()
         in_inbox = channel == self.user
         post = await self.fetch(Stream(StreamKind.INBOX if in_inbox else StreamKind.CHANNEL, channel), seq)
         if post is None:
@@ -162,6 +163,7 @@ class ConversationOperations(GroupOperations):
 
     async def mark_read(self, channel: str | None = None) -> None:
         """Mark a channel as read, with all its threads. Without one, mark all channels and private messages."""
+        self._require_token()
         if channel is None:
             heads = await self.channels() | await self._last_received()
         else:
@@ -171,6 +173,11 @@ class ConversationOperations(GroupOperations):
         for name, seq in heads.items():
             if seq and seq > markers.get(name, 0):
                 await self.ask(SetSetting(self.user, READ_MARKER, "", name, seq, only_higher=True), Noted)
+
+    def _require_token(self) -> None:
+        # The board would refuse with sem_permissao, whose advice is to ask a moderator.
+        if self.link.caller.token is None:
+            raise Refused(Refusal(Code.NOT_AUTHORIZED, "user"), "")
 
     async def _last_received(self) -> dict[str, int]:
         """Return the number of the last private message from each sender."""

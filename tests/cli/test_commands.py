@@ -34,7 +34,7 @@ class OneShotCommandTests(CommandTestCase):
             ("clocks --once --watch", "not both"),
             ("channel geral muet bia", "Did you mean mute?"),
             ("channel geral member", "CHANNEL member USER"),
-            ("channel geral member bia caio", "CHANNEL member USER"),
+            ("channel geral ban bia caio", "CHANNEL ban USER"),
             ("channel geral mute bia soon", "'soon'"),
             ("channel geral private yes", "CHANNEL private"),
         ):

@@ -1,6 +1,7 @@
 """The slash commands for threads, polls and group conversations."""
 
 import re
+from functools import partial
 from typing import Final
 
 from bulletin.cli import members, polls, threads
@@ -77,9 +78,8 @@ async def poll(session: Session, text: str) -> None:
     if len(parts) < 2:
         session.show.report_unsent(text, N_("Type it like this: {usage}"), usage=session.show.usage("poll"))
         return
-    channel = session.outbox.require_channel()
-    session.outbox.enqueue(
-        CreatePoll(session.board.user, channel, parts[0], tuple(parts[1:]), bool(multiple))
+    session.post(
+        text, partial(CreatePoll, question=parts[0], options=tuple(parts[1:]), multiple=bool(multiple))
     )
 
 

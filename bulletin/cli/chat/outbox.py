@@ -4,7 +4,7 @@ Each entry stays on disk until it succeeds or is refused, and keeps its id acros
 effect only once, even if two sessions send it.
 """
 
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
 from contextlib import suppress
 from functools import partial
 
@@ -88,10 +88,13 @@ class Outbox:
         if self.channel is not None:
             self._renderer.notice(N_("What you type now goes to {channel}."), channel=self.channel)
 
-    def post(self, text: str) -> None:
-        """Queue a post for the current channel, or report that there is no current channel."""
+    def post(self, text: str, request: Callable[[str, str], QueuedRequest] | None = None) -> None:
+        """Queue a post for the current channel, or report that there is no current channel.
+
+        :param request: builds the request from the user and the channel, if the text is no ordinary post.
+        """
         if self.channel is not None:
-            self.enqueue(Publish(self._board.user, self.channel, text))
+            self.enqueue((request or partial(Publish, message=text))(self._board.user, self.channel))
             return
         template = N_("Not posted, because you are not in a channel. Join one with {join}")
         self._renderer.report_unsent(text, template, join=self._renderer.usage("join"))

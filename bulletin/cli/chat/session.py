@@ -1,7 +1,7 @@
 """The chat session, which logs in, resumes the previous session, and executes input lines in order."""
 
 from collections import deque
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from contextlib import suppress
 from functools import partial
 from pathlib import Path
@@ -21,7 +21,7 @@ from bulletin.cli.chat.line_parser import (
     partial_name,
     split_pasted,
 )
-from bulletin.cli.chat.local_state import LocalState
+from bulletin.cli.chat.local_state import LocalState, QueuedRequest
 from bulletin.cli.chat.outbox import Outbox
 from bulletin.cli.chat.people import People
 from bulletin.cli.chat.presence import Presence
@@ -279,12 +279,12 @@ class Session:
         if not self.is_interactive:
             await self.outbox.drained
 
-    def post(self, text: str) -> None:
-        """Post a text, unless it was meant for a channel that could not be joined."""
+    def post(self, text: str, request: Callable[[str, str], QueuedRequest] | None = None) -> None:
+        """Post a text, unless it was meant for a channel that could not be joined. See `Outbox.post`."""
         if self._join_failed and self.is_interactive:
             self.show.report_unsent(text, N_("Not posted, because you could not join the channel:"))
         else:
-            self.outbox.post(text)
+            self.outbox.post(text, request)
 
     async def _run_command(self, parsed: ParsedCommand, text: str) -> None:
         if parsed.command.echoed:

@@ -112,7 +112,14 @@ async def create(session: Session, channel: str) -> None:
     session.outbox.set_channel(channel)
 
 
-@command("sair", "leave", N_("leave this channel, or another one"), OPTIONAL_CHANNEL, aliases=("part",))
+@command(
+    "sair",
+    "leave",
+    N_("leave this channel, or another one"),
+    OPTIONAL_CHANNEL,
+    aliases=("part",),
+    listed=False,
+)
 async def leave(session: Session, channel: str | None) -> None:
     channel = channel or session.outbox.channel
     if channel is None:
@@ -549,7 +556,7 @@ async def discard(session: Session) -> None:
 # Users
 
 
-@command("quem", "who", N_("show who is here, and who posted recently"))
+@command("quem", "who", N_("show who is here, and who posted recently"), listed=False)
 async def who(session: Session) -> None:
     show, channel = session.show, session.outbox.channel
     if session.presence is not None:

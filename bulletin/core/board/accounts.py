@@ -87,7 +87,7 @@ def _create_channel(board: BoardState, actor: Actor, command: Command, kind: Cha
     for setting in wanted:
         settings.set(setting, channel, "", True)
     if wanted:  # The audit log holds one entry for each command.
-        audit(settings, actor, wanted[0], channel, "", True)
+        audit(settings, actor, next(iter(wanted)), channel, "", True)
     return Effect()
 
 

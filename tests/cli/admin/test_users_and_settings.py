@@ -72,6 +72,17 @@ class AdminCommandTests(SynchronousTestCase):
             unknown = describe_entry(fields | {FIELDS[2]: "?"}, Language()).removesuffix("?")
             self.assertFalse(describe_entry(fields, Language()).startswith(unknown), entry)
 
+    def test_muting_or_removing_a_user_can_delete_their_recent_posts(self):
+        for action in (("mute", "2h"), ("remove",)):
+            self.admin("users", "bia", "mute", "no")
+            for user in ("bia", "ana", "bia"):
+                self.assert_succeeds("publish", user=user, channel="geral", message="oi")
+            self.assertEqual(self.admin("users", "bia", "admin", "no", "--delete-recent")[0], 2)
+            status, records = self.admin("users", "bia", *action, "--delete-recent")
+            self.assertEqual((status, records[-1]["deleted"]), (0, 2))
+        posts = self.assert_succeeds("history", channel="geral")["messages"]
+        self.assertEqual([post["user"] for post in posts if not post.get("deleted")], ["ana", "ana"])
+
     def test_only_the_newest_setup_link_works_and_only_once(self):
         old, new = self.link_key("setup"), self.link_key("setup")
         form = {"user": "ana", "password": "segredo", "board_name": "Turma", "policy": "convite"}

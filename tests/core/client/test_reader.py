@@ -23,6 +23,7 @@ from bulletin.core.errors import Code, Refusal
 from bulletin.core.limits import PAGE_POSTS_MAX
 from bulletin.core.wire.publications import (
     HEADS_TOPIC,
+    ChangeNotice,
     Election,
     Head,
     Published,
@@ -501,3 +502,22 @@ class PropertyTests(SynchronousTestCase):
         if since is not None:
             self.assertEqual(seqs, list(range(since + 1, len(harness.posts[GERAL]) + 1)))
         self.assertFalse([event for event in harness.events if isinstance(event, WasReset)])
+
+
+class RevisionTests(SynchronousTestCase):
+    def test_burst_of_changes_to_a_post_costs_two_fetches_and_ends_with_its_last_version(self):
+        harness = Harness()
+        harness.write()
+        harness.follow(since=0)
+        harness.answer_all_pages()
+        notice = ChangeNotice((Head(GERAL.kind, GERAL.name, 1),), 1, WALL)
+        harness.reader.handle_publication(notice)
+        stale = harness.page()
+        harness.posts[GERAL] = [post(1, text="última")]
+        for _ in range(100):
+            harness.reader.handle_publication(notice)
+        harness.answer_page(stale)
+        self.assertEqual(harness.answer_all_pages(), 1)
+        self.assertEqual(harness.events[-1].post.message, "última")
+        harness.reader.handle_publication(notice)
+        self.assertEqual(harness.answer_all_pages(), 1)

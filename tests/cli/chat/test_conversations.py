@@ -1,0 +1,114 @@
+"""Tests threads, polls and group conversations in the terminal chat, against the real server logic."""
+
+from bulletin.cli.chat.line_parser import complete
+from bulletin.cli.chat.session import LOAD_SETTINGS_INTERVAL_SECONDS
+from bulletin.core.board.model import StreamKind
+from bulletin.core.wire.publications import ChangeNotice, Head, write, write_heads
+from tests.cli.chat.test_unread import UnreadTestCase
+
+
+class ConversationTests(UnreadTestCase):
+    def setUp(self):
+        super().setUp()
+        self.caio = {"user": "caio", "token": self.board.account("caio")}
+        self.begin()
+        self.set_password()
+        self.type("/create geral", seconds=0.5)
+
+    def post(self, author, text, channel="geral", **fields):
+        """Post as somebody else, announce it as the proxy does, and return whether the bell rang."""
+        bells, seq = (
+            self.screen.bells,
+            self.board.do("publish", **author, channel=channel, message=text, **fields)["seq"],
+        )
+        self.sockets.publish(*write_heads([Head(StreamKind.CHANNEL, channel, seq)], 1, 0.0))
+        self.pass_time(1)
+        return self.screen.bells > bells
+
+    def open_group(self):
+        return self.board.do("group", **self.bia, members=["ana", "caio"])["channel"]
+
+    def test_new_group_arrives_like_a_private_message_and_never_becomes_the_current_channel_by_itself(self):
+        channel = self.open_group()
+        self.assertTrue(self.post(self.bia, "oi", channel))
+        self.assertRegex(self.lines[-1], "^@ana, bia, caio #1 ")
+        self.type("/leave", seconds=11)
+        self.assertEqual(self.session.prompt, "ana> ")
+        self.stop_session()
+        self.board.do("publish", **self.bia, channel=channel, message="depois")
+        self.begin()
+        self.pass_time(1)
+        self.assertEqual((self.texts(), self.session.prompt), (["depois"], "ana> "))
+
+    def test_group_post_whose_announcement_was_lost_arrives_later(self):
+        self.board.do("publish", **self.bia, channel=self.open_group(), message="oi")
+        self.pass_time(LOAD_SETTINGS_INTERVAL_SECONDS + 1)
+        self.assertEqual(self.texts(), ["oi"])
+
+    def test_user_opens_lists_and_leaves_a_group(self):
+        self.type("/group bia zeca", "segredo", "/poll Bolo? | sim | não", seconds=1)
+        self.assertRegex(self.errors[0], "^zeca: ")
+        self.assertEqual(self.board.texts(), [])
+        for names in ("bia caio", "caio,\nBia", '"bia", "caio"'):
+            self.type("/join geral", f"/group {names}", "oi", seconds=1)
+        self.assertEqual(self.board.texts(self.open_group(), **self.bia), ["oi"] * 3)
+        self.assertEqual(self.session.prompt, "ana@ana, bia, caio> ")
+        self.type("/channels")
+        self.assertIn("ana, bia, caio", self.lines[-1])
+        self.type("/leave-group", "/leave-group", seconds=1)
+        self.assertEqual(
+            list(self.board.do("settings", **self.bia)["settings"]["grupos"].values()), [["bia", "caio"]]
+        )
+        self.assertEqual(self.board.settings.get("papel", "geral", "ana"), "dono")
+
+    def test_every_name_of_a_list_is_completed(self):
+        self.type("/member bia caio")
+        self.assertEqual(len(self.board.settings.get_all("papel", "geral")), 3)
+        for line in ("/group ca", "/group bia ca", '/member "ana maria", ca'):
+            (completion,) = complete(line, self.session.board.names, self.session.show.language)
+            self.assertEqual((completion.text, completion.start), ("caio ", -2))
+
+    def test_replies_ring_while_their_thread_is_followed(self):
+        self.assertFalse(self.post(self.bia, "pergunta"))
+        self.assertFalse(self.post(self.caio, "a", reply=1))
+        self.type("/reply #1 b", seconds=1)
+        self.assertTrue(self.post(self.caio, "c", reply=2))
+        self.type("/unfollow #2")
+        self.assertFalse(self.post(self.caio, "d", reply=3))
+        self.type("/follow #1")
+        self.assertTrue(self.post(self.caio, "e", reply=1))
+
+    def test_resolved_thread_is_shown_again_and_is_not_open(self):
+        self.post(self.bia, "um")
+        self.post(self.bia, "dois")
+        self.type("/threaded", "/resolve #1")
+        for _ in range(2):
+            self.sockets.publish(write(ChangeNotice((Head(StreamKind.CHANNEL, "geral", 1),), 1, 0.0)))
+            self.pass_time(0.2)
+        self.type("/threads open", "/reopen #1", "/threads open")
+        self.assertEqual((self.texts(), self.errors), (["um", "dois", "um", "dois", "um", "dois"], []))
+
+    def test_poll_that_was_typed_offline_is_posted_by_the_next_session(self):
+        self.set_connected(False)
+        self.type("/poll --multiple Que dia? | sexta | sábado")
+        self.crash()
+        self.begin()
+        self.pass_time(1)
+        self.type(
+            "/join geral",
+            "/vote #1 1 2",
+            '/poll "Que hora?" 9 "10 e meia"',
+            "/poll Que dia? sexta",
+            seconds=1,
+        )
+        first, second = (post["enquete"] for post in self.board.posts())
+        self.assertEqual((first["contagens"], second["opcoes"]), ([1, 1], ["9", "10 e meia"]))
+        self.assertEqual(self.unsent_texts, ["Que dia? sexta"])
+
+    def test_session_does_not_undo_a_mark_as_unread(self):
+        for text in "abc":
+            self.post(self.bia, text)
+        self.type("/unread #2", "/status", seconds=11)
+        self.assertEqual(self.marker("geral"), 1)
+        self.type("/read all")
+        self.assertEqual(self.marker("geral"), 3)

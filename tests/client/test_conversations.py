@@ -1,0 +1,43 @@
+"""Tests that the methods of `Board` for polls, groups and moderation correct names, and name who is at fault."""
+
+from twisted.trial.unittest import SynchronousTestCase
+
+from bulletin.client import Board, Code, Refused
+from tests.client.test_group import DirectLink
+from tests.support.core_backed_board import CoreBoard
+
+
+class NameTests(SynchronousTestCase):
+    def setUp(self):
+        self.core = CoreBoard()
+        self.token, _, _ = map(self.core.account, ("ana", "bia", "caio"))
+        self.core.do("channel", channel="geral")
+        self.core.do("publish", user="eva", channel="geral", message="oi")
+        self.core.configure("administrador", True, "ana")
+
+    @property
+    def ana(self):
+        """A new client, which has learnt no spelling yet."""
+        board = Board(DirectLink(self.core), "ana")
+        board.link.caller.token = self.token
+        return board
+
+    def test_names_in_another_case_are_corrected(self):
+        done = self.successResultOf
+        self.assertEqual(done(self.ana.group("Bia", "CAIO")), done(self.ana.group("caio", "bia")))
+        seq = done(self.ana.poll("GERAL", "Quando?", "sexta", "sábado")).seq
+        done(self.ana.vote("GERAL", seq, 2))
+        done(self.ana.mark_thread("GERAL", seq, seq))
+        self.assertEqual(done(self.ana.find_post("geral", seq)).poll.votes, (("ana", (2,)),))
+        self.assertEqual(done(self.ana.delete_recent("EVA")), 1)
+
+    def test_refusal_names_the_user_at_fault(self):
+        self.successResultOf(self.ana.remove_user("caio"))
+        for user, code in (
+            ("eva", Code.NO_PASSWORD),
+            ("zeca", Code.NO_SUCH_USER),
+            ("caio", Code.USER_REMOVED),
+        ):
+            refused = self.failureResultOf(self.ana.group("bia", user), Refused).value
+            self.assertEqual((refused.name, refused.refusal.code), (user, code))
+        self.assertEqual(self.failureResultOf(self.ana.delete_recent("zeca"), Refused).value.name, "zeca")
