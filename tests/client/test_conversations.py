@@ -10,7 +10,8 @@ from tests.support.core_backed_board import CoreBoard
 class NameTests(SynchronousTestCase):
     def setUp(self):
         self.core = CoreBoard()
-        self.token, _, _ = map(self.core.account, ("ana", "bia", "caio"))
+        self.link = DirectLink(self.core)
+        self.link.caller.token, _, _ = map(self.core.account, ("ana", "bia", "caio"))
         self.core.do("channel", channel="geral")
         self.core.do("publish", user="eva", channel="geral", message="oi")
         self.core.configure("administrador", True, "ana")
@@ -18,9 +19,7 @@ class NameTests(SynchronousTestCase):
     @property
     def ana(self):
         """A new client, which has learnt no spelling yet."""
-        board = Board(DirectLink(self.core), "ana")
-        board.link.caller.token = self.token
-        return board
+        return Board(self.link, "ana")
 
     def test_names_in_another_case_are_corrected(self):
         done = self.successResultOf

@@ -19,6 +19,7 @@ import attrs
 from twisted.python import usage
 
 from bulletin.cli import service as client_command
+from bulletin.cli.chat import conversation_commands  # noqa: F401 - registers the commands
 from bulletin.cli.chat.line_parser import parse_line
 from bulletin.cli.chat.local_state import LocalState
 from bulletin.cli.chat.slash_commands import COMMANDS  # importing this module registers the commands

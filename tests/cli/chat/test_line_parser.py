@@ -5,7 +5,7 @@ import contextlib
 from hypothesis import given, settings, strategies as st
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.cli.chat import slash_commands  # noqa: F401 - registers the commands
+from bulletin.cli.chat import conversation_commands, slash_commands  # noqa: F401 - registers the commands
 from bulletin.cli.chat.line_parser import (
     COMMANDS,
     ParsedCommand,
