@@ -54,8 +54,8 @@ _IPHONE_FILE: Final = re.compile(rf"<[^<>:：]{{1,40}}[:：]\s*(?P<name>[^<>]{{1
 _ANDROID_FILE: Final = re.compile(r"(?P<name>.{1,300}\.\w{1,8})\s?[(<（](?P<words>[^()<>]{2,40})[)>）]")
 _MEDIA_NAME: Final = re.compile(r"[A-Z]{3}-\d{8}-WA\d+\.\w+|\d{8}-.+\.\w+")
 _ATTACHED: Final = re.compile(
-    r"file attached|(?:arquivo|ficheiro) anexado|archivo adjunto|fichier joint|datei angehängt|file allegato"
-    r"|bestand bijgevoegd",
+    r"file\sattached|(?:arquivo|ficheiro)\sanexado|archivo\sadjunto|fichier\sjoint|datei\sangehängt|file\sallegato"
+    r"|bestand\sbijgevoegd",
     re.IGNORECASE,
 )
 """Matches Android's words after the name of a file. They matter only if the export lacks the file."""
