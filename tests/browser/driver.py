@@ -188,6 +188,21 @@ class Person:
             self.find("#me").click()
         return self.find(selector)
 
+    def write_to(self, name):
+        """Open the private conversation with somebody, through the sidebar's search field."""
+        self.find("#filter").send_keys(name)
+        self.find(f"#people [data-key='@{name}'] a").click()
+
+    def paste(self, field, text):
+        """Paste a text into an element, without the system's clipboard."""
+        script = """
+            const clipboardData = new DataTransfer();
+            clipboardData.setData('text/plain', arguments[1]);
+            arguments[0].focus();
+            arguments[0].dispatchEvent(new ClipboardEvent('paste', { clipboardData, cancelable: true }));
+        """
+        self.run(script, field, text)
+
     def send_posts(self, *texts):
         field = self.find("#text")
         for text in texts:

@@ -34,6 +34,8 @@ class ConvergenceTests(FeedTestCase):
     def converge(self, seed):
         self.rng, self.stream, self.delivered = Random(seed), self.open(self.bia), 0
         self.is_changing = True
+        self.colleagues = [self.ana, self.bia]
+        self.colleagues += ({"user": user, "token": self.token(user)} for user in ("dora", "edu"))
         command = [NODE.path, SCRIPT, str(ROUNDS)]
         with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as node:
             self.addCleanup(node.kill)
@@ -76,6 +78,8 @@ class ConvergenceTests(FeedTestCase):
         post, other = {"channel": channel, "seq": seq}, "bia" if who is self.ana else "ana"
         message = {"to": other, "seq": max(1, last[other].seq - rng.randrange(2))}
         flag = rng.choice((True, None))
+        members = rng.sample(self.colleagues, 3)
+        group = rng.choice(sorted(name for name in last if name.startswith("grupo-"))[:4] or ["geral"])
 
         def setting(name, value, **fields):
             return "set", self.ana | {"setting": name, "value": value, "channel": channel} | fields
@@ -97,6 +101,10 @@ class ConvergenceTests(FeedTestCase):
                     | {"emoji": "👍", "remove": not flag},
                 ),
                 ("channel", self.ana | {"channel": channel}),
+                *[("group", members[0] | {"members": [member["user"] for member in members[1:]]})] * 2,
+                *[("publish", members[0] | {"channel": group, "message": text})] * 3,
+                *[setting("papel", None, channel=group, which=members[0]["user"], **members[0])] * 2,
+                ("set", self.bia | {"setting": "lido", "which": "geral", "value": seq - 1}),
                 ("login", {"user": f"aluno{rng.choice('abcdef')}"}),
                 (
                     "set",

@@ -82,10 +82,10 @@ READ_METHODS: Final = ("GET", "HEAD")
 WRITE_METHODS: Final = ("POST",)
 
 
-def static_routes(directory: Path) -> dict[str, Route]:
+def static_routes(directory: Path, *, laboratory: bool = False) -> dict[str, Route]:
     """Return a route for each file in a directory tree. HTML files are also served without ``.html``."""
     routes = {}
-    for url_path, file in load_static_files(directory).items():
+    for url_path, file in load_static_files(directory, laboratory).items():
         route = Route(READ_METHODS, file.serve, public=True)
         routes[url_path] = routes[url_path.removesuffix(".html")] = route
     if "/index" in routes:
@@ -117,6 +117,7 @@ class RootResource(Resource):
         self._origin_check = origin_check
         self._readers = readers
         self._cluster = cluster
+        self._page = page
         self._routes = {
             **static_routes(page),
             # Not under /api/, because browsers scope the cookie to the request's path.
@@ -149,7 +150,7 @@ class RootResource(Resource):
                 path: to for path, to in self._routes.items() if not path.startswith("/laboratory")
             }
         else:
-            self._routes |= routes
+            self._routes |= static_routes(self._page, laboratory=True) | routes
 
     def render(self, request: StreamingRequest) -> int:
         Deferred.fromCoroutine(self._respond(request))

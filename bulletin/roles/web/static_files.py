@@ -61,13 +61,18 @@ class StaticFile:
 
 
 @cache
-def load_static_files(directory: Path) -> dict[str, StaticFile]:
-    """Return the files of a directory tree, and their bundles, by their URL paths."""
+def load_static_files(directory: Path, laboratory: bool = False) -> dict[str, StaticFile]:
+    """Return the files of a directory tree, and their bundles, by their URL paths.
+
+    :param laboratory: whether the board has a laboratory, which the main page learns from an attribute.
+    """
     contents = {
         "/" + path.relative_to(directory).as_posix(): path.read_bytes()
         for path in sorted(directory.rglob("*"))
         if path.is_file() and not path.name.endswith(".d.ts")
     }
+    if laboratory:
+        contents["/index.html"] = contents["/index.html"].replace(b"<body>", b"<body data-laboratory>")
     contents = with_bundles(contents)
     digest = hashlib.sha256()
     for url_path, content in contents.items():

@@ -64,6 +64,7 @@ class Page {
     return {
       ...Object.fromEntries(['channels', 'secret', 'titles', 'archived', 'announcements', 'levels', 'people', 'removed', 'profiles', 'received']
         .map((name) => [name, sorted(store[name])])),
+      groups: sorted([...store.groups].map(([channel, members]) => [channel, sorted(members)])),
       name: store.settings.nome,
       read: store.read['#geral'] ?? 0,
       posts: this.conversations.map(({ posts }) => posts.items.slice(-60).map(post)),

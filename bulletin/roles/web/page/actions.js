@@ -12,6 +12,7 @@ export const DRAWINGS = {
   showChain: 'M3.5 4h13v9h-7L6 16v-3H3.5zM7 7.2h6M7 9.8h3.5',
   copyLink: 'M8.5 11.5a3.2 3.2 0 0 0 4.6 0l2.7-2.7a3.25 3.25 0 0 0-4.6-4.6l-.9.9M11.5 8.5a3.2 3.2 0 0 0-4.6 0l-2.7 2.7a3.25 3.25 0 0 0 4.6 4.6l.9-.9',
   copyText: 'M7.5 7.5h9v9h-9zM12.5 4.5v-1h-9v9h1',
+  markUnread: 'M11 5H3v10.5h14V10M3 5.5l7 5.5 2.6-2M16 3.2a2 2 0 1 0 0 4 2 2 0 0 0 0-4z',
   pin: PIN,
   unpin: `${PIN}M3.5 3.5l13 13`,
   moreActions: 'M4.5 9.5v1M10 9.5v1M15.5 9.5v1',

@@ -3,6 +3,7 @@
 import { Account } from './account.js';
 import { Refused, insist, write } from './ask.js';
 import { speak } from './attention.js';
+import { say as sayOfCatchUp } from './catch-up/sentences.js';
 import { Composer, notice } from './composer.js';
 import { Conversation } from './conversation.js';
 import { copy, find } from './dom.js';
@@ -10,6 +11,9 @@ import { chooseEmoji } from './emojis.js';
 import { toast } from './feedback/toast.js';
 import { withLines } from './files.js';
 import { excerpt, plainText } from './formatting/plain.js';
+import { GroupMembers } from './groups/members.js';
+import { NewMessage } from './groups/new-message.js';
+import { say as sayOfGroups } from './groups/sentences.js';
 import { MentionHint } from './inbox/hint.js';
 import { Inbox } from './inbox/inbox.js';
 import { address, parseAddress, postAddress } from './links/address.js';
@@ -35,7 +39,7 @@ import { Sidebar, createChannel } from './sidebar.js';
 import { local, onChange } from './storage.js';
 import { retryNow } from './sync/backoff.js';
 import { Loader } from './sync/loader.js';
-import { saveReadPositions } from './sync/read-positions.js';
+import { markUnread, saveReadPositions } from './sync/read-positions.js';
 import { Store } from './sync/store.js';
 import { Stream } from './sync/stream.js';
 import { Topic } from './topic.js';
@@ -71,6 +75,14 @@ export class Chat {
       loadSettings: () => this.loader.reloadSettings(),
       changed: () => this.show(),
     });
+    this.members = new GroupMembers(this.board, find('group-open'), () => this.loader.reloadSettings());
+    this.newMessage = new NewMessage(this.board, find('new-message-open'), {
+      reload: () => this.loader.reloadLists(),
+      go: (name) => {
+        this.go(name);
+        this.sidebar.chosen();
+      },
+    });
     this.hint = new MentionHint(this.board, find('mention-hint'), find('text'));
     this.conversation = null;
     this.problem = '';
@@ -83,7 +95,7 @@ export class Chat {
       people: () => this.board.others(),
       recent: () => this.conversation?.posts.items.map((post) => post.src ?? post.user).reverse() ?? [],
       mayMentionAll: () => Boolean(this.topic.settings.pode_todos),
-      channels: () => [...this.board.channels.keys()].map((channel) => this.board.shown(`#${channel}`).slice(1)),
+      channels: () => this.board.namedChannels().map((channel) => this.board.shown(`#${channel}`).slice(1)),
       chainRoot: () => this.conversation?.chain?.root,
       editLast: () => this.#editLast(),
       typed: () => this.#previewMentions(),
@@ -119,7 +131,7 @@ export class Chat {
       this.show();
     });
     document.addEventListener('keydown', (event) => this.#key(event));
-    find('newest').onclick = () => (this.conversation.hasSkipped() ? this.#start() : this.conversation.toNewest());
+    find('newest').onclick = () => (this.conversation.hasSkipped() && !this.conversation.hold.isOn ? this.#start() : this.conversation.toNewest());
     find('new-poll').onclick = () => this.#createPoll();
     find('keys-open').onclick = () => find('keys').showModal();
     for (const dialog of document.querySelectorAll('dialog')) {
@@ -183,12 +195,14 @@ export class Chat {
     }
     if (['loaded', 'channels', 'channel', 'settings', 'people'].includes(event) && board.ready) {
       const isKnown = this.isLoaded || (conversation?.name ?? this.#addressed()?.name ?? local.get(`last/${this.user}`))?.[0] !== '@'; // a channel need not wait for the people
+      if (conversation && board.isGroup(conversation.name) && !board.exists(conversation.name)) history.replaceState(null, '', '#'); // the user has left it
       if (isKnown && !(conversation && board.exists(conversation.name))) this.route();
     }
     this.show();
   }
 
   #lost() {
+    this.board.isOffline = true;
     this.losing ??= setTimeout(() => {
       this.offline = true;
       this.show();
@@ -198,7 +212,7 @@ export class Chat {
   #connected() {
     clearTimeout(this.losing);
     this.losing = null;
-    this.offline = false;
+    this.offline = this.board.isOffline = false;
     retryNow();
     retryFiles(true, () => this.conversation?.show());
     this.show();
@@ -254,6 +268,7 @@ export class Chat {
       showChain: inChannel && post.responde && !chain && (() => (location.hash = link({ chain: true }))),
       copyLink: () => this.#copy(publicUrl() + link(), 'linkCopied'),
       copyText: captionOf(post) && (() => this.#copy(captionOf(post), 'copied')),
+      markUnread: !chain && this.#mayBeUnread(post) && (() => markUnread(this.board, name, post.seq)),
       [pinned ? 'unpin' : 'pin']: inChannel && pins.mayPin && (() => this.#report(pins.set(post, !pinned))),
       edit: writes && isMine && !post.enquete && (() => this.#edit(post)),
       delete: !archived && (isMine || (inChannel && moderates)) && (() => this.#delete(post)),
@@ -261,6 +276,10 @@ export class Chat {
     const actions = Object.fromEntries(Object.entries(offered).filter(([, act]) => act));
     const react = (emoji, remove) => this.#report(this.#react(post, emoji, remove));
     return { ...actions, moreActions: (anchor) => openSheet({ post, me: this.user, anchor, actions, react }) };
+  }
+
+  #mayBeUnread({ src, user, channel, imported }) {
+    return (src ?? user) !== this.user && !imported && !this.board.archived.has(channel) && !this.board.isMuted(channel);
   }
 
   #copy(text, confirmation) {
@@ -426,7 +445,7 @@ export class Chat {
     const chain = addressed?.chain && addressed.name[0] === '#' ? addressed.post : undefined;
     let name = addressed?.name;
     if (!name) {
-      const [first] = board.channels.keys();
+      const [first] = board.namedChannels();
       name = [local.get(last), first && `#${first}`].find(exists);
       if (name) history.replaceState(null, '', address(name));
     }
@@ -495,8 +514,10 @@ export class Chat {
     const channel = name?.[0] === '#' ? name.slice(1) : null;
     const secret = this.board.secret.has(channel);
     heading.textContent = say(!name ? 'emptyBoard' : secret ? 'privateChannel' : channel ? 'noChannel' : 'noPerson', { name: name?.slice(1) });
+    const isGroup = this.board.isGroup(name ?? '');
+    if (isGroup) heading.textContent = sayOfGroups('missing');
     help.textContent = name ? '' : say('emptyBoardHelp');
-    button.hidden = secret || (Boolean(name) && !channel);
+    button.hidden = secret || isGroup || (Boolean(name) && !channel);
     const wanted = channel ?? say('firstChannel');
     button.textContent = say('createIt', { name: wanted });
     if (document.activeElement === document.body) button.focus();
@@ -520,6 +541,7 @@ export class Chat {
       this.composer.showAnswered();
       const { conversation } = this;
       this.inbox.show();
+      this.members.show(conversation?.name);
       // The page may be connected while the servers can't agree: then posts wait, too.
       const offline = this.offline || this.outbox.entries()[0]?.time < Date.now() - PATIENCE;
       find('conversation').classList.toggle('offline', offline);
@@ -543,10 +565,12 @@ export class Chat {
       this.#name(conversation.name);
       const below = chain ? 0 : this.board.unread(conversation.name);
       const { atEnd, items } = conversation.posts;
-      const skipped = conversation.hasSkipped();
-      find('newest').hidden = !skipped && (!items.length || (atEnd && this.log.below() < this.log.height()));
+      const held = !chain && conversation.hold.isOn;
+      const skipped = !held && conversation.hasSkipped();
+      find('newest').classList.toggle('held', held);
+      find('newest').hidden = !held && !skipped && (!items.length || (atEnd && this.log.below() < this.log.height()));
       find('newest').classList.toggle('up', skipped);
-      find('newest').lastElementChild.textContent = skipped ? say('firstUnread') : below ? `${say('newPosts')}: ${below}` : say('newest');
+      find('newest').lastElementChild.textContent = held ? sayOfCatchUp('markRead') : skipped ? say('firstUnread') : below ? `${say('newPosts')}: ${below}` : say('newest');
     }, 50); // a busy board changes something all the time
   }
 }

@@ -2,6 +2,7 @@
 
 import { Attachments } from './attachments.js';
 import { Completion } from './completion/list.js';
+import { fittedLabel } from './composer/placeholder.js';
 import { find } from './dom.js';
 import { Drafts } from './drafts.js';
 import { excerpt } from './formatting/plain.js';
@@ -30,6 +31,7 @@ export class Composer {
     this.name = this.chain = this.draft = null;
     this.touch = matchMedia('(pointer: coarse)');
     this.text = find('text');
+    this.call = fittedLabel(this.text); // says what the field is for
     this.text.oninput = () => this.#changed();
     this.text.onpaste = (event) => this.#pasted(event.clipboardData.getData('text/plain').replace(/\r\n?/g, '\n'));
     this.text.onkeydown = (event) => this.#key(event);
@@ -68,12 +70,6 @@ export class Composer {
     this.showAnswered();
     this.#changed();
     this.focus();
-  }
-
-  /** What the field is for. */
-  call(label) {
-    this.text.placeholder = label;
-    this.text.setAttribute('aria-label', label);
   }
 
   /** Has a post edited; save(text) gets what becomes of it. The draft waits. A post with files needs no text. */

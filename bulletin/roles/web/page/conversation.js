@@ -1,6 +1,7 @@
 // The open conversation: which posts are loaded, and when to load more.
 
 import { ignoreRefusal, insist, read } from './ask.js';
+import { Hold } from './catch-up/hold.js';
 import { postAddress } from './links/address.js';
 import { withVotes } from './polls/votes.js';
 import { PAGE, Posts, followsNews, place, rows } from './posts.js';
@@ -30,6 +31,7 @@ export class Conversation {
     this.others = new Map(); // posts by their numbers that are answered here, but not loaded
     this.sent = []; // entries of the outbox that are confirmed, while the post itself has not come yet
     this.readTo = null; // the line "new posts" is after this number
+    this.hold = new Hold(name, board);
     this.archived = false;
     this.behind = false;
     this.guessedStart = null; // the read position at which it was opened before the board had told its own
@@ -154,15 +156,23 @@ export class Conversation {
     else if (event === 'votes') this.#afterLoads(() => this.posts.map((each) => withVotes(each, change)));
     else if (event === 'channel' && change.channel === channel && change.apagado_ate) this.#afterLoads(() => this.#expire(change.apagado_ate));
     else if (event === 'channels' && this.guessedStart !== null) this.#correctStart();
+    else if (event === 'unread' && change.name === this.name) this.#keepUnread();
     else if (event === 'loading') this.isOlderThanLoad = true;
     else if (event === 'loaded' ? this.isOlderThanLoad : change.streams?.includes(channel)) this.#refresh().catch(ignoreRefusal);
     if (post?.responde) this.counts?.expire();
     if (change.channel === channel && change.importado_ate > this.posts.last) this.catchUp(true);
   }
 
-  /** Another device may have read further than this browser knew. */
+  /** A post was marked as unread, here or on another device. */
+  #keepUnread() {
+    this.hold.begin();
+    if (!this.chain) this.readTo = this.board.readTo(this.name);
+    this.#drawSoon();
+  }
+
+  /** Another device may have read further than this browser knew, or marked a post as unread. */
   #correctStart() {
-    if (this.board.readTo(this.name) > this.guessedStart) this.start().catch(ignoreRefusal);
+    if (this.board.readTo(this.name) !== this.guessedStart) this.start().catch(ignoreRefusal);
     this.guessedStart = null;
   }
 
@@ -255,6 +265,7 @@ export class Conversation {
     if (!this.posts.atEnd) await this.#open({ limit: PAGE });
     if (!this.open) return;
     this.log.toEnd();
+    this.hold.end();
     this.inOrder = true;
     this.moved();
   }
@@ -297,6 +308,7 @@ export class Conversation {
 
   /** What was on the screen counts as read. The read position is one number, so it can't pass skipped posts, or those that a reply chain leaves out. */
   see() {
+    if (this.hold.isOn) return;
     if (isCovered() || this.chain || !this.board.ready || !this.posts.items.length) return;
     const isBack = this.away;
     this.away = false;
@@ -326,6 +338,7 @@ export class Conversation {
     this.counts?.update();
     const context = {
       me, people, channels: board.labels(), name: board.shown(name), isChannel: name[0] === '#', archived, actions, react,
+      isGroup: board.isGroup(name),
       answered: (number) => this.answered(number),
       vote: (post, choices) => this.vote(post, choices).then(() => this.queue).then(() => this.open && this.show()),
       look: (number) => this.look(number),
@@ -334,6 +347,6 @@ export class Conversation {
       chainAddress: (post) => postAddress({ name, post: post.seq, chain: true }, (each) => board.exists(each)),
       chainRoot: this.chain?.root?.seq,
     };
-    this.log.show(rows(this.posts, { me, readTo: this.readTo, waiting, isChain: Boolean(this.chain) }), context);
+    this.log.show(rows(this.posts, { me, readTo: this.readTo, waiting, isChain: Boolean(this.chain), hasReplies: context.repliesTo }), context);
   }
 }

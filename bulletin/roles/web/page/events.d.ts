@@ -22,6 +22,8 @@ interface AccountSettings {
   avisos?: Record<string, import('./inbox/levels.js').Level>;
   lido?: Record<string, number>;
   novos?: string[];
+  /** The members of each of the user's group conversations. */
+  grupos?: Record<string, string[]>;
   importados?: Record<string, number>;
   /** The last post of each channel that only members may read. It is there only for a user with a password. */
   canais?: Record<string, number>;
@@ -80,8 +82,11 @@ type BoardEvent =
   | { event: 'read'; conversation: string; seq: number }
   | { event: 'present'; here: string[]; gone: string[] };
 
+/** `unread`: a conversation's read position has gone down. `lowered`: the board has saved that. */
+type UnreadChange = { event: 'unread'; name: string } | { event: 'lowered' };
+
 /** What the store tells its listeners: an event of the board, or that it has loaded something. */
-type Change = (BoardEvent | { event: 'settings' | 'channels' | 'loading' | 'loaded' | 'counts' } | { event: 'reloaded'; streams: string[] }) & {
+type Change = (BoardEvent | UnreadChange | { event: 'settings' | 'channels' | 'loading' | 'loaded' | 'counts' } | { event: 'reloaded'; streams: string[] }) & {
   /** It happened while the page was disconnected. */
   missed?: boolean;
   /** For a post: the store did not know it. */

@@ -86,7 +86,7 @@ export class Log {
   /** Shows a post that was looked for. */
   toPost(key) {
     for (const old of this.list.querySelectorAll('.found')) old.classList.remove('found');
-    const post = this.#posts().find((child) => child.dataset.key === key);
+    const post = this.#posts().find((child) => child.dataset.key === key || child.collapsed?.includes(key));
     if (!post) return;
     this.following = false;
     this.scroller.scrollTop += this.#top(post) - this.height() / 4;
@@ -149,8 +149,11 @@ const highlightedUser = (post, { me }) => (post?.mencoes?.includes(me) === false
 
 function update(child, row, context) {
   if (row.kind === 'day') child.textContent = dayName(row.time); // yesterday was called today
-  if (row.kind === 'beginning') child.textContent = say(context.isChannel ? 'beginChannel' : 'beginPerson', { name: context.name });
+  if (row.kind === 'beginning') child.textContent = say(context.isChannel && !context.isGroup ? 'beginChannel' : 'beginPerson', { name: context.name });
   if (!('first' in row)) return;
+  child.collapsed = row.collapsed;
+  child.classList.toggle('collapsed', Boolean(row.collapsed));
+  if (row.collapsed) return showCollapsed(child, row.collapsed.length);
   const { post } = row;
   const marks = post && [context.isPinned(post), context.repliesTo(post)];
   child.classList.toggle('first', row.first || Boolean(marks?.[0]));
@@ -168,6 +171,12 @@ function update(child, row, context) {
   const [files, actions] = ['.files, .poll', '.actions'].map((kept) => child.querySelector(kept)); // a video may be playing
   setChildren(child, [...content(row, context, files), ...(actions && !post.deleted ? [actions] : [])]);
   if (focused) ([...child.querySelectorAll('[data-action]')].find((each) => each.dataset.action === focused) ?? child).focus({ preventScroll: true });
+}
+
+function showCollapsed(child, count) {
+  if (child.dataset.version === `${count}`) return;
+  child.dataset.version = count;
+  child.replaceChildren(element('p', { className: 'text muted' }, icon(DRAWINGS.delete), say('deletedMany', { count })));
 }
 
 /** Like replaceChildren(), but a child that stays is never detached: a video would leave full screen and lose the focus. */

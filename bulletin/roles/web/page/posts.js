@@ -10,6 +10,19 @@ export const place = (post) => (post.type === 'user' ? post.clock : post.seq);
 /** Whether unread posts may precede `first`, the first loaded post. Private ones have gaps in their numbers, so that is a guess. */
 export const followsNews = (first, readTo, me) => (first.type === 'user' ? isNew(first, readTo, me) : first.seq > readTo + 1);
 
+/** Splits posts into lists: one for all deleted posts in a row, and one for each other post, or deleted one that standsAlone(post). */
+function runs(posts, standsAlone = () => false) {
+  const result = [];
+  let isOpen = false;
+  for (const post of posts) {
+    const joins = Boolean(post.deleted) && !standsAlone(post);
+    if (joins && isOpen) result.at(-1).push(post);
+    else result.push([post]);
+    isOpen = joins;
+  }
+  return result;
+}
+
 export class Posts {
   items = [];
   atStart = false; // nothing older exists
@@ -102,15 +115,18 @@ export class Posts {
     this.items = [...kept, ...messages.filter(within)].sort((a, b) => place(a) - place(b));
   }
 
+  /** Deleted posts in a row count as one. Else they could leave the screen empty, and pages would be loaded and dropped for ever. */
+  #lines = () => runs(this.items);
+
   #dropOldest() {
-    if (this.items.length <= MOST) return;
-    this.items = this.items.slice(-MOST);
+    if (this.items.length <= MOST || this.#lines().length <= MOST) return;
+    this.items = this.#lines().slice(-MOST).flat();
     this.atStart = false;
   }
 
   #dropNewest() {
-    if (this.items.length <= MOST) return;
-    this.items = this.items.slice(0, MOST);
+    if (this.items.length <= MOST || this.#lines().length <= MOST) return;
+    this.items = this.#lines().slice(0, MOST).flat();
     this.atEnd = false;
   }
 }
@@ -120,8 +136,9 @@ const GROUP = 5 * 60; // seconds between posts of a person that are shown togeth
 /**
  * What to show, from top to bottom: {key, kind, …}. `kind` is beginning, day, new, post or waiting.
  * `readTo` is the number up to which the person had read (null: no line). `waiting` are entries of the outbox.
+ * Deleted posts in a row share the row of the last one, whose `collapsed` has their keys. One that hasReplies(post) keeps its own.
  */
-export function rows(posts, { me, readTo, waiting, isChain }) {
+export function rows(posts, { me, readTo, waiting, isChain, hasReplies = () => false }) {
   const result = [];
   let previous = null;
   let line = false;
@@ -144,8 +161,12 @@ export function rows(posts, { me, readTo, waiting, isChain }) {
     previous = { author, time, day, bot: rest.post?.bot, administrator: rest.post?.administrator, imported: rest.post?.imported };
   };
   if (posts.atStart && !isChain) result.push({ kind: 'beginning', key: 'beginning' });
-  for (const post of posts.items) {
+  for (const run of runs(posts.items, (post) => hasReplies(post) || (isChain && !post.responde))) {
+    const post = run.at(-1);
     add('post', `post ${place(post)}`, post.src ?? post.user, post.imported ? post.timestamp : post.recebido, { post });
+    if (run.length === 1) continue;
+    result.at(-1).collapsed = run.map((each) => `post ${place(each)}`);
+    previous.author = null; // the row shows none
   }
   if (posts.atEnd || !posts.items.length) {
     const there = new Set(posts.items.map((post) => post.id));

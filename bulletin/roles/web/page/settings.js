@@ -2,23 +2,17 @@
 
 import { About } from './about/about.js';
 import { write } from './ask.js';
-import { arrange, element, find, row } from './dom.js';
+import { arrange, element, find } from './dom.js';
 import { MUTE_SECONDS, isPermanent } from './mutes/durations.js';
-import { avatar } from './names/avatar.js';
+import { deleteRecentPosts, deletionOffer } from './mutes/recent-posts.js';
 import { displayName } from './names/directory.js';
+import { PeoplePicker } from './people/picker.js';
+import { personRow } from './people/row.js';
 import { question, reason } from './question.js';
 import { say, wanted } from './sentences.js';
-import { choose, fold } from './text.js';
 
 const ROLES = { membro: 'member', moderador: 'moderator', dono: 'owner' };
-const OFFERED = 20; // names that are offered while one is typed
 export const moment = new Intl.DateTimeFormat(wanted, { dateStyle: 'short', timeStyle: 'short' });
-
-function personRow(user, detail, ...controls) {
-  const item = row(displayName(user), detail, ...controls);
-  item.prepend(element('span', { className: 'person' }, avatar(user), item.firstElementChild));
-  return item;
-}
 
 export class Settings {
   /** `topic` knows the channel, its settings, and what this person may change. */
@@ -38,16 +32,25 @@ export class Settings {
       if (!topic.settings.topico) edit();
     };
     find('muted').querySelector('select').append(...Object.entries(MUTE_SECONDS).map(([name, value]) => element('option', { value }, say(name))));
-    for (const field of this.dialog.querySelectorAll('[list]')) field.oninput = () => this.#offer(field.value);
+    this.pickers = {
+      members: this.#picker('members', true, (user) => Object.hasOwn(topic.settings.papel ?? {}, user)), // adding a moderator again would demote them
+      muted: this.#picker('muted', false, (user) => user === board.user),
+    };
+    this.deletion = deletionOffer('muted-delete');
+    this.deleted = element('p', { id: 'muted-deleted', className: 'muted', role: 'status' });
+    this.pickers.muted.element.after(this.deletion.label);
+    find('muted').append(this.deleted);
     find('settings-delete').onclick = () => this.#delete();
     this.#onSubmit('settings-form', () => this.#save());
-    this.#onSubmit('members', (person) => this.#set({ setting: 'papel', which: this.#userCalled(person.value), value: 'membro' }));
-    this.#onSubmit('muted', (person, time) => this.#set({ setting: 'silenciado', which: this.#userCalled(person.value), value: Number(time.value) }));
+    this.#onSubmit('members', () => this.#setForEach(this.pickers.members, { setting: 'papel', value: 'membro' }));
+    this.#onSubmit('muted', () => this.#mute());
   }
 
   #open() {
     for (const form of this.dialog.querySelectorAll('form')) form.reset();
     for (const problem of this.dialog.querySelectorAll('.error')) problem.textContent = '';
+    for (const picker of Object.values(this.pickers)) picker.clear();
+    this.deleted.textContent = '';
     this.dialog.showModal();
     this.dialog.scrollTop = 0;
     this.about.open(this.topic.channel);
@@ -81,6 +84,7 @@ export class Settings {
     find('settings-form').hidden = find('settings-edit').hidden = !describes;
     find('settings-edit').textContent = say(owns ? 'editChannel' : 'editTopic');
     for (const each of this.dialog.querySelectorAll('.for-owners')) each.hidden = !owns;
+    this.deletion.label.hidden = !this.topic.account.administers;
     const now = Date.now() / 1000;
     const rank = ([, role]) => Object.keys(ROLES).indexOf(role);
     this.#list('members', owns, Object.entries(settings.papel).sort((a, b) => rank(b) - rank(a)), (...entry) => this.#member(...entry));
@@ -138,15 +142,30 @@ export class Settings {
     });
   }
 
-  #offer(typed) {
-    const { names } = choose(typed ? this.board.others() : [], typed, () => false, OFFERED, displayName);
-    find('candidates').replaceChildren(...names.map((name) => element('option', { value: displayName(name) })));
+  #picker(id, needsPassword, skips) {
+    const picker = new PeoplePicker(this.board, { id: `${id}-names`, label: say('person'), needsPassword: () => needsPassword, skips });
+    find(id).querySelector('.add').prepend(picker.element);
+    return picker;
   }
 
-  /** The user name for what was typed, which may be a display name. */
-  #userCalled(typed) {
-    const name = typed.trim();
-    return this.board.people.has(name) ? name : (this.board.others().find((user) => fold(displayName(user)) === fold(name)) ?? name);
+  /** Sets something for each chosen person, and returns who that was. After a refusal, the remaining people stay in the picker. */
+  async #setForEach(picker, fields) {
+    if (!picker.commit()) return [];
+    const { channel } = this.topic;
+    const users = picker.users();
+    for (const which of users) {
+      await write('set', { user: this.board.user, channel, which, ...fields });
+      picker.remove(which);
+    }
+    await this.topic.load();
+    return users;
+  }
+
+  async #mute() {
+    const users = await this.#setForEach(this.pickers.muted, { setting: 'silenciado', value: Number(find('muted').querySelector('select').value) });
+    if (!users.length || !this.deletion.box.checked) return;
+    this.deletion.box.checked = false;
+    await deleteRecentPosts(this.board.user, users, (sentence) => (this.deleted.textContent = sentence));
   }
 
   /** Only what was changed here: somebody else may have changed the rest meanwhile. */
@@ -173,11 +192,7 @@ export class Settings {
     const form = find(id);
     form.onsubmit = (event) => {
       event.preventDefault();
-      const fields = [...form.querySelectorAll('.add > :not(button)')];
-      this.#do(form, async () => {
-        await send(...fields);
-        if (fields.length) fields[0].value = '';
-      });
+      this.#do(form, send);
     };
   }
 

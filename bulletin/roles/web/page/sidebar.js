@@ -1,18 +1,21 @@
-// Channels and people. On a narrow screen this is a drawer.
+// Channels and recent conversations. On a narrow screen this is a drawer.
 
 import { Refused, write } from './ask.js';
+import { offerAllRead } from './catch-up/all-read.js';
 import { arrange, element, find, icon } from './dom.js';
 import { newCount, showCount } from './inbox/count.js';
 import { toast } from './feedback/toast.js';
+import { say as sayOfGroups } from './groups/sentences.js';
+import { GROUP_ICON } from './groups/title.js';
 import { say as sayOfInbox } from './inbox/sentences.js';
 import { address } from './links/address.js';
 import { avatar, paintAvatar } from './names/avatar.js';
-import { displayName } from './names/directory.js';
 import { say } from './sentences.js';
+import { findConversations, recentConversations } from './sidebar/conversations.js';
 import { unreadCue } from './sidebar/unread-cue.js';
 import { choose } from './text.js';
 
-const FEW = 10; // with fewer names, a filter only takes up room
+const FEW = 10; // with fewer channels, and nobody to find, a filter only takes up room
 const MOST = 100; // names in each list: with more, the filter is quicker than scrolling
 const SIGNS = {
   private: 'M5 9h10v7H5zM7 9V6.5a3 3 0 0 1 6 0V9',
@@ -25,6 +28,7 @@ export class Sidebar {
     Object.assign(this, { board, account, current, ready });
     this.narrow = matchMedia('(max-width: 48rem)');
     this.pointToUnread = unreadCue(find('lists'), find('unread-above'), find('unread-below'));
+    this.showAllRead = offerAllRead(board, find('all-read'));
     const filter = find('filter');
     filter.oninput = () => this.show();
     filter.onblur = () => this.show();
@@ -125,20 +129,18 @@ export class Sidebar {
     const filter = find('filter').value.trim();
     find('leave').textContent = say(this.account.proven ? 'logOutHere' : 'leave');
     const important = (mark) => (name) => board.unread(mark + name) > 0 || this.current() === mark + name;
-    const channels = choose([...board.channels.keys()], filter, important('#'), MOST, (name) => board.shown(`#${name}`).slice(1));
+    const channels = choose(board.namedChannels(), filter, important('#'), MOST, (name) => board.shown(`#${name}`).slice(1));
     channels.names.sort((a, b) => board.archived.has(a) - board.archived.has(b));
-    const others = [...board.people].filter((name) => name !== board.user && (!board.removed.has(name) || board.recent(name) > 0));
-    const people = choose(others, filter, (name) => board.recent(name) > 0 || board.here.has(name), MOST, displayName);
-    if (!filter) people.names.sort((a, b) => board.recent(b) - board.recent(a) || board.here.has(b) - board.here.has(a));
+    const people = filter ? findConversations(board, filter, MOST) : { names: recentConversations(board, this.current()), left: 0 };
 
     this.#list(find('channels'), '#', channels.names.filter((name) => !board.isMuted(name)));
     this.#listMuted(channels.names.filter(board.isMuted), Boolean(filter));
-    this.#list(find('people'), '@', people.names);
-    const alone = !others.length && board.ready;
+    this.#list(find('people'), '', people.names);
+    const alone = !board.others().length && !people.names.length;
     const local = ['localhost', '127.0.0.1', '[::1]'].includes(location.hostname);
-    find('alone').textContent = alone ? say(local ? 'alone' : 'invite') : '';
+    find('alone').textContent = filter || people.names.length || !board.ready ? '' : say(!alone ? 'noConversations' : local ? 'alone' : 'invite');
     const filtering = filter || document.activeElement === find('filter');
-    find('filter').hidden = board.channels.size + others.length < FEW && !filtering;
+    find('filter').hidden = alone && board.channels.size < FEW && !filtering;
     const left = channels.left + people.left;
     const nothing = filter && !channels.names.length && !people.names.length;
     find('left-out').textContent = nothing ? say('nothingFound') : left ? say('more', { count: left }) : '';
@@ -150,6 +152,7 @@ export class Sidebar {
       open.scrollIntoView({ block: 'nearest' });
     }
     showCount(find('elsewhere'), board.news().calls - (here ? board.calls(here) : 0), 'unreadForYou');
+    this.showAllRead();
     this.pointToUnread();
   }
 
@@ -164,27 +167,30 @@ export class Sidebar {
   }
 
   #list(list, mark, names) {
-    arrange(list, names.map((name) => ({ key: mark + name, name })), ({ key, name }) => {
-      const face = mark === '#' ? element('span', { className: 'hash', 'aria-hidden': 'true' }, '#') : avatar(name);
-      const link = element('a', { href: address(key) }, face, element('bdi', { title: name }), element('span', { className: 'spoken' }), newCount(), newCount('calls'));
+    arrange(list, names.map((name) => ({ key: mark + name })), ({ key }) => {
+      const face = this.board.isGroup(key) ? element('span', { className: 'face group' }, icon(GROUP_ICON))
+        : key[0] === '#' ? element('span', { className: 'hash', 'aria-hidden': 'true' }, '#') : avatar(key.slice(1));
+      const link = element('a', { href: address(key) }, face, element('bdi', { title: key.slice(1) }), element('span', { className: 'spoken' }), newCount(), newCount('calls'));
       return element('li', {}, link);
     }, (item, { key }) => {
       const link = item.firstElementChild;
-      const shown = this.board.shown(key).slice(key[0] === '#' ? 1 : 0);
+      const isGroup = this.board.isGroup(key);
+      const shown = this.board.shown(key).slice(key[0] === '#' && !isGroup ? 1 : 0);
       const label = link.querySelector('bdi');
       if (label.textContent !== shown) {
         label.textContent = shown;
+        if (isGroup) label.title = shown;
         if (key[0] === '@') paintAvatar(link.firstElementChild, key.slice(1));
       }
       if (key === this.current()) link.setAttribute('aria-current', 'page');
       else link.removeAttribute('aria-current');
       const unread = this.board.unread(key);
       const here = key[0] === '@' && this.board.here.has(key.slice(1));
-      const kind = key[0] === '@' ? '' : this.board.secret.has(key.slice(1)) ? 'private' : this.board.announcements.has(key.slice(1)) ? 'announcements' : '';
+      const kind = key[0] === '@' || isGroup ? '' : this.board.secret.has(key.slice(1)) ? 'private' : this.board.announcements.has(key.slice(1)) ? 'announcements' : '';
       link.classList.toggle('here', here);
       const archived = key[0] === '#' && this.board.archived.has(key.slice(1));
       link.classList.toggle('archived', archived);
-      link.querySelector('.spoken').textContent = here ? say('here') : archived ? ` (${say('archived')})` : kind ? ` (${say(kind)})` : '';
+      link.querySelector('.spoken').textContent = isGroup ? ` (${sayOfGroups('group')})` : here ? say('here') : archived ? ` (${say('archived')})` : kind ? ` (${say(kind)})` : '';
       const sign = link.firstElementChild;
       if (kind !== (sign.dataset.kind ?? '')) sign.replaceChildren(kind ? icon(SIGNS[kind]) : '#');
       sign.dataset.kind = kind;

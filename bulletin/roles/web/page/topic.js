@@ -10,7 +10,7 @@ import { say } from './sentences.js';
 export class Topic {
   /** changed() is called when it is known who looks after the channel. look(post) shows a post. loaded() gives the posts of the open conversation. */
   constructor(board, account, changed, look, loaded) {
-    Object.assign(this, { user: board.user, account, changed });
+    Object.assign(this, { user: board.user, board, account, changed });
     this.channel = '';
     this.settings = {};
     this.asked = this.shown = 0;
@@ -59,9 +59,14 @@ export class Topic {
     if (['settings', 'people', 'loaded'].includes(event) || (event === 'channel' && channel === this.channel)) this.show();
   }
 
+  /** Nobody manages a group conversation, not even an administrator. */
+  get #isGroup() {
+    return this.board.isGroup(`#${this.channel}`);
+  }
+
   get #role() {
     const { proven, administers } = this.account;
-    return proven && (administers ? 'dono' : new Map(Object.entries(this.settings.papel ?? {})).get(this.user));
+    return proven && !this.#isGroup && (administers ? 'dono' : new Map(Object.entries(this.settings.papel ?? {})).get(this.user));
   }
 
   /** Whether this person may change everything here. */
@@ -90,11 +95,11 @@ export class Topic {
 
   show() {
     const { papel: roles, privado: secret, topico: topic } = this.settings;
-    find('private').hidden = !secret;
+    find('private').hidden = !secret || this.#isGroup;
     find('topic').textContent = withoutMarks(topic ?? '') || (roles && this.describes ? say('addTopic') : '');
     find('topic').hidden = !find('topic').textContent;
     find('topic').classList.toggle('missing', !topic);
-    find('settings-open').hidden = !roles;
+    find('settings-open').hidden = !roles || this.#isGroup;
     this.pins.follow(this.channel, this.settings);
     this.dialog.show();
     this.changed();

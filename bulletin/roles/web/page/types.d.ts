@@ -52,6 +52,7 @@ interface Post {
 interface ChannelSettings {
   topico?: string;
   privado?: boolean;
+  grupo?: boolean;
   papel?: Record<string, string>;
   arquivado?: boolean;
   anuncios?: boolean;

@@ -42,6 +42,7 @@ export function offerAdministration(account, refresh) {
   addToMenu('board', ...entries);
   find('people')?.after(shortcut);
   account.onChange(() => {
+    /** @type {HTMLElement} */ (find('cluster-link')).hidden = !account.administers && !('laboratory' in document.body.dataset);
     for (const button of [...entries, shortcut]) button.hidden = !account.administers;
   });
 }

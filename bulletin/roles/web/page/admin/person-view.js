@@ -4,6 +4,7 @@
 import { read } from '../ask.js';
 import { element, icon } from '../dom.js';
 import { MUTE_SECONDS } from '../mutes/durations.js';
+import { deleteRecentPosts, deletionOffer } from '../mutes/recent-posts.js';
 import { avatar, paintAvatar } from '../names/avatar.js';
 import { askForDisplayName } from '../profile/profile.js';
 import { question } from '../question.js';
@@ -61,7 +62,23 @@ export function personView(admin, person, back) {
 
   const duration = element('select', { id: 'mute-duration', 'aria-label': sayCommon('howLong') },
     ...Object.entries(MUTE_SECONDS).map(([label, value]) => element('option', { value, selected: label === 'hour1' }, sayCommon(label))));
-  const mute = actionRow('mute', say('posting'), () => set('silenciado', isMuted(person) ? null : Number(duration.value)), duration);
+  const deletion = deletionOffer('mute-delete');
+  let deleted = ''; // says how many posts
+  const deletePosts = () => deleteRecentPosts(admin.user, [name], (sentence) => {
+    deleted = sentence;
+    show();
+  });
+  const mute = actionRow('mute', say('posting'), () => (isMuted(person) ? set('silenciado', null) : admin.attempt(async () => {
+    await admin.set('silenciado', Number(duration.value), name);
+    if (deletion.box.checked) await deletePosts();
+    deletion.box.checked = false;
+  })), duration);
+  deletion.label.classList.add('wide');
+  mute.row.append(deletion.label);
+
+  const posts = actionRow('delete-recent', say('recentPosts'), () =>
+    question({ title: say('deleteRecentQuestion', { name: shownName(person) }), help: say('deleteRecentHelp'), user: '', button: sayCommon('delete'), send: deletePosts }));
+  posts.button.classList.add('danger');
 
   const rename = actionRow('rename', say('displayName'), () =>
     askForDisplayName(admin.user, name, say('renameHelp', { name }), () => Promise.all([admin.reload(), admin.refresh()])));
@@ -72,7 +89,7 @@ export function personView(admin, person, back) {
     else set('administrador', null);
   });
 
-  const removal = actionRow('remove-person', say('access'), () => (person.removed ? set('banido', null) : admin.attempt(() => askForRemoval(admin, person))));
+  const removal = actionRow('remove-person', say('access'), () => (person.removed ? set('banido', null) : admin.attempt(() => askForRemoval(admin, person, deletePosts))));
 
   const face = avatar(name);
   const heading = element('h3', { tabIndex: -1, dir: 'auto' });
@@ -82,7 +99,8 @@ export function personView(admin, person, back) {
     paintAvatar(face, name);
     heading.textContent = shownName(person);
     labels.replaceChildren(...badges(person));
-    duration.hidden = isMuted(person);
+    duration.hidden = deletion.label.hidden = isMuted(person);
+    posts.update({ label: sayCommon('delete'), explanation: deleted || say('deleteRecentHelp'), hidden: !removed && !isMuted(person) });
     reset.update({ label: say('createResetLink'), explanation: say(hasPassword ? 'resetHelp' : 'resetHelpNoPassword'), hidden: removed || isMe });
     mute.update({ label: sayCommon(isMuted(person) ? 'unmute' : 'mute'), explanation: isMuted(person) ? muteLabel(person) : say('muteHelp'), hidden: removed || isMe });
     rename.update({ label: say('rename'), explanation: say(removed ? 'renameRemovedHelp' : 'logsInAs', { name }) });
@@ -101,7 +119,7 @@ export function personView(admin, person, back) {
     content: element('div', { id: 'person' },
       element('button', { type: 'button', id: 'all-people', className: 'plain', onclick: back }, icon('m12 5-5 5 5 5'), say('allPeople')),
       element('div', { className: 'identity' }, face, element('div', {}, heading, labels)),
-      element('ul', { className: 'action-rows' }, ...[reset, mute, rename, role, removal].map(({ row }) => row))),
+      element('ul', { className: 'action-rows' }, ...[reset, mute, posts, rename, role, removal].map(({ row }) => row))),
     async load() {
       [person] = (await read('people', { which: name })).people;
       show();

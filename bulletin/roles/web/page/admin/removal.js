@@ -3,6 +3,7 @@
 
 import { read, write } from '../ask.js';
 import { element } from '../dom.js';
+import { deletionOffer } from '../mutes/recent-posts.js';
 import { question } from '../question.js';
 import { shownName } from './people.js';
 import { say } from './sentences.js';
@@ -10,8 +11,9 @@ import { say } from './sentences.js';
 /**
  * @param {import('./dialog.js').AdminDialog} admin
  * @param {import('./people.js').Person} person
+ * @param {() => Promise<unknown>} deletePosts Deletes the person's recent posts.
  */
-export async function askForRemoval(admin, person) {
+export async function askForRemoval(admin, person, deletePosts) {
   /** @type {{webhooks: {name: string, channel: string, creator: string}[]}} */
   const { webhooks } = await read('webhooks', { user: admin.user });
   const created = webhooks.filter(({ creator }) => creator === person.name);
@@ -21,15 +23,17 @@ export async function askForRemoval(admin, person) {
     element('p', {}, say('removeWebhooks', values)),
     element('ul', { tabIndex: 0 }, ...created.map(({ name, channel }) => element('li', {}, element('bdi', {}, name), ' · ', element('bdi', {}, `#${channel}`)))),
     element('label', { className: 'tick' }, keep, element('span', {}, say('keepWebhooks', values))));
+  const deletion = deletionOffer('remove-delete');
   question({
     title: say('removeQuestion', values),
     help: say('removeConsequence', values),
     user: '',
-    details: created.length ? [details] : [],
+    details: [...(created.length ? [details] : []), deletion.label],
     button: say('remove'),
     async send() {
       await write('set', { user: admin.user, setting: 'banido', which: person.name, value: true, keep_webhooks: keep.checked });
       admin.refresh();
+      if (deletion.box.checked) await deletePosts();
       await admin.reload();
     },
   });

@@ -6,7 +6,7 @@ import { notify, speak } from '../attention.js';
 import { plainText } from '../formatting/plain.js';
 import { spokenAuthor } from '../names/badge.js';
 import { displayName } from '../names/directory.js';
-import { notificationTitle } from '../names/push-title.js';
+import { groupLabel, notificationTitle } from '../names/push-title.js';
 import { isPushOn } from '../push/subscription.js';
 import { placeOf } from '../search.js';
 import { chime } from './chime.js';
@@ -27,6 +27,8 @@ export async function alertTo(post, board, { isOpen, confirm, open }) {
   if (!document.hidden && !isOpen) speak(`${spokenAuthor(post)} (${board.shown(name)}): ${plainText(post)}`);
   await pause(GRACE);
   if (!document.hidden || isPushOn(board.user) || !(await confirm()) || (board.read[name] ?? 0) >= post.seq) return;
-  notify(notificationTitle(author, Boolean(post.administrator), name[0] === '#' ? board.shown(name).slice(1) : ''), plainText(post), post.id, open);
+  const others = board.groups.get(post.channel ?? '')?.filter((user) => user !== board.user && user !== post.user);
+  const title = notificationTitle(author, Boolean(post.administrator), name[0] === '#' && !others ? board.shown(name).slice(1) : '');
+  notify(others ? `${title} · ${groupLabel(others.map(displayName))}` : title, plainText(post), post.id, open);
   await chime();
 }

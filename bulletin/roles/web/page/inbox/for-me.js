@@ -56,7 +56,7 @@ export class ForMe {
   show() {
     const { board } = this;
     const channels = [...board.channels.keys()];
-    showCount(this.#badge, channels.reduce((sum, channel) => sum + board.calls(`#${channel}`), 0), 'unread');
+    showCount(this.#badge, channels.reduce((sum, channel) => sum + board.addressed(`#${channel}`), 0), 'unread');
     if (!this.dialog.open) return;
     const rows = (this.#posts ?? []).filter((post) => board.channels.has(post.channel ?? '')).map((post) => {
       const name = `#${post.channel}`;

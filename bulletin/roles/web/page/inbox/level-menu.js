@@ -6,7 +6,7 @@ import { element, icon } from '../dom.js';
 import { toast } from '../feedback/toast.js';
 import { itemForKey } from '../keyboard/arrows.js';
 import { reason } from '../question.js';
-import { EVERYTHING, LEVEL_ICONS, MENTIONS, MUTED, defaultLevel } from './levels.js';
+import { EVERYTHING, LEVEL_ICONS, MENTIONS, MUTED } from './levels.js';
 import { say } from './sentences.js';
 
 /** @typedef {import('./levels.js').Level} Level */
@@ -54,7 +54,7 @@ export class LevelMenu {
   #open() {
     const { board } = this;
     const channel = this.#channel;
-    const usual = defaultLevel(board.announcements.has(channel));
+    const usual = board.usualLevel(channel);
     this.#heading.textContent = say('notificationsIn', { name: board.shown(`#${channel}`) });
     this.#menu.replaceChildren(...LEVELS.map((level) => {
       const isChosen = level === board.level(channel);

@@ -7,8 +7,8 @@ export const MUTED = 'nada';
 
 /** @typedef {typeof EVERYTHING | typeof MENTIONS | typeof MUTED} Level */
 
-/** @param {boolean} isForAnnouncements */
-export const defaultLevel = (isForAnnouncements) => (isForAnnouncements ? EVERYTHING : MENTIONS);
+/** @param {boolean} concernsAll Whether it is an announcement channel or a group conversation. */
+export const defaultLevel = (concernsAll) => (concernsAll ? EVERYTHING : MENTIONS);
 
 /**
  * Whether somebody else's new post in a channel notifies the user.

@@ -3,6 +3,7 @@
 
 const SHIELD = '\u{1f6e1}';
 const BADGE = `${SHIELD}\ufe0f Admin`;
+const GROUP_NAMES = 3;
 const PLAIN = /^[\p{L}\p{M}\p{N}\p{Extended_Pictographic}\p{Emoji_Modifier}\p{Join_Control} ._'’-]+$/u;
 
 /**
@@ -13,6 +14,12 @@ function delimited(name) {
   const text = name.replaceAll(SHIELD, '\ufffd');
   return `\u2068${PLAIN.test(text) && !/admin/i.test(text.normalize('NFKC')) ? text : JSON.stringify(text)}\u2069`;
 }
+
+/**
+ * Returns what stands for a group conversation in place of a channel.
+ * @param {string[]} others The names of its members, except the author and the reader.
+ */
+export const groupLabel = (others) => `👥 ${[...others.slice(0, GROUP_NAMES).map(delimited), ...(others.length > GROUP_NAMES ? ['…'] : [])].join(', ')}`;
 
 /**
  * @param {string} author The name under which the author is shown.

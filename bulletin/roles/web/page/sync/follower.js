@@ -55,7 +55,7 @@ export class Follower {
     if (isAhead(since, this.#cursor) || (since === cursor && cursor !== this.#cursor)) return this.#catchUp();
     if (!isAhead(cursor, this.#cursor)) return; // another tab's stream has brought it
     this.#cursor = cursor;
-    for (const event of events) this.store.apply(event);
+    this.store.applyAll(events);
   }
 
   async #catchUp() {
@@ -66,7 +66,7 @@ export class Follower {
       return this.#reload(cursor, isAhead(this.#cursor, cursor));
     }
     this.#cursor = cursor;
-    for (const { events } of deliveries) for (const event of events) this.store.apply(event, true);
+    this.store.applyAll(deliveries.flatMap(({ events }) => events), true);
   }
 
   /** @param {string} cursor One that the board had reached before the load. */

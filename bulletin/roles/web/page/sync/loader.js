@@ -2,6 +2,7 @@
 // The requests that fill the store: all of them at the start, and later only those that an event calls for.
 
 import { ignoreRefusal, insist, read } from '../ask.js';
+import { hasGroupName } from '../groups/title.js';
 import { coalesced } from './coalesced.js';
 import { Follower } from './follower.js';
 
@@ -31,7 +32,7 @@ export class Loader {
     this.follower = new Follower(store, (board, hasGoneBack) => this.#loadAll(board, hasGoneBack));
     /** Reads the user's settings and the channels again. */
     this.reloadLists = coalesced(() => this.follower.inTurn(() => this.#loadLists()).catch(ignoreRefusal));
-    this.reloadSettings = coalesced(() => this.follower.inTurn(async () => store.setSettings((await ask('settings')).settings)).catch(ignoreRefusal));
+    this.reloadSettings = coalesced(() => this.follower.inTurn(() => this.#loadSettings()).catch(ignoreRefusal));
     store.onChange((change) => this.#follow(change));
   }
 
@@ -50,6 +51,13 @@ export class Loader {
     await Promise.all([this.#loadLists(), this.#loadPeople(), this.#loadInbox()]);
     this.store.signal({ event: 'loaded' });
     this.#discount([...this.store.channels.keys()]); // events need not wait for it: a post never counts again
+  }
+
+  async #loadSettings() {
+    const { store } = this;
+    store.setSettings((await ask('settings')).settings);
+    // No event names a group that the user has left, and an older post or list may have brought its channel back.
+    if (store.namedChannels().some(hasGroupName)) await this.#loadLists();
   }
 
   async #loadLists() {
@@ -100,6 +108,7 @@ export class Loader {
   /** @param {Change} change */
   #follow(change) {
     if (change.event === 'account') this.reloadSettings();
+    else if (change.event === 'unread' && change.name[0] === '#') this.#discount([change.name.slice(1)]);
     else if (change.event === 'stale') this.#expire(change.channel ?? '');
     else if (change.event === 'channel' && change.hasGap) this.#expire(change.channel);
   }

@@ -26,6 +26,7 @@ export class Marks {
 
   clear() {
     local.set(this.key, 'null');
+    for (const key of [`saved-${this.key}`, `lowered-${this.key}`]) local.remove(key);
   }
 
   /** @returns {Record<string, number>} The last post that was read in each conversation. */
@@ -36,6 +37,29 @@ export class Marks {
   /** @param {Record<string, number | undefined>} changes */
   set(changes) {
     local.set(this.key, JSON.stringify({ ...this.all(), ...changes }));
+  }
+
+  /** @returns {Record<string, number>} The positions that the board has told, or was sent. If it tells a lower one, a post was marked as unread. */
+  onBoard() {
+    return JSON.parse(local.get(`saved-${this.key}`)) ?? {};
+  }
+
+  /** @param {Record<string, number | undefined>} changes */
+  setOnBoard(changes) {
+    local.set(`saved-${this.key}`, JSON.stringify({ ...this.onBoard(), ...changes }));
+  }
+
+  /** @returns {string[]} The conversations with a post that was marked as unread here, which the board has yet to learn. */
+  lowered() {
+    return JSON.parse(local.get(`lowered-${this.key}`)) ?? [];
+  }
+
+  /**
+   * @param {string} name
+   * @param {boolean} isLowered
+   */
+  setLowered(name, isLowered) {
+    local.set(`lowered-${this.key}`, JSON.stringify([...this.lowered().filter((other) => other !== name), ...(isLowered ? [name] : [])]));
   }
 }
 

@@ -6,29 +6,102 @@ import { remember } from '../storage.js';
 
 const INTERVAL = 30000; // ms
 const BEFORE_PUSH = 2000; // ms; the board waits 5 s before it pushes a post
+const EVENT_WAIT = 3000; // ms; a write that changes nothing has no event
 
-/** @param {import('./store.js').Store} store */
-async function save(store) {
+/** @typedef {import('./store.js').Store} Store */
+
+/** @type {Set<() => void>} Called at the next `read` event. */
+const waiting = new Set();
+
+/**
+ * @param {Store} store
+ * @param {string} name
+ * @param {number} value
+ * @param {boolean} onlyHigher
+ * @returns {Promise<'saved' | 'refused' | 'unavailable'>}
+ */
+async function send(store, name, value, onlyHigher) {
+  try {
+    await write('set', { user: store.user, setting: 'lido', which: name.slice(1), value, only_higher: onlyHigher }, { keepalive: true });
+    return 'saved';
+  } catch (error) {
+    if (error instanceof Unavailable) return 'unavailable';
+    if (error instanceof Refused) return 'refused';
+    throw error;
+  }
+}
+
+/**
+ * @param {Store} store
+ * @param {string} name
+ * @param {number} value
+ */
+async function saveHigher(store, name, value) {
+  const { marks } = store;
+  const before = marks.onBoard()[name];
+  // A page that is closing never gets the answer. At its next visit, it must not save this over a post that was marked as unread.
+  if (!store.isOffline) marks.setOnBoard({ [name]: value });
+  store.saving.add(name);
+  const outcome = await send(store, name, value, true).finally(() => store.saving.delete(name));
+  if (outcome !== 'saved' && marks.onBoard()[name] === value) marks.setOnBoard({ [name]: before });
+  if (outcome !== 'unavailable' && store.read[name] >= value) store.noteSaved(name, value); // else it is retried, or has been lowered
+}
+
+/**
+ * @param {Store} store
+ * @param {string} name
+ */
+async function saveLowered(store, name) {
+  const value = store.read[name];
+  if (value !== undefined && (await send(store, name, value, false)) === 'unavailable') return; // retried with the next save
+  if (store.read[name] < value) return; // an earlier post was marked meanwhile
+  store.marks.setOnBoard({ [name]: value });
+  store.marks.setLowered(name, false);
+  store.signal({ event: 'lowered' });
+}
+
+/** @param {Store} store */
+export async function savePositions(store) {
   store.hasReadNotification = false;
   if (!store.proven) {
     if (store.ready) await remember(store.user, store.read);
     return;
   }
+  const lowered = store.marks.lowered();
+  const higher = [...store.seen].filter(([name]) => !lowered.includes(name));
   // All at once: the page may be about to close.
-  await Promise.all([...store.seen].map(async ([name, value]) => {
-    try {
-      await write('set', { user: store.user, setting: 'lido', which: name.slice(1), value, only_higher: true }, { keepalive: true });
-    } catch (error) {
-      if (error instanceof Unavailable) return; // retried with the next save
-      if (!(error instanceof Refused)) throw error;
-    }
-    store.noteSaved(name, value);
-  }));
+  await Promise.all([...lowered.map((name) => saveLowered(store, name)), ...higher.map(([name, value]) => saveHigher(store, name, value))]);
 }
 
-/** @param {import('./store.js').Store} store */
+/**
+ * Makes a post, and those after it, unread on all the user's devices.
+ * @param {Store} store
+ * @param {string} name
+ * @param {number} seq
+ */
+export async function markUnread(store, name, seq) {
+  const read = store.read[name] ?? 0;
+  const isUnsaved = store.proven && read > (store.marks.onBoard()[name] ?? 0);
+  store.lower(name, seq - 1);
+  if (isUnsaved && (await send(store, name, read, true)) === 'saved') {
+    // Another device may have read as far, and not saved it yet. It gives that up only if it sees the position go down.
+    await new Promise((resolve) => {
+      waiting.add(() => resolve(null));
+      setTimeout(resolve, EVENT_WAIT);
+    });
+  }
+  await savePositions(store);
+}
+
+/** @param {Store} store */
 export function saveReadPositions(store) {
-  setInterval(() => save(store), INTERVAL);
-  setInterval(() => store.hasReadNotification && store.settings.push && save(store), BEFORE_PUSH);
-  document.addEventListener('visibilitychange', () => document.hidden && save(store));
+  setInterval(() => savePositions(store), INTERVAL);
+  setInterval(() => store.hasReadNotification && store.settings.push && savePositions(store), BEFORE_PUSH);
+  document.addEventListener('visibilitychange', () => document.hidden && savePositions(store));
+  store.onChange(({ event }) => {
+    if (event === 'loaded' && store.marks.lowered().length) savePositions(store);
+    if (event !== 'read') return;
+    for (const resume of waiting) resume();
+    waiting.clear();
+  });
 }

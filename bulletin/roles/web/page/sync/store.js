@@ -1,13 +1,15 @@
 // @ts-check
 // What the page knows of the board: channels, people, the user's settings, and what is unread. It makes no requests and draws nothing.
 //
-// A conversation is named as in the page's address: '#geral' is a channel, '@bia' the private one with bia.
+// A conversation is named as in the page's address: '#geral' is a channel, '@bia' the private one with bia. A group conversation is a channel.
 
+import { groupTitle, hasGroupName } from '../groups/title.js';
 import { EVERYTHING, MUTED, defaultLevel } from '../inbox/levels.js';
 import { MentionTally } from '../inbox/tally.js';
 import { channelLabels } from '../links/channels.js';
 import { displayName, setDisplayNames } from '../names/directory.js';
 import { readable } from '../names/readable.js';
+import { Activity } from './activity.js';
 import { Marks } from './marks.js';
 
 const NEWCOMER_ANNOUNCEMENTS = 5; // the last posts of each announcement channel that are unread at the first visit
@@ -32,6 +34,8 @@ export class Store {
   announcements = new Set();
   /** @type {Map<string, import('../inbox/levels.js').Level>} The notification levels that the user chose. */
   levels = new Map();
+  /** @type {Map<string, string[]>} The members of each of the user's group conversations, by its channel. */
+  groups = new Map();
   /** @type {Map<string, Profile>} */
   profiles = new Map();
   /** @type {Set<string>} */
@@ -46,6 +50,12 @@ export class Store {
   seen = new Map();
   /** @type {Map<string, number>} The read positions that the board is known to have. */
   #saved = new Map();
+  /** @type {Set<string>} The conversations whose position is on its way to the board. */
+  saving = new Set();
+  /** @type {Map<string, number>} For each conversation, the last of the posts that are never unread: expired and imported ones. */
+  #floors = new Map();
+  /** Whether the event stream is lost. */
+  isOffline = false;
   /** Whether the board would push a post that was read, unless it learns that soon. */
   hasReadNotification = false;
   /** @type {Map<string, Set<number>>} For each channel, the unread posts that don't count: the user's own, and deleted ones. */
@@ -58,6 +68,7 @@ export class Store {
     this.user = user;
     this.marks = new Marks(user);
     this.read = this.marks.all();
+    this.activity = new Activity(user);
     this.mentions = new MentionTally(user, this.people);
   }
 
@@ -84,6 +95,9 @@ export class Store {
     this.secret = new Set(settings.privados);
     this.announcements = new Set(settings.anuncios);
     this.levels = new Map(Object.entries(settings.avisos ?? {}));
+    const groups = new Map(Object.entries(settings.grupos ?? {}));
+    for (const channel of this.groups.keys()) if (!groups.has(channel)) this.#drop(channel);
+    this.groups = groups;
     const heads = new Map(Object.entries(settings.canais ?? {}));
     for (const channel of this.secret) if (!heads.has(channel)) this.#hide(channel);
     if (this.ready) this.#readAsSaved();
@@ -112,6 +126,7 @@ export class Store {
   setInbox(posts) {
     this.received.clear();
     for (const post of posts) this.#receive(post);
+    this.#noteActivity(posts);
   }
 
   /**
@@ -119,13 +134,31 @@ export class Store {
    * @param {Post[]} posts
    */
   discount(posts) {
+    this.#noteActivity(posts);
     for (const { channel, seq, user, deleted } of posts) {
       // The numbers that were read are dropped, since the page may be open for weeks.
       if (channel && (deleted || user === this.user)) this.#uncounted.set(channel, new Set([...this.#unreadUncounted(channel), seq]));
     }
   }
 
+  /** @param {Post[]} posts */
+  #noteActivity(posts) {
+    const personal = posts.filter(({ channel }) => !channel || this.groups.has(channel));
+    this.activity.note(personal.map(({ channel, src, dst, recebido }) => [channel ? `#${channel}` : `@${src === this.user ? dst : src}`, recebido]));
+  }
+
   // Events
+
+  /**
+   * @param {BoardEvent[]} events A batch. It has a new group's first posts before the event that tells that it is a group.
+   * @param {boolean} missed
+   */
+  applyAll(events, missed = false) {
+    for (const event of events) {
+      if (event.event === 'channel' && event.settings?.grupo) this.groups.set(event.channel, Object.keys(event.settings.papel ?? {}));
+    }
+    for (const event of events) this.apply(event, missed);
+  }
 
   /**
    * @param {BoardEvent} event
@@ -140,6 +173,7 @@ export class Store {
    * @returns {{isNew?: boolean, hasGap?: boolean} | void}
    */
   #update(event) {
+    if (event.event === 'post' && !event.post.channel) this.#noteActivity([event.post]);
     switch (event.event) {
       case 'post': return event.post.channel ? this.#append(event.post, event.post.channel) : { isNew: this.#receive(event.post) };
       case 'edit': return this.#revise(event.post);
@@ -147,7 +181,7 @@ export class Store {
       case 'stale': return void (event.channel && this.#advance(event.channel, event.seq ?? 0));
       case 'people': return this.#updatePeople(event.people);
       case 'board': return void Object.assign(this.settings, event.settings);
-      case 'read': return this.noteSaved(this.#conversationOf(event.conversation), event.seq);
+      case 'read': return this.#readOnBoard(this.#conversationOf(event.conversation), event.seq);
       case 'present':
         for (const name of event.here) this.here.add(name);
         for (const name of event.gone) this.here.delete(name);
@@ -208,6 +242,7 @@ export class Store {
     const isUnknown = !this.channels.has(channel);
     this.#advance(channel, seq);
     const history = Math.max(gone, imported);
+    this.#floors.set(`#${channel}`, history);
     this.#readElsewhere({ [`#${channel}`]: history });
     return { hasGap: isUnknown && seq > history };
   }
@@ -230,9 +265,12 @@ export class Store {
   /** @param {string} channel It was deleted. */
   #drop(channel) {
     this.#hide(channel);
-    for (const table of [this.#uncounted, this.levels]) table.delete(channel);
+    for (const table of [this.#uncounted, this.levels, this.groups]) table.delete(channel);
+    for (const table of [this.#floors, this.#saved, this.seen]) table.delete(`#${channel}`);
     this.mentions.drop(channel);
-    if (`#${channel}` in this.read) this.#mark({ [`#${channel}`]: undefined });
+    if (!(`#${channel}` in this.read)) return;
+    this.#mark({ [`#${channel}`]: undefined });
+    this.marks.setOnBoard({ [`#${channel}`]: undefined });
   }
 
   // Read positions
@@ -250,20 +288,64 @@ export class Store {
     this.#mark({ [name]: seq });
   }
 
+  /** Marks every conversation as read. */
+  seeAll() {
+    for (const [channel, seq] of this.channels) if (this.unread(`#${channel}`)) this.see(`#${channel}`, seq);
+    for (const [sender, numbers] of this.received) if (this.unread(`@${sender}`)) this.see(`@${sender}`, numbers.at(-1) ?? 0);
+    this.signal({ event: 'counts' });
+  }
+
+  /**
+   * Makes the posts after this number unread.
+   * @param {string} name
+   * @param {number} seq
+   */
+  lower(name, seq) {
+    if (seq >= (this.read[name] ?? 0)) return this.signal({ event: 'unread', name });
+    if (this.proven) this.marks.setLowered(name, true);
+    this.#mark({ [name]: seq });
+  }
+
+  /**
+   * @param {string} name
+   * @param {number} seq
+   */
+  #readOnBoard(name, seq) {
+    this.#followLowered({ [name]: seq });
+    this.noteSaved(name, seq);
+  }
+
+  /** @param {Record<string, number>} positions The board's. One that has gone down was marked as unread on another device. */
+  #followLowered(positions) {
+    const [known, unsaved] = [this.marks.onBoard(), this.marks.lowered()];
+    const told = Object.entries(positions).filter(([name, seq]) => seq !== known[name] && !unsaved.includes(name) && !this.saving.has(name));
+    if (!told.length) return;
+    this.marks.setOnBoard(Object.fromEntries(told));
+    const lowered = told.filter(([name, seq]) => seq < known[name]);
+    if (lowered.length) this.#mark(Object.fromEntries(lowered.map(([name, seq]) => [name, Math.max(seq, this.#floors.get(name) ?? 0)])));
+  }
+
   /**
    * The board has this read position.
    * @param {string} name
    * @param {number} seq
    */
   noteSaved(name, seq) {
+    if (this.marks.lowered().includes(name)) return;
     this.#saved.set(name, Math.max(seq, this.#saved.get(name) ?? 0));
     if ((this.seen.get(name) ?? 0) <= seq) this.seen.delete(name);
     this.#readElsewhere({ [name]: seq });
   }
 
-  /** Another tab may have read more. */
+  /** Another tab may have read more, or marked a post as unread. */
   reload() {
+    const before = this.read;
     this.read = this.marks.all();
+    for (const [name, seq] of Object.entries(this.read).filter(([each, now]) => now < before[each])) {
+      this.seen.delete(name);
+      this.#saved.set(name, seq);
+      this.signal({ event: 'unread', name });
+    }
   }
 
   /** At the first visit, what was written before is history, unless the board says that it is new to the user. */
@@ -275,6 +357,8 @@ export class Store {
 
   #readAsSaved() {
     const saved = this.#savedPositions();
+    const stored = Object.keys(this.proven ? (this.settings.lido ?? {}) : {}).map(this.#conversationOf);
+    this.#followLowered(Object.fromEntries(stored.map((name) => [name, saved[name]])));
     for (const [name, seq] of Object.entries(saved)) {
       this.noteSaved(name, seq);
       if (this.read[name] > seq) this.seen.set(name, this.read[name]); // it was read offline
@@ -319,11 +403,26 @@ export class Store {
 
   // Queries
 
+  /**
+   * Whether a conversation is a group. Before the load, and after the user has left it, only its name tells.
+   * @param {string} name
+   */
+  isGroup(name) {
+    const channel = name.slice(1);
+    return name[0] === '#' && (this.groups.has(channel) || (hasGroupName(channel) && !this.channels.has(channel)));
+  }
+
+  /** The channels that people know by a name: all but the groups. */
+  namedChannels = () => [...this.channels.keys()].filter((channel) => !this.groups.has(channel));
+
   /** What people see of a conversation's name. */
-  shown = (/** @type {string} */ name) => (name[0] === '#' ? `#${readable(this.titles.get(name.slice(1)) ?? name.slice(1))}` : displayName(name.slice(1)));
+  shown = (/** @type {string} */ name) => {
+    if (this.isGroup(name)) return groupTitle(this.groups.get(name.slice(1)), this.user);
+    return name[0] === '#' ? `#${readable(this.titles.get(name.slice(1)) ?? name.slice(1))}` : displayName(name.slice(1));
+  };
 
   /** What stands for each channel after a # in a text. */
-  labels = () => channelLabels(this.channels.keys(), this.titles);
+  labels = () => channelLabels(this.namedChannels(), this.titles);
 
   /** The people to whom the user can write. */
   others = () => [...this.people].filter((name) => name !== this.user && !this.removed.has(name));
@@ -335,8 +434,10 @@ export class Store {
 
   /** @param {string | undefined} channel */
   level(channel = '') {
-    return this.levels.get(channel) ?? defaultLevel(this.announcements.has(channel));
+    return this.levels.get(channel) ?? this.usualLevel(channel);
   }
+
+  usualLevel = (/** @type {string} */ channel) => defaultLevel(this.announcements.has(channel) || this.groups.has(channel));
 
   isMuted = (/** @type {string} */ channel) => this.level(channel) === MUTED;
 
@@ -355,10 +456,18 @@ export class Store {
   }
 
   /**
-   * Returns how many unread posts are for the user in particular: private messages, mentions and replies.
+   * Returns how many unread posts are for the user in particular: private messages, posts in groups, mentions and replies.
    * @param {string} name
    */
   calls(name) {
+    return this.isGroup(name) && this.level(name.slice(1)) === EVERYTHING ? this.unread(name) : this.addressed(name);
+  }
+
+  /**
+   * Returns how many unread posts are private messages, mentions or replies to the user.
+   * @param {string} name
+   */
+  addressed(name) {
     const unread = this.unread(name);
     return name[0] === '@' || !unread ? unread : Math.min(unread, this.mentions.countAfter(name.slice(1), this.read[name] ?? 0));
   }
@@ -368,13 +477,5 @@ export class Store {
     const channels = [...this.channels.keys()].map((channel) => `#${channel}`);
     const names = [...channels, ...[...this.received.keys()].map((person) => `@${person}`)];
     return { calls: names.reduce((sum, name) => sum + this.calls(name), 0), unread: channels.some((name) => this.unread(name)) };
-  }
-
-  /**
-   * Orders people: higher after a more recent private message from them, and 0 without a private conversation.
-   * @param {string} person
-   */
-  recent(person) {
-    return (this.received.get(person)?.at(-1) ?? 0) + (`@${person}` in this.read ? 1 : 0);
   }
 }

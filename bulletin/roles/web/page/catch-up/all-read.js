@@ -1,0 +1,30 @@
+// @ts-check
+// The sidebar's button that marks everything as read.
+
+import { find, icon } from '../dom.js';
+import { toast } from '../feedback/toast.js';
+import { savePositions } from '../sync/read-positions.js';
+import { say } from './sentences.js';
+
+const CHECKS = 'm2 10.5 3.5 3.5L13 6M9.5 13.5l.5.5 8-8';
+
+/**
+ * Returns a function that updates the button, which is there only while something is unread.
+ * @param {import('../sync/store.js').Store} board
+ * @param {HTMLElement} button
+ */
+export function offerAllRead(board, button) {
+  button.title = say('markAllRead');
+  button.setAttribute('aria-label', button.title);
+  button.append(icon(CHECKS));
+  button.onclick = () => {
+    if (document.activeElement === button) find('for-me-open')?.focus();
+    board.seeAll();
+    savePositions(board);
+    toast(say('allRead'));
+  };
+  return () => {
+    const { calls, unread } = board.news();
+    button.hidden = !calls && !unread;
+  };
+}
