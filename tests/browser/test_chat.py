@@ -330,11 +330,11 @@ class WalkthroughTests(BrowserCase):
             const send = fetch, later = new Promise((resolve) => (window.answer = resolve));
             fetch = (...request) => later.then(() => send(...request));
         """)  # holds the board's reply until the user is already typing in the next form
-        bia.find("#members .add input").send_keys("Ana", Keys.ENTER)
+        bia.find("#members .add input").send_keys("Ana", Keys.ENTER, Keys.ENTER)
         bia.find("#muted .add input").send_keys("A")
         bia.run("answer()")
         bia.wait_until_gone("#members[inert]")
-        bia.driver.switch_to.active_element.send_keys("na", Keys.ENTER)
+        bia.driver.switch_to.active_element.send_keys("na", Keys.ENTER, Keys.ENTER)
         bia.find("#muted li")
         self.assert_accessible(bia, "settings of a channel")
 
@@ -435,8 +435,10 @@ class WalkthroughTests(BrowserCase):
         for number in range(30):
             self.page.write("login", user=f"aluna {number}")
         bia.driver.refresh()
-        bia.wait_until(lambda: len(bia.find_all("#people li")) > 30, "all of them")
+        bia.find("#filter").send_keys("aluna")
+        bia.wait_until(lambda: len(bia.find_all("#people li")) == 30, "all of them")
         self.assertEqual(*bia.run("return [document.scrollingElement.scrollHeight, innerHeight]"))
+        bia.find("#filter").send_keys(Keys.ESCAPE)
 
     def run_admin(self, *arguments):
         run("bulletin-admin", "--data", self.board.folder, *arguments).check_returncode()

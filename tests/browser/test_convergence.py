@@ -19,6 +19,11 @@ ROUNDS = 12
 
 
 class ConvergenceTests(FeedTestCase):
+    def setUp(self):
+        super().setUp()
+        self.colleagues = [self.ana, self.bia]
+        self.colleagues += ({"user": user, "token": self.token(user)} for user in ("dora", "edu"))
+
     def test_on_an_open_board(self):
         self.converge(seed=1)
 
@@ -34,8 +39,6 @@ class ConvergenceTests(FeedTestCase):
     def converge(self, seed):
         self.rng, self.stream, self.delivered = Random(seed), self.open(self.bia), 0
         self.is_changing = True
-        self.colleagues = [self.ana, self.bia]
-        self.colleagues += ({"user": user, "token": self.token(user)} for user in ("dora", "edu"))
         command = [NODE.path, SCRIPT, str(ROUNDS)]
         with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as node:
             self.addCleanup(node.kill)

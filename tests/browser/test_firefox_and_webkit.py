@@ -123,7 +123,7 @@ class EngineTests(BrowserCase):
             self.assertEqual(person.find("#text").get_property("value"), "  a")
             person.find("#text").clear()
         for person, other in ((ana, bia), (bia, ana)):
-            person.find(f"#people [href='#@{other.name}']").click()
+            person.write_to(other.name)
             person.send_posts(f"Psiu, {other.name}")
         for person in (ana, bia):
             person.driver.refresh()

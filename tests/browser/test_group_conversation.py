@@ -112,7 +112,9 @@ class IncidentTests(PartialCase):
         for person in (ana, phone):
             self.assertNotIn(self.group, person.run("return document.title + document.body.innerText"))
             self.assertEqual(len(person.find_all("#channels li")), 1)
-        self.assertEqual([each.is_displayed() for each in ana.find_all("#settings-open, #topic")], [False] * 2)
+        self.assertEqual(
+            [each.is_displayed() for each in ana.find_all("#settings-open, #topic")], [False] * 2
+        )
         self.assertFalse({"pin", "delete"} & set(ana.post_actions(ana.find("[data-key='post 2']"))))
 
     def saved_position(self, user, conversation):
@@ -132,7 +134,9 @@ class IncidentTests(PartialCase):
     def clean_up_after_a_script(self):
         ana = self.ana
         for number in range(4):
-            WebRole.write(self.board, "publish", user="monitor", channel=self.channel, message=f"500 #{number}")
+            WebRole.write(
+                self.board, "publish", user="monitor", channel=self.channel, message=f"500 #{number}"
+            )
         WebRole.write(self.board, "message", user="monitor", dst="ana", message="500")
         ana.find("#people .calls")
         ana.find("#all-read").click()

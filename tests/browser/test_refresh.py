@@ -142,7 +142,7 @@ class RefreshTests(BrowserCase):
 
     def check_private_messages(self, word, outage):
         ana = self.ana
-        ana.find("#people [href='#@bia']").click()
+        ana.write_to("bia")
         self.wait_for_texts("#title", ["bia"])
         with outage():
             received = self.write("message", dst="ana", message=f"{word} question")["seq"]

@@ -206,7 +206,7 @@ class ClassTests(PartialCase):
         self.manage(PUPIL)
         teacher.find("#mute").click()
         teacher.find("#person .badge.warning")
-        pupil.find("#people [data-key='@Marta'] a").click()
+        pupil.write_to("Marta")
         pupil.send_posts("boring!")
         pupil.find("#notice.problem")
         self.assertEqual(pupil.post_texts(), [])
@@ -268,8 +268,8 @@ class ClassTests(PartialCase):
 
     def check_privacy_notice(self):
         teacher, bia = self.teacher, self.pupil
-        bia.find("#people [data-key='@Marta'] a").click()
-        teacher.find("#people [data-key='@Bia'] a").click()
+        bia.write_to("Marta")
+        teacher.write_to("Bia")
         wait_for_text(teacher, "#privacy", "Bia")
         bia.find("#privacy")
         self.check_screen(bia, "privacy")

@@ -51,6 +51,7 @@ class UnusualTextTests(BrowserCase):
         hook = Request(f"{self.page.address}/hooks/constructor/alerts/{key}", b'{"text": "disk full"}')
         urlopen(hook, timeout=WAIT_TIMEOUT_SECONDS).close()
         self.page.write("publish", user="newcomer", channel="constructor", message="hello")
+        reader.find("#filter").send_keys("e")
         reader.find("#people [href='#@newcomer']")
         self.assertEqual(
             reader.find_all("#people [href='#@alerts']"), []

@@ -52,7 +52,7 @@ export class PeoplePicker {
     });
     const field = element('div', { className: 'chips', onclick: () => this.input.focus() }, this.#chips, this.input);
     /** @type {HTMLElement} */
-    this.element = element('div', { className: `picker ${options.browses ? 'browses' : ''}` }, field, this.#report, this.#nobody, this.#list);
+    this.element = element('div', { className: `picker ${options.browses ? 'browses' : ''}` }, field, this.#list, this.#report, this.#nobody);
     this.input.oninput = () => (SEPARATOR.test(this.input.value) ? this.commit() : this.#suggest());
     this.input.onpaste = (event) => this.#paste(event);
     this.input.onkeydown = (event) => this.#key(event);

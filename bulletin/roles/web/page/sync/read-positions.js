@@ -81,7 +81,7 @@ export async function savePositions(store) {
  */
 export async function markUnread(store, name, seq) {
   const read = store.read[name] ?? 0;
-  const isUnsaved = store.proven && read > (store.marks.onBoard()[name] ?? 0);
+  const isUnsaved = store.proven && (store.saving.has(name) || read > (store.marks.onBoard()[name] ?? 0));
   store.lower(name, seq - 1);
   if (isUnsaved && (await send(store, name, read, true)) === 'saved') {
     // Another device may have read as far, and not saved it yet. It gives that up only if it sees the position go down.
