@@ -109,7 +109,9 @@ class ChannelTests(BrowserCase):
         reader = self.reader
         self.page.write("set", user="jp", setting="apelido", value="João Pedro")
         wait_for_texts(reader, f"{post(1)} :is(.face, .who)", ["JP", "João Pedro"])
+        reader.find("#filter").send_keys("joao")
         wait_for_texts(reader, "#people [href='#@jp'] bdi", ["João Pedro"])
+        reader.find("#filter").send_keys(Keys.ESCAPE)
         reader.find("#text").send_keys("@joao", Keys.TAB, ":tada: :piz")
         reader.find("#names li")
         self.check_screen(reader, "completion")

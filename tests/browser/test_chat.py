@@ -323,6 +323,7 @@ class WalkthroughTests(BrowserCase):
         bia.find("#channel-private").click()
         self.assert_accessible(bia, "a new channel")
         bia.find("#channel-name").send_keys("clube", Keys.ENTER)
+        bia.find(f"{clube}[aria-current]")  # the channel that was open is private too
         bia.find("#private")
         bia.send_posts("Bem-vindas")
         bia.find("#settings-open").click()
