@@ -43,14 +43,17 @@ class ConvergenceTests(FeedTestCase):
         with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as node:
             self.addCleanup(node.kill)
             compared = 0
+            groups = set()
             for line in node.stdout:
                 call = json.loads(line)
                 if "states" in call:
                     self.assertEqual(*call["states"])
                     compared += 1
+                    groups.add(json.dumps(call["states"][0]["groups"]))
                 answer = self.fetch(call["url"]) if "url" in call else self.next_batches(call.get("calm"))
                 print(json.dumps(answer), file=node.stdin, flush=True)
         self.assertEqual((node.returncode, compared), (0, ROUNDS))
+        self.assertGreater(len(groups), 2, "groups should have come and gone")
 
     def fetch(self, url):
         response = self.request(f"/{url}", Authorization=f"Bearer {self.bia['token']}")

@@ -17,9 +17,9 @@ const normal = (name) => fold(name).replace(/\p{Cf}/gu, '').replace(/\s+/g, ' ')
 const wordsOf = (name) => name.split(/[ ._-]+/).filter(Boolean);
 
 export class PeopleFinder {
-  /** @type {Map<string, string[]>} The users with each name. */
+  /** @type {Map<string, Set<string>>} The users with each name. */
   #byName = new Map();
-  /** @type {Map<string, string[]>} The users with each word in a name. */
+  /** @type {Map<string, Set<string>>} The users with each word in a name. */
   #byWord = new Map();
   #users;
   #people;
@@ -31,8 +31,8 @@ export class PeopleFinder {
       const names = [...new Set([user, shown || user].map(normal))];
       return { user, shown: shown || user, names, words: [...new Set(names.flatMap(wordsOf))] };
     }).sort((a, b) => order.compare(a.shown, b.shown));
-    /** @type {(table: Map<string, string[]>, key: string, user: string) => unknown} */
-    const add = (table, key, user) => table.get(key)?.push(user) ?? table.set(key, [user]);
+    /** @type {(table: Map<string, Set<string>>, key: string, user: string) => unknown} */
+    const add = (table, key, user) => table.set(key, (table.get(key) ?? new Set()).add(user));
     for (const { user, names, words } of this.#people) {
       for (const name of names) add(this.#byName, name, user);
       for (const word of words) add(this.#byWord, word, user);
@@ -68,12 +68,12 @@ export class PeopleFinder {
   /** @param {string} entry */
   #called(entry) {
     const user = [entry.trim(), bare(entry)].find((name) => this.#users.has(name));
-    return user ? [user] : (this.#byName.get(normal(entry)) ?? this.#byName.get(normal(bare(entry))) ?? []);
+    return user ? [user] : [...(this.#byName.get(normal(entry)) ?? this.#byName.get(normal(bare(entry))) ?? [])];
   }
 
   /** @param {string[]} words */
   #withWords(words) {
-    const [first = [], ...others] = words.map((word) => this.#byWord.get(word) ?? []).sort((a, b) => a.length - b.length);
-    return first.filter((user) => others.every((users) => users.includes(user)));
+    const [first = [], ...others] = words.map((word) => this.#byWord.get(word) ?? new Set()).sort((a, b) => a.size - b.size);
+    return [...first].filter((user) => others.every((users) => users.has(user)));
   }
 }
