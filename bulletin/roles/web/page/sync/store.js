@@ -290,7 +290,7 @@ export class Store {
 
   /** Marks every conversation as read. */
   seeAll() {
-    for (const [channel, seq] of this.channels) if (this.unread(`#${channel}`)) this.see(`#${channel}`, seq);
+    for (const [channel, seq] of this.channels) if (seq > (this.read[`#${channel}`] ?? 0)) this.see(`#${channel}`, seq);
     for (const [sender, numbers] of this.received) if (this.unread(`@${sender}`)) this.see(`@${sender}`, numbers.at(-1) ?? 0);
     this.signal({ event: 'counts' });
   }
