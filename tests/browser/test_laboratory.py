@@ -108,6 +108,7 @@ class LessonTests(PartialCase):
         """The parts share one board. The student works while the teacher waits for a clock or a timeout."""
         self.teacher.open(f"/laboratory#secret={self.board.secret}")
         self.student.open("/laboratory")
+        self.assertIn("<body data-laboratory>", self.board.call("/")[1])  # its menu links to the cluster
         self.part_1_a_board()
         self.part_3_physical_clocks(meanwhile=[self.part_2_lamport_clocks, self.part_6_a_client])
         self.check_lamport_clocks()
