@@ -37,6 +37,7 @@ class ConvergenceTests(FeedTestCase):
         self.converge(seed=3)
 
     def converge(self, seed):
+        self.ask("publish", **self.ana, channel="geral", message="The page keeps this thread open")
         self.rng, self.stream, self.delivered = Random(seed), self.open(self.bia), 0
         self.is_changing = True
         command = [NODE.path, SCRIPT, str(ROUNDS)]
@@ -81,6 +82,7 @@ class ConvergenceTests(FeedTestCase):
         who, channel, text = rng.choice((self.ana, self.bia)), rng.choice(CHANNELS), f"texto {rng.random()}"
         last = self.cluster.leader.replica.board.streams.by_name
         seq = max(1, last[channel].seq - rng.randrange(5)) if channel in last else 1
+        seq = rng.choice((seq, seq, seq, 1, rng.randint(1, seq)))
         post, other = {"channel": channel, "seq": seq}, "bia" if who is self.ana else "ana"
         message = {"to": other, "seq": max(1, last[other].seq - rng.randrange(2))}
         flag = rng.choice((True, None))
@@ -97,6 +99,9 @@ class ConvergenceTests(FeedTestCase):
                 *[("react", who | post | {"emoji": rng.choice("👍🎉"), "remove": rng.random() < 0.3})] * 3,
                 ("edit", who | post | {"message": text}),
                 ("delete", who | post),
+                *[("resolve", self.ana | post | {"remove": rng.random() < 0.4})] * 2,
+                ("follow", self.bia | post | {"remove": not flag}),
+                ("mark_thread", self.bia | post | {"thread": rng.choice((0, 1, seq))}),
                 ("message", who | {"to": other, "message": text}),
                 ("edit", who | message | {"message": text}),
                 ("delete", who | message),
@@ -130,10 +135,11 @@ class ConvergenceTests(FeedTestCase):
                 setting("banido", flag, which="caio"),
                 setting("titulo", flag and f"Título de {channel}"),
                 setting("anuncios", flag, channel="breve"),
+                setting("fios", flag),
                 setting("arquivado", flag, channel="breve"),
                 setting("removido", True, channel="breve"),
                 setting("privado", flag, channel=rng.choice(("sala", "breve"))),
-                setting("papel", flag and "membro", which="bia"),
+                setting("papel", flag and rng.choice(("membro", "moderador")), which="bia"),
             )
         )
         self.ask(service, **fields)

@@ -26,8 +26,8 @@ Object.assign(globalThis, {
 });
 
 const page = '../../../bulletin/roles/web/page/';
-const [{ askAs }, { Conversation }, { Loader }, { Store }] = await Promise.all(
-  ['ask.js', 'conversation.js', 'sync/loader.js', 'sync/store.js'].map((name) => import(page + name)));
+const [{ askAs }, { Conversation }, { Loader }, { Store }, { ThreadList }] = await Promise.all(
+  ['ask.js', 'conversation.js', 'sync/loader.js', 'sync/store.js', 'threads/list.js'].map((name) => import(page + name)));
 askAs('bia', () => {});
 
 /** Runs requests and timers until nothing is left. */
@@ -51,22 +51,30 @@ class Page {
     const log = { following: true, inView: () => new Set(), height: () => 0, above: () => 0, below: () => 0, show() {}, start() {}, toEnd() {} };
     const parts = { board: this.store, log, outbox: { entries: () => [] }, changed() {} };
     this.conversations = ['#geral', '@ana'].map((name) => new Conversation(name, parts));
+    this.conversations.push(new Conversation('#geral', { ...parts, chain: 1, isThreaded: true }));
     for (const conversation of this.conversations) {
       this.store.onChange((change) => conversation.follow(change));
       conversation.start();
     }
+    this.lists = [false, true].map((onlyOpen) => new ThreadList(this.store, 'geral', onlyOpen, () => {}));
+    for (const list of this.lists) this.store.onChange((change) => list.follow(change));
   }
 
   get state() {
     const { store } = this;
     const sorted = (items) => [...items].sort();
-    const post = ({ id, message, reacoes = {} }) => [id, message, sorted(Object.entries(reacoes).map(([emoji, users]) => [emoji, sorted(users)]))];
+    const post = ({ id, message, resolved = false, reacoes = {} }) => [id, message, resolved, sorted(Object.entries(reacoes).map(([emoji, users]) => [emoji, sorted(users)]))];
+    const thread = ({ post: { seq, message, resolved = false }, replies, last, participants, answered }) => [seq, message, resolved, replies, last, participants, answered];
     return {
-      ...Object.fromEntries(['channels', 'secret', 'titles', 'archived', 'announcements', 'levels', 'people', 'removed', 'profiles', 'received']
+      ...Object.fromEntries(['channels', 'secret', 'titles', 'archived', 'announcements', 'threaded', 'levels', 'people', 'removed', 'profiles', 'received']
         .map((name) => [name, sorted(store[name])])),
       groups: sorted([...store.groups].map(([channel, members]) => [channel, sorted(members)])),
       name: store.settings.nome,
       read: store.read['#geral'] ?? 0,
+      following: sorted(store.threads.following),
+      readInThreads: sorted(store.threads.saved),
+      threads: this.lists.map(({ threads }) => threads.slice(0, 40).map(thread)),
+      isResolved: Boolean(this.conversations[2].chain.root.resolved),
       posts: this.conversations.map(({ posts }) => posts.items.slice(-60).map(post)),
     };
   }

@@ -49,6 +49,9 @@ test('a late push shows its post only if that is unread and still readable, and 
   for (const [answer, count] of [
     [settings({ lido: { geral: 4 } }), 1],
     [settings({ lido: { geral: 5 } }), 0],
+    [settings({ lido_fios: { 'geral 0': 5 } }), 0],
+    [settings({ lido_fios: { 'geral 0': 5 } }, posts({ seq: 5, responde: 3, thread: 2 })), 1],
+    [settings({ lido_fios: { 'geral 2': 5 } }, posts({ seq: 5, responde: 3, thread: 2 })), 0],
     [settings({}, refusal('sem_permissao', 403)), 0],
     [settings({}, refusal('canal_inexistente', 404)), 0],
     [settings({}, posts({ seq: 5, deleted: true })), 0],

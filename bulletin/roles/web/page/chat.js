@@ -42,6 +42,10 @@ import { Loader } from './sync/loader.js';
 import { markUnread, saveReadPositions } from './sync/read-positions.js';
 import { Store } from './sync/store.js';
 import { Stream } from './sync/stream.js';
+import { ThreadButtons } from './threads/buttons.js';
+import { Overview } from './threads/overview.js';
+import { ThreadPane } from './threads/pane.js';
+import { say as sayOfThreads } from './threads/sentences.js';
 import { Topic } from './topic.js';
 
 const PATIENCE = 2500; // ms without a connection before the page mentions it
@@ -84,6 +88,12 @@ export class Chat {
       },
     });
     this.hint = new MentionHint(this.board, find('mention-hint'), find('text'));
+    this.threads = new ThreadPane(this.board, this.outbox, () => this.show());
+    this.threadButtons = new ThreadButtons(this.board, {
+      newId: this.outbox.newId,
+      report: (request) => this.#report(request),
+      resolved: (root) => this.conversation?.chain?.root?.id === root.id && this.conversation.readAgain(root),
+    });
     this.conversation = null;
     this.problem = '';
     this.offline = false;
@@ -117,7 +127,7 @@ export class Chat {
     });
     this.board.onChange((change) => this.#follow(change));
     onChange((key) => {
-      if (key === this.board.marks.key) this.board.reload();
+      if (key === this.board.marks.key || key === this.board.marks.threadsKey) this.board.reload();
       else if (!key.startsWith(this.outbox.prefix)) return;
       else this.conversation?.show();
       this.show();
@@ -131,7 +141,7 @@ export class Chat {
       this.show();
     });
     document.addEventListener('keydown', (event) => this.#key(event));
-    find('newest').onclick = () => (this.conversation.hasSkipped() && !this.conversation.hold.isOn ? this.#start() : this.conversation.toNewest());
+    find('newest').onclick = () => (this.conversation.hasSkipped() && (this.conversation.chain || !this.conversation.hold.isOn) ? this.#start() : this.conversation.toNewest());
     find('new-poll').onclick = () => this.#createPoll();
     find('keys-open').onclick = () => find('keys').showModal();
     for (const dialog of document.querySelectorAll('dialog')) {
@@ -157,7 +167,8 @@ export class Chat {
     } else if (key === 'Home' && event.target === find('scroller')) {
       this.conversation?.toBeginning();
     } else if (pages && event.target === find('text')) {
-      find('scroller').scrollBy({ top: pages * 0.85 * this.log.height() });
+      if (find('scroller').hidden) this.threads.scrollBy(pages * 0.85);
+      else find('scroller').scrollBy({ top: pages * 0.85 * this.log.height() });
     } else if (key === 'Escape') {
       if (!this.sidebar.drawer(false)) {
         if (this.conversation?.chain) find('chain-back').click();
@@ -184,7 +195,7 @@ export class Chat {
   #follow(change) {
     const { event, post, isNew, missed } = change;
     const { board, conversation } = this;
-    for (const part of [conversation, this.topic, this.search, this.inbox]) part?.follow(change);
+    for (const part of [conversation, this.threads, this.topic, this.search, this.inbox]) part?.follow(change);
     if (isNew && !missed && !post.imported && !document.hidden && conversation?.name === placeOf(post, this.user) && (post.src ?? post.user) !== this.user) {
       speak(`${spokenAuthor(post)}: ${plainText(post)}`);
     }
@@ -196,7 +207,7 @@ export class Chat {
     if (['loaded', 'channels', 'channel', 'settings', 'people'].includes(event) && board.ready) {
       const isKnown = this.isLoaded || (conversation?.name ?? this.#addressed()?.name ?? local.get(`last/${this.user}`))?.[0] !== '@'; // a channel need not wait for the people
       if (conversation && board.isGroup(conversation.name) && !board.exists(conversation.name)) history.replaceState(null, '', '#'); // the user has left it
-      if (isKnown && !(conversation && board.exists(conversation.name))) this.route();
+      if (isKnown && !(conversation && board.exists(conversation.name) && conversation.isThreaded === board.isThreaded(conversation.name))) this.route();
     }
     this.show();
   }
@@ -251,6 +262,7 @@ export class Chat {
     this.conversation.readTo = null;
     this.conversation.show();
     this.conversation.toNewest();
+    if (!more.reply) this.threads.toNewest();
   }
 
   /** The buttons of a post. Each gets the element that was pressed. */
@@ -313,7 +325,7 @@ export class Chat {
   #createPoll() {
     const { conversation, outbox, user } = this;
     const fields = { user, channel: conversation.name.slice(1), reply: conversation.chain?.root?.seq, secret: outbox.secret };
-    createPoll(fields, () => outbox.newId(), () => conversation.toNewest());
+    createPoll(fields, () => outbox.newId(), () => (conversation instanceof Overview ? this.threads : conversation).toNewest());
   }
 
   async #vote({ channel, seq }, options) {
@@ -381,6 +393,7 @@ export class Chat {
     this.show();
     if (this.conversation?.name !== entry.to) return;
     this.conversation.confirmed(entry);
+    this.threads.confirmed(entry);
     this.#checkMentions(entry);
   }
 
@@ -442,7 +455,6 @@ export class Chat {
       return; // only the board knows where the unread posts begin
     }
     if (addressed?.post && !(addressed.name[0] === '#' ? board.ready : this.isLoaded)) return; // a conversation may be called 'geral/12'
-    const chain = addressed?.chain && addressed.name[0] === '#' ? addressed.post : undefined;
     let name = addressed?.name;
     if (!name) {
       const [first] = board.namedChannels();
@@ -450,21 +462,28 @@ export class Chat {
       if (name) history.replaceState(null, '', address(name));
     }
     const there = exists(name);
+    const isThreaded = there && board.isThreaded(name);
+    const chain = (addressed?.chain || isThreaded) && name[0] === '#' ? addressed?.post : undefined; // there, any post opens in its thread
+    const post = addressed?.chain && chain ? undefined : addressed?.post;
     const same = there && name === this.conversation?.name;
-    if (same && chain === this.conversation.chain?.seq) {
-      if (addressed?.post && !chain) this.conversation.look(addressed.post);
+    if (same && chain === this.conversation.chain?.seq && isThreaded === this.conversation.isThreaded) {
+      if (post) this.conversation.look(post);
       return;
     }
     this.#close();
     this.problem = '';
-    for (const id of ['scroller', 'composer']) find(id).hidden = !there;
+    const isOverview = isThreaded && !chain;
+    find('scroller').hidden = !there || isOverview;
+    find('composer').hidden = !there;
+    this.threads.open(isThreaded ? name.slice(1) : '', Boolean(chain));
+    this.threadButtons.show(undefined, { isThreaded, moderates: false });
     find('nothing').hidden = there || !board.ready;
     find('title').textContent = boardName();
     find('chain').hidden = !(there && chain);
     if (!same) for (const part of [this.topic, this.privacy]) part.open(there ? name : '');
     if (there) {
       local.set(last, name);
-      this.conversation = new Conversation(name, {
+      this.conversation = new (isOverview ? Overview : Conversation)(name, {
         board: this.board,
         log: this.log,
         outbox: this.outbox,
@@ -475,10 +494,11 @@ export class Chat {
         pins: this.topic.pins,
         missing: () => toast(say('noPost')),
         chain,
+        isThreaded,
       });
       this.composer.open(name, chain);
       this.#name(name);
-      this.#start(addressed?.post);
+      this.#start(post);
     } else this.#nothing(name);
     this.show();
   }
@@ -489,8 +509,9 @@ export class Chat {
     if (find('title').textContent === shown) return;
     find('title').textContent = shown;
     find('scroller').setAttribute('aria-label', say('posts', { name: shown }));
-    this.composer.call(say(this.conversation.chain ? 'writeReply' : 'write', { name: shown }));
-    find('chain-back').lastElementChild.textContent = say('backTo', { name: shown });
+    const { chain, isThreaded } = this.conversation;
+    this.composer.call(isThreaded && !chain ? sayOfThreads('write') : say(chain ? 'writeReply' : 'write', { name: shown }));
+    find('chain-back').lastElementChild.textContent = isThreaded ? sayOfThreads('threads') : say('backTo', { name: shown });
   }
 
   async #start(post) {
@@ -559,13 +580,15 @@ export class Chat {
       notice(this.problem || (offline ? say('offline') : archived ? say('isArchived') : ''), Boolean(this.problem));
       find('unreachable').hidden = !offline || !find('composer').hidden;
       if (!conversation) return;
-      const { chain } = conversation;
-      if (chain) find('chain-back').href = this.#postAddress({ name: conversation.name, post: chain.seq });
+      const { chain, isThreaded } = conversation;
+      if (chain) find('chain-back').href = isThreaded ? address(conversation.name) : this.#postAddress({ name: conversation.name, post: chain.seq });
+      this.threads.show(chain?.first);
+      this.threadButtons.show(chain?.root, { isThreaded, moderates: this.topic.moderates });
       find('new-poll').hidden = conversation.name[0] !== '#';
       this.#name(conversation.name);
       const below = chain ? 0 : this.board.unread(conversation.name);
       const { atEnd, items } = conversation.posts;
-      const held = !chain && conversation.hold.isOn;
+      const held = !chain && !isThreaded && conversation.hold.isOn;
       const skipped = !held && conversation.hasSkipped();
       find('newest').classList.toggle('held', held);
       find('newest').hidden = !held && !skipped && (!items.length || (atEnd && this.log.below() < this.log.height()));

@@ -134,7 +134,8 @@ export class Composer {
   #send(name, files, root) {
     const draft = draftOf(name, root?.seq);
     const answered = this.answers.get(draft) ?? root;
-    this.send(name, withMention(this.drafts.own(draft), answered, this.user), { ...(files.length && { files }), ...(answered && { reply: place(answered) }), chain: root?.seq });
+    // Only a chosen post's author is mentioned: the root's would otherwise be notified of every reply, even after they stopped following.
+    this.send(name, withMention(this.drafts.own(draft), this.answers.get(draft), this.user), { ...(files.length && { files }), ...(answered && { reply: place(answered) }), chain: root?.seq });
     this.drafts.set(draft, '');
     this.answers.delete(draft);
     if (this.save || draft !== this.draft) return;

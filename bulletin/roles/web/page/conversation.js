@@ -21,9 +21,10 @@ export class Conversation {
    * name: '#geral' or '@bia'. changed() is called when there is something else to see.
    * actions(post) gives the buttons of a post, {name: function}; react(post, emoji) adds a reaction, or takes it back; vote(post, choices) votes.
    * missing() is called if the post to show doesn't exist. `chain`: the number of a post, if only its reply chain is shown.
+   * `isThreaded`: the channel is, so the chain has a read position of its own.
    */
-  constructor(name, { board, log, outbox, changed, actions, react, vote, pins, missing, chain }) {
-    Object.assign(this, { name, board, log, outbox, changed, actions, react, vote, pins, missing });
+  constructor(name, { board, log, outbox, changed, actions, react, vote, pins, missing, chain, isThreaded = false }) {
+    Object.assign(this, { name, board, log, outbox, changed, actions, react, vote, pins, missing, isThreaded });
     this.open = true; // false after the reader went elsewhere: answers that come later are dropped
     this.posts = new Posts();
     this.chain = chain ? new Chain(name.slice(1), chain) : null;
@@ -48,6 +49,16 @@ export class Conversation {
     const name = this.name.slice(1);
     const where = this.name[0] === '#' ? { channel: name } : { user: this.board.user, with: name };
     return insist(() => read('history', { ...where, ...range }), () => this.open);
+  }
+
+  /** A reply chain has no read position, except in a threaded channel. */
+  get #tracksReading() {
+    return !this.chain || this.isThreaded;
+  }
+
+  #position() {
+    const { board, chain } = this;
+    return chain ? Math.max(chain.first, board.threadReadTo(chain.channel, chain.first)) : board.readTo(this.name);
   }
 
   /** One request after the other, so that the posts stay without gaps. range() may be null: nothing to do any more. */
@@ -87,12 +98,13 @@ export class Conversation {
   }
 
   /** Opens at the post with this number, or else at the first unread one, or else at the newest ones. */
-  start(number = null) {
+  async start(number = null) {
     this.show(); // what is waiting to be sent, even without a connection
-    if (this.chain) return this.#open({ limit: PAGE });
+    if (!this.#tracksReading) return this.#open({ limit: PAGE });
+    if (this.chain && !this.chain.root) await insist(() => this.chain.loadRoot(), () => this.open);
     if (number) return this.#open({ since: number - 1, limit: PAGE }, null, number);
-    this.guessedStart = this.board.ready ? null : this.board.readTo(this.name);
-    return this.#open({ limit: PAGE }, this.board.readTo(this.name));
+    this.guessedStart = this.board.ready ? null : this.#position();
+    return this.#open({ limit: PAGE }, this.#position());
   }
 
   #open(range, readTo = null, number = null) {
@@ -172,13 +184,14 @@ export class Conversation {
 
   /** Another device may have read further than this browser knew, or marked a post as unread. */
   #correctStart() {
-    if (this.board.readTo(this.name) !== this.guessedStart) this.start().catch(ignoreRefusal);
+    if (this.#position() !== this.guessedStart) this.start().catch(ignoreRefusal);
     this.guessedStart = null;
   }
 
   #live(post) {
     const { posts, chain } = this;
-    const isInChain = () => posts.items.some(({ seq }) => seq === post.responde);
+    if (chain?.root && post.thread && post.thread !== chain.first) return;
+    const isInChain = () => post.thread === chain.first || posts.items.some(({ seq }) => seq === post.responde);
     if (chain && !(post.responde && (this.loading || !posts.atStart || isInChain()))) return;
     if (isCovered()) this.#noteAbsence();
     if (this.log.following) this.inOrder = false; // many at once may push each other out of view
@@ -187,10 +200,10 @@ export class Conversation {
   }
 
   #noteAbsence() {
-    if (this.away || this.chain) return;
+    if (this.away || !this.#tracksReading) return;
     this.away = true;
     this.inOrder = false;
-    this.readTo = this.board.readTo(this.name);
+    this.readTo = this.#position();
   }
 
   /** Changes the loaded posts. A page that is on its way may have them as they were before. change() returns whether they look different. */
@@ -206,7 +219,8 @@ export class Conversation {
   #replace(post) {
     const isQuoted = this.others.has(place(post));
     if (isQuoted) this.others.set(place(post), post);
-    return this.posts.changed(post) || isQuoted;
+    if (this.chain?.root?.seq === post.seq) this.chain.root = post;
+    return this.posts.changed(post) || isQuoted || this.chain?.root === post;
   }
 
   /** The channel has dropped its posts up to this number. */
@@ -231,6 +245,7 @@ export class Conversation {
     this.counts?.expire();
     this.others.clear();
     if (!this.posts.items.length) return;
+    if (this.chain) await insist(() => this.chain.loadRoot(), () => this.open);
     await this.#reread(this.posts.first, this.posts.last);
     if (!this.open) return;
     if (!this.posts.items.length && !this.posts.atEnd) await this.#open({ since: 0, limit: PAGE }); // all that were loaded have expired
@@ -301,15 +316,15 @@ export class Conversation {
 
   /** Whether the reader has jumped over unread posts, such as by a link. */
   hasSkipped() {
-    if (this.inOrder || this.chain || !this.posts.items.length) return false;
+    if (this.inOrder || !this.#tracksReading || !this.posts.items.length) return false;
     const [top] = this.log.inView();
-    return this.posts.hasNewsAbove(top, this.board.readTo(this.name) ?? Infinity, this.board.user);
+    return this.posts.hasNewsAbove(top, this.#position() ?? Infinity, this.board.user);
   }
 
   /** What was on the screen counts as read. The read position is one number, so it can't pass skipped posts, or those that a reply chain leaves out. */
   see() {
-    if (this.hold.isOn) return;
-    if (isCovered() || this.chain || !this.board.ready || !this.posts.items.length) return;
+    if (this.hold.isOn && !this.chain) return;
+    if (isCovered() || !this.#tracksReading || !this.board.ready || !this.posts.items.length) return;
     const isBack = this.away;
     this.away = false;
     if (this.hasSkipped()) {
@@ -318,7 +333,8 @@ export class Conversation {
     }
     this.inOrder = true;
     const seen = this.posts.numberAt(this.log.lastSeen(), this.board.user);
-    if (seen) this.board.see(this.name, seen);
+    if (seen && this.chain) this.board.seeThread(this.chain.channel, this.chain.first, seen, this.posts.items);
+    else if (seen) this.board.see(this.name, seen);
   }
 
   show() {

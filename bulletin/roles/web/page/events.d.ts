@@ -19,8 +19,11 @@ interface AccountSettings {
   silenciado?: Record<string, number>;
   privados?: string[];
   anuncios?: string[];
+  fios?: string[];
   avisos?: Record<string, import('./inbox/levels.js').Level>;
   lido?: Record<string, number>;
+  lido_fios?: Record<string, number>;
+  seguindo?: Record<string, number>;
   novos?: string[];
   /** The members of each of the user's group conversations. */
   grupos?: Record<string, string[]>;
@@ -59,6 +62,15 @@ interface VotesEvent {
   votes: Record<string, number[]>;
 }
 
+interface ThreadEvent {
+  event: 'thread';
+  channel: string;
+  /** The thread's first post, or 0 for the list of threads. */
+  seq: number;
+  following: number | null;
+  read: number | null;
+}
+
 interface ChannelEvent {
   event: 'channel';
   channel: string;
@@ -75,6 +87,7 @@ type BoardEvent =
   | ReactionsEvent
   | VotesEvent
   | ChannelEvent
+  | ThreadEvent
   | { event: 'stale'; channel?: string; seq?: number }
   | { event: 'people'; people: Profile[] }
   | { event: 'board'; settings: AccountSettings }
@@ -93,6 +106,8 @@ type Change = (BoardEvent | UnreadChange | { event: 'settings' | 'channels' | 'l
   isNew?: boolean;
   /** The store lacks earlier posts of the channel, so it can't count the unread ones. */
   hasGap?: boolean;
+  /** For a thread: only the board can tell which of its replies are for the user now. */
+  needsRecount?: boolean;
 };
 
 /** The events between two cursors. */

@@ -10,6 +10,7 @@ import { PeoplePicker } from './people/picker.js';
 import { personRow } from './people/row.js';
 import { question, reason } from './question.js';
 import { say, wanted } from './sentences.js';
+import { KindChoice } from './threads/kind.js';
 
 const ROLES = { membro: 'member', moderador: 'moderator', dono: 'owner' };
 export const moment = new Intl.DateTimeFormat(wanted, { dateStyle: 'short', timeStyle: 'short' });
@@ -19,6 +20,7 @@ export class Settings {
   constructor(topic, board) {
     Object.assign(this, { topic, board });
     this.dialog = find('settings');
+    this.kind = new KindChoice(find('settings-kind'));
     this.about = new About(this.dialog, board, topic.pins);
     this.dialog.addEventListener('click', ({ target }) => target.closest('.text a:not([target])') && this.close());
     find('settings-open').onclick = () => this.#open();
@@ -69,10 +71,11 @@ export class Settings {
       const field = find(`settings-${name}`);
       if (field.value === field.defaultValue && field.value !== value) field.value = field.defaultValue = value;
     }
-    for (const [name, value] of [['archived', settings.arquivado], ['private', settings.privado], ['announcements', settings.anuncios]]) {
+    for (const [name, value] of [['archived', settings.arquivado], ['private', settings.privado], ['mention-all', settings.mencao_todos]]) {
       const field = find(`settings-${name}`);
       if (field.checked === field.defaultChecked) field.checked = field.defaultChecked = Boolean(value);
     }
+    this.kind.fill(settings);
   }
 
   show() {
@@ -170,14 +173,16 @@ export class Settings {
 
   /** Only what was changed here: somebody else may have changed the rest meanwhile. */
   async #save() {
-    const [title, topic, secret, announcements, archived, days] = ['name', 'topic', 'private', 'announcements', 'archived', 'days'].map((name) => find(`settings-${name}`));
+    const [title, topic, secret, mentionAll, archived, days] = ['name', 'topic', 'private', 'mention-all', 'archived', 'days'].map((name) => find(`settings-${name}`));
+    const kind = this.kind.change();
     const named = title.value.trim();
     if (title.value !== title.defaultValue) await this.#set({ setting: 'titulo', value: named === this.topic.channel ? null : named || null });
     if (topic.value !== topic.defaultValue) await this.#set({ setting: 'topico', value: topic.value.trim() });
     if (days.value !== days.defaultValue) await this.#set({ setting: 'guardar_dias', value: Number(days.value) || null });
+    if (mentionAll.checked !== mentionAll.defaultChecked) await this.#set({ setting: 'mencao_todos', value: mentionAll.checked || null });
     // The channel is private during the change, if it is before or after: the board may refuse a public kind that is only a step on the way.
     if (secret.checked && !secret.defaultChecked) await this.#set({ setting: 'privado', value: true });
-    if (announcements.checked !== announcements.defaultChecked) await this.#set({ setting: 'anuncios', value: announcements.checked });
+    if (kind) await this.#set(kind);
     if (!secret.checked && secret.defaultChecked) await this.#set({ setting: 'privado', value: false });
     if (archived.checked !== archived.defaultChecked) await this.#set({ setting: 'arquivado', value: archived.checked || null });
     this.close();

@@ -14,12 +14,14 @@ import { say } from './sentences.js';
 import { findConversations, recentConversations } from './sidebar/conversations.js';
 import { unreadCue } from './sidebar/unread-cue.js';
 import { choose } from './text.js';
+import { KindChoice, THREADS_SIGN } from './threads/kind.js';
 
 const FEW = 10; // with fewer channels, and nobody to find, a filter only takes up room
 const MOST = 100; // names in each list: with more, the filter is quicker than scrolling
 const SIGNS = {
   private: 'M5 9h10v7H5zM7 9V6.5a3 3 0 0 1 6 0V9',
   announcements: 'M3 8v4h3.5l8 3.5v-11l-8 3.5zM6.5 12l1 4.5M17.2 8.5v3',
+  threads: THREADS_SIGN,
 };
 
 export class Sidebar {
@@ -58,12 +60,13 @@ export class Sidebar {
       event.stopPropagation();
       this.form(false);
     };
-    find('channel-private').onchange = () => this.#offerAnnouncements();
+    this.kind = new KindChoice(find('channel-kind'));
+    find('channel-private').onchange = () => this.#offerKinds();
     find('new-channel').onclick = () => this.form(find('channel-form').hidden);
     find('channel-form').onsubmit = async (event) => {
       event.preventDefault();
       const name = find('channel-name').value.trim().replace(/^#(?=.)/, ''); // the page shows it, so people type it
-      const problem = await createChannel(name, board, find('channel-private').checked, find('channel-announcements').checked);
+      const problem = await createChannel(name, board, find('channel-private').checked, this.kind.value);
       find('channel-problem').textContent = problem;
       if (problem) return;
       this.form(false);
@@ -82,14 +85,13 @@ export class Sidebar {
     find('channel-private').checked = onlyPrivate;
     find('channel-private').disabled = !proven || onlyPrivate; // without a password it would have no owner
     find('channel-private').nextElementSibling.textContent = say(onlyPrivate ? 'onlyPrivate' : proven ? 'onlyMembers' : 'privateNeedsPassword');
-    this.#offerAnnouncements();
+    this.#offerKinds();
     find(open ? 'channel-name' : 'new-channel').focus();
   }
 
-  #offerAnnouncements() {
-    const allowed = this.account.proven && (this.account.channelPolicy !== 'sem_anuncios' || find('channel-private').checked);
-    find('channel-announcements').parentElement.hidden = !allowed;
-    find('channel-announcements').checked &&= allowed;
+  #offerKinds() {
+    const mayAnnounce = this.account.channelPolicy !== 'sem_anuncios' || find('channel-private').checked;
+    this.kind.offer(!this.account.proven ? [] : mayAnnounce ? ['threads', 'announcements'] : ['threads']);
   }
 
   /** On a wide screen the side bar is always there, and this changes nothing that can be seen. */
@@ -186,7 +188,7 @@ export class Sidebar {
       else link.removeAttribute('aria-current');
       const unread = this.board.unread(key);
       const here = key[0] === '@' && this.board.here.has(key.slice(1));
-      const kind = key[0] === '@' || isGroup ? '' : this.board.secret.has(key.slice(1)) ? 'private' : this.board.announcements.has(key.slice(1)) ? 'announcements' : '';
+      const kind = key[0] === '@' || isGroup ? '' : this.board.secret.has(key.slice(1)) ? 'private' : this.board.announcements.has(key.slice(1)) ? 'announcements' : this.board.isThreaded(key) ? 'threads' : '';
       link.classList.toggle('here', here);
       const archived = key[0] === '#' && this.board.archived.has(key.slice(1));
       link.classList.toggle('archived', archived);
@@ -203,17 +205,18 @@ export class Sidebar {
   }
 }
 
-/** A sentence if that failed. `secret`: only members are to read it. `announcements`: only owners and moderators are to post. */
-export async function createChannel(name, board, secret = false, announcements = false) {
+/** A sentence if that failed. `secret`: only members are to read it. `kind`: see threads/kind.js. */
+export async function createChannel(name, board, secret = false, kind = 'discussion') {
   const { user } = board;
   try {
-    const { existente: exists } = await write('channel', { channel: name, user, private: secret, announcements, conferir: true }); // "Geral" beside "geral" is a mistake
+    const { existente: exists } = await write('channel', { channel: name, user, private: secret, announcements: kind === 'announcements', threads: kind === 'threads', conferir: true }); // "Geral" beside "geral" is a mistake
     if (exists) {
       if (board.archived.has(name)) return say('channelIsArchived');
-      if (secret || announcements || (board.secret.has(name) && !board.channels.has(name))) return say('channelExists');
+      if (secret || kind !== 'discussion' || (board.secret.has(name) && !board.channels.has(name))) return say('channelExists');
       toast(say('channelOpened'));
     }
     if (secret) board.secret.add(name);
+    if (kind === 'threads') board.threaded.add(name);
   } catch (error) {
     return error instanceof Refused ? error.message : say('noBoard');
   }

@@ -108,7 +108,7 @@ export const secretOf = (user) => `secret/${user}`;
 export function forget(user) {
   const person = encodeURIComponent(user);
   const keys = [`last/${user}`, ...local.keys(`draft/${person}/`), ...local.keys(`waiting/${person}/`), `read/${user}`, `board-of-read/${user}`, secretOf(user)];
-  keys.push(`saved-read/${user}`, `lowered-read/${user}`, `active/${user}`);
+  keys.push(`saved-read/${user}`, `lowered-read/${user}`, `threads-read/${user}`, `active/${user}`);
   if (local.get('name') === user) keys.push('name');
   for (const key of keys) local.remove(key);
   for (const key of session.keys()) session.remove(key);

@@ -46,7 +46,7 @@ export class Topic {
   /** Takes in a change of the store. Events have the settings that are the same for everybody, but not what this person may do. */
   follow({ event, channel, settings, post }) {
     if (event === 'channel' && channel === this.channel && settings) {
-      const permissions = () => String([this.settings.privado, this.settings.anuncios, this.settings.arquivado, this.hasOwner, this.settings.silenciado?.[this.user]]);
+      const permissions = () => String([this.settings.privado, this.settings.anuncios, this.settings.arquivado, this.settings.mencao_todos, this.hasOwner, this.settings.silenciado?.[this.user]]);
       const before = permissions();
       this.pushed = settings;
       this.settings = { ...this.settings, ...settings };

@@ -43,6 +43,10 @@ interface Post {
   /** The users whom the text mentions by name. Missing in a private message, without an @, and from an earlier server. */
   mencoes?: string[];
   responde?: number;
+  /** The first post of a reply's thread. Missing in imported and old replies. */
+  thread?: number;
+  /** The thread that begins with this post is resolved. */
+  resolved?: boolean;
   arquivos?: Attachment[];
   enquete?: Poll;
   reacoes?: Record<string, string[]>;
@@ -56,6 +60,8 @@ interface ChannelSettings {
   papel?: Record<string, string>;
   arquivado?: boolean;
   anuncios?: boolean;
+  fios?: boolean;
+  mencao_todos?: boolean;
   guardar_dias?: number;
   guardar_posts?: number;
   fixados?: number[];

@@ -8,11 +8,11 @@ import { say } from './sentences.js';
 import { Webhooks } from './webhooks.js';
 
 /** @param {ChannelSettings} settings */
-function facts({ privado, papel: roles = {}, anuncios, arquivado, guardar_dias: days, guardar_posts: posts }) {
+function facts({ privado, papel: roles = {}, anuncios, fios, arquivado, guardar_dias: days, guardar_posts: posts }) {
   return [
     say(privado ? 'private' : 'public'),
     ...(privado && !Object.values(roles).includes('dono') ? [say('noOwner')] : []),
-    ...(arquivado ? [say('archived')] : anuncios ? [say('announcements')] : []),
+    ...(arquivado ? [say('archived')] : anuncios ? [say('announcements')] : fios ? [say('threads')] : []),
     ...(days ? [say(days === 1 ? 'keepDay' : 'keepDays', { count: days })] : []),
     ...(posts ? [say('keepPosts', { count: posts })] : []),
   ];
@@ -36,7 +36,7 @@ export class About {
     this.webhooks = new Webhooks(board);
     dialog.querySelector('header')?.after(this.#topic, this.#facts);
     dialog.querySelector('#members')?.before(element('section', {}, element('h3', {}, say('pins')), pins.list()), this.files.section);
-    dialog.append(this.webhooks.section);
+    dialog.querySelector('#settings-danger')?.before(this.webhooks.section);
     dialog.addEventListener('close', () => this.webhooks.close());
   }
 

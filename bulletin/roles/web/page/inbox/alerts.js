@@ -26,7 +26,7 @@ export async function alertTo(post, board, { isOpen, confirm, open }) {
   const author = displayName(post.src ?? post.user);
   if (!document.hidden && !isOpen) speak(`${spokenAuthor(post)} (${board.shown(name)}): ${plainText(post)}`);
   await pause(GRACE);
-  if (!document.hidden || isPushOn(board.user) || !(await confirm()) || (board.read[name] ?? 0) >= post.seq) return;
+  if (!document.hidden || isPushOn(board.user) || !(await confirm()) || board.hasRead(post, name)) return;
   const others = board.groups.get(post.channel ?? '')?.filter((user) => user !== board.user && user !== post.user);
   const title = notificationTitle(author, Boolean(post.administrator), name[0] === '#' && !others ? board.shown(name).slice(1) : '');
   notify(others ? `${title} · ${groupLabel(others.map(displayName))}` : title, plainText(post), post.id, open);

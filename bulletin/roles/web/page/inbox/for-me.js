@@ -1,5 +1,5 @@
 // @ts-check
-// "For me": the mentions of the user and the replies to their posts, newest first.
+// "For me": the mentions of the user, and the replies to their posts and in the threads that they follow, newest first.
 
 import { read } from '../ask.js';
 import { arrange, element, icon } from '../dom.js';
@@ -65,7 +65,7 @@ export class ForMe {
     });
     arrange(this.#list, rows, (/** @type {typeof rows[0]} */ row) => this.#item(row), (/** @type {HTMLElement} */ item, /** @type {typeof rows[0]} */ { post, name }) => {
       const dot = /** @type {HTMLElement} */ (item.querySelector('.dot'));
-      dot.hidden = !board.unread(name) || post.seq <= (board.read[name] ?? 0);
+      dot.hidden = !board.unread(name) || board.hasRead(post, name);
     });
     this.#empty.hidden = this.#posts === null || rows.length > 0;
   }

@@ -45,6 +45,7 @@ export class Inbox {
   follow(change) {
     if (change.event === 'loaded' || change.event === 'reloaded') this.watcher.reload();
     if (change.event === 'unread' || change.event === 'lowered') this.watcher.expire(0); // the board lists only the mentions after its position
+    if (change.needsRecount) this.watcher.expire(0);
     if (change.event !== 'post' && change.event !== 'edit') return;
     const { post, quoted, isNew, missed, hasGap } = change;
     const notifies = Boolean(isNew && !missed && !post.imported && !post.deleted);

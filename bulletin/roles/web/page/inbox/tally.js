@@ -1,16 +1,17 @@
 // @ts-check
-// Which channel posts mention the user or reply to them.
+// Which channel posts mention the user, reply to them, or are in a thread that they follow.
 //
 // The board's `unread` operation is the authority. Between two of its answers the page judges live posts itself, without a request.
 
 import { timesCalled } from '../markup.js';
+import { UNFOLLOWED, rootOf } from '../threads/marks.js';
 
 const AUTHORS_KEPT = 2000;
 
 /** @typedef {{channel: string, mentions: number[]}} UnreadChannel */
 
 export class MentionTally {
-  /** @type {Map<string, Set<number>>} */
+  /** @type {Map<string, Map<number, number | undefined>>} For each channel, the `seq` of the posts, each with its thread's root if that is known. */
   #numbers = new Map();
   /** @type {Map<string, string>} The authors of recent posts, which tell whom a reply is for. */
   #authors = new Map();
@@ -20,8 +21,10 @@ export class MentionTally {
   /**
    * @param {string} me
    * @param {Set<string>} people All known user names.
+   * @param {import('../threads/marks.js').ThreadMarks} [threads]
    */
-  constructor(me, people) {
+  constructor(me, people, threads) {
+    this.threads = threads;
     this.me = me;
     this.people = people;
   }
@@ -53,8 +56,18 @@ export class MentionTally {
   async load(ask) {
     const verdicts = (this.#verdicts = /** @type {[Post, boolean][]} */ ([]));
     const channels = await ask().finally(() => (this.#verdicts = null));
-    this.#numbers = new Map(channels.map(({ channel, mentions }) => [channel, new Set(mentions)]));
+    this.#numbers = new Map(channels.map(({ channel, mentions }) => [channel, new Map(mentions.map((seq) => [seq, this.rootOf({ channel, seq })]))]));
     for (const [post, verdict] of verdicts) this.#record(post, verdict);
+  }
+
+  /** @param {Post} post Whether it is a reply in a thread that the user has stopped following. */
+  isUnfollowed(post) {
+    return this.#followsAfter(post) === UNFOLLOWED;
+  }
+
+  /** @param {Post} post */
+  #followsAfter({ channel = '', thread }) {
+    return thread ? this.threads?.followsAfter(channel, thread) : undefined;
   }
 
   /** @param {Post} post */
@@ -67,7 +80,42 @@ export class MentionTally {
    * @param {number} marker The last post that was read.
    */
   countAfter(channel, marker) {
-    return [...(this.#numbers.get(channel) ?? [])].filter((seq) => seq > marker).length;
+    return [...(this.#numbers.get(channel) ?? [])].filter(([seq, root]) => seq > marker && !(root && this.threads?.covers(channel, root, seq))).length;
+  }
+
+  /** @param {{channel?: string, seq: number}} post */
+  rootOf({ channel = '', seq }) {
+    return this.#numbers.get(channel)?.get(seq);
+  }
+
+  /**
+   * Records a post's thread, which the board's tally doesn't tell.
+   * @param {Post} post
+   * @param {number | undefined} root
+   */
+  place(post, root) {
+    if (root && this.has(post)) this.#numbers.get(post.channel ?? '')?.set(post.seq, root);
+  }
+
+  /**
+   * Whether the thread of any post in a range is unknown.
+   * @param {string} channel
+   * @param {number} after
+   * @param {number} last
+   */
+  hasUnplaced(channel, after, last) {
+    return [...(this.#numbers.get(channel) ?? [])].some(([seq, root]) => !root && seq > after && seq <= last);
+  }
+
+  /** @param {string} channel Its posts whose threads are unknown no longer count. */
+  dropUnplaced(channel) {
+    const numbers = this.#numbers.get(channel) ?? new Map();
+    for (const [seq, root] of numbers) if (!root) numbers.delete(seq);
+  }
+
+  /** How many posts are known to be for the user, read or not. */
+  get size() {
+    return [...this.#numbers.values()].reduce((sum, numbers) => sum + numbers.size, 0);
   }
 
   /** @param {string} channel It was deleted, and a new one may reuse its name and numbers. */
@@ -84,15 +132,19 @@ export class MentionTally {
     if (post.deleted || post.imported || post.user === this.me) return false;
     if (post.mencoes ? post.todos || post.mencoes.includes(this.me) : timesCalled(post.message, this.me, this.people, post.todos)) return true;
     if (!post.responde) return false;
-    return repliedTo === undefined ? undefined : repliedTo === this.me;
+    const after = this.#followsAfter(post);
+    if (after !== undefined) return after !== UNFOLLOWED && (post.seq > after || repliedTo === this.me);
+    if (repliedTo !== undefined) return repliedTo === this.me;
+    return post.thread ? false : undefined; // a reply to the user would have made them follow its thread
   }
 
   /**
    * @param {Post} post
    * @param {boolean} isForMe
    */
-  #record({ channel = '', seq }, isForMe) {
-    if (isForMe) this.#numbers.set(channel, (this.#numbers.get(channel) ?? new Set()).add(seq));
+  #record(post, isForMe) {
+    const { channel = '', seq } = post;
+    if (isForMe) this.#numbers.set(channel, (this.#numbers.get(channel) ?? new Map()).set(seq, rootOf(post) ?? this.rootOf(post)));
     else this.#numbers.get(channel)?.delete(seq);
   }
 }

@@ -4,8 +4,11 @@
 import { ignoreRefusal, insist, read } from '../ask.js';
 import { withoutMention } from '../replies/mention.js';
 import { coalesced } from '../sync/coalesced.js';
-import { MUTED, notifies } from './levels.js';
+import { rootOf } from '../threads/marks.js';
+import { EVERYTHING, MENTIONS, MUTED, notifies } from './levels.js';
 
+const PLACED_MAX = 500; // posts in a page of `mentions`
+const PLACED_MARGIN = 50; // of those, how many may be read ones, which the tally lacks
 const SOON = 3000; // ms in which doubts are collected for one request
 const EVENTUALLY = 30000; // ms, the same for a reply that begins by mentioning somebody else, and so is almost certainly for them
 
@@ -33,7 +36,7 @@ export class MentionWatcher {
   arrived(post) {
     const isForMe = this.judge(post);
     if (post.user === this.board.user || post.deleted) return;
-    if (notifies(this.board.level(post.channel), isForMe ?? false)) this.hooks.notify(post);
+    if (notifies(this.#levelOf(post), isForMe ?? false)) this.hooks.notify(post);
     else if (isForMe === undefined) this.#undecided.push(post);
   }
 
@@ -55,7 +58,13 @@ export class MentionWatcher {
   stillNotifies(post) {
     const { board } = this;
     const isForMe = board.mentions.has(post) && board.mentions.judge(post, this.hooks.repliedTo(post)) !== false;
-    return notifies(board.level(post.channel), isForMe);
+    return notifies(this.#levelOf(post), isForMe);
+  }
+
+  /** @param {Post} post A thread that the user has stopped following is silent at any level, except for mentions. */
+  #levelOf(post) {
+    const level = this.board.level(post.channel);
+    return level === EVERYTHING && this.board.mentions.isUnfollowed(post) ? MENTIONS : level;
   }
 
   /**
@@ -77,10 +86,22 @@ export class MentionWatcher {
     const undecided = this.#undecided.splice(0);
     clearTimeout(this.#timer);
     this.#deadline = Infinity;
-    if ([...board.channels.keys()].some((channel) => board.unread(`#${channel}`))) {
+    if ([...board.channels.keys()].some((channel) => board.mayHaveUnread(channel))) {
       await board.mentions.load(async () => (await insist(() => read('unread'))).channels).catch(ignoreRefusal);
+      await this.#placeInThreads();
     }
     for (const post of undecided) if (notifies(board.level(post.channel), board.mentions.has(post))) this.hooks.notify(post);
     this.hooks.changed();
+  }
+
+  /** The board's tally has no threads, which are needed to leave out what was read in them here, or is read in the list. */
+  async #placeInThreads() {
+    const { mentions, threaded, read: markers, proven } = this.board;
+    if (![...threaded].some((channel) => mentions.hasUnplaced(channel, markers[`#${channel}`] ?? 0, Infinity))) return;
+    /** @type {PostPage | undefined} */
+    const page = await insist(() => read('mentions', { limit: Math.min(PLACED_MAX, mentions.size + PLACED_MARGIN) })).catch(ignoreRefusal);
+    for (const post of page?.messages ?? []) mentions.place(post, rootOf(post));
+    // The board doesn't know what a name without a password has read, so its older posts would count for ever.
+    if (page?.more && !proven) for (const channel of threaded) mentions.dropUnplaced(channel);
   }
 }

@@ -5,7 +5,7 @@ import { element, icon } from '../dom.js';
 import { displayName } from './directory.js';
 import { say } from './sentences.js';
 
-const SHIELD = 'M10 2 3.5 4.5v5c0 4 2.7 7 6.5 8.5 3.8-1.5 6.5-4.5 6.5-8.5v-5z';
+export const SHIELD = 'M10 2 3.5 4.5v5c0 4 2.7 7 6.5 8.5 3.8-1.5 6.5-4.5 6.5-8.5v-5z';
 
 export const badge = () => element('span', { className: 'admin-badge' }, icon(SHIELD), say('administrator'));
 

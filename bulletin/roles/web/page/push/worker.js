@@ -70,7 +70,9 @@ async function isOutdated(conversation, { user, seq, time }) {
     read('history', { user, ...(conversation[0] === '#' && { channel: name }), since: `${seq - 1}`, limit: '1' }),
   ]);
   const isLoggedIn = Boolean(settings?.canais);
-  return !isLoggedIn || settings.lido[name] >= seq || messages?.[0]?.seq !== seq || Boolean(messages[0].deleted);
+  if (!isLoggedIn || settings.lido[name] >= seq || messages?.[0]?.seq !== seq || messages[0].deleted) return true;
+  const roots = messages[0].responde ? [messages[0].thread] : [seq, 0]; // 0 is the list of threads
+  return roots.some((root) => settings.lido_fios?.[`${name} ${root}`] >= seq);
 }
 
 /**

@@ -18,6 +18,15 @@ export class Chain {
     this.seq = seq;
   }
 
+  /** The `seq` of the thread's first post, which a retention limit may have purged. 0 until the chain is loaded. */
+  get first() {
+    return this.root?.thread ?? this.root?.seq ?? 0;
+  }
+
+  async loadRoot() {
+    [this.root] = (await read('thread', { channel: this.channel, seq: this.seq, limit: 1 })).messages;
+  }
+
   /**
    * The board reads a chain only forwards, so its last posts are found by reading all of it.
    * @param {{since?: number, before?: number, limit: number}} range As for the history.

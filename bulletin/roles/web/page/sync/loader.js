@@ -45,6 +45,7 @@ export class Loader {
     this.store.marks.setBoard((this.#board = board));
     if (hasGoneBack || (known && known !== board)) {
       this.store.seen.clear(); // saving these would mark the board's next posts as read
+      this.store.threads.clear();
       return this.replaced();
     }
     this.store.signal({ event: 'loading' });
@@ -98,7 +99,7 @@ export class Loader {
   async #discount(channels) {
     const { store } = this;
     for (const channel of channels.filter((name) => store.unread(`#${name}`)).slice(0, COUNTED_CHANNELS)) {
-      const page = await ask('history', { channel, since: store.read[`#${channel}`] ?? 0, limit: 100 }).catch(ignoreRefusal);
+      const page = await ask('history', { channel, since: store.countedFrom(channel), limit: 100 }).catch(ignoreRefusal);
       if (page?.apagado_ate) store.see(`#${channel}`, page.apagado_ate);
       store.discount(page?.messages ?? []);
       store.signal({ event: 'counts' });

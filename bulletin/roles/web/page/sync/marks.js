@@ -9,6 +9,11 @@ export class Marks {
     this.key = `read/${user}`;
   }
 
+  /** Where the positions in threads are. */
+  get threadsKey() {
+    return `threads-${this.key}`;
+  }
+
   /** Whether the user has not seen this board in this browser yet. */
   missing() {
     return JSON.parse(local.get(this.key)) === null;
@@ -60,6 +65,16 @@ export class Marks {
    */
   setLowered(name, isLowered) {
     local.set(`lowered-${this.key}`, JSON.stringify([...this.lowered().filter((other) => other !== name), ...(isLowered ? [name] : [])]));
+  }
+
+  /** @returns {[string, number][]} The last post that was read in each thread. */
+  inThreads() {
+    return JSON.parse(local.get(this.threadsKey)) ?? [];
+  }
+
+  /** @param {[string, number][]} positions */
+  setInThreads(positions) {
+    local.set(this.threadsKey, JSON.stringify(positions));
   }
 }
 

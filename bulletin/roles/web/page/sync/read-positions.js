@@ -5,6 +5,7 @@ import { Refused, Unavailable, write } from '../ask.js';
 import { remember } from '../storage.js';
 
 const INTERVAL = 30000; // ms
+const THREADS_PER_SAVE = 20; // a name that gets a password may have hundreds
 const BEFORE_PUSH = 2000; // ms; the board waits 5 s before it pushes a post
 const EVENT_WAIT = 3000; // ms; a write that changes nothing has no event
 
@@ -14,21 +15,32 @@ const EVENT_WAIT = 3000; // ms; a write that changes nothing has no event
 const waiting = new Set();
 
 /**
- * @param {Store} store
- * @param {string} name
- * @param {number} value
- * @param {boolean} onlyHigher
+ * @param {string} operation
+ * @param {object} fields
  * @returns {Promise<'saved' | 'refused' | 'unavailable'>}
  */
-async function send(store, name, value, onlyHigher) {
+async function attempt(operation, fields) {
   try {
-    await write('set', { user: store.user, setting: 'lido', which: name.slice(1), value, only_higher: onlyHigher }, { keepalive: true });
+    await write(operation, fields, { keepalive: true });
     return 'saved';
   } catch (error) {
     if (error instanceof Unavailable) return 'unavailable';
     if (error instanceof Refused) return 'refused';
     throw error;
   }
+}
+
+/** @type {(store: Store, name: string, value: number, onlyHigher: boolean) => ReturnType<typeof attempt>} */
+const send = (store, name, value, onlyHigher) => attempt('set', { user: store.user, setting: 'lido', which: name.slice(1), value, only_higher: onlyHigher });
+
+/**
+ * @param {Store} store
+ * @param {{channel: string, root: number, seq: number}} position
+ */
+async function saveInThread(store, position) {
+  const { channel, root, seq } = position;
+  const outcome = await attempt('mark_thread', { user: store.user, channel, thread: root, seq, only_higher: true });
+  if (outcome !== 'unavailable') store.threads.noteSent(position); // else it is retried with the next save
 }
 
 /**
@@ -69,8 +81,13 @@ export async function savePositions(store) {
   }
   const lowered = store.marks.lowered();
   const higher = [...store.seen].filter(([name]) => !lowered.includes(name));
+  const inThreads = store.threads.unsaved().slice(0, THREADS_PER_SAVE);
   // All at once: the page may be about to close.
-  await Promise.all([...lowered.map((name) => saveLowered(store, name)), ...higher.map(([name, value]) => saveHigher(store, name, value))]);
+  await Promise.all([
+    ...lowered.map((name) => saveLowered(store, name)),
+    ...higher.map(([name, value]) => saveHigher(store, name, value)),
+    ...inThreads.map((position) => saveInThread(store, position)),
+  ]);
 }
 
 /**

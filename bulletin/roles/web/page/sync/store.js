@@ -9,6 +9,7 @@ import { MentionTally } from '../inbox/tally.js';
 import { channelLabels } from '../links/channels.js';
 import { displayName, setDisplayNames } from '../names/directory.js';
 import { readable } from '../names/readable.js';
+import { LIST, ThreadMarks, UNFOLLOWED, rootOf } from '../threads/marks.js';
 import { Activity } from './activity.js';
 import { Marks } from './marks.js';
 
@@ -32,6 +33,8 @@ export class Store {
   archived = new Set();
   /** @type {Set<string>} */
   announcements = new Set();
+  /** @type {Set<string>} */
+  threaded = new Set();
   /** @type {Map<string, import('../inbox/levels.js').Level>} The notification levels that the user chose. */
   levels = new Map();
   /** @type {Map<string, string[]>} The members of each of the user's group conversations, by its channel. */
@@ -69,7 +72,8 @@ export class Store {
     this.marks = new Marks(user);
     this.read = this.marks.all();
     this.activity = new Activity(user);
-    this.mentions = new MentionTally(user, this.people);
+    this.threads = new ThreadMarks(this.marks);
+    this.mentions = new MentionTally(user, this.people, this.threads);
   }
 
   /** Whether the user's name has a password, and it was given here. */
@@ -94,6 +98,8 @@ export class Store {
     this.settings = settings;
     this.secret = new Set(settings.privados);
     this.announcements = new Set(settings.anuncios);
+    this.threaded = new Set(settings.fios);
+    this.threads.setSettings(settings);
     this.levels = new Map(Object.entries(settings.avisos ?? {}));
     const groups = new Map(Object.entries(settings.grupos ?? {}));
     for (const channel of this.groups.keys()) if (!groups.has(channel)) this.#drop(channel);
@@ -130,14 +136,15 @@ export class Store {
   }
 
   /**
-   * Leaves the user's own and deleted posts out of the unread counts.
+   * Leaves the user's own and deleted posts out of the unread counts, and those that were read in their threads.
    * @param {Post[]} posts
    */
   discount(posts) {
     this.#noteActivity(posts);
-    for (const { channel, seq, user, deleted } of posts) {
+    for (const post of posts) {
+      const { channel, seq, user, deleted } = post;
       // The numbers that were read are dropped, since the page may be open for weeks.
-      if (channel && (deleted || user === this.user)) this.#uncounted.set(channel, new Set([...this.#unreadUncounted(channel), seq]));
+      if (channel && (deleted || user === this.user || this.#isReadInThread(post))) this.#uncounted.set(channel, new Set([...this.#unreadUncounted(channel), seq]));
     }
   }
 
@@ -170,7 +177,7 @@ export class Store {
 
   /**
    * @param {BoardEvent} event
-   * @returns {{isNew?: boolean, hasGap?: boolean} | void}
+   * @returns {{isNew?: boolean, hasGap?: boolean, needsRecount?: boolean} | void}
    */
   #update(event) {
     if (event.event === 'post' && !event.post.channel) this.#noteActivity([event.post]);
@@ -178,6 +185,7 @@ export class Store {
       case 'post': return event.post.channel ? this.#append(event.post, event.post.channel) : { isNew: this.#receive(event.post) };
       case 'edit': return this.#revise(event.post);
       case 'channel': return this.#updateChannel(event);
+      case 'thread': return this.#updateThread(event);
       case 'stale': return void (event.channel && this.#advance(event.channel, event.seq ?? 0));
       case 'people': return this.#updatePeople(event.people);
       case 'board': return void Object.assign(this.settings, event.settings);
@@ -237,6 +245,7 @@ export class Store {
     if (!settings) return deleted ? this.#drop(channel) : this.#hide(channel);
     toggle(this.archived, channel, settings.arquivado);
     toggle(this.announcements, channel, settings.anuncios);
+    toggle(this.threaded, channel, settings.fios);
     if (settings.titulo) this.titles.set(channel, settings.titulo);
     else this.titles.delete(channel);
     const isUnknown = !this.channels.has(channel);
@@ -245,6 +254,15 @@ export class Store {
     this.#floors.set(`#${channel}`, history);
     this.#readElsewhere({ [`#${channel}`]: history });
     return { hasGap: isUnknown && seq > history };
+  }
+
+  /** @param {ThreadEvent} event */
+  #updateThread(event) {
+    const { channel, seq: root, following, read } = event;
+    const [followed, position] = [this.threads.followsAfter(channel, root), this.threads.position(channel, root)];
+    this.threads.apply(event);
+    const hasToggled = (followed === UNFOLLOWED) !== (following === UNFOLLOWED);
+    return { needsRecount: hasToggled || (read !== null && read > position && this.mentions.hasUnplaced(channel, this.read[`#${channel}`] ?? 0, read)) };
   }
 
   /** @param {Profile[]} people */
@@ -259,7 +277,7 @@ export class Store {
 
   /** @param {string} channel The user may not read it. */
   #hide(channel) {
-    for (const table of [this.channels, this.titles, this.archived, this.announcements]) table.delete(channel);
+    for (const table of [this.channels, this.titles, this.archived, this.announcements, this.threaded]) table.delete(channel);
   }
 
   /** @param {string} channel It was deleted. */
@@ -268,6 +286,7 @@ export class Store {
     for (const table of [this.#uncounted, this.levels, this.groups]) table.delete(channel);
     for (const table of [this.#floors, this.#saved, this.seen]) table.delete(`#${channel}`);
     this.mentions.drop(channel);
+    this.threads.drop(channel);
     if (!(`#${channel}` in this.read)) return;
     this.#mark({ [`#${channel}`]: undefined });
     this.marks.setOnBoard({ [`#${channel}`]: undefined });
@@ -326,6 +345,49 @@ export class Store {
   }
 
   /**
+   * A thread, or the list of threads, was on the screen up to this number. Returns whether that is further than before.
+   * @param {string} channel
+   * @param {number} root
+   * @param {number} seq
+   * @param {Post[]} posts The thread's loaded posts.
+   */
+  seeThread(channel, root, seq, posts = []) {
+    const name = `#${channel}`;
+    const notifying = () => (this.level(channel) === EVERYTHING ? this.unread(name) : this.calls(name));
+    const before = notifying();
+    for (const post of posts) this.mentions.place(post, root);
+    if (!this.channels.has(channel) || seq <= this.threadReadTo(channel, root)) return false;
+    const evicted = this.threads.see(channel, root, seq);
+    // The channel's position takes over, as on the board, or replies that were read would become unread again.
+    if (!this.proven) for (const old of evicted) this.#readElsewhere({ [`#${old.channel}`]: old.seq });
+    this.discount(posts.filter((post) => post.seq > this.countedFrom(channel)));
+    this.hasReadNotification ||= notifying() < before;
+    return true;
+  }
+
+  /**
+   * @param {string} channel
+   * @param {number} root
+   */
+  threadReadTo(channel, root) {
+    return Math.max(this.read[`#${channel}`] ?? 0, this.threads.position(channel, root));
+  }
+
+  /**
+   * @param {Post} post
+   * @param {string} name Its conversation.
+   */
+  hasRead(post, name) {
+    return post.seq <= (this.read[name] ?? 0) || this.#isReadInThread(post);
+  }
+
+  /** @param {Post} post */
+  #isReadInThread(post) {
+    const root = rootOf(post) ?? this.mentions.rootOf(post);
+    return Boolean(post.channel && root && this.threads.covers(post.channel, root, post.seq));
+  }
+
+  /**
    * The board has this read position.
    * @param {string} name
    * @param {number} seq
@@ -341,6 +403,7 @@ export class Store {
   reload() {
     const before = this.read;
     this.read = this.marks.all();
+    this.threads.reload();
     for (const [name, seq] of Object.entries(this.read).filter(([each, now]) => now < before[each])) {
       this.seen.delete(name);
       this.#saved.set(name, seq);
@@ -351,7 +414,9 @@ export class Store {
   /** At the first visit, what was written before is history, unless the board says that it is new to the user. */
   #markHistoryAsRead() {
     const unread = (/** @type {string} */ channel) => (this.announcements.has(channel) ? NEWCOMER_ANNOUNCEMENTS : 0);
-    const history = [...this.channels].map(([channel, last]) => [`#${channel}`, Math.max(0, last - unread(channel))]);
+    // A threaded channel has no `lido` that would tell of earlier visits on other devices.
+    const joined = (/** @type {string} */ channel) => (this.threaded.has(channel) ? this.threads.earliest(channel) : Infinity);
+    const history = [...this.channels].map(([channel, last]) => [`#${channel}`, Math.min(joined(channel), Math.max(0, last - unread(channel)))]);
     this.#mark({ ...Object.fromEntries(history), ...this.#savedPositions() });
   }
 
@@ -432,6 +497,12 @@ export class Store {
     return name[0] === '#' ? this.channels.has(name.slice(1)) : this.people.has(name.slice(1));
   }
 
+  /** @param {string} name Until the board has told, a channel whose list of threads was read here is taken to have one still. */
+  isThreaded(name) {
+    const channel = name.slice(1);
+    return name[0] === '#' && (this.threaded.has(channel) || (!this.ready && this.threads.position(channel, LIST) > 0));
+  }
+
   /** @param {string | undefined} channel */
   level(channel = '') {
     return this.levels.get(channel) ?? this.usualLevel(channel);
@@ -447,12 +518,23 @@ export class Store {
     const stream = name.slice(1);
     if (name[0] === '@') return (this.received.get(stream) ?? []).filter((seq) => seq > read).length;
     if (this.archived.has(stream) || this.isMuted(stream)) return 0;
-    return Math.max(0, (this.channels.get(stream) ?? 0) - read - this.#unreadUncounted(stream).length);
+    const forUser = this.threaded.has(stream) ? this.mentions.countAfter(stream, read) : 0;
+    return Math.max(forUser, (this.channels.get(stream) ?? 0) - this.countedFrom(stream) - this.#unreadUncounted(stream).length);
+  }
+
+  /** @param {string} channel Up to the position in its list of threads, only posts for the user count as unread. */
+  countedFrom(channel) {
+    return this.threaded.has(channel) ? this.threadReadTo(channel, LIST) : (this.read[`#${channel}`] ?? 0);
+  }
+
+  /** @param {string} channel Whether it has unread posts, or may have unread replies that its number leaves out. */
+  mayHaveUnread(channel) {
+    return this.unread(`#${channel}`) > 0 || (this.threaded.has(channel) && (this.channels.get(channel) ?? 0) > (this.read[`#${channel}`] ?? 0));
   }
 
   /** @param {string} channel */
   #unreadUncounted(channel) {
-    return [...(this.#uncounted.get(channel) ?? [])].filter((seq) => seq > (this.read[`#${channel}`] ?? 0));
+    return [...(this.#uncounted.get(channel) ?? [])].filter((seq) => seq > this.countedFrom(channel));
   }
 
   /**

@@ -1,0 +1,56 @@
+// @ts-check
+// A thread in the list: its first post in short, and what has happened since.
+
+import { element, icon } from '../dom.js';
+import { avatar } from '../names/avatar.js';
+import { SHIELD } from '../names/badge.js';
+import { displayName } from '../names/directory.js';
+import { preview, previewKey } from '../preview/preview.js';
+import { say as sayOfPage } from '../sentences.js';
+import { say } from './sentences.js';
+
+export const CHECK = 'M4.5 10.5l3.7 3.7 7.3-8';
+const CIRCLE = 'M10 15.5a5.5 5.5 0 1 1 0-11 5.5 5.5 0 0 1 0 11Z';
+
+/**
+ * @typedef {object} Card
+ * @property {string} key
+ * @property {import('./list.js').Thread} thread
+ * @property {string} [href] Missing while the first post is in the outbox.
+ * @property {'' | 'newThread' | 'newReplies'} news
+ */
+
+/** @type {(name: string, ...children: (Node | string)[]) => HTMLElement} */
+const tag = (name, ...children) => element('span', { className: `tag ${name}` }, ...children);
+
+/** @param {Card} card */
+function facts({ thread: { post, replies, participants, answered }, href, news }) {
+  if (!href) return [element('span', { className: 'muted' }, sayOfPage('waiting'))];
+  const names = say('participants', { names: participants.map(displayName).join(', ') });
+  return [
+    ...(post.resolved ? [tag('resolved', icon(CHECK), say('resolved'))] : post.deleted ? [] : [tag('unresolved', icon(CIRCLE), say('open'))]),
+    element('span', { className: 'tally' },
+      ...(replies ? [element('span', { className: 'faces', role: 'img', 'aria-label': names, title: names }, ...participants.map(avatar))] : []),
+      replies ? sayOfPage(replies === 1 ? 'oneReply' : 'replies', { count: replies }) : say('noReplies')),
+    ...(answered ? [element('span', { className: 'answered', title: say('answeredHelp') }, icon(SHIELD), say('answered'))] : []),
+    ...(news ? [tag('news', say(news))] : []),
+  ];
+}
+
+/** @param {Card} card */
+export const newCard = ({ href }) => element('li', {}, href ? element('a', { className: 'preview', href }) : element('div', { className: 'preview waiting' }));
+
+/**
+ * @param {HTMLElement} item Its link stays, and keeps the focus.
+ * @param {Card} card
+ * @param {string} me
+ */
+export function updateCard(item, card, me) {
+  const { post, replies, participants, answered } = card.thread;
+  const version = previewKey(post, post.deleted, post.resolved, replies, participants.map(displayName), answered, card.news);
+  if (item.dataset.version === version) return;
+  item.dataset.version = version;
+  const shown = post.deleted ? { ...post, message: sayOfPage('deleted') } : post;
+  item.classList.toggle('deleted', Boolean(post.deleted));
+  item.firstElementChild?.replaceChildren(...preview(shown, { me, open() {} }).childNodes, element('span', { className: 'facts' }, ...facts(card)));
+}

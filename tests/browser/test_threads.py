@@ -1,0 +1,204 @@
+"""A class asks ten questions in a threaded channel, and the teacher finds the three open ones."""
+
+from selenium.webdriver.common.keys import Keys
+
+from tests.browser.base import MANUAL_TIMER, BrowserCase
+from tests.browser.test_channel import DROP_FILE, post, texts, wait_for_texts
+from tests.support.optional import AXE_CORE
+
+COMPUTER, PHONE = (1280, 800), (390, 780)
+QUESTIONS = (
+    ("bia", "Is the exam open book?"),
+    ("caio", "Why does a candidate vote for itself?"),
+    ("Vitória", "Can we hand in exercise 3 as a pair?"),
+    ("bia", "What is the difference between a term and an epoch?"),
+    ("davi", "My server says `Address already in use`. Which port should I take?"),
+    ("caio", "Does a quorum of 4 servers need 2 votes or 3?"),
+    ("Vitória", "Where are last week's slides?"),
+    ("davi", "Do Lamport clocks order concurrent events?"),
+    ("bia", "Will snapshots be in the exam?"),
+)
+OWN_QUESTION = "When may a leader commit an entry of an earlier term?"
+OPEN = (10, 8, 4)
+API_REQUESTS = """
+    const names = performance.getEntriesByType('resource').map((entry) => new URL(entry.name).pathname);
+    performance.clearResourceTimings();
+    return names.filter((name) => name.startsWith('/api/') && name !== '/api/feed');
+"""
+
+
+def card(seq):
+    return f"[data-key='thread {seq}']"
+
+
+def wait_for_threads(person, numbers):
+    script = "return [...document.querySelectorAll('#threads li')].map((each) => each.dataset.key)"
+    person.wait_until(lambda: person.run(script) == [f"thread {seq}" for seq in numbers], numbers)
+
+
+def wait_for_calls(person, count):
+    badge = "#for-me-open .count:not([hidden])"
+    wait_for_texts(person, badge, [str(count)] if count else [])
+
+
+class ThreadTests(BrowserCase):
+    language = "en"
+
+    def test_the_teacher_finds_the_open_questions(self):
+        self.token = self.page.write("login", user="marta", password="segredo1")["token"]
+        self.as_teacher("channel", channel="geral")
+        self.teacher = self.person("marta", language=self.language, size=COMPUTER)
+        self.teacher.driver.execute_cdp_cmd("Page.addScriptToEvaluateOnNewDocument", {"source": MANUAL_TIMER})
+        self.teacher.open("/#geral")
+        self.teacher.find("#login-name").send_keys("marta", Keys.ENTER)
+        self.teacher.find("#login-password").send_keys("segredo1", Keys.ENTER)
+        self.pupil = self.person("ana", language=self.language, size=PHONE)
+
+        self.create_the_channel()
+        self.ask_and_resolve_without_requests_from_other_pages()
+        self.answer_an_open_question()
+        self.read_the_answer_on_a_phone()
+        self.stop_following_and_resume()
+        self.save_positions_in_threads_only()
+        self.change_the_kind()
+        for person in (self.teacher, self.pupil):
+            self.assertEqual(person.console_errors(), [])
+
+    def as_teacher(self, operation, **fields):
+        return self.page.write(operation, user="marta", token=self.token, **fields)
+
+    def publish(self, user, message, **fields):
+        return self.page.write("publish", user=user, channel="duvidas", message=message, **fields)["seq"]
+
+    def check_screen(self, person, name):
+        if self.can_use(AXE_CORE):
+            self.assertEqual(person.accessibility_violations(), {}, name)
+
+    def create_the_channel(self):
+        teacher = self.teacher
+        teacher.find("#settings-open")
+        teacher.menu_entry("#password")  # the account is loaded
+        teacher.console_errors()  # the first login was refused, to ask for the password
+        teacher.find("#new-channel").click()
+        teacher.find("#channel-threads").click()
+        self.check_screen(teacher, "create")
+        teacher.find("#channel-name").send_keys("duvidas", Keys.ENTER)
+        teacher.find("#threads .empty")
+        self.check_screen(teacher, "empty")
+
+    def ask_and_resolve_without_requests_from_other_pages(self):
+        teacher, pupil = self.teacher, self.pupil
+        for user, question in QUESTIONS:
+            self.publish(user, question)
+        pupil.open("/#duvidas")
+        pupil.find("#login-name").send_keys("ana", Keys.ENTER)
+        wait_for_threads(pupil, range(9, 0, -1))
+        teacher.find(card(9))
+        teacher.run(API_REQUESTS)
+
+        pupil.send_posts(OWN_QUESTION)
+        teacher.find(card(10))
+        self.publish("caio", "I think so. It was last year.", reply=1)
+        self.as_teacher("publish", channel="duvidas", message="Yes, but no laptops.", reply=11)
+        self.publish("davi", "So that it counts towards its own quorum.", reply=2)
+        self.publish("Vitória", "I would like to know that too.", reply=8)
+        for seq, (user, _) in enumerate(QUESTIONS, 1):
+            if seq not in OPEN:
+                self.page.write("resolve", user=user, channel="duvidas", seq=seq)
+        teacher.find(f"{card(9)} .resolved")
+        wait_for_threads(teacher, range(10, 0, -1))
+        self.assertEqual(teacher.run(API_REQUESTS), [])
+        self.assertIn("2", teacher.find(f"{card(1)} .tally").text)
+        self.assertEqual(texts(teacher, f"{card(1)} .faces .face"), ["Ca", "Ma"])
+        self.assertEqual(len(teacher.find_all(f"{card(1)} .answered")), len(teacher.find_all(".answered")))
+        teacher.find(f"{card(1)} .answered")
+        self.check_screen(teacher, "list")
+
+    def answer_an_open_question(self):
+        teacher = self.teacher
+        teacher.find("#threads-open").click()
+        wait_for_threads(teacher, OPEN)
+        teacher.find("#text").send_keys("A draft for the list")
+        teacher.find(f"{card(10)} a").click()
+        teacher.wait_for_posts([OWN_QUESTION])
+        teacher.run(DROP_FILE)
+        teacher.send_posts("Only together with one of its own")
+        teacher.find(f"{post(15)} .file")
+        teacher.find("#text").send_keys(Keys.ARROW_UP, Keys.END, " term.", Keys.ENTER)
+        teacher.wait_for_posts(["Only together with one of its own term."])
+        teacher.find(f"{card(10)} .answered")
+        teacher.wait_until_gone(f"{card(10)} .news")
+        self.check_screen(teacher, "thread")
+        teacher.find("#chain-back").click()
+        teacher.wait_until_gone("#scroller")
+        self.assertEqual(teacher.find("#text").get_attribute("value"), "A draft for the list")
+
+    def read_the_answer_on_a_phone(self):
+        """The pupil has no password, so only her browser knows what she has read."""
+        pupil = self.pupil
+        pupil.find(f"{card(10)} .news")
+        wait_for_calls(pupil, 1)
+        pupil.driver.refresh()
+        pupil.find(f"{card(10)} .news")
+        wait_for_calls(pupil, 1)
+        self.check_screen(pupil, "phone-list")
+        pupil.find(f"{card(10)} a").click()
+        pupil.wait_until(lambda: pupil.post_numbers() == [10, 15], "the thread")
+        pupil.wait_until_gone("#threads")
+        wait_for_calls(pupil, 0)
+        pupil.find("#thread-resolve").click()
+        pupil.find("#chain .resolved")
+        self.check_screen(pupil, "phone-thread")
+        wait_for_threads(self.teacher, OPEN[1:])
+        pupil.driver.back()
+        pupil.find(f"{card(10)} .resolved")
+        pupil.driver.refresh()
+        pupil.find(f"{card(8)} .news")
+        self.publish("bia", "@ana, do you know?", reply=4)
+        pupil.find(f"{card(4)} .news")
+        wait_for_calls(pupil, 1)
+        self.assertEqual(pupil.find_all(f"{card(10)} .news"), [])
+
+    def stop_following_and_resume(self):
+        teacher = self.teacher
+        seq = self.publish("ana", "Thank you!", reply=10)
+        wait_for_calls(teacher, 1)
+        teacher.find("#for-me-open").click()
+        teacher.find("#for-me .preview").click()
+        teacher.find(f"{post(seq)}.found")
+        teacher.wait_until(lambda: teacher.post_numbers() == [10, 15, seq], "the thread")
+        wait_for_calls(teacher, 0)
+        for calls in (0, 1):
+            label = teacher.find("#thread-follow").text
+            teacher.find("#thread-follow").click()
+            teacher.wait_until(
+                lambda old=label: teacher.find("#thread-follow").text != old, "the other label"
+            )
+            teacher.find("#chain-back").click()
+            teacher.find("#threads-all").click()
+            teacher.find(card(10))
+            self.publish("ana", "One more thing", reply=15)
+            teacher.find(f"{card(10)} .news")
+            wait_for_calls(teacher, calls)
+            teacher.find(f"{card(10)} a").click()
+            teacher.wait_until_gone(f"{card(10)} .news")
+
+    def save_positions_in_threads_only(self):
+        self.teacher.run("halfAMinutePasses()")
+        expected = {"duvidas 0": 19, "duvidas 10": 19}
+        self.teacher.wait_until(
+            lambda: self.as_teacher("settings")["settings"]["lido_fios"] == expected, expected
+        )
+        self.assertNotIn("duvidas", self.as_teacher("settings")["settings"]["lido"])
+
+    def change_the_kind(self):
+        teacher, pupil = self.teacher, self.pupil
+        teacher.find("#settings-open").click()
+        self.assertTrue(teacher.find("#settings-threads").is_selected())
+        self.check_screen(teacher, "settings")
+        teacher.find("#settings-discussion").click()
+        teacher.find("#settings-mention-all").click()
+        teacher.find("#settings-form footer button").click()
+        pupil.wait_for_posts(["One more thing"])
+        pupil.wait_until_gone("#threads")
+        self.assertTrue(self.as_teacher("settings", channel="duvidas")["settings"]["mencao_todos"])
