@@ -1,4 +1,4 @@
-"""Three colleagues handle an incident in a group conversation."""
+"""Three colleagues handle an incident in a group conversation and in a thread."""
 
 import tempfile
 from pathlib import Path
@@ -50,6 +50,7 @@ class IncidentTests(PartialCase):
         self.keep_a_post_for_later()
         self.clean_up_after_a_script()
         self.leave_group()
+        self.close_the_incident_in_a_thread()
         for person in (self.ana, self.phone):
             self.assertEqual([error for error in person.console_errors() if "Error" in error], [])
 
@@ -168,3 +169,27 @@ class IncidentTests(PartialCase):
         wait_for_text(phone, "#title", self.channel)
         phone.wait_until(lambda: not phone.find_all("#people li"), "the group is gone")
         ana.wait_until(lambda: texts(ana, "#people .group + bdi") == ["Caio Lima"], "one member less")
+
+    def close_the_incident_in_a_thread(self):
+        ana, phone = self.ana, self.phone
+        here = {"channel": "incidents"}
+        self.write("caio", "channel", threads=True, **here)
+        self.write("caio", "publish", message="Checkout was down from 9:02 to 9:20", **here)
+        phone.wait_until(lambda: len(phone.find_all("#channels li")) == 2, "the new channel")
+        phone.run("location.hash = 'incidents'")
+        phone.find("#threads li a").click()
+        phone.wait_for_posts(["Checkout was down from 9:02 to 9:20"])
+        phone.send_posts("The logs of db-2 now rotate daily")
+        phone.wait_for_posts(["The logs of db-2 now rotate daily"])
+        phone.find("#chain-back").click()
+        phone.wait_until_gone("#scroller")
+        ana.find("#channels a[href='#incidents']").click()
+        ana.find("#threads li a").click()
+        ana.wait_for_posts(["The logs of db-2 now rotate daily"])
+        ana.send_posts("I have added an alert for the disk")
+        phone.wait_until(
+            lambda: phone.driver.title.startswith("(1) "), "a reply in a thread that she wrote in"
+        )
+        ana.find("#thread-resolve").click()
+        phone.find("#threads .resolved")
+        self.assertEqual(self.write("caio", "unread")["channels"][0]["mentions"], [2, 3])

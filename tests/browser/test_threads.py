@@ -1,4 +1,4 @@
-"""A class asks ten questions in a threaded channel, and the teacher finds the three open ones."""
+"""A class asks ten questions in a threaded channel, the teacher finds the three open ones, and the class votes on a date."""
 
 from selenium.webdriver.common.keys import Keys
 
@@ -61,6 +61,8 @@ class ThreadTests(BrowserCase):
         self.stop_following_and_resume()
         self.save_positions_in_threads_only()
         self.change_the_kind()
+        self.vote_on_a_date()
+        self.choose_several_topics()
         for person in (self.teacher, self.pupil):
             self.assertEqual(person.console_errors(), [])
 
@@ -202,3 +204,57 @@ class ThreadTests(BrowserCase):
         pupil.wait_for_posts(["One more thing"])
         pupil.wait_until_gone("#threads")
         self.assertTrue(self.as_teacher("settings", channel="duvidas")["settings"]["mencao_todos"])
+
+    def create_poll(self, question, *options, multiple=False):
+        teacher = self.teacher
+        teacher.find("#new-poll").click()
+        teacher.driver.switch_to.active_element.send_keys(question)
+        for option in options:
+            teacher.driver.switch_to.active_element.send_keys(Keys.ENTER)
+            teacher.driver.switch_to.active_element.send_keys(option)
+        if multiple:
+            teacher.find("#question .tick input").click()
+            self.check_screen(teacher, "new poll")
+        teacher.find("#question footer button:last-child").click()
+
+    def vote_on_a_date(self):
+        teacher, pupil = self.teacher, self.pupil
+        self.as_teacher("channel", channel="avisos", announcements=True)
+        for person in (teacher, pupil):
+            person.wait_until(lambda person=person: "avisos" in texts(person, "#channels bdi"), "the channel")
+            person.open("/#avisos")
+            wait_for_texts(person, "#title", ["#avisos"])
+        self.create_poll("When is the exam?", "Friday", "Friday")
+        teacher.wait_until(lambda: texts(teacher, "#question .error") != [""], "the refusal of equal options")
+        self.assertEqual([" 400 " in error for error in teacher.console_errors()], [True])
+        teacher.find_all(".poll-options input")[1].send_keys(
+            " <b>after</b> the holiday", Keys.ENTER, "Saturday"
+        )
+        teacher.find("#question footer button:last-child").click()
+        wait_for_texts(pupil, ".poll .option bdi", ["Friday", "Friday <b>after</b> the holiday", "Saturday"])
+        self.assertNotIn("edit", teacher.post_actions(teacher.find(post(1))))
+
+        options = pupil.find_all(".poll .option")
+        options[0].click()
+        options[2].send_keys(Keys.ENTER)
+        wait_for_texts(teacher, ".poll .count", ["0", "0", "1"])
+        pupil.run(API_REQUESTS)
+        for user, option in (("bia", 3), ("caio", 1), ("davi", 3)):
+            self.page.write("vote", user=user, channel="avisos", seq=1, options=[option])
+        wait_for_texts(pupil, ".poll .count", ["1", "0", "3"])
+        self.assertEqual(
+            (pupil.run(API_REQUESTS), pupil.run("return document.activeElement.ariaPressed")), ([], "true")
+        )
+        self.check_screen(pupil, "poll")
+        pupil.find(".poll footer button").click()
+        wait_for_texts(pupil, ".poll-voters li", ["caio", "ana", "bia", "davi"])
+        self.check_screen(pupil, "votes")
+        pupil.find("#poll-votes header button").click()
+        pupil.find(".poll [aria-pressed=true]").click()
+        wait_for_texts(teacher, ".poll .count", ["1", "0", "2"])
+
+    def choose_several_topics(self):
+        self.create_poll("What shall we revise?", "Raft", "Clocks", multiple=True)
+        self.pupil.find(".poll.multiple")
+        self.pupil.run("document.querySelectorAll('.multiple .option').forEach((option) => option.click())")
+        wait_for_texts(self.teacher, ".multiple .count", ["1", "1"])
