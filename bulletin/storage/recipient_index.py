@@ -1,7 +1,7 @@
 """The table of the search index that says which channel posts are meant for which user.
 
 It has a row for each user whom a post mentions or replies to, and one for a mention of everyone. So a query's cost
-depends on its results, not on the size of the board, and it needs no work limit behind which posts could hide. A thread can
+depends on the user's rows, not on the size of the board, and it needs no work limit behind which posts could hide. A thread can
 have a thousand followers, so its replies get no row for those, and are looked up in `thread_index`.
 """
 

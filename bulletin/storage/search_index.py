@@ -21,7 +21,7 @@ from bulletin.storage.filesystem import Files
 from bulletin.storage.server_directory import JOURNAL_SUFFIXES
 from bulletin.storage.tables import transaction
 
-VERSION: Final = f"6, Unicode {unicodedata.unidata_version}"
+VERSION: Final = f"7, Unicode {unicodedata.unidata_version}"
 """The index's version includes the Unicode version, because Unicode defines what a word is."""
 
 P = ParamSpec("P")
@@ -31,7 +31,7 @@ _CACHE_KIB: Final = 4096
 _TABLES: Final = (
     "CREATE TABLE about (version TEXT, board BLOB)",
     "CREATE TABLE reached (number INTEGER PRIMARY KEY, seq INTEGER)",
-    "CREATE TABLE clocks (key INTEGER PRIMARY KEY, clock INTEGER)",
+    "CREATE TABLE clocks (key INTEGER PRIMARY KEY, clock INTEGER, deleted INTEGER)",
     *thread_index.TABLES,
     *recipient_index.TABLES,
     # The words are already normalised. `prefix` speeds up searches for two-letter prefixes, which match very
@@ -55,6 +55,7 @@ class IndexEntry(NamedTuple):
     clock: int
     places: str
     words: str
+    deleted: bool
     reply: thread_index.Reply | None
     recipients: list[recipient_index.Recipient]
 
@@ -133,7 +134,8 @@ class SearchIndex:
                 [(entry.clock, entry.key, entry.places, entry.words) for entry in ordered],
             )
             connection.executemany(
-                "INSERT OR REPLACE INTO clocks VALUES (?, ?)", [(entry.key, entry.clock) for entry in ordered]
+                "INSERT OR REPLACE INTO clocks VALUES (?, ?, ?)",
+                [(entry.key, entry.clock, entry.deleted) for entry in ordered],
             )
             thread_index.put(connection, [entry.reply for entry in ordered if entry.reply is not None])
             recipient_index.put(connection, {entry.key: entry.recipients for entry in ordered})

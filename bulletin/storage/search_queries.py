@@ -53,7 +53,9 @@ def index_entries(tables: apsw.Connection, keys: Iterable[int], legacy: LegacyMe
             key, legacy.resolve(post), parent, _replied_to(tables, key, post)
         )
         reply = None if parent is None else thread_index.reply_of(key, post)
-        entries.append(IndexEntry(key, post.clock, terms, " ".join(split_words(text)), reply, recipients))
+        entries.append(
+            IndexEntry(key, post.clock, terms, " ".join(split_words(text)), post.deleted, reply, recipients)
+        )
     return entries
 
 
@@ -105,7 +107,7 @@ def run_query(
             candidates = _candidates(
                 lambda *batch: index.query(recipient_index.newest, selection, *batch), query, hidden
             )
-            return build_search_page(_meant_for(selection, tables, candidates, legacy), query)
+            return build_search_page(_meant_for(selection, index, tables, candidates, legacy), query)
         case ForUser():
             return _counts(tables, index.query(recipient_index.unread, selection, hidden, query.limit))
         case Listed():
@@ -163,13 +165,17 @@ def _threads(
 
 
 def _meant_for(
-    selection: ForUser, tables: apsw.Connection, keys: Iterable[int], legacy: LegacyMentions
+    selection: ForUser,
+    index: SearchIndex,
+    tables: apsw.Connection,
+    keys: Iterable[int],
+    legacy: LegacyMentions,
 ) -> Iterator[Post]:
-    following = {(stream, root): after for stream, root, after in selection.following}
+    following = {post_key(stream, root): after for stream, root, after in selection.following}
     for key in keys:
         for _, stored in read_posts(tables, [key]):
             post = legacy.resolve(stored)
-            follows_after = following.get((key >> SEQ_BITS, post.thread))
+            follows_after = following.get(index.query(thread_index.root_of, key)) if post.reply else None
             if is_meant_for(selection.user, post, _replied_to(tables, key, post), follows_after):
                 yield post
 

@@ -61,9 +61,15 @@ def remove(connection: apsw.Connection, first: int, last: int) -> None:
     connection.execute("DELETE FROM replies WHERE key BETWEEN ? AND ?", (first, last))
 
 
+def root_of(connection: apsw.Connection, key: int) -> int:
+    """Return the key of the first post of a post's thread."""
+    root: Any = connection.execute("SELECT root FROM replies WHERE key = ?", (key,)).get
+    return int(root or key)
+
+
 def thread(connection: apsw.Connection, key: int, after: int, limit: int) -> list[int]:
     """Return the keys above ``after`` of the posts in a post's thread, oldest first."""
-    root: Any = connection.execute("SELECT root FROM replies WHERE key = ?", (key,)).get or key
+    root = root_of(connection, key)
     statement = "SELECT key FROM replies WHERE root = ? AND key > ? ORDER BY key LIMIT ?"
     rows: Any = connection.execute(statement, (root, after, limit)).fetchall()
     return [root] * (root > after) + [reply for (reply,) in rows]
@@ -78,9 +84,11 @@ def thread_sizes(connection: apsw.Connection, after: int, before: int, limit: in
 
 
 def roots(connection: apsw.Connection, after: int, before: int, limit: int) -> list[int]:
-    """Return the keys in a range of the newest posts that are no replies."""
+    """Return the keys in a range of the newest posts that are no replies, except deleted ones without replies."""
     statement = """SELECT key FROM clocks WHERE key > ? AND key < ?
-        AND NOT EXISTS (SELECT 1 FROM replies WHERE replies.key = clocks.key) ORDER BY key DESC LIMIT ?"""
+        AND NOT EXISTS (SELECT 1 FROM replies WHERE replies.key = clocks.key)
+        AND (NOT deleted OR EXISTS (SELECT 1 FROM replies WHERE root = clocks.key AND NOT replies.deleted))
+        ORDER BY key DESC LIMIT ?"""
     rows: Any = connection.execute(statement, (after, before, limit))
     return [key for (key,) in rows]
 

@@ -225,7 +225,7 @@ def _store_token(settings: SettingsStore, actor: Actor, new_token: NewToken) -> 
 def _set_up(board: BoardState, founder: Actor, new_token: NewToken) -> Effect:
     """Name the board, set its policy, and make the founder an administrator and the owner of a channel."""
     settings, (board_name, policy, channel, *channel_policy) = board.settings, new_token.setup
-    if channel == founder.user:
+    if channel == founder.user or settings.is_group(channel):
         raise Refusal(Code.NAME_IN_USE, "canal")
     board.check_channel_name(channel, founder.revision)
     _issue_token(settings, founder, new_token)

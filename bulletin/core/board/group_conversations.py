@@ -35,28 +35,34 @@ class GroupMembers(Payload):
     others: tuple[str, ...] | list[str]
 
 
+def _check_members(board: BoardState, members: set[str]) -> None:
+    for user in sorted(members):
+        if not board.has_user(user):
+            raise Refusal(Code.NO_SUCH_USER, "membros")
+        if board.settings.is_banned(user):
+            raise Refusal(Code.USER_REMOVED, "membros")
+        if not board.settings.has_password(user):
+            raise Refusal(Code.NO_PASSWORD, "membros")
+    if not GROUP_MEMBERS_MIN <= len(members) <= GROUP_MEMBERS_MAX:
+        raise Refusal(Code.INVALID_FIELD, "membros")
+
+
 def _open_group(board: BoardState, actor: Actor, command: Command, group: GroupMembers) -> Effect:
     """Find or create the conversation of exactly these people. The effect's ``seq`` is the number of its stream."""
     settings, members = board.settings, {actor.user, *group.others}
     if actor.auth is not AuthMethod.TOKEN:
         raise Refusal(Code.NOT_AUTHORIZED, "user")
-    for user in sorted(members):
-        if not board.has_user(user):
-            raise Refusal(Code.NO_SUCH_USER, "membros")
-        if settings.is_banned(user):
-            raise Refusal(Code.USER_REMOVED, "membros")
-        if not settings.has_password(user):
-            raise Refusal(Code.NO_PASSWORD, "membros")
-    if not GROUP_MEMBERS_MIN <= len(members) <= GROUP_MEMBERS_MAX:
-        raise Refusal(Code.INVALID_FIELD, "membros")
+    _check_members(board, members)
+    groups = [name for name in settings.by_subject(GROUP) if not settings.is_deleted(name)]
     existing = [
-        board.streams.by_name[name]
-        for name in settings.by_subject(GROUP)
-        if settings.get_all(ROLE, name).keys() == members
+        board.streams.by_name[name] for name in groups if settings.get_all(ROLE, name).keys() == members
     ]
     if existing:  # There are several if somebody has left a larger group.
         latest = max(existing, key=lambda stream: (stream.received, stream.number))
         return Effect(existing=True, seq=latest.number)
+    # No administrator can delete a group conversation, so they must not be able to crowd out all other channels.
+    if len(groups) >= board.streams.channels_max // 2:
+        raise Refusal(Code.FULL, "membros")
     name = f"grupo-{command.salt[:_NAME_RANDOM_BYTES].hex()}"
     if name in board.streams.by_name:
         raise Refusal(Code.NAME_IN_USE, "canal")

@@ -47,15 +47,20 @@ def count_votes(stored: StoredPoll, votes: Mapping[str, list[int]]) -> tuple[int
 def read_poll(text: str, stored: StoredPoll, votes: Mapping[str, list[int]]) -> Poll:
     """Return the poll of a post with the result of :func:`poll_text`. Voters are sorted by name."""
     question, *lines = text.split("\n")
-    listed: Votes = tuple((user, tuple(votes[user])) for user in sorted(votes))
-    while votes_bytes(listed) > LISTED_BYTES_MAX:
-        listed = listed[: len(listed) * 3 // 4]
+    listed, room = [], LISTED_BYTES_MAX
+    for user in sorted(votes):
+        room -= _vote_bytes(user, votes[user])
+        if room < 0:
+            break
+        listed.append((user, tuple(votes[user])))
     options = tuple(line.partition(" ")[2] for line in lines)
-    return Poll(question, options, stored.multiple, count_votes(stored, votes), len(votes), listed)
+    return Poll(question, options, stored.multiple, count_votes(stored, votes), len(votes), tuple(listed))
 
 
 def votes_bytes(votes: Votes) -> int:
     """Return how many bytes a poll's votes count towards the size limit of a page."""
-    return sum(
-        len(user.encode()) + _VOTER_OVERHEAD_BYTES + _CHOICE_BYTES * len(choices) for user, choices in votes
-    )
+    return sum(_vote_bytes(user, choices) for user, choices in votes)
+
+
+def _vote_bytes(user: str, choices: Sequence[int]) -> int:
+    return len(user.encode()) + _VOTER_OVERHEAD_BYTES + _CHOICE_BYTES * len(choices)

@@ -1,7 +1,12 @@
 """The ways in which a query of the search index can select posts, other than by their words.
 
 ``stream`` is always a channel's number.
+
+A query is run again if it compares unequal once its page has been read, since permissions may have changed. Fields that change
+all the time and grant nothing are left out of that comparison, or a busy user could keep others' queries from ever finishing.
 """
+
+import attrs
 
 from bulletin.core.value_class import value
 
@@ -49,7 +54,7 @@ class ThreadRoots:
     stream: int
     since: int
     before: int | None
-    resolved: frozenset[str] | None
+    resolved: frozenset[str] | None = attrs.field(eq=False)
 
 
 @value
@@ -76,8 +81,8 @@ class ForUser:
     user: str
     joined: int
     markers: frozenset[tuple[int, int]] | None = None
-    following: ThreadValues = frozenset()
-    thread_markers: ThreadValues = frozenset()
+    following: ThreadValues = attrs.field(default=frozenset(), eq=False)
+    thread_markers: ThreadValues = attrs.field(default=frozenset(), eq=False)
 
 
 Selection = WithFiles | Listed | Thread | ThreadSizes | ThreadRoots | ReceivedSince | ForUser

@@ -1,5 +1,6 @@
 """The command that changes a setting, and the settings whose change takes more than storing a value."""
 
+from collections.abc import Iterable
 from typing import Any, Final, Self
 
 from bulletin.core.board.actor import Actor
@@ -191,9 +192,12 @@ def _store_and_audit(board: BoardState, actor: Actor, change: SettingChange) -> 
     rule, row_count = RULES[change.setting], len(board.rows)
     stored = _store_value(board, actor, change)
     is_audited = len(board.rows) > row_count and actor.auth is not AuthMethod.UNAUTHENTICATED
-    is_audited = is_audited and not board.settings.is_group(change.subject)
     _apply_consequences(board, change)
-    if is_audited and rule.audit in (Audit.VALUE, Audit.REDACTED):
+    if (
+        is_audited
+        and rule.audit in (Audit.VALUE, Audit.REDACTED)
+        and not board.settings.is_group(change.subject)
+    ):
         place = ("", change.subject) if rule.of_user else (change.subject, change.which)
         shown = stored if rule.audit is Audit.VALUE else stored is not None
         audit(board.settings, actor, change.setting, *place, shown)
@@ -204,13 +208,13 @@ def _apply_consequences(board: BoardState, change: SettingChange) -> None:
     settings = board.settings
     if change.setting == REMOVED:
         _empty_channel(board, change.subject)
-    elif settings.is_group(change.subject) and not settings.get_all(ROLE, change.subject):
-        settings.set(REMOVED, change.subject, "", True)  # its last member has left
-        _empty_channel(board, change.subject)
-    elif change.value and settings.get(replaced := _REPLACED_KIND.get(change.setting, ""), change.subject):
-        settings.set(replaced, change.subject, "", None)
+    elif change.setting == ROLE and settings.is_group(change.subject):
+        _delete_abandoned(board, [change.subject])
+    elif change.setting in _REPLACED_KIND:
+        if change.value and settings.get(_REPLACED_KIND[change.setting], change.subject):
+            settings.set(_REPLACED_KIND[change.setting], change.subject, "", None)
     elif change.setting == BANNED and change.value:
-        _revoke_access(settings, Ends.WITH_REMOVAL, change.which)
+        _revoke_access(board, Ends.WITH_REMOVAL, change.which)
     elif change.setting == ADMINISTRATOR and change.value:
         # A setup link that was printed and never used must not remain a way in.
         drop_unused_links(settings, LinkKind.SETUP)
@@ -225,9 +229,20 @@ def _empty_channel(board: BoardState, channel: str) -> None:
     board.settings.remove_with(Ends.WITH_CHANNEL, channel)
 
 
-def _revoke_access(settings: SettingsStore, event: Ends, user: str) -> None:
+def _delete_abandoned(board: BoardState, groups: Iterable[str]) -> None:
+    """Delete those of these group conversations that have no member left."""
+    for group in sorted(groups):
+        if not board.settings.get_all(ROLE, group):
+            board.settings.set(REMOVED, group, "", True)
+            _empty_channel(board, group)
+
+
+def _revoke_access(board: BoardState, event: Ends, user: str) -> None:
     """End a user's logins and roles, and revoke the links that they issued or that reset their password."""
+    settings = board.settings
+    groups = settings.groups_of(user)
     settings.remove_with(event, user)
+    _delete_abandoned(board, groups)
     drop_links(settings, lambda link: user in (link.user, link.creator))
 
 
@@ -328,7 +343,7 @@ def _store_value(board: BoardState, actor: Actor, change: SettingChange) -> Any:
         if which in values:
             settings.set(setting, subject, which, None)
         if setting == PASSWORD:
-            _revoke_access(settings, Ends.WITH_PASSWORD, subject)
+            _revoke_access(board, Ends.WITH_PASSWORD, subject)
         return None
     _check_value(board, change)
     expired: list[str] = []

@@ -236,8 +236,11 @@ ALL_MAY_MENTION_ALL: Final = declare("mencao_todos", Scope.CHANNEL, Key.NONE, TR
     Writer.OWNER, Reader.MEMBERS, Audit.VALUE, Ends.WITH_CHANNEL, restricts=False)
 
 GROUP: Final = declare("grupo", Scope.CHANNEL, Key.NONE, TRUE,
-    Writer.HANDLER, Reader.MEMBERS, Audit.NOTHING, Ends.WITH_CHANNEL, restricts=False)
-"""The channel is a group conversation, in which nobody has more than a member's permissions."""
+    Writer.HANDLER, Reader.MEMBERS, Audit.NOTHING, Ends.NEVER, restricts=False)
+"""The channel is a group conversation, in which nobody has more than a member's permissions.
+
+It outlasts the channel, so that the deletion is not announced and the name is not used again.
+"""
 
 REMOVED: Final = declare("removido", Scope.CHANNEL, Key.NONE, TRUE,
     Writer.OWNER, Reader.NOBODY, Audit.VALUE, Ends.NEVER, restricts=False)

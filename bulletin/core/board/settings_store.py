@@ -314,8 +314,12 @@ class SettingsStore:
         return channel in self._values.get(ARCHIVED, _EMPTY)
 
     def is_group(self, channel: str) -> bool:
-        """Return whether a channel is a group conversation."""
+        """Return whether a channel is a group conversation, or was one until it was deleted."""
         return channel in self._values.get(GROUP, _EMPTY)
+
+    def groups_of(self, user: str) -> list[str]:
+        """Return the group conversations of which a user is a member."""
+        return [group for group in self.by_subject(GROUP) if user in self.get_all(ROLE, group)]
 
     def groups_without(self, user: str) -> list[str]:
         """Return the group conversations of which a user is not a member."""

@@ -106,11 +106,13 @@ class BoardState:
     def check_channel_name(self, name: str, revision: int) -> None:
         """Check that a channel exists or can be created.
 
-        :raises Refusal: the name is a user's or a title, or the board has the maximum number of channels.
+        :raises Refusal: the name is a user's, a title or a deleted group conversation's, or the board has the maximum
+            number of channels.
         """
         stream = self.streams.by_name.get(name)
         is_title = self.settings.channel_by_title(name) not in (None, name)
-        if is_title or (stream is not None and stream.kind is not _CHANNEL):
+        was_group = self.settings.is_group(name) and self.settings.is_deleted(name)
+        if is_title or was_group or (stream is not None and stream.kind is not _CHANNEL):
             raise Refusal(Code.NAME_IN_USE, "canal")
         deleted = self.settings.by_subject(REMOVED) if revision >= 3 else ()
         if (stream is None or name in deleted) and self.streams.is_full(_CHANNEL, deleted=len(deleted)):

@@ -61,6 +61,7 @@ class StreamIndex:
         :raises ValueError: the streams are not numbered 1, 2, 3, …, or two have the same name.
         """
         self._names: Final = names or NameIndex()
+        self.channels_max: Final = channels_max
         self.by_name: Final[dict[str, StreamHead]] = {}
         """The streams of all kinds, by name. Only :meth:`create` adds to it."""
         self._in_order: Final[list[StreamHead]] = []

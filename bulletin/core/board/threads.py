@@ -55,8 +55,11 @@ def thread_values(settings: SettingsStore, setting: str, user: str) -> dict[str,
 
 
 def is_read_in_thread(settings: SettingsStore, user: str, post: Post) -> bool:
+    """Return whether a user's position in a post's thread covers it, or for a first post, that in the list of threads."""
+    if post.reply and not post.thread:
+        return False
     roots = (post.thread,) if post.reply else (post.seq, THREAD_LIST)
-    keys = (post_key(post.stream, root) for root in roots if root or not post.reply)
+    keys = (post_key(post.stream, root) for root in roots)
     return any((thread_value(settings, THREAD_READ, user, key) or 0) >= post.seq for key in keys)
 
 
@@ -125,6 +128,8 @@ def _may_resolve(settings: SettingsStore, actor: Actor, command: Command, _mark:
 
 def _resolve(board: BoardState, actor: Actor, command: Command, mark: ThreadMark) -> Effect:
     settings, root = board.settings, actor.findings.thread
+    if root <= settings.purged_seq(command.target):
+        raise Refusal(Code.NO_SUCH_POST, "seq")  # nothing would ever remove the value
     if mark.removes == settings.is_resolved(command.target, root):
         if not mark.removes:
             check_room(settings, actor, "seq")

@@ -59,7 +59,8 @@ async def _find_thread(request: Request, post: Post) -> Findings:
     """Return the thread of a channel's post, with the authors of the posts that were read to find it."""
     chain = [post]
     while post.reply and not post.thread:
-        parent = await _read_post(request, post.kind, post.stream, post.reply)
+        # Tables that have a post also have the earlier ones, so these reads need no barrier.
+        parent = await _read_post(request, post.kind, post.stream, post.reply, ReadLevel.LOCAL)
         if parent is None or len(chain) == ANCESTORS_MAX:
             return NO_FINDINGS
         chain.append(post := parent)
@@ -67,20 +68,44 @@ async def _find_thread(request: Request, post: Post) -> Findings:
     return Findings(thread=post.thread or post.seq, thread_authors=tuple(authors))
 
 
+async def _inspect_thread(request: Request, post: Post | None, *, needs_first_post: bool) -> Findings:
+    """Return the findings for a command that applies to the thread of a post.
+
+    :param needs_first_post: whether that must be undeleted. Its author is then among the findings.
+    """
+    root = 0 if post is None else (await _find_thread(request, post)).thread
+    if root and not needs_first_post:
+        return Findings(thread=root)
+    if post is not None and root not in (0, post.seq):
+        post = await _read_post(request, post.kind, post.stream, root, ReadLevel.LOCAL)
+    if post is None or not root or post.deleted:
+        request.finding = request.finding or Refusal(Code.NO_SUCH_POST, "seq")
+        return NO_FINDINGS
+    return Findings(author="" if post.bot else post.user, thread=root)
+
+
 async def inspect_reply(request: Request, board: StateMachine, channel: str, parent_seq: int) -> Findings:
     """Return the findings for a reply in a channel. The state machine refuses one to a post that doesn't exist."""
     if not board.has_channel(channel):
         await CATCH_UP
+    if not board.has_channel(channel):
+        return NO_FINDINGS
+    finding, place = request.finding, (StreamKind.CHANNEL, channel, parent_seq)
     # A post's author and thread never change, so the cheaper local read is enough if it finds the post.
-    for level in (ReadLevel.LOCAL, ReadLevel.LINEARIZABLE) if board.has_channel(channel) else ():
-        if parent := await _read_post(request, StreamKind.CHANNEL, channel, parent_seq, level):
-            return await _find_thread(request, parent)
-    return NO_FINDINGS
+    parent = await _read_post(request, *place, ReadLevel.LOCAL) or await _read_post(request, *place)
+    found = NO_FINDINGS if parent is None else await _find_thread(request, parent)
+    request.finding = (
+        finding  # If the channel was deleted meanwhile, the state machine's refusal is remembered.
+    )
+    return found
 
 
 async def find_recent_posts(request: Request, board: StateMachine, author: str, time: float) -> Findings:
     """Return the findings for the deletion of an author's recent posts. Only an administrator's request costs a search."""
+    await CATCH_UP
     if not has_admin_rights(board.settings, request.user, request.auth_method):
+        # An appointment may precede the command in the log, which would then report that nothing is left to delete.
+        request.finding = request.finding or Refusal(Code.FORBIDDEN, "user")
         return NO_FINDINGS
     groups, by_author = frozenset(board.settings.by_subject(GROUP)), Filters(frozenset([author]))
     query = SearchQuery(
@@ -111,20 +136,14 @@ class PostInspector:
         operation = request.operation
         payload: Any = draft.payload
         post = await _read_post(request, stream_kind_of(payload), draft.target, payload.seq)
-        if post is not None and draft.rule in (FOLLOW, RESOLVE):
-            root = (await _find_thread(request, post)).thread or post.reply
-            if draft.rule is FOLLOW:
-                return Findings(thread=root)
-            if root != post.seq:
-                post = await _read_post(request, post.kind, post.stream, root)
+        if draft.rule in (FOLLOW, RESOLVE):
+            return await _inspect_thread(request, post, needs_first_post=draft.rule is RESOLVE)
         # A deleted post can be deleted again or unpinned, but not edited.
         is_deletion = (
             not draft.message if isinstance(operation, EditPost) else draft.rule is PIN and payload.removes
         )
         if post is None or (post.deleted and not is_deletion):
             request.finding = request.finding or Refusal(Code.NO_SUCH_POST, "seq")
-        if post is not None and draft.rule is RESOLVE:
-            return Findings(author="" if post.bot else post.user, thread=post.seq)
         if post is None or not isinstance(operation, EditPost):
             return NO_FINDINGS
         # A user who registers the name of a revoked webhook is not the author of its posts.

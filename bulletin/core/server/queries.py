@@ -7,7 +7,7 @@ import attrs
 from bulletin.core.board.attachments import file_stream_name
 from bulletin.core.board.command_rules import CommandRule
 from bulletin.core.board.commands import AuthMethod
-from bulletin.core.board.history import PageQuery, conversation_sides
+from bulletin.core.board.history import PageQuery, conversation_sides, take_within_size
 from bulletin.core.board.imports import last_imported_seq
 from bulletin.core.board.marks import PIN
 from bulletin.core.board.model import StreamKind
@@ -30,7 +30,6 @@ from bulletin.core.board.settings import (
     AUDIT_ENTRY_FIELDS,
     AUDIT_LOG,
     FOLLOWING,
-    GROUP,
     IMPORTED_CHANNEL,
     INVITE_ONLY,
     LEGACY_WEBHOOK_DEVICE,
@@ -48,10 +47,11 @@ from bulletin.core.board.settings import (
     WEBHOOK,
 )
 from bulletin.core.board.state_machine import StateMachine
+from bulletin.core.board.streams import NAME_OVERHEAD_BYTES
 from bulletin.core.board.threads import thread_values
 from bulletin.core.board.webhooks import CHANGE_WEBHOOK
 from bulletin.core.errors import Code, Refusal
-from bulletin.core.limits import LIST_BYTES_MAX
+from bulletin.core.limits import KIB, LIST_BYTES_MAX
 from bulletin.core.server.read_access import (
     Askers,
     TableQuery,
@@ -88,6 +88,9 @@ from bulletin.core.wire.requests import (
 
 WEBHOOKS_LISTED_MAX: Final = 2000
 """The maximum number of webhooks in one listing, so that the reply fits into a frame."""
+
+GROUPS_LISTED_BYTES_MAX: Final = 256 * KIB
+"""Bounds the members of group conversations in a user's settings, since anybody can add that user to a thousand of them."""
 
 
 def resolve(board: StateMachine, request: Request, query: Query, *, trusted: bool) -> TableQuery | Result:
@@ -290,11 +293,7 @@ def _user_settings(board: StateMachine, request: Request, named_user: str) -> Se
         ADMINISTRATOR: request.auth_method is not AuthMethod.UNAUTHENTICATED
         and settings.is_administrator(user),
         "privados": [name for name in settings.by_subject(PRIVATE) if name not in others_groups],
-        "grupos": {
-            name: sorted(settings.get_all(ROLE, name))
-            for name in settings.by_subject(GROUP)
-            if name not in others_groups
-        },
+        "grupos": _members_of_groups(board, request.user),
     }
     for kind in (ANNOUNCEMENTS, THREADED):
         shown[kind] = sorted(
@@ -339,6 +338,17 @@ def _user_settings(board: StateMachine, request: Request, named_user: str) -> Se
         }
         shown["novos"] = _unopened_channels(board, request)
     return SettingsShown(shown)
+
+
+def _members_of_groups(board: StateMachine, user: str) -> dict[str, list[str]]:
+    """Return the members of a user's group conversations. If they don't all fit, the largest groups are left out."""
+    groups = {name: sorted(board.settings.get_all(ROLE, name)) for name in board.settings.groups_of(user)}
+
+    def size(name: str) -> int:
+        return len("".join([name, *groups[name]]).encode()) + NAME_OVERHEAD_BYTES * len(groups[name])
+
+    listed, _ = take_within_size(sorted(groups, key=size), size, GROUPS_LISTED_BYTES_MAX)
+    return {name: groups[name] for name in listed}
 
 
 def _unopened_channels(board: StateMachine, request: Request) -> list[str]:

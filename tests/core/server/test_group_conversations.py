@@ -2,8 +2,8 @@
 
 import json
 
-from bulletin.core.server import post_inspection
-from tests.core.server.group_case import GroupTestCase
+from bulletin.core.server import post_inspection, queries
+from tests.core.server.group_case import OTHER_KEY, SETUP, GroupTestCase
 from tests.core.server.test_push import PushCase
 
 
@@ -91,6 +91,52 @@ class GroupConversationTests(ConversationCase):
         self.assertEqual(self.listed("search", self.ana, text="segredo"), [])
         self.assertIn(name, self.done("channels", **self.dora)["channels"])
 
+    def test_only_its_members_hear_that_it_is_deleted(self):
+        cursor = self.done("changes", **self.ana)["cursor"]
+        name = self.group(self.bia, "dora", "edu")
+        for who in (self.bia, self.dora):
+            self.leave(who, name)
+        last = self.done("changes", **self.edu)["cursor"]
+        self.leave(self.edu, name)
+        self.assertNotIn(name, json.dumps(self.done("changes", **self.ana, cursor=cursor)))
+        (delivery,) = self.done("changes", **self.edu, cursor=last)["deliveries"]
+        self.assertEqual(delivery["events"], [{"event": "account"}])
+
+    def test_it_is_deleted_when_its_last_member_loses_the_account(self):
+        for setting, value, user in (("banido", True, "dora"), ("senha", None, "edu")):
+            name = self.group(self.bia, "ana", user)
+            self.say(self.bia, "oi", name)
+            for who in (self.ana, self.bia):
+                self.leave(who, name)
+            self.change(self.ana, setting, value, which=user)
+            self.refused("canal_inexistente", "history", **self.bia, channel=name)
+
+    def test_nobody_gets_its_name(self):
+        name = self.group(self.bia, "dora", "edu")
+        self.administer("create_link", kind="setup", key=OTHER_KEY)
+        self.refused("nome_em_uso", "setup", **SETUP | {"key": OTHER_KEY, "user": "eva", "channel": name})
+        self.assertTrue(self.done("channel", **self.bia, channel=name)["existente"])
+        for who in (self.bia, self.dora, self.edu):
+            self.leave(who, name)
+        self.refused("nome_em_uso", "channel", **self.ana, channel=name)
+
+    def test_they_leave_room_for_channels(self):
+        for server in self.cluster.servers:
+            server.replica.board.streams.channels_max = 4
+        first = self.group(self.bia, "dora", "edu")
+        self.group(self.bia, "dora", "ana")
+        self.refused("cheio", "group", **self.bia, members=["ana", "edu"])
+        self.done("channel", **self.ana, channel="sala")
+        for who in (self.bia, self.dora, self.edu):
+            self.leave(who, first)
+        self.group(self.bia, "ana", "edu")
+
+    def test_large_ones_cannot_inflate_a_members_settings(self):
+        self.patch(queries, "GROUPS_LISTED_BYTES_MAX", 60)
+        large, small = self.group(self.bia, "ana", "dora", "edu"), self.group(self.dora, "ana", "edu")
+        shown = self.done("settings", **self.edu)["settings"]
+        self.assertEqual((list(shown["grupos"]), shown["privados"]), ([small], [large, small]))
+
 
 class GroupPushTests(PushCase):
     def test_every_post_is_pushed_with_the_names_of_the_others(self):
@@ -128,3 +174,16 @@ class DeleteRecentTests(ConversationCase):
             [self.texts(**self.dora, channel=group), self.texts(**self.dora)], [["spam"], ["spam"]]
         )
         self.assertEqual(self.audited()[-2:], [("ana", "apagar_recentes", "bia", count) for count in (2, 1)])
+
+    def test_appointment_that_overtakes_the_request_does_not_make_it_report_nothing_left(self):
+        self.say(self.bia, "spam")
+        for server in self.cluster.servers:
+            server.hang_disk()
+        self.cluster.send("set", **self.ana, setting="administrador", which="dora", value=True)
+        self.cluster.run(0.05)
+        deletion = self.cluster.send("delete_recent", **self.dora, which="bia")
+        self.cluster.run(0.05)
+        for server in self.cluster.servers:
+            server.free_disk()
+        self.cluster.until(lambda: deletion.answered_at)
+        self.assertIn(deletion.data.get("erro") or deletion.data["deleted"], ("sem_permissao", 1))

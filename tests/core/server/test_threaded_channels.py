@@ -2,7 +2,9 @@
 
 from bulletin.core.board import threads
 from bulletin.core.board.commands import NO_FINDINGS
-from bulletin.core.server import requests
+from bulletin.core.server import post_inspection, requests
+from bulletin.simulation.store import SimulatedStore
+from bulletin.storage import thread_index
 from tests.core.server.group_case import GroupTestCase
 from tests.core.server.test_push import PushCase
 
@@ -103,17 +105,70 @@ class ListTests(ThreadCase):
         listed = [(post["seq"], post.get("resolved")) for post in self.threads()["messages"]]
         self.assertEqual(listed, [(6, None), (5, True), (4, None), (2, True), (1, None)])
 
-    def test_reply_finds_its_thread_through_replies_that_do_not_store_it(self):
+    def test_deleted_threads_are_skipped_without_reading_them(self):
+        self.say(self.dora, "pergunta")
+        for _ in range(20):
+            self.say(self.bia, "spam")
+        self.done("delete_recent", **self.ana, which="bia")
+        summarized, summarize = [], thread_index.summarize
+        self.patch(thread_index, "summarize", lambda *args: summarized.append(args) or summarize(*args))
+        self.assertEqual(([one["seq"] for one in self.threads()["threads"]], len(summarized)), ([1], 1))
+
+    def test_query_is_not_repeated_because_others_change_threads_meanwhile(self):
+        roots = [self.say(self.bia, "pergunta") for _ in range(2)]
+        held, search = [], SimulatedStore.search
+        self.patch(SimulatedStore, "search", lambda store, query, done: held.append((store, query, done)))
+        for query, change in (
+            (("threads", {"channel": "geral", "open": True}), ("resolve", {"seq": roots[0]})),
+            (("unread", {}), ("publish", {"message": "oi", "reply": roots[1]})),
+        ):
+            call = self.cluster.send(query[0], **self.bia, **query[1])
+            self.cluster.until(lambda: held)
+            self.done(change[0], **self.ana, channel="geral", **change[1])
+            self.cluster.run(0.4)
+            search(*held.pop())
+            self.cluster.run(0.05)
+            self.assertEqual((call.answered_at is not None, held), (True, []))
+
+
+class UnstoredThreadTests(ThreadCase):
+    """Tests of replies that don't store their thread, as imported and old ones."""
+
+    def chain(self, parent, *replies):
         async def no_findings(*_):
             return NO_FINDINGS
 
-        root = self.say(self.bia, "antiga")
         patch = self.patch(requests, "inspect_reply", no_findings)
-        old = self.say(self.dora, "segunda", reply=self.say(self.caio, "primeira", reply=root))
+        for who, message in replies:
+            parent = self.say(who, message, reply=parent)
         patch.restore()
-        self.say(self.ana, "nova", reply=old)
+        return parent
+
+    def test_new_reply_finds_its_thread(self):
+        root = self.say(self.bia, "antiga")
+        self.say(self.ana, "nova", reply=self.chain(root, (self.caio, "primeira"), (self.dora, "segunda")))
         self.assertEqual([post.get("thread") for post in self.page()], [None, None, None, root])
         self.assertEqual(self.listed("mentions", self.bia), ["nova", "primeira"])
+
+    def test_long_chain_costs_no_round_trip_for_each_post(self):
+        last = self.chain(self.say(self.bia, "antiga"), *[(self.dora, "resposta")] * 20)
+        log, barriers = type(self.cluster.leader.replica.log), []
+        self.patch(log, "barrier", lambda *args, ask=log.barrier: barriers.append(args) or ask(*args))
+        self.say(self.ana, "nova", reply=last)
+        self.assertEqual((self.page()[-1]["thread"], len(barriers) <= 2), (1, True))
+
+    def test_mentions_agree_with_the_unread_count(self):
+        root = self.say(self.bia, "pergunta")
+        self.chain(self.say(self.dora, "um", reply=root), (self.ana, "dois"))
+        self.assertEqual(
+            (self.listed("mentions", self.bia), self.unread(self.bia)), (["dois", "um"], [(3, [2, 3])])
+        )
+
+    def test_reply_is_not_mistaken_for_a_first_post_that_is_out_of_reach(self):
+        self.patch(post_inspection, "ANCESTORS_MAX", 2)
+        last = self.chain(self.say(self.bia, "antiga"), *[(self.dora, "resposta")] * 4)
+        for service in ("resolve", "follow"):
+            self.refused("mensagem_inexistente", service, **self.dora, channel="geral", seq=last)
 
 
 class FollowTests(ThreadCase):

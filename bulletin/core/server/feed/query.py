@@ -303,7 +303,8 @@ def _channel_events(
 ) -> Iterator[tuple[Audience, Event]]:
     """Yield a channel's settings for its readers, and what everybody may know of it if that has changed."""
     if not board.has_channel(channel):
-        yield None, {"event": "channel", "channel": channel, "deleted": True}
+        if not board.settings.is_group(channel):  # Its last member gets an `account` event.
+            yield None, {"event": "channel", "channel": channel, "deleted": True}
         return
     readers = listeners.of_channel(channel)
     if is_listed and is_private(board.settings, channel) and not board.settings.is_group(channel):
