@@ -22,7 +22,9 @@ The checkers return a list of :class:`~bulletin.linearizability.anomaly.Anomaly`
 empty for a correct history. The sequential model (:mod:`~bulletin.linearizability.board_model`) is written
 from the documentation. It shares only value types with :mod:`bulletin.core.board`, and no rules.
 :mod:`~bulletin.linearizability.account_model` has its rules for passwords, roles and other settings,
-:mod:`~bulletin.linearizability.retry_model` those for retries, and
+:mod:`~bulletin.linearizability.thread_model` those for threads and polls,
+:mod:`~bulletin.linearizability.retry_model` those for retries,
+:mod:`~bulletin.linearizability.request_content` its own translation of requests into commands, and
 :mod:`~bulletin.linearizability.command_kinds` its own numbers for the commands.
 
 If one attempt of a call is definitely refused while an earlier attempt with the same id may still take

@@ -3,6 +3,7 @@
 Each setting is stored under the key ``(setting, subject, which)``. All times come from the commands.
 """
 
+from collections.abc import Set as AbstractSet
 from typing import Any, Final
 
 import attrs
@@ -30,11 +31,22 @@ RANKS_NEEDED: Final = {
     "arquivado": OWNER,
     "removido": OWNER,
     "anuncios": OWNER,
+    "fios": OWNER,
+    "mencao_todos": OWNER,
 }
 """The minimum rank needed to change each channel setting."""
 
 OWN_SETTINGS: Final = ("lido", "ficha", "apelido", "avisos", "push")
 """The settings that belong to the user who changes them."""
+
+_CHANNEL_WRITES: Final = (
+    CommandKind.PUBLISH,
+    CommandKind.EDIT,
+    CommandKind.REACT,
+    CommandKind.PIN,
+    CommandKind.RESOLVE,
+    CommandKind.VOTE,
+)
 
 
 def auth_method_of(command: Command) -> AuthMethod:
@@ -79,13 +91,18 @@ class Accounts:
         return set(self.of("administrador"))
 
     def _rank(self, requester: Requester, channel: str) -> int:
-        if requester.auth is AuthMethod.ADMINISTRATOR or (
+        is_administrator = requester.auth is AuthMethod.ADMINISTRATOR or (
             requester.is_authenticated and self.get("administrador", "", requester.user)
-        ):
+        )
+        if is_administrator and not self.get("grupo", channel):
             return OWNER
         return RANKS[self.get("papel", channel, requester.user)] if requester.is_authenticated else 0
 
     # Permission checks
+
+    def moderates(self, requester: Requester, channel: str) -> bool:
+        """Return whether the requester moderates a channel or, if that is empty, administers the board."""
+        return self._rank(requester, channel) >= MODERATOR
 
     def requester_of(self, command: Command) -> Requester:
         """Return a command's requester. An expired or revoked token does not authenticate."""
@@ -136,13 +153,17 @@ class Accounts:
             CommandKind.CANCEL_UPLOAD,
             CommandKind.WEBHOOK,
             CommandKind.LINK,
+            CommandKind.DELETE_RECENT,
         ):
             return None
-        channel = (
-            command.target
-            if command.kind in (CommandKind.PUBLISH, CommandKind.EDIT, CommandKind.REACT, CommandKind.PIN)
-            else ""
-        )
+        if command.kind in (CommandKind.FOLLOW, CommandKind.MARK_THREAD):
+            reader = requester.user if requester.is_authenticated else ""
+            return None if self.can_read_channel(reader, command.target) else Code.FORBIDDEN
+        return self._channel_refusal(requester, command)
+
+    def _channel_refusal(self, requester: Requester, command: Command) -> Code | None:
+        """Return the error code for a requester who is muted, or may not write in the command's channel, or None."""
+        channel = command.target if command.kind in _CHANNEL_WRITES else ""
         if self._muted(requester.user, channel, command.time):
             return Code.MUTED
         announces = command.kind == CommandKind.PUBLISH and self.get("anuncios", channel)
@@ -183,10 +204,25 @@ class Accounts:
     def can_change_kind(self, requester: Requester, change: SettingChange) -> bool:
         """Return whether a change leaves a channel's kind as it is, or gives it one that the requester may create."""
         kind = {each: bool(self.get(each, change.subject)) for each in ("privado", "anuncios")}
+        if change.setting == "fios" and change.value:
+            change = attrs.evolve(change, setting="anuncios", value=None)
         if kind.get(change.setting) in (None, bool(change.value)):
             return True
         kind[change.setting] = bool(change.value)
         return self.can_create_channel(requester, private=kind["privado"], announcements=kind["anuncios"])
+
+    def group_refusal(self, requester: Requester, members: AbstractSet[str], users: list[str]) -> Code | None:
+        """Return the error code for opening a group conversation of these people, or None."""
+        if requester.auth is not AuthMethod.TOKEN:
+            return Code.NOT_AUTHORIZED
+        for member in sorted(members):
+            if member not in users:
+                return Code.NO_SUCH_USER
+            if self.get("banido", "", member):
+                return Code.USER_REMOVED
+            if not self.get("senha", member):
+                return Code.NO_PASSWORD
+        return None if 3 <= len(members) <= 50 else Code.INVALID_FIELD
 
     def has_badge(self, command: Command) -> bool:
         """Return whether a command comes from an administrator's own login."""
@@ -289,6 +325,9 @@ class Accounts:
     def can_set(self, requester: Requester, change: SettingChange) -> bool:
         """Return whether the requester may change a setting."""
         channel = change.subject
+        leaves = change.setting == "papel" and change.which == requester.user and change.value is None
+        if self.get("grupo", channel):
+            return leaves and requester.auth is AuthMethod.TOKEN
         if self._rank(requester, "") == OWNER:
             return True
         if change.setting in OWN_SETTINGS:
@@ -304,7 +343,6 @@ class Accounts:
         rank = self._rank(requester, channel)
         if change.setting == "silenciado" and rank == MODERATOR:
             return self._rank(Requester(change.which, AuthMethod.TOKEN), channel) < OWNER
-        leaves = change.setting == "papel" and change.which == requester.user and change.value is None
         return rank >= RANKS_NEEDED[change.setting] or (leaves and requester.is_authenticated)
 
     def can_read_channel(self, reader: str, channel: str) -> bool:
@@ -312,6 +350,10 @@ class Accounts:
         if not reader and self.get("politica") == "convite":
             return False
         return not self.get("privado", channel) or self.get("papel", channel, reader) is not None
+
+    def can_read_as(self, user: str, channel: str) -> bool:
+        """Return whether a user may read a channel, logged in if they have a password."""
+        return self.can_read_channel(user if self.get("senha", user) else "", channel)
 
     def can_read_inbox(self, reader: str, inbox: str) -> bool:
         """Return whether a user may read an inbox."""
@@ -325,9 +367,9 @@ class Accounts:
     # State changes
 
     def remove_channel(self, channel: str) -> None:
-        """Drop a deleted channel's settings, except those that record its deletion and which posts were removed."""
+        """Drop a deleted channel's settings, except those that record its deletion, its last post and its being a group's."""
         for setting, subject, which in list(self.values):
-            if subject == channel and setting not in ("removido", "apagado_ate"):
+            if subject == channel and setting not in ("removido", "apagado_ate", "grupo"):
                 del self.values[setting, subject, which]
 
     def apply_login(self, user: str, new_token: NewToken, time: float) -> Code | None:
@@ -379,7 +421,11 @@ class Accounts:
             self.values[key] = time + change.value  # type: ignore[operator]
         else:
             self.values[key] = change.value
-        if change.setting == "senha":
+        if change.setting in ("anuncios", "fios") and change.value:
+            self.values.pop(
+                ("fios" if change.setting == "anuncios" else "anuncios", change.subject, ""), None
+            )
+        elif change.setting == "senha":
             self._revoke(change.subject, ("ficha", "lido", "avisos"))
         elif change.setting == "banido" and change.value:
             self._revoke(change.which, ("ficha",))

@@ -7,30 +7,28 @@ more than :data:`~bulletin.core.limits.DEDUP_WINDOW_OPERATIONS` operations.
 import math
 from base64 import b64decode
 from collections.abc import Callable, Iterable
-from typing import Any, Final, TypeAlias
+from typing import Any, Final
 
 import attrs
 
-from bulletin.core.board.accounts import ChannelKind, LinkChange, NewToken
-from bulletin.core.board.attachments import blob_hash, piece_count, references_to, split_pieces
-from bulletin.core.board.commands import AuthMethod, Command, secret_hash, token_id
+from bulletin.core.board.accounts import ChannelKind, NewToken
+from bulletin.core.board.attachments import blob_hash, piece_count, references_to
+from bulletin.core.board.commands import AuthMethod, Command
+from bulletin.core.board.group_conversations import GroupMembers
 from bulletin.core.board.history import HistoryPage, PageQuery
-from bulletin.core.board.marks import Pin, Reaction
+from bulletin.core.board.marks import Pin, Reaction, Vote
 from bulletin.core.board.model import Post, StreamKind
-from bulletin.core.board.posts import PostEdit, PostExtras
+from bulletin.core.board.posts import PostEdit, PostExtras, RecentPosts
 from bulletin.core.board.setting_changes import SettingChange
+from bulletin.core.board.threads import ThreadMark, ThreadPosition
 from bulletin.core.board.uploads import UploadPiece
-from bulletin.core.board.webhooks import WebhookChange
 from bulletin.core.errors import CODE_BY_WIRE_NAME, Code
 from bulletin.core.limits import SHARED_QUOTA_BYTES, USER_QUOTA_BYTES
 from bulletin.core.wire.group_replies import About, People, ReplyCounts
 from bulletin.core.wire.group_requests import (
     ChannelQuery,
     CountReplies,
-    CreateLink,
     ListPeople,
-    PinPost,
-    RevokeLink,
     ShowAbout,
     ShowThread,
 )
@@ -45,31 +43,24 @@ from bulletin.core.wire.replies import (
     WebhookList,
 )
 from bulletin.core.wire.requests import (
-    CancelUpload,
-    CreateChannel,
-    CreateWebhook,
     Download,
-    EditPost,
     History,
     ListChannels,
     ListUsers,
     ListWebhooks,
-    Login,
-    Publish,
-    PublishByWebhook,
     Query,
-    React,
-    RevokeWebhook,
     Search,
-    Send,
-    SetSetting,
     ShowSettings,
-    Upload,
-    Write,
+)
+from bulletin.core.wire.thread_requests import (
+    ListThreads,
+    ThreadList,
 )
 from bulletin.linearizability.account_model import OWN_SETTINGS, Accounts, Requester, auth_method_of
 from bulletin.linearizability.command_kinds import CommandKind
+from bulletin.linearizability.request_content import content_of_command
 from bulletin.linearizability.retry_model import RetryModel, findings_of
+from bulletin.linearizability.thread_model import Threads
 
 
 @attrs.frozen
@@ -78,9 +69,10 @@ class WriteOutcome:
 
     :param refused: the error code, or None on success.
     :param existing: for a login or a channel creation, whether the name already existed.
-    :param seq: the sequence number of a new or changed post, the piece count of a file, or 0.
+    :param seq: the sequence number of a new or changed post, the piece count of a file, the number of deleted posts, or 0.
     :param clock: the board's logical clock after the write, or 0 for a refusal that is not remembered.
     :param secret: for an edit or deletion, the hash of the post's secret, or empty.
+    :param channel: the group conversation that was opened, or empty.
     """
 
     refused: Code | None = None
@@ -88,6 +80,7 @@ class WriteOutcome:
     seq: int = 0
     clock: int = 0
     secret: bytes = b""
+    channel: str = ""
 
 
 @attrs.frozen
@@ -106,6 +99,7 @@ class ModelPost:
     edited: float | None = None
     reply: int = 0
     by_administrator: bool = False
+    thread: int = 0
 
 
 @attrs.define
@@ -130,83 +124,6 @@ class ModelFile:
         return len(self.pieces) >= piece_count(self.size)
 
 
-RequestContent: TypeAlias = tuple[int, str, str, str, Any]
-"""The client-supplied part of a command: kind, user, target, text and payload."""
-
-
-def content_of_command(command: Command) -> RequestContent:
-    """Return the fields of a command that are compared to tell a retry from another request with the same id."""
-    payload: Any = None
-    if command.kind == CommandKind.SET:
-        payload = SettingChange.unpack(command.payload)
-    elif command.kind == CommandKind.EDIT:
-        edit = PostEdit.unpack(command.payload)
-        payload = edit.inbox, edit.seq
-    elif command.kind != CommandKind.LOGIN and command.payload:
-        payload = command.payload
-    return command.kind, command.user, command.target, command.message, payload
-
-
-def content_of_request(request: Write) -> RequestContent:  # noqa: C901 - one case for each operation
-    """Return the fields of a client's request that identify it, in the form of :func:`content_of_command`."""
-    match request:
-        case Login(user):
-            return CommandKind.LOGIN, user, "", "", None
-        case CreateChannel(user, channel, _, private, announcements):
-            kind = ChannelKind(private, announcements).pack() if private or announcements else None
-            return CommandKind.CREATE_CHANNEL, user, channel, "", kind
-        case Publish(user, channel, message):
-            return CommandKind.PUBLISH, user, channel, message, _extras(request)
-        case Send(user, receiver, message):
-            return CommandKind.SEND, user, receiver, message, _extras(request)
-        case Upload(user, file, size, number):
-            references = references_to(map(blob_hash, split_pieces(request.content())))
-            return CommandKind.UPLOAD, user, file, references, UploadPiece(number, size).pack()
-        case CancelUpload(user, file):
-            return CommandKind.CANCEL_UPLOAD, user, file, "", None
-        case PublishByWebhook(user, channel, message):
-            return CommandKind.PUBLISH, user, channel, message, None
-        case CreateWebhook(user, channel, name, key):
-            return CommandKind.WEBHOOK, user, channel, "", WebhookChange(token_id(key), name).pack()
-        case RevokeWebhook(user, channel, webhook):
-            return CommandKind.WEBHOOK, user, channel, "", WebhookChange(webhook).pack()
-        case React(user, inbox, stream, seq, emoji, removes):
-            return CommandKind.REACT, user, stream, "", Reaction(inbox, seq, emoji, removes).pack()
-        case EditPost(user, inbox, stream, seq, message):
-            return CommandKind.EDIT, user, stream, message, (inbox, seq)
-    return _content_of_setting_request(request)
-
-
-def _content_of_setting_request(request: Write) -> RequestContent:
-    match request:
-        case CreateLink(user, kind, key, which, days):
-            link = LinkChange(token_id(key), kind.value, which, days or (7 if kind == "invite" else 1))
-            return CommandKind.LINK, user, "", "", link.pack()
-        case RevokeLink(user, link_id):
-            return CommandKind.LINK, user, "", "", LinkChange(link_id).pack()
-        case PinPost(user, channel, seq, removes):
-            return CommandKind.PIN, user, channel, "", Pin(seq, removes).pack()
-        case SetSetting(user, what, channel, which, value, keeps_webhooks):
-            names_user = what in ("senha", "apelido")
-            subject = (which or user) if names_user else user if what in OWN_SETTINGS else channel
-            return (
-                CommandKind.SET,
-                user,
-                "",
-                "",
-                SettingChange(what, subject, "" if names_user else which, value, keeps_webhooks),
-            )
-    raise AssertionError(f"the model has no {type(request).__name__}")
-
-
-def _extras(request: Publish | Send) -> bytes | None:
-    if not (request.reply or request.files or request.secret):
-        return None
-    secret = secret_hash(request.secret.encode()) if request.secret else b""
-    files = tuple([file.id, file.name, file.type, file.width, file.height] for file in request.files)
-    return PostExtras(request.reply, secret, files).pack()
-
-
 @attrs.define(eq=False)
 class BoardModel:
     """A board that applies operations one at a time.
@@ -221,6 +138,7 @@ class BoardModel:
     channels: list[str] = attrs.field(init=False, factory=list)
     clock: int = attrs.field(init=False, default=0)
     accounts: Accounts = attrs.field(init=False, factory=Accounts)
+    threads: Threads = attrs.field(init=False, factory=Threads)
     _posts: dict[str, list[ModelPost]] = attrs.field(init=False, factory=dict)
     _secrets: dict[tuple[str, int], bytes] = attrs.field(init=False, factory=dict)
     _webhook_posts: set[tuple[str, int]] = attrs.field(init=False, factory=set)
@@ -285,6 +203,12 @@ class BoardModel:
             CommandKind.WEBHOOK: self._webhook,
             CommandKind.LINK: self._link,
             CommandKind.PIN: self._pin,
+            CommandKind.FOLLOW: self._follow,
+            CommandKind.RESOLVE: self._resolve,
+            CommandKind.MARK_THREAD: self._mark_thread,
+            CommandKind.VOTE: self._vote,
+            CommandKind.OPEN_GROUP: self._open_group,
+            CommandKind.DELETE_RECENT: self._delete_recent,
         }
         if command.kind in changes:
             return changes[command.kind](requester, command)
@@ -332,6 +256,7 @@ class BoardModel:
             accounts.values["papel", channel, command.user] = "dono"
         accounts.set(SettingChange("privado", channel, "", kind.private or None), command.time)
         accounts.set(SettingChange("anuncios", channel, "", kind.announcements or None), command.time)
+        accounts.set(SettingChange("fios", channel, "", kind.threads or None), command.time)
         return WriteOutcome()
 
     def _log_in(self, command: Command) -> WriteOutcome:
@@ -341,9 +266,8 @@ class BoardModel:
         setup = login.setup if link is not None and not link.used_by else ()
         refused = None
         if setup:
-            refused = (
-                Code.NAME_IN_USE if setup[2] == user else self._name_refusal(setup[2], StreamKind.CHANNEL)
-            )
+            is_taken = setup[2] == user or accounts.get("grupo", setup[2])
+            refused = Code.NAME_IN_USE if is_taken else self._name_refusal(setup[2], StreamKind.CHANNEL)
         refused = refused or accounts.apply_login(user, login, command.time)
         if refused is not None:
             return WriteOutcome(refused)
@@ -371,6 +295,103 @@ class BoardModel:
         refused = self.accounts.pin(requester, channel, pin, self.clock)
         return WriteOutcome(refused, seq=0 if refused else pin.seq)
 
+    def _root_of(self, channel: str, seq: int) -> ModelPost:
+        """Return the first post of a post's thread."""
+        post = self._posts[channel][seq - 1]
+        while post.reply:
+            post = self._posts[channel][post.reply - 1]
+        return post
+
+    def _follow(self, requester: Requester, command: Command) -> WriteOutcome:
+        mark, channel = ThreadMark.unpack(command.payload), command.target
+        if not self._has_post(channel, mark.seq):
+            return WriteOutcome(Code.NO_SUCH_POST)
+        if requester.user not in self.users:
+            return WriteOutcome(Code.NO_SUCH_USER)
+        root = self._root_of(channel, mark.seq).seq
+        if mark.removes:
+            self.threads.stop_following(requester.user, (channel, root))
+        else:
+            self.threads.follow(requester.user, (channel, root), len(self._posts[channel]))
+        return WriteOutcome(seq=root)
+
+    def _resolve(self, requester: Requester, command: Command) -> WriteOutcome:
+        mark, channel = ThreadMark.unpack(command.payload), command.target
+        if not self._has_post(channel, mark.seq):
+            return WriteOutcome(Code.NO_SUCH_POST)
+        root = self._root_of(channel, mark.seq)
+        is_author = root.user == requester.user and (channel, root.seq) not in self._webhook_posts
+        if not (is_author or self.accounts.moderates(requester, channel)):
+            return WriteOutcome(Code.FORBIDDEN)
+        if not self._has_post(channel, root.seq):
+            return WriteOutcome(Code.NO_SUCH_POST)
+        self.threads.resolve((channel, root.seq), reopens=mark.removes)
+        return WriteOutcome(seq=root.seq)
+
+    def _mark_thread(self, requester: Requester, command: Command) -> WriteOutcome:
+        position, channel = ThreadPosition.unpack(command.payload), command.target
+        if self._kind_of(channel) is not StreamKind.CHANNEL:
+            return WriteOutcome(Code.NO_SUCH_CHANNEL)
+        if requester.auth is not AuthMethod.TOKEN:
+            return WriteOutcome(Code.FORBIDDEN)
+        last = len(self._posts[channel])
+        if position.root > last:
+            return WriteOutcome(Code.NO_SUCH_POST)
+        self.threads.save_position(
+            requester.user,
+            (channel, position.root),
+            min(position.seq, last),
+            only_higher=position.only_higher,
+        )
+        return WriteOutcome()
+
+    def _vote(self, requester: Requester, command: Command) -> WriteOutcome:
+        vote, channel = Vote.unpack(command.payload), command.target
+        if self._kind_of(channel) is not StreamKind.CHANNEL:
+            return WriteOutcome(Code.NO_SUCH_CHANNEL)
+        refused = self.threads.vote(requester.user, (channel, vote.seq), vote.choices)
+        return WriteOutcome(refused, seq=0 if refused else vote.seq)
+
+    def _open_group(self, requester: Requester, command: Command) -> WriteOutcome:
+        accounts, members = self.accounts, {requester.user, *GroupMembers.unpack(command.payload).others}
+        if refused := accounts.group_refusal(requester, members, self.users):
+            return WriteOutcome(refused)
+        groups = self._groups()
+        if same := [name for name in groups if set(accounts.of("papel", name)) == members]:
+            latest = max(
+                reversed(same), key=lambda name: self._posts[name][-1].received if self._posts[name] else 0
+            )
+            return WriteOutcome(existing=True, channel=latest)
+        name = f"grupo-{command.salt[:6].hex()}"
+        if len(groups) >= self.channels_max // 2 or self._name_refusal(name, StreamKind.CHANNEL):
+            return WriteOutcome(Code.FULL)
+        self._register(name, StreamKind.CHANNEL)
+        accounts.values |= {("grupo", name, ""): True, ("privado", name, ""): True}
+        accounts.values |= {("papel", name, member): "membro" for member in members}
+        return WriteOutcome(channel=name)
+
+    def _groups(self) -> list[str]:
+        return [name for name in self.channels if self.accounts.get("grupo", name) and self._kind_of(name)]
+
+    def _delete_recent(self, requester: Requester, command: Command) -> WriteOutcome:
+        """Delete those of the posts that the server has found that an administrator may delete this way."""
+        if not self.accounts.moderates(requester, ""):
+            return WriteOutcome(Code.FORBIDDEN)
+        author = RecentPosts.unpack(command.payload).author
+        deletable = [
+            (channel, seq)
+            for channel, seq in findings_of(command).posts
+            if self._kinds[channel] is StreamKind.CHANNEL
+            and not self.accounts.get("grupo", channel)
+            and self._posts[channel][seq - 1].user == author
+        ]
+        for channel, seq in deletable:
+            self._drop_dependents(channel, range(seq, seq + 1))
+            self._posts[channel][seq - 1] = attrs.evolve(
+                self._posts[channel][seq - 1], message=None, edited=None
+            )
+        return WriteOutcome(seq=len(deletable))
+
     def _has_post(self, channel: str, seq: int) -> bool:
         is_channel = self._kind_of(channel) is StreamKind.CHANNEL
         return is_channel and self._removed_through(channel) < seq <= len(self._posts[channel])
@@ -393,15 +414,34 @@ class BoardModel:
         posts = self._posts[command.target]
         received = max(command.time, posts[-1].received) if posts else max(command.time, 0.0)
         sent = command.id, command.user, command.message
-        post = ModelPost(
-            len(posts) + 1, *sent, self.clock, received, None, extras.reply, self.accounts.has_badge(command)
-        )
+        has_badge, thread = self.accounts.has_badge(command), 0
+        # The server may have looked for the parent before it existed, or after it was purged.
+        if command.kind == CommandKind.PUBLISH and extras.reply and findings_of(command).thread:
+            thread = self._root_of(command.target, extras.reply).seq
+            self._follow_on_reply(command, posts[extras.reply - 1], thread)
+        post = ModelPost(len(posts) + 1, *sent, self.clock, received, None, extras.reply, has_badge, thread)
         posts.append(post)
+        if extras.poll_options:
+            self.threads.add_poll((command.target, post.seq), command.message, multiple=extras.poll_multiple)
         self._secrets[command.target, post.seq] = extras.secret
         for referenced in extras.files:
             file = self._files[referenced[0]]
             file.stream, file.seq = command.target, post.seq
         return WriteOutcome(seq=post.seq)
+
+    def _follow_on_reply(self, command: Command, parent: ModelPost, root: int) -> None:
+        """Make a reply's author follow its thread, and those whom it answers, also through replies that lack ``fio``."""
+        channel, answered = command.target, [parent]
+        posts = self._posts[channel]
+        while answered[-1].reply and not answered[-1].thread:
+            answered.append(posts[answered[-1].reply - 1])
+        people = [post.user for post in answered if (channel, post.seq) not in self._webhook_posts]
+        readers = [user for user in people if self.accounts.can_read_as(user, channel)]
+        if self.accounts.can_read_as(command.user, channel) or self.threads.knows(
+            command.user, (channel, root)
+        ):
+            self.threads.follow(command.user, (channel, root), len(posts))
+        self.threads.follow_unless_stopped(readers, (channel, root), len(posts))
 
     def _post_by_webhook(self, command: Command) -> WriteOutcome:
         outcome = self._post(command, PostExtras())
@@ -460,8 +500,9 @@ class BoardModel:
             return WriteOutcome(Code.NO_SUCH_CHANNEL)
         return WriteOutcome(self.accounts.change_webhook(requester, command))
 
-    def _drop_files(self, stream: str, seqs: range) -> None:
-        """Remove the attachments and pins of removed posts."""
+    def _drop_dependents(self, stream: str, seqs: range) -> None:
+        """Remove the attachments, pins, polls and resolutions of removed posts."""
+        self.threads.drop_posts(stream, seqs)
         for pinned in self.accounts.of("fixado", stream):
             if int(pinned) in seqs:
                 del self.accounts.values["fixado", stream, pinned]
@@ -484,6 +525,8 @@ class BoardModel:
             return Code.NAME_IN_USE
         if self._kind_of(name) is kind:
             return None
+        if self.accounts.get("grupo", name):
+            return Code.NAME_IN_USE
         if kind is StreamKind.INBOX and self.accounts.display_name_owner(name):
             return Code.NAME_IN_USE
         names, most = (
@@ -523,8 +566,10 @@ class BoardModel:
             return WriteOutcome(Code.FORBIDDEN)
         if command.message and post.by_administrator and not self.accounts.has_badge(command):
             return WriteOutcome(Code.FORBIDDEN)
+        if command.message and self.threads.marks_of((channel, post.seq)).poll:
+            return WriteOutcome(Code.FORBIDDEN)
         if not command.message:
-            self._drop_files(command.target, range(post.seq, post.seq + 1))
+            self._drop_dependents(command.target, range(post.seq, post.seq + 1))
         if post.message is not None:
             message, edited = (command.message, command.time) if command.message else (None, None)
             posts[edit.seq - 1] = attrs.evolve(post, message=message, edited=edited)
@@ -548,12 +593,22 @@ class BoardModel:
         self.accounts.set(change, command.time)
         if change.setting == "guardar_posts":
             self.ephemeral.add(change.subject)
-        if change.setting == "removido" and change.value:
-            self.accounts.remove_channel(change.subject)
-            self.accounts.values["apagado_ate", change.subject, ""] = len(self._posts[change.subject])
-        if change.setting in ("apagado_ate", "removido"):
-            self._drop_files(change.subject, range(self._removed_through(change.subject) + 1))
+        elif change.setting == "removido" and change.value:
+            self._delete_channel(change.subject)
+        elif change.setting == "apagado_ate":
+            self._drop_dependents(change.subject, range(self._removed_through(change.subject) + 1))
+        elif change.setting == "senha":
+            self.threads.forget_user(change.subject)
+        for group in self._groups():
+            if not self.accounts.of("papel", group):
+                self._delete_channel(group)
         return WriteOutcome()
+
+    def _delete_channel(self, channel: str) -> None:
+        last = len(self._posts[channel])
+        self.accounts.remove_channel(channel)
+        self.accounts.values |= {("removido", channel, ""): True, ("apagado_ate", channel, ""): last}
+        self._drop_dependents(channel, range(last + 1))
 
     def _setting_access_refusal(self, requester: Requester, change: SettingChange) -> Code | None:
         """Return the error code for a setting whose subject is missing, or that the requester may not change."""
@@ -690,7 +745,9 @@ class BoardModel:
             case ListChannels(_, after), ChannelNames(names, more, _, titles, archived):
                 if not all(self.accounts.can_read_channel(reader, name) for name in (*titles, *archived)):
                     return "the reply reveals the title or state of a channel that the reader may not read"
-                return self._compare_listing(self.channels, StreamKind.CHANNEL, after, names, more=more)
+                return self._compare_listing(
+                    self._channels_of(reader), StreamKind.CHANNEL, after, names, more=more
+                )
             case ListWebhooks(_, _, channel), WebhookList(webhooks):
                 listed = {webhook.id: webhook.name for webhook in webhooks}
                 expected = self.accounts.of("gancho", channel)
@@ -715,6 +772,11 @@ class BoardModel:
                 wrong = {what for what, value in expected.items() if settings.get(what) != value}
                 return f"got {settings}, expected {expected}" if wrong else None
         return self._compare_group_read(query, result)
+
+    def _channels_of(self, reader: str) -> list[str]:
+        """Return all channels except other people's group conversations."""
+        get = self.accounts.get
+        return [name for name in self.channels if not get("grupo", name) or get("papel", name, reader)]
 
     def _compare_group_read(self, query: Query, result: Result) -> str | None:
         get, administrators = self.accounts.get, self.accounts.administrators
@@ -744,6 +806,8 @@ class BoardModel:
                     seq: sum(post.message is not None for post in posts[1:]) for seq, posts in threads.items()
                 }
                 expected = ReplyCounts({seq: size for seq, size in sizes.items() if size})
+            case ListThreads(only_open=False, before=None), ThreadList():
+                return self._compare_threads(query, result)
             case ShowThread(channel=channel, seq=seq), PublishedPage(posts, more):
                 threads = self._threads(channel)
                 thread = next(
@@ -753,6 +817,21 @@ class BoardModel:
             case _:
                 return f"a {type(result).__name__} is not a valid reply to a {type(query).__name__}"
         return None if actual == expected else f"got {actual}, expected {expected}"
+
+    def _compare_threads(self, query: ListThreads, listed: ThreadList) -> str | None:
+        firsts, summaries = [], []
+        for first, *later in reversed(self._threads(query.channel).values()):
+            replies = [post for post in later if post.message is not None]
+            if replies or first.message is not None:
+                authors = tuple(dict.fromkeys(post.user for post in replies))
+                firsts.append(first)
+                summaries.append((first.seq, len(replies), replies[-1].seq if replies else 0, authors[:5]))
+        actual = [(one.seq, one.replies, one.last, one.participants) for one in listed.threads]
+        if actual != summaries[: len(listed.posts)]:
+            return f"got {actual}, expected {summaries}"
+        return _compare_prefix(
+            firsts, list(map(_to_model_post, listed.posts)), more=listed.more, limit=query.limit
+        )
 
     def _threads(self, channel: str) -> dict[int, list[ModelPost]]:
         """Group the posts of a channel without a retention limit by the first post of their thread."""
@@ -781,13 +860,19 @@ class BoardModel:
                 "privado": get("privado", channel) is True,
                 "papel": of("papel", channel),
                 "silenciado": of("silenciado", channel),
-                "anuncios": get("anuncios", channel) is True,
+                **{
+                    kind: get(kind, channel) is True for kind in ("anuncios", "fios", "mencao_todos", "grupo")
+                },
                 "fixados": [
                     int(seq) for seq, _ in sorted(of("fixado", channel).items(), key=lambda pin: -pin[1])
                 ],
             }
         user = query.user or reader
+        known = self._channels_of(reader)
+        readable = [name for name in known if self.accounts.can_read_channel(reader, name)]
         expected = {
+            **{kind: sorted(name for name in readable if get(kind, name)) for kind in ("anuncios", "fios")},
+            "grupos": {name: sorted(of("papel", name)) for name in known if get("grupo", name)},
             "politica": get("politica") or "aberto",
             "criar_canais": get("criar_canais") or "todos",
             "silenciado": of("silenciado"),
@@ -795,8 +880,10 @@ class BoardModel:
         }
         if reader == user:
             expected["lido"], expected["avisos"] = of("lido", user), of("avisos", user)
+            expected["seguindo"] = self.threads.following.get(user, {})
+            expected["lido_fios"] = self.threads.positions.get(user, {})
         elif expected["senha"]:
-            expected["lido"] = expected["ficha"] = expected["avisos"] = None
+            expected |= dict.fromkeys(("lido", "ficha", "avisos", "seguindo", "lido_fios"))
         return expected
 
     def _search(self, query: Search, reader: str) -> list[ModelPost]:
@@ -886,6 +973,7 @@ def _to_model_post(post: Post | Published) -> ModelPost:
         post.edited,
         post.reply,
         post.by_administrator,
+        post.thread,
     )
 
 

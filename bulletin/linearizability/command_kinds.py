@@ -18,3 +18,9 @@ class CommandKind(IntEnum):
     WEBHOOK = 10
     LINK = 11
     PIN = 12
+    FOLLOW = 16
+    RESOLVE = 17
+    MARK_THREAD = 18
+    VOTE = 19
+    OPEN_GROUP = 20
+    DELETE_RECENT = 21

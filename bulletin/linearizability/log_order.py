@@ -2,7 +2,7 @@
 
 A write takes effect at the first log position at which it is accepted. A read takes effect after the last operation that
 its server had applied when it replied: in memory for listings, and in the tables for pages. A write that
-timed out counts if it is in the log.
+timed out counts if it is in the log. A page's polls and resolutions are added from memory, so they may reflect a later position.
 """
 
 from collections.abc import Iterable, Sequence
@@ -16,8 +16,8 @@ from bulletin.core.board.history import HistoryPage
 from bulletin.core.board.setting_changes import SettingChange
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.log.interface import index_of
-from bulletin.core.wire.group_replies import LinkCreated
-from bulletin.core.wire.group_requests import LinkLogin, PinPost
+from bulletin.core.wire.group_replies import GroupOpened, LinkCreated, PostsDeleted
+from bulletin.core.wire.group_requests import DeleteRecent, LinkLogin, PinPost
 from bulletin.core.wire.replies import (
     Amended,
     ChannelCreated,
@@ -38,18 +38,15 @@ from bulletin.core.wire.requests import (
     ReadLevel,
     Write,
 )
+from bulletin.core.wire.thread_requests import FollowThread, ResolveThread
 from bulletin.linearizability import anomaly
 from bulletin.linearizability.account_model import auth_method_of
 from bulletin.linearizability.anomaly import Anomaly, worst_first
-from bulletin.linearizability.board_model import (
-    BoardModel,
-    RequestContent,
-    WriteOutcome,
-    content_of_command,
-    content_of_request,
-)
+from bulletin.linearizability.board_model import BoardModel, WriteOutcome
 from bulletin.linearizability.command_kinds import CommandKind
 from bulletin.linearizability.real_time import NEVER, Effect, check_real_time
+from bulletin.linearizability.request_content import RequestContent, content_of_command, content_of_request
+from bulletin.linearizability.thread_model import Marks, Place
 
 BOARD: Final = "board"
 
@@ -113,6 +110,9 @@ _STATE_CODES: Final = {
 }
 """Error codes that only the state machine produces, so a write refused with one must be in the log."""
 
+_ABOUT_A_POST: Final = (EditPost, React, PinPost, FollowThread, ResolveThread)
+"""The writes for which the server first reads a post, and which it refuses if that is missing."""
+
 _PERMISSION_CODES: Final = {Code.NOT_AUTHORIZED, Code.FORBIDDEN}
 _READ_CODES: Final = _STATE_CODES | _PERMISSION_CODES
 """The error codes of a read that follow from the replicated state, and so can be checked on the model."""
@@ -170,6 +170,8 @@ class _Replay:
     _called: set[tuple[OperationId, RequestContent]] = attrs.field(init=False, factory=set)
     _last: int = attrs.field(init=False, default=0)
     _early: list[ReadCall] = attrs.field(init=False, factory=list)
+    _unexplained: list[tuple[Place, Marks]] = attrs.field(init=False, factory=list)
+    """The marks that pages have shown, and that their posts have not had since the page's position."""
 
     def apply(self, position: int, command: Command) -> None:
         if position <= self._last:
@@ -183,6 +185,7 @@ class _Replay:
         else:
             attempts = self._outcomes.setdefault((command.operation, content_of_command(command)), [])
             attempts.append((position, outcome, auth_method_of(command)))
+        self._explain_marks()
         early, self._early = self._early, []
         for call in early:
             if self._read_refusal(call) is None:
@@ -190,6 +193,10 @@ class _Replay:
                 self._effects.append(Effect(what, call.invoked, call.returned, position))
             else:
                 self._early.append(call)
+
+    def _explain_marks(self) -> None:
+        marks_of = self.model.threads.marks_of
+        self._unexplained = [(post, marks) for post, marks in self._unexplained if marks_of(post) != marks]
 
     def check_read(self, call: ReadCall) -> None:
         """Compare a read's reply with the state that it reflects."""
@@ -233,6 +240,12 @@ class _Replay:
             if wrong is not None:
                 where = call.query.query.stream if isinstance(call.query, History) else BOARD
                 self._anomalies.append(Anomaly(anomaly.Kind.WRONG_ANSWER, where, f"{what}: {wrong}"))
+            if isinstance(call.answer, PublishedPage):
+                shown = (post for post in call.answer.posts if not post.deleted)
+                self._unexplained += [
+                    ((post.stream, post.seq), Marks(post.resolved, post.poll)) for post in shown
+                ]
+                self._explain_marks()
         # A local read may be stale, but it cannot see a write that was invoked after it returned.
         before = None if call.query.level is ReadLevel.LOCAL else after + 1
         self._effects.append(Effect(what, call.invoked, call.returned, after, before))
@@ -269,7 +282,9 @@ class _Replay:
             is_from_log = _is_from_log(call.request, answer)
             # One attempt may have looked for the post before it or its stream existed, and another one later.
             missing = answer.code in {Code.NO_SUCH_POST, Code.NO_SUCH_CHANNEL, Code.NO_SUCH_USER}
-            early = isinstance(call.request, EditPost | React | PinPost) and missing
+            early = isinstance(call.request, _ABOUT_A_POST) and missing
+            # The same holds for the appointment of an administrator, without which the server looks for no posts.
+            early |= isinstance(call.request, DeleteRecent) and answer.code is Code.FORBIDDEN
             wrong = answer.code is not outcome.refused and not early
             if answer.definite and wrong and (is_from_log or not outcome.refused):
                 kind = anomaly.Kind.WRONG_ANSWER if outcome.refused else anomaly.Kind.REFUSED_WRITE
@@ -312,6 +327,8 @@ class _Replay:
     def finish(self) -> list[Anomaly]:
         for call in self._early:
             self._compare_read(call, call.position)
+        for post, marks in self._unexplained:
+            self._report(anomaly.Kind.WRONG_ANSWER, f"a page showed post {post} with {marks}")
         for position, _, user in self._tokens.values():
             if user not in self._logged_in:
                 self._report(
@@ -339,10 +356,10 @@ def _is_empty_page(answer: Result | Refusal) -> bool:
 def _is_from_log(request: Write, refusal: Refusal) -> bool:
     """Return whether this refusal proves that the write was committed to the log and rejected there.
 
-    That is never certain for an edit, a pin or a reaction: the server first reads the target post, and that read can
+    That is never certain for a write about a post: the server first reads the target post, and that read can
     fail with the same error codes.
     """
-    return refusal.code in _STATE_CODES and not isinstance(request, EditPost | React | PinPost)
+    return refusal.code in _STATE_CODES and not isinstance(request, _ABOUT_A_POST)
 
 
 def _compare_success(answer: Result, outcome: WriteOutcome, position: int, id_: str) -> str | None:
@@ -354,6 +371,10 @@ def _compare_success(answer: Result, outcome: WriteOutcome, position: int, id_: 
             return None if existing is outcome.existing else f"got existing={existing}"
         case PieceStored(seq) | Amended(seq) if outcome.seq:
             return None if seq == outcome.seq else f"got seq {seq}, expected {outcome.seq}"
+        case GroupOpened() | PostsDeleted():
+            is_group = bool(outcome.channel)
+            reply = GroupOpened(outcome.channel, outcome.existing) if is_group else PostsDeleted(outcome.seq)
+            return None if answer == reply else f"got {answer}, expected {reply}"
         case Noted() | WebhookCreated() | LinkCreated() if not outcome.seq:
             return None
         case Posted(reply_id, seq, receipt) if outcome.seq:

@@ -14,10 +14,12 @@ from typing import Any, Final
 
 import attrs
 
-from bulletin.core.board import posts
-from bulletin.core.board.commands import Command
+from bulletin.core.board import permissions, posts
+from bulletin.core.board.commands import AuthMethod, Command, Findings
 from bulletin.core.board.dedup import DedupWindow
+from bulletin.core.board.model import Post
 from bulletin.core.board.retries import Retries
+from bulletin.core.board.settings import OWNER, VOTE
 from bulletin.core.board.settings_store import SettingsStore
 from bulletin.core.client.reader import Reader
 from bulletin.core.log.compaction_holds import Holds
@@ -28,6 +30,7 @@ from bulletin.core.raft.leader import Leader
 from bulletin.core.raft.node import Node
 from bulletin.core.raft.state import RaftState
 from bulletin.core.raft.write_ahead_log import WriteAheadLog
+from bulletin.core.server import post_inspection
 from bulletin.core.server.blob_census import Census
 from bulletin.core.server.blobs import uploads
 from bulletin.core.server.blobs.collector import Collector
@@ -404,6 +407,26 @@ def _collect_without_barrier(begin: Callable[..., None], collector: Collector, *
     collector._batch = attrs.evolve(collector._batch, barrier=0)
 
 
+def _administer_groups(
+    role_of: Callable[..., str | None], settings: SettingsStore, user: str, auth: AuthMethod, channel: str
+) -> str | None:
+    return (
+        OWNER
+        if permissions.has_admin_rights(settings, user, auth)
+        else role_of(settings, user, auth, channel)
+    )
+
+
+async def _take_parent_for_root(_: object, _request: Request, parent: Post) -> Findings:
+    return Findings(thread=parent.seq, thread_authors=(parent.user,))
+
+
+def _keep_first_vote(store: Callable[..., None], settings: SettingsStore, *row: Any) -> None:
+    setting, post, user, choices = row
+    if not (setting == VOTE and choices and settings.get(VOTE, post, user)):
+        store(settings, *row)
+
+
 BOARD_BUGS: Final = (
     Bug("B2", "a retried request is applied twice", DedupWindow, "find", _skip_deduplication, "board"),
     Bug("B11", "a reader delivers some posts twice", Reader, "_deliver", _deliver_again, "board"),
@@ -432,6 +455,31 @@ BOARD_BUGS: Final = (
         "board",
     ),
     Bug("B24", "a visitor can use up a user's ids", Retries, "look_up", _deduplicate_first, "board"),
+    Bug(
+        "C1",
+        "an administrator owns every group conversation",
+        permissions,
+        "role_of",
+        _administer_groups,
+        "board",
+    ),
+    Bug(
+        "C2",
+        "others' group conversations are listed",
+        SettingsStore,
+        "groups_without",
+        lambda *_: [],
+        "board",
+    ),
+    Bug(
+        "C3",
+        "a reply to a reply begins a thread",
+        post_inspection,
+        "_find_thread",
+        _take_parent_for_root,
+        "board",
+    ),
+    Bug("C4", "a changed vote is ignored", SettingsStore, "set", _keep_first_vote, "board"),
     Bug("F1", "an upload is acknowledged with one copy", uploads, "is_quorum", lambda *_: True, "board"),
     Bug(
         "F2",

@@ -41,9 +41,11 @@ from bulletin.core.clocks import Instant
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.limits import PIECE_BYTES
 from bulletin.core.wire import replies, requests
+from bulletin.core.wire.group_replies import GroupOpened
 from bulletin.core.wire.group_requests import LinkLogin
+from bulletin.core.wire.poll_requests import CastVote, CreatePoll
 from bulletin.core.wire.publications import Published
-from bulletin.core.wire.replies import LoggedIn, PieceStored, Posted
+from bulletin.core.wire.replies import Amended, LoggedIn, PieceStored, Posted
 from bulletin.core.wire.requests import (
     Attachment,
     CancelUpload,
@@ -70,6 +72,7 @@ from bulletin.core.wire.requests import (
     Upload,
     Write,
 )
+from bulletin.simulation.board_tier.conversation_workload import KnownPost, Scene, conversation_request
 from bulletin.simulation.board_tier.group_workload import group_administration, group_request
 from bulletin.simulation.fault_scheduler import FaultTarget
 from bulletin.simulation.machine import Machine
@@ -77,6 +80,9 @@ from bulletin.simulation.machine import Machine
 USERS: Final = ("ana", "bia", "caio", "duda")
 PASSWORD_USERS: Final = ("eva", "rui")
 """The users that have passwords. Every client knows these passwords. The first user is made an admin."""
+
+GROUP_USERS: Final = (*PASSWORD_USERS, "ivo", "gil")
+"""The users that have passwords in a run with conversations, since a group conversation needs three."""
 
 CHANNELS: Final = ("geral", "geral2", "noite")
 OWNED_CHANNEL: Final = "sala"
@@ -170,6 +176,8 @@ class ClientCluster(FaultTarget, Protocol):
     is_load_running: bool
     """Whether clients keep making new requests."""
     calls: list[Call]
+    groups: list[str]
+    """The names of all group conversations so far. Everybody can learn them from the proxy."""
     reply_indexes: Mapping[bytes, int]
     """The last log index that each read reply reflects."""
 
@@ -209,6 +217,8 @@ class SimulatedClient(Machine):
         self._tokens: dict[str, str] = {}
         """The login tokens, by user."""
         self._files: dict[str, UploadProgress] = {}
+        self._posts = [KnownPost(CHANNELS[2], 1, USERS[0], is_poll=False)]
+        """This client's latest posts in channels, after one that is likely to exist."""
         self._file: UploadProgress | None = None
         """The upload in progress, if any.
 
@@ -316,10 +326,22 @@ class SimulatedClient(Machine):
             case Posted() if isinstance(request, Publish | Send):
                 for file in request.files:
                     self._files[file.id].posted = True
+        self._note_conversation(call)
         del self.pending[call.id]
         self.completed.append(call)
         self._cluster.count_event("calls")
         on_done()
+
+    def _note_conversation(self, call: Call) -> None:
+        match call.request, call.outcome:
+            case ((Publish(user, channel) | CreatePoll(user, channel)), Posted(seq=seq)):
+                post = KnownPost(channel, seq, user, isinstance(call.request, CreatePoll))
+                self._posts = [*self._posts[-9:], post]
+            case _, GroupOpened(channel) if channel not in self._cluster.groups:
+                self._cluster.groups.append(channel)
+                self._cluster.count_event("group_opened")
+            case CastVote(), Amended():
+                self._cluster.count_event("voted")
 
     def _on_stream_event(self, event: Event) -> None:
         """Handle a stream event, and check that no post was skipped."""
@@ -349,17 +371,13 @@ class SimulatedClient(Machine):
             self.administer(
                 self.rng.choice(self._cluster.servers), group_administration(self.rng, PASSWORD_USERS, USERS)
             )
-        if self._file is not None and self.rng.random() < 0.6:
-            request, id_ = self._next_file_request(self._file), None
-        elif self._cluster.options.favours_files and self.rng.random() < 0.5:
-            request, id_ = self._file_request(), None
-        else:
-            request, id_ = self._random_request()
+        request, id_ = self._next_request()
         if id_ in self.pending or (
             id_ is not None and self._shared_requests.setdefault(id_, request) != request
         ):
             id_ = None  # a late reply to the other request would be mistaken for this one's
-        reader = request.user if isinstance(request, Write) else self.rng.choice(("", *PASSWORD_USERS))
+        accounts = GROUP_USERS if self._cluster.options.favours_conversations else PASSWORD_USERS
+        reader = request.user if isinstance(request, Write) else self.rng.choice(("", *accounts))
         if isinstance(request, ShowSettings | Search | Download | ListWebhooks):
             reader = request.user
         token = self._tokens.get(reader, "") if self.rng.random() < 0.95 else ""
@@ -368,6 +386,16 @@ class SimulatedClient(Machine):
         if isinstance(request, PublishByWebhook) and request.user == WEBHOOK_NAME:
             token = _webhook_key(request.channel if self.rng.random() < 0.9 else OWNED_CHANNEL)
         self.ask(request, id_, self._schedule_request, reader, token)
+
+    def _next_request(self) -> tuple[Write | Query, str | None]:
+        """Like :meth:`_random_request`, but prefer the upload in progress, and the requests that this run favours."""
+        if self._file is not None and self.rng.random() < 0.6:
+            return self._next_file_request(self._file), None
+        if self._cluster.options.favours_files and self.rng.random() < 0.5:
+            return self._file_request(), None
+        if self._cluster.options.favours_conversations and self.rng.random() < 0.5:
+            return self._conversation_request(), None
+        return self._random_request()
 
     def _random_request(self) -> tuple[Write | Query, str | None]:
         """Return a random request and the id to send it with. An id of None means a new one."""
@@ -401,6 +429,14 @@ class SimulatedClient(Machine):
     def _group_request(self) -> Write | Query:
         channel = self.rng.choice((OWNED_CHANNEL, CHANNELS[2]))
         return group_request(self.rng, self._level(), PASSWORD_USERS, USERS, channel)
+
+    def _conversation_request(self) -> Write | Query:
+        user = self.rng.choice(GROUP_USERS)
+        if user not in self._tokens:
+            return PasswordLogin(user, f"senha de {user}")
+        channels = CHANNELS[2], OWNED_CHANNEL, EPHEMERAL_CHANNEL
+        scene = Scene(GROUP_USERS, USERS, channels, self._cluster.groups[-3:], self._posts)
+        return conversation_request(self.rng, self._level(), scene, self._text())
 
     def _webhook_request(self) -> Write | Query:
         rng = self.rng
@@ -473,7 +509,7 @@ class SimulatedClient(Machine):
             )
         call = rng.choice(posts)
         request, outcome = call.request, call.outcome
-        assert isinstance(request, Publish | Send | PublishByWebhook)
+        assert isinstance(request, Publish | Send | PublishByWebhook | CreatePoll)
         assert isinstance(outcome, Posted)
         inbox = isinstance(request, Send)
         stream = request.receiver if isinstance(request, Send) else request.channel

@@ -8,7 +8,7 @@ import attrs
 
 from bulletin.core.clocks import Instant
 from bulletin.simulation.board_tier.clients import Call, SimulatedClient
-from bulletin.simulation.board_tier.intruders import MaliciousMember, MaliciousVisitor
+from bulletin.simulation.board_tier.intruders import MaliciousAdministrator, MaliciousMember, MaliciousVisitor
 from bulletin.simulation.board_tier.options import BoardOptions
 from bulletin.simulation.board_tier.roles import SimulatedBroker, SimulatedReference, SimulatedServer
 from bulletin.simulation.machine import Machine
@@ -76,7 +76,9 @@ class BoardCluster(Run):
         """An extra client, with which the checks verify that the board still answers requests."""
         self.clients.append(self.auditor)
         self.intruders: list[MaliciousVisitor] = [*make(MaliciousVisitor, 1, 1), *make(MaliciousMember, 1, 1)]
+        self.intruders += make(MaliciousAdministrator, options.favours_conversations, 1)
         self.clients += self.intruders
+        self.groups: list[str] = []
         self.is_load_running = True
         self.calls: list[Call] = []
         self.damaged_blobs: set[bytes] = set()

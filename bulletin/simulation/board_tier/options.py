@@ -37,6 +37,12 @@ more faults, the logs would grow too slowly to be trimmed.
 FILES_SHARE: Final = 0.3
 """The fraction of runs in which half of the requests concern files. They end with the replacement of all servers."""
 
+CONVERSATIONS_SHARE: Final = 0.5
+"""The fraction of the other runs in which half of the requests concern threads, polls and group conversations.
+
+Only these have the malicious administrator, beside whom no other administrator is ever the last one.
+"""
+
 REQUIRED_EVENTS: Final = (
     "calls",
     "attacks",
@@ -47,6 +53,9 @@ REQUIRED_EVENTS: Final = (
     "damage_found",
     "uploaded",
     "all_replaced",
+    "group_opened",
+    "group_attacked",
+    "voted",
 )
 """Events that must occur in a campaign."""
 
@@ -64,6 +73,7 @@ class BoardOptions:
     :param retained: the number of log entries that a server keeps.
     :param round_trip: the round-trip time between two servers, in seconds.
     :param favours_files: see :data:`FILES_SHARE`.
+    :param favours_conversations: see :data:`CONVERSATIONS_SHARE`.
     :param skip: the sequence numbers of injections to leave out.
     """
 
@@ -77,6 +87,7 @@ class BoardOptions:
     retained: int = 65_536
     round_trip: float = 0.0
     favours_files: bool = False
+    favours_conversations: bool = False
     skip: frozenset[int] = attrs.field(default=frozenset(), repr=False)
 
     @classmethod
@@ -96,8 +107,9 @@ class BoardOptions:
             favours_files=rng.random() < FILES_SHARE,
         )
         if rng.random() < SNAPSHOTS_SHARE:
-            return attrs.evolve(options, faults=(("outage", 1.0), *options.faults[:1]), retained=1)
-        return options
+            options = attrs.evolve(options, faults=(("outage", 1.0), *options.faults[:1]), retained=1)
+        has_conversations = not options.favours_files and rng.random() < CONVERSATIONS_SHARE
+        return attrs.evolve(options, favours_conversations=has_conversations)
 
     def __str__(self) -> str:
         faults = " ".join(f"{kind}/{mean}s" for kind, mean in self.faults) or "none"

@@ -14,8 +14,10 @@ from bulletin.core.client.streams import Stream
 from bulletin.core.errors import Refusal
 from bulletin.core.log.interface import Entry, EntryKind, decode_batch, position_of
 from bulletin.core.log.membership import BootstrapDocument
+from bulletin.core.wire.feed import ListChanges
+from bulletin.core.wire.group_requests import CountUnread
 from bulletin.core.wire.publications import Published
-from bulletin.core.wire.requests import Query
+from bulletin.core.wire.requests import Query, Search, ShowSettings
 from bulletin.linearizability.log_order import ReadCall, WriteCall, check_log_order
 from bulletin.simulation.board_tier.clients import Call
 from bulletin.simulation.board_tier.cluster import BoardCluster
@@ -73,6 +75,7 @@ class BoardSafety:
             )
             for call in self._cluster.calls
             if isinstance(call.request, Query)
+            and _is_modelled(call.request)
             and call.index is not None
             and not isinstance(call.outcome, Unreachable | None)
         ]
@@ -81,6 +84,7 @@ class BoardSafety:
         check_non_interference(log, document)
         for intruder in self._cluster.intruders:
             intruder.check_replays()
+            intruder.check_groups_are_hidden()
         anomalies = check_log_order(
             [(position, decode(command)) for position, command in log],
             _merge_writes(self._cluster.calls),
@@ -89,6 +93,14 @@ class BoardSafety:
             channels_max=document.channels_max,
         )
         assert not anomalies, f"S9: {'; '.join(map(str, anomalies[:3]))}"
+
+
+def _is_modelled(query: Query) -> bool:
+    """Return whether the model can check a reply. The others are checked only for what they reveal (S19)."""
+    match query:
+        case ListChanges() | CountUnread() | Search(channel=None) | ShowSettings(audit_log=True):
+            return False
+    return True
 
 
 def _merge_writes(calls: Iterable[Call]) -> list[WriteCall]:

@@ -1,0 +1,148 @@
+"""States which command each request becomes, so that the calls of clients can be found in the log."""
+
+from typing import Any, TypeAlias
+
+from bulletin.core.board.accounts import ChannelKind, LinkChange
+from bulletin.core.board.attachments import blob_hash, references_to, split_pieces
+from bulletin.core.board.commands import Command, secret_hash, token_id
+from bulletin.core.board.group_conversations import GroupMembers
+from bulletin.core.board.marks import Pin, Reaction, Vote
+from bulletin.core.board.posts import PostEdit, PostExtras, RecentPosts
+from bulletin.core.board.setting_changes import SettingChange
+from bulletin.core.board.threads import ThreadMark, ThreadPosition
+from bulletin.core.board.uploads import UploadPiece
+from bulletin.core.board.webhooks import WebhookChange
+from bulletin.core.wire.group_requests import (
+    CreateLink,
+    DeleteRecent,
+    OpenGroup,
+    PinPost,
+    RevokeLink,
+)
+from bulletin.core.wire.poll_requests import CastVote, CreatePoll
+from bulletin.core.wire.requests import (
+    CancelUpload,
+    CreateChannel,
+    CreateWebhook,
+    EditPost,
+    Login,
+    Publish,
+    PublishByWebhook,
+    React,
+    RevokeWebhook,
+    Send,
+    SetSetting,
+    Upload,
+    Write,
+)
+from bulletin.core.wire.thread_requests import (
+    FollowThread,
+    MarkThread,
+    ResolveThread,
+)
+from bulletin.linearizability.account_model import OWN_SETTINGS
+from bulletin.linearizability.command_kinds import CommandKind
+
+RequestContent: TypeAlias = tuple[int, str, str, str, Any]
+"""The client-supplied part of a command: kind, user, target, text and payload."""
+
+
+def content_of_command(command: Command) -> RequestContent:
+    """Return the fields of a command that are compared to tell a retry from another request with the same id."""
+    payload: Any = None
+    if command.kind == CommandKind.SET:
+        payload = SettingChange.unpack(command.payload)
+    elif command.kind == CommandKind.EDIT:
+        edit = PostEdit.unpack(command.payload)
+        payload = edit.inbox, edit.seq
+    elif command.kind != CommandKind.LOGIN and command.payload:
+        payload = command.payload
+    return command.kind, command.user, command.target, command.message, payload
+
+
+def content_of_request(request: Write) -> RequestContent:  # noqa: C901 - one case for each operation
+    """Return the fields of a client's request that identify it, in the form of :func:`content_of_command`."""
+    match request:
+        case Login(user):
+            return CommandKind.LOGIN, user, "", "", None
+        case CreateChannel(user, channel, _, private, announcements, threads):
+            kind = (
+                ChannelKind(private, announcements, threads).pack()
+                if private or announcements or threads
+                else None
+            )
+            return CommandKind.CREATE_CHANNEL, user, channel, "", kind
+        case Publish(user, channel, message):
+            return CommandKind.PUBLISH, user, channel, message, _extras(request)
+        case Send(user, receiver, message):
+            return CommandKind.SEND, user, receiver, message, _extras(request)
+        case Upload(user, file, size, number):
+            references = references_to(map(blob_hash, split_pieces(request.content())))
+            return CommandKind.UPLOAD, user, file, references, UploadPiece(number, size).pack()
+        case CancelUpload(user, file):
+            return CommandKind.CANCEL_UPLOAD, user, file, "", None
+        case PublishByWebhook(user, channel, message):
+            return CommandKind.PUBLISH, user, channel, message, None
+        case CreateWebhook(user, channel, name, key):
+            return CommandKind.WEBHOOK, user, channel, "", WebhookChange(token_id(key), name).pack()
+        case RevokeWebhook(user, channel, webhook):
+            return CommandKind.WEBHOOK, user, channel, "", WebhookChange(webhook).pack()
+        case React(user, inbox, stream, seq, emoji, removes):
+            return CommandKind.REACT, user, stream, "", Reaction(inbox, seq, emoji, removes).pack()
+        case EditPost(user, inbox, stream, seq, message):
+            return CommandKind.EDIT, user, stream, message, (inbox, seq)
+    return _content_of_setting_request(request)
+
+
+def _content_of_setting_request(request: Write) -> RequestContent:
+    match request:
+        case CreateLink(user, kind, key, which, days):
+            link = LinkChange(token_id(key), kind.value, which, days or (7 if kind == "invite" else 1))
+            return CommandKind.LINK, user, "", "", link.pack()
+        case RevokeLink(user, link_id):
+            return CommandKind.LINK, user, "", "", LinkChange(link_id).pack()
+        case PinPost(user, channel, seq, removes):
+            return CommandKind.PIN, user, channel, "", Pin(seq, removes).pack()
+        case SetSetting(user, what, channel, which, value, keeps_webhooks):
+            names_user = what in ("senha", "apelido")
+            subject = (which or user) if names_user else user if what in OWN_SETTINGS else channel
+            return (
+                CommandKind.SET,
+                user,
+                "",
+                "",
+                SettingChange(what, subject, "" if names_user else which, value, keeps_webhooks),
+            )
+    return _content_of_conversation_request(request)
+
+
+def _content_of_conversation_request(request: Write) -> RequestContent:
+    match request:
+        case CreatePoll(user, channel, question, options, multiple, _, reply, secret):
+            text = question + "".join(f"\n{number}. {option}" for number, option in enumerate(options, 1))
+            extras = PostExtras(reply, _hash_of(secret), (), len(options), multiple)
+            return CommandKind.PUBLISH, user, channel, text, extras.pack()
+        case CastVote(user, channel, seq, choices):
+            return CommandKind.VOTE, user, channel, "", Vote(seq, sorted(set(choices))).pack()
+        case FollowThread(user, channel, seq, removes):
+            return CommandKind.FOLLOW, user, channel, "", ThreadMark(seq, removes).pack()
+        case ResolveThread(user, channel, seq, removes):
+            return CommandKind.RESOLVE, user, channel, "", ThreadMark(seq, removes).pack()
+        case MarkThread(user, channel, root, seq, only_higher):
+            return CommandKind.MARK_THREAD, user, channel, "", ThreadPosition(root, seq, only_higher).pack()
+        case OpenGroup(user, members):
+            return CommandKind.OPEN_GROUP, user, "", "", GroupMembers(sorted(set(members))).pack()
+        case DeleteRecent(user, author):
+            return CommandKind.DELETE_RECENT, user, "", "", RecentPosts(author).pack()
+    raise AssertionError(f"the model has no {type(request).__name__}")
+
+
+def _extras(request: Publish | Send) -> bytes | None:
+    if not (request.reply or request.files or request.secret):
+        return None
+    files = tuple([file.id, file.name, file.type, file.width, file.height] for file in request.files)
+    return PostExtras(request.reply, _hash_of(request.secret), files).pack()
+
+
+def _hash_of(secret: str) -> bytes:
+    return secret_hash(secret.encode()) if secret else b""
