@@ -27,10 +27,12 @@ from bulletin.core.wire import (
     group_requests,
     import_requests,
     peers,
+    poll_requests,
     publications,
     reference,
     replies,
     requests,
+    thread_requests,
 )
 from bulletin.core.wire.envelope import Header
 from bulletin.core.wire.publications import Head
@@ -54,6 +56,7 @@ DOCUMENT = BootstrapDocument(
 )
 MARKS = AppliedState(7, 9, 3, b"d" * 32)
 FILE = "0f" * 16
+FINDINGS = commands.Findings(thread=3, thread_authors=["bia"], posts=[["geral", 4]])
 OUR_REQUESTS: tuple[requests.Write | requests.Query, ...] = (
     requests.Login("ana"),
     requests.CreateChannel("", "geral"),
@@ -99,6 +102,16 @@ OUR_REQUESTS: tuple[requests.Write | requests.Query, ...] = (
     group_requests.ListMentions(ReadLevel.LOCAL, "ana", 9, 5),
     group_requests.CountUnread(ReadLevel.LOCAL, "ana"),
     group_requests.CheckMentions(ReadLevel.LOCAL, "ana", "geral", "@bia `@all`"),
+    requests.CreateChannel("ana", "duvidas", threads=True),
+    requests.SetSetting("ana", "mencao_todos", "geral", "", True),
+    group_requests.OpenGroup("ana", ("bia", "caio")),
+    group_requests.DeleteRecent("ana", "bia"),
+    poll_requests.CreatePoll("ana", "geral", "Quando?", ("sexta", "sábado"), True, False, 3, "s"),
+    poll_requests.CastVote("ana", "geral", 3, (1, 2)),
+    thread_requests.ListThreads(ReadLevel.LOCAL, "ana", "geral", True, 9, 5),
+    thread_requests.ResolveThread("ana", "geral", 3, removes=True),
+    thread_requests.FollowThread("ana", "geral", 3),
+    thread_requests.MarkThread("ana", "geral", 3, 4, only_higher=True),
     group_requests.SubscribePush(
         "ana", group_requests.Subscription("https://a.example/b", "k", "a"), "https://c.example", "pt"
     ),
@@ -153,6 +166,7 @@ def _build_seeds() -> dict[str, Iterable[bytes]]:
         "journal": _raft_logs(),
         "command": [
             commands.encode(POST),
+            commands.encode(evolve(POST, revision=commands.REVISION, findings=FINDINGS.pack())),
             *(
                 commands.encode(evolve(command, kind=kind, payload=payload.pack()))
                 for command, kind, payload in PAYLOADS

@@ -5,13 +5,15 @@ from attrs import evolve
 from hypothesis import given, settings, strategies as st
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.core.board.accounts import LinkChange, NewToken
+from bulletin.core.board.accounts import ChannelKind, LinkChange, NewToken
 from bulletin.core.board.command_rules import decode_payload
 from bulletin.core.board.commands import REVISION, AuthMethod, IdScope, decode, encode
-from bulletin.core.board.marks import Pin, Reaction
-from bulletin.core.board.posts import PostEdit, PostExtras
+from bulletin.core.board.group_conversations import GroupMembers
+from bulletin.core.board.marks import Pin, Reaction, Vote
+from bulletin.core.board.posts import PostEdit, PostExtras, RecentPosts
 from bulletin.core.board.setting_changes import SettingChange
 from bulletin.core.board.state_machine import COMMAND_RULES
+from bulletin.core.board.threads import ThreadMark, ThreadPosition
 from bulletin.core.board.uploads import UploadPiece
 from bulletin.core.limits import CLOCK_MAX
 from bulletin.linearizability.command_kinds import CommandKind
@@ -34,6 +36,14 @@ PAYLOADS = (
     ),
     (LOGIN, CommandKind.LINK, LinkChange("link", "reset", "bia", 1)),
     (POST, CommandKind.PIN, Pin(3, removes=True)),
+    (POST, CommandKind.CREATE_CHANNEL, ChannelKind(threads=True)),
+    (POST, CommandKind.PUBLISH, PostExtras(0, b"", [], 2, poll_multiple=True)),
+    (POST, CommandKind.VOTE, Vote(3, [1, 2])),
+    (POST, CommandKind.FOLLOW, ThreadMark(3)),
+    (POST, CommandKind.RESOLVE, ThreadMark(3, removes=True)),
+    (POST, CommandKind.MARK_THREAD, ThreadPosition(3, 4, only_higher=True)),
+    (LOGIN, CommandKind.OPEN_GROUP, GroupMembers(["bia", "caio"])),
+    (LOGIN, CommandKind.DELETE_RECENT, RecentPosts("bia")),
 )
 """Examples of payloads, each as (base command, kind to give it, payload)."""
 
