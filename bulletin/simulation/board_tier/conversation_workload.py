@@ -63,7 +63,7 @@ def conversation_request(rng: Random, level: ReadLevel, scene: Scene, text: str)
     user = rng.choice((post.user, rng.choice(scene.accounts), rng.choice((*scene.accounts, *scene.others))))
     channel, removes = rng.choice((*scene.channels, *scene.groups)), rng.random() < 0.3
     reply = Publish(user, post.channel, text, reply=post.seq + (rng.random() < 0.1))
-    vote = CastVote(user, poll.channel, poll.seq, rng.choice(_VOTES))
+    vote = CastVote(rng.choice((user, poll.user)), poll.channel, poll.seq, rng.choice(_VOTES))
     return rng.choice(
         (
             Publish(user, channel, text),
