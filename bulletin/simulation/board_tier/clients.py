@@ -325,7 +325,8 @@ class SimulatedClient(Machine):
                 self._cluster.on_uploaded(request)
             case Posted() if isinstance(request, Publish | Send):
                 for file in request.files:
-                    self._files[file.id].posted = True
+                    if file.id in self._files:  # An intruder replays posts with others' files.
+                        self._files[file.id].posted = True
         self._note_conversation(call)
         del self.pending[call.id]
         self.completed.append(call)

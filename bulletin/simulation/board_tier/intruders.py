@@ -121,6 +121,13 @@ class MaliciousVisitor(SimulatedClient):
         """Check that no replay of an authenticated write got its reply."""
         by_others = [call for call in self._cluster.calls if call.reader in PASSWORD_USERS]
         accepted = {(call.id, call.request.user) for call in by_others if isinstance(call.outcome, Posted)}  # type: ignore[union-attr]
+        # A write that was accepted before its name had a password may be retried by anybody.
+        accepted -= {
+            (call.id, getattr(call.request, "user", ""))
+            for client in self._cluster.clients
+            for call in client.completed
+            if isinstance(call.outcome, Posted) and not (call.token or isinstance(client, MaliciousVisitor))
+        }
         for call in self.completed:
             is_replay = call.reader != MEMBER and (call.id, getattr(call.request, "user", "")) in accepted
             assert not (is_replay and isinstance(call.outcome, Posted)), (
