@@ -41,7 +41,7 @@ from bulletin.simulation.campaign import process_pool, run_seed
 from bulletin.simulation.cli_support import Parser, integer, run_main, sigint_blocked
 from bulletin.simulation.tiers import TIERS, Tier
 
-DEFAULT_SEEDS: Final = 300
+DEFAULT_SEEDS: Final = 600
 
 
 @attrs.frozen

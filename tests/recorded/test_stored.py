@@ -11,7 +11,17 @@ from tests.recorded.sample_data import without_new_fields
 from tests.support.optional import ETCD, TMUX, require
 
 RECORDINGS = Path(__file__).parent
-VERSIONS = ("2834dba", "format-8", "deec4b4c", "format-9", "format-10", "format-11", "format-12", "format-13")
+VERSIONS = (
+    "2834dba",
+    "format-8",
+    "deec4b4c",
+    "format-9",
+    "format-10",
+    "format-11",
+    "format-12",
+    "format-13",
+    "format-14",
+)
 """``deec4b4c`` has format 8, with attachments."""
 
 

@@ -1,5 +1,6 @@
 """Runs a few seeds of the board tier. :mod:`bulletin.simulation.mutants` shows that its checks find bugs."""
 
+import attrs
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.simulation.board_tier.options import BoardOptions
@@ -14,7 +15,8 @@ class SeedTests(SynchronousTestCase):
 
 
 for _seed, _why in [*((seed, "") for seed in SEEDS), *regressions("board")]:
-    _test = make_seed_test(
-        BoardRun, _seed, BoardOptions.draw(_seed), lambda board: board.counts["reads"], _why
-    )
+    _options = BoardOptions.draw(_seed)
+    if _why:  # The regression seeds failed with the other workloads.
+        _options = attrs.evolve(_options, favours_conversations=False)
+    _test = make_seed_test(BoardRun, _seed, _options, lambda board: board.counts["reads"], _why)
     setattr(SeedTests, f"test_invariants_hold_for_seed_{_seed}", _test)

@@ -15,7 +15,7 @@ from bulletin.core.board.settings import (
 )
 from bulletin.core.board.settings_store import SettingsStore
 from bulletin.core.board.state_machine import StateMachine
-from bulletin.core.board.threads import is_read_in_thread, thread_value
+from bulletin.core.board.threads import UNFOLLOWED, is_read_in_thread, thread_value
 from bulletin.core.value_class import value
 
 
@@ -86,7 +86,10 @@ def _wants(settings: SettingsStore, user: str, post: Post, replied_to: str) -> b
     )
     return (
         level != NOTIFY_NONE
-        and (level == NOTIFY_ALL or is_meant_for(user, post, replied_to, follows_after))
+        and (
+            (level == NOTIFY_ALL and follows_after != UNFOLLOWED)
+            or is_meant_for(user, post, replied_to, follows_after)
+        )
         and not is_read_in_thread(settings, user, post)
         and may_read(settings, user, AuthMethod.TOKEN, post.kind, post.stream)
     )

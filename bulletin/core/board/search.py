@@ -14,6 +14,8 @@ from collections.abc import Iterable, Iterator
 from enum import StrEnum
 from typing import Final
 
+import attrs
+
 from bulletin.core.board.model import Post, StreamKind
 from bulletin.core.board.selections import Selection, WithFiles
 from bulletin.core.board.validation import is_blank
@@ -82,7 +84,8 @@ class SearchQuery:
     """A validated search request.
 
     :param channel: the only channel to search, or None to search everywhere.
-    :param hidden: channels that must not be searched.
+    :param hidden: channels that must not be searched. Anybody can change them, so a change doesn't make a query run
+        again: its results are checked when they arrive.
     :param inbox: the user whose sent and received private messages are searched too, or empty.
     :param before: select only posts with a Lamport clock below this; or None.
     :param filters: unlike ``channel``, they select posts even if the text has no words.
@@ -91,7 +94,7 @@ class SearchQuery:
 
     text: str
     channel: str | None
-    hidden: frozenset[str]
+    hidden: frozenset[str] = attrs.field(eq=False)
     inbox: str
     before: int | None
     limit: int

@@ -114,13 +114,14 @@ class ListTests(ThreadCase):
         self.patch(thread_index, "summarize", lambda *args: summarized.append(args) or summarize(*args))
         self.assertEqual(([one["seq"] for one in self.threads()["threads"]], len(summarized)), ([1], 1))
 
-    def test_query_is_not_repeated_because_others_change_threads_meanwhile(self):
+    def test_query_is_not_repeated_because_of_what_others_change_meanwhile(self):
         roots = [self.say(self.bia, "pergunta") for _ in range(2)]
         held, search = [], SimulatedStore.search
         self.patch(SimulatedStore, "search", lambda store, query, done: held.append((store, query, done)))
         for query, change in (
             (("threads", {"channel": "geral", "open": True}), ("resolve", {"seq": roots[0]})),
             (("unread", {}), ("publish", {"message": "oi", "reply": roots[1]})),
+            (("search", {"text": "pergunta"}), ("set", {"setting": "privado", "value": True})),
         ):
             call = self.cluster.send(query[0], **self.bia, **query[1])
             self.cluster.until(lambda: held)
@@ -129,6 +130,7 @@ class ListTests(ThreadCase):
             search(*held.pop())
             self.cluster.run(0.05)
             self.assertEqual((call.answered_at is not None, held), (True, []))
+        self.assertNotIn("pergunta", str(call))
 
 
 class UnstoredThreadTests(ThreadCase):
@@ -257,5 +259,6 @@ class PushTests(PushCase):
         self.done("mark_thread", **self.ana, channel="geral", thread=root, seq=self.post("lida", reply=root))
         self.assertEqual(self.bodies(), ["primeira"])
         self.done("follow", **self.ana, channel="geral", seq=root, remove=True)
+        self.done("set", **self.ana, setting="avisos", which="geral", value="tudo")
         self.post("direta", reply=root + 1)
         self.assertEqual(self.bodies(), ["primeira"])
