@@ -1,7 +1,7 @@
 """The current values of all settings, in memory. :mod:`bulletin.core.board.settings` defines the settings."""
 
-from collections import Counter
-from collections.abc import Callable, Iterable, Mapping
+from collections import Counter, defaultdict
+from collections.abc import Callable, Iterable, Mapping, Set as AbstractSet
 from typing import Any, Final, NamedTuple
 
 import attrs
@@ -95,6 +95,7 @@ class SettingsStore:
         self.files: Final = FileIndex()
         self._channels_by_title: Final[dict[str, str]] = {}
         """Maps the display title that a channel's owner has set to the channel's name."""
+        self._channels_by_user: Final[defaultdict[str, set[str]]] = defaultdict(set)
         self._webhook_names: Final[Counter[str]] = Counter()
         """The number of webhooks that post under each name."""
         for row in stored:
@@ -185,6 +186,9 @@ class SettingsStore:
             self._index_title(row.subject, values.get(""), row.value)
         elif row.setting == DISPLAY_NAME:
             self._index_display_name(row.subject, values.get(""), row.value)
+        elif row.setting == ROLE:
+            channels = self._channels_by_user[row.which]
+            (channels.add if row.value else channels.discard)(row.subject)
         elif row.setting == BANNED:
             (self._names.removed.add if row.value else self._names.removed.discard)(row.which)
         elif row.setting == WEBHOOK:
@@ -317,13 +321,17 @@ class SettingsStore:
         """Return whether a channel is a group conversation, or was one until it was deleted."""
         return channel in self._values.get(GROUP, _EMPTY)
 
-    def groups_of(self, user: str) -> list[str]:
-        """Return the group conversations of which a user is a member."""
-        return [group for group in self.by_subject(GROUP) if user in self.get_all(ROLE, group)]
+    def channels_of(self, user: str) -> AbstractSet[str]:
+        """Return the channels in which a user has a role. The result is a live view, so do not keep it."""
+        return self._channels_by_user.get(user, frozenset())
 
-    def groups_without(self, user: str) -> list[str]:
+    def groups_of(self, user: str) -> list[str]:
+        """Return the group conversations of which a user is a member, sorted."""
+        return sorted(filter(self.is_group, self.channels_of(user)))
+
+    def groups_without(self, user: str) -> AbstractSet[str]:
         """Return the group conversations of which a user is not a member."""
-        return [group for group in self.by_subject(GROUP) if user not in self.get_all(ROLE, group)]
+        return self.by_subject(GROUP).keys() - self.channels_of(user)
 
     def is_resolved(self, channel: str, root: int) -> bool:
         return str(root) in self.get_all(RESOLVED, channel)

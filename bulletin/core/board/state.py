@@ -79,9 +79,8 @@ class BoardState:
 
     def channels_since(self, user: str, limit: int) -> list[str]:
         """Return the newest channels that were created after a user registered, up to ``limit``."""
-        return [
-            name for name in self.streams.channels_since(user, limit) if not self.settings.is_deleted(name)
-        ]
+        deleted = self.settings.by_subject(REMOVED)
+        return [name for name in self.streams.channels_since(user, limit) if name not in deleted]
 
     def head(self, kind: StreamKind, name: str) -> StreamHead | None:
         """Return the head (last ``seq``) of a channel or an inbox, or None if it doesn't exist."""

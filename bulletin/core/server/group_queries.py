@@ -94,9 +94,11 @@ def count_reply(board: StateMachine, request: Request, page: PostCounts) -> Repl
     hidden, channels = hidden_channels(board, request), []
     for head in board.heads():
         name = head.name
+        if name in hidden:
+            continue
         read = max(settings.get(READ_MARKER, user, name) or 0, settings.purged_seq(name))
         read = max(read, last_imported_seq(settings, name))
-        if head.seq > read and name not in hidden and notification_level(settings, user, name) != NOTIFY_NONE:
+        if head.seq > read and notification_level(settings, user, name) != NOTIFY_NONE:
             seqs = tuple(seq for seq in mentions[name] if seq > read)
             listed = thread_value(settings, THREAD_READ, user, post_key(name, THREAD_LIST)) or 0
             if count := max(head.seq - max(read, listed), len(seqs)):

@@ -195,11 +195,7 @@ def _list_users(board: StateMachine, request: Request, query: ListUsers) -> User
 def _list_channels(board: StateMachine, request: Request, query: ListChannels) -> ChannelNames:
     names, more = board.channels(query.after, _list_bytes_max(request), request.user)
     settings = board.settings
-    hidden = {
-        name
-        for name in settings.by_subject(PRIVATE)
-        if not _may_read(board, request, StreamKind.CHANNEL, name)
-    }
+    hidden = hidden_channels(board, request)
     seqs = tuple(None if name in hidden else board.last_seq(name) for name in names)
     readable = [name for name in names if name not in hidden]
     titles = {name: title for name in readable if (title := settings.get(TITLE, name)) is not None}
@@ -287,7 +283,7 @@ def _user_settings(board: StateMachine, request: Request, named_user: str) -> Se
     if settings.is_banned(user) and request.auth_method is not AuthMethod.ADMINISTRATOR:
         raise Refusal(Code.USER_REMOVED, "user")
     subjects = {Scope.BOARD: "", Scope.CHANNEL_OR_BOARD: "", Scope.OWN: user, Scope.USER: user}
-    others_groups = set(settings.groups_without(request.user))
+    others_groups = settings.groups_without(request.user)
     shown = declared_settings(board, Reader.MEMBERS, subjects) | {
         PASSWORD: settings.has_password(user),
         ADMINISTRATOR: request.auth_method is not AuthMethod.UNAUTHENTICATED
@@ -303,7 +299,7 @@ def _user_settings(board: StateMachine, request: Request, named_user: str) -> Se
         shown["sem_dono"] = sorted(
             name
             for name in settings.by_subject(PRIVATE)
-            if not (has_owner(settings, name) or settings.is_group(name))
+            if not (settings.is_group(name) or has_owner(settings, name))
         )
     if imported := {
         name: last_imported_seq(settings, name)
@@ -331,11 +327,8 @@ def _user_settings(board: StateMachine, request: Request, named_user: str) -> Se
             if settings.policy == INVITE_ONLY
             else settings.by_subject(PRIVATE)
         )
-        shown["canais"] = {
-            name: board.last_seq(name)
-            for name in restricted
-            if _may_read(board, request, StreamKind.CHANNEL, name)
-        }
+        hidden = hidden_channels(board, request)
+        shown["canais"] = {name: board.last_seq(name) for name in restricted if name not in hidden}
         shown["novos"] = _unopened_channels(board, request)
     return SettingsShown(shown)
 
@@ -362,8 +355,5 @@ def _unopened_channels(board: StateMachine, request: Request) -> list[str]:
         *settings.by_subject(PRIVATE),
         *board.channels_since(request.user, VALUES_PER_SETTING_MAX),
     ]
-    return [
-        name
-        for name in dict.fromkeys(names)
-        if name not in read and _may_read(board, request, StreamKind.CHANNEL, name)
-    ]
+    hidden = hidden_channels(board, request)
+    return [name for name in dict.fromkeys(names) if name not in read and name not in hidden]

@@ -9,7 +9,7 @@ from bulletin.core.board.history import PageQuery
 from bulletin.core.board.model import StreamKind
 from bulletin.core.board.permissions import has_admin_rights, may_read
 from bulletin.core.board.search import SearchQuery
-from bulletin.core.board.settings import INVITE_ONLY, PRIVATE, ROLE
+from bulletin.core.board.settings import INVITE_ONLY, PRIVATE
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.server.request_steps import Request
@@ -92,6 +92,4 @@ def check_channel(board: StateMachine, request: Request, channel: str) -> None:
 def hidden_channels(board: StateMachine, request: Request) -> frozenset[str]:
     """Return the private channels of which the user is not a member."""
     settings = board.settings
-    return frozenset(
-        name for name in settings.by_subject(PRIVATE) if settings.get(ROLE, name, request.user) is None
-    )
+    return frozenset(settings.by_subject(PRIVATE).keys() - settings.channels_of(request.user))

@@ -130,7 +130,7 @@ class ListTests(ThreadCase):
             search(*held.pop())
             self.cluster.run(0.05)
             self.assertEqual((call.answered_at is not None, held), (True, []))
-        self.assertNotIn("pergunta", str(call))
+        self.assertEqual(call.data["messages"], [])
 
 
 class UnstoredThreadTests(ThreadCase):
