@@ -165,8 +165,8 @@ async def channels(client: CommandRunner, *, local: bool) -> None:
     names, groups = await client.board.channels(local=local), await client.board.groups(local=local)
     for channel in names:
         # Scripts read each line as a channel's name.
-        is_described = channel in groups and client.show.console.out.isatty()
-        line = members.describe_group(channel, groups[channel]) if is_described else escape_controls(channel)
+        is_terminal = client.show.console.out.isatty()
+        line = members.channel_label(channel, groups) if is_terminal else escape_controls(channel)
         client.show.result(
             [line], channel=channel, **{"members": groups[channel]} if channel in groups else {}
         )

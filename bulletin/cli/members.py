@@ -1,10 +1,10 @@
 """Finds the people in a typed or pasted list; the ``group`` command; giving several people a role."""
 
 import re
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from typing import Final
 
-from bulletin.cli.output import CommandContext, name_list
+from bulletin.cli.output import CommandContext, name_list, shown_name
 from bulletin.client.api import Board
 from bulletin.client.connection import Refused
 from bulletin.client.conversations import check_members
@@ -15,7 +15,6 @@ from bulletin.core.errors import N_, Code, Refusal
 from bulletin.core.wire.group_replies import Person
 from bulletin.i18n import UserError
 from bulletin.runtime.errors import UsageError
-from bulletin.runtime.escape import escape_controls
 
 SEPARATORS: Final = re.compile("[,;\t\r\n]")
 """What stands between the names of a pasted list."""
@@ -84,13 +83,15 @@ async def group(host: CommandContext, words: tuple[str, ...], *, leave: bool) ->
     else:
         groups = await host.board.groups()
         for channel, members in groups.items():
-            host.show.result([describe_group(channel, members)], channel=channel, members=members)
+            host.show.result([channel_label(channel, groups)], channel=channel, members=members)
         if not groups:
             host.show.notice(N_("You are in no group conversation."))
 
 
-def describe_group(channel: str, members: Sequence[str]) -> str:
-    return f"{escape_controls(channel)} ({name_list(members, len(members))})"
+def channel_label(channel: str, groups: Mapping[str, Sequence[str]]) -> str:
+    """Return a channel's name, with its members if it is one of these group conversations."""
+    members = groups.get(channel, ())
+    return shown_name(channel) + (f" ({name_list(members, len(members))})" if members else "")
 
 
 async def leave_group(host: CommandContext, channel: str) -> None:

@@ -13,10 +13,11 @@ from bulletin import invocation
 from bulletin.client.api import Board
 from bulletin.client.attachments import text_with_attachments
 from bulletin.client.connection import Refused
+from bulletin.core.board.confusables import skeleton
 from bulletin.core.board.model import Poll
 from bulletin.core.clocks import Instant
 from bulletin.core.errors import N_, Code, Refusal
-from bulletin.core.formatting.names import delimited
+from bulletin.core.formatting.names import delimited, quoted
 from bulletin.core.wire.publications import Published, to_flat_fields
 from bulletin.core.wire.replies import Posted
 from bulletin.i18n import Language
@@ -242,7 +243,9 @@ class Printer:
         if post.poll is not None:
             for number, (option, votes, voters) in enumerate(poll_results(self.language, post.poll), 1):
                 result = f"{votes}: {name_list(voters)}" if voters else votes
-                lines.append(f"{number}. {escape_controls(option)} ({result})")
+                # Parentheses in an option could pass for its result.
+                shown = quoted(option) if "(" in skeleton(option) else option
+                lines.append(f"{number}. {escape_controls(shown)} ({result})")
             lines.append(describe_poll(self.language, post.poll))
         lines += [
             f"{escape_controls(emoji)} {name_list(users, len(users))}" for emoji, users in post.reactions

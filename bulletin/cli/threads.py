@@ -3,14 +3,13 @@
 from typing import Any
 
 from bulletin.cli import finding
-from bulletin.cli.members import describe_group
+from bulletin.cli.members import channel_label
 from bulletin.cli.output import DETAIL_INDENT, CommandContext, Printer, name_list
 from bulletin.core.errors import N_
 from bulletin.core.wire.fields import to_fields
 from bulletin.core.wire.publications import to_flat_fields
 from bulletin.core.wire.thread_requests import ThreadSummary
 from bulletin.runtime.errors import UsageError
-from bulletin.runtime.escape import escape_controls
 
 
 async def thread(host: CommandContext, channel: str, seq: int | None, **options: Any) -> None:
@@ -114,8 +113,7 @@ async def _print_counts(host: CommandContext, channel: str | None) -> None:
     ]
     groups = await board.groups()
     for each in counts:
-        name = each.channel
-        label = describe_group(name, groups[name]) if name in groups else escape_controls(name)
+        label = channel_label(each.channel, groups)
         totals = [show.language.count("{number} post", "{number} posts", each.unread)]
         if each.mentions:
             totals.append(show.language.count("{number} mention", "{number} mentions", len(each.mentions)))

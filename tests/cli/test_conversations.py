@@ -107,6 +107,12 @@ class PollTests(ConversationTestCase):
         self.assertRegex(self.run_as("eva", "history geral")[1], r"1\. sexta .*1 .*bia")
         self.assertEqual(self.counts("vote geral 1 --remove"), [0, 0, 0])
 
+    def test_option_does_not_pass_for_a_result(self):
+        self.run_as("ana", "poll geral Quando? 10:30 'nunca (9 votes: bia)'")
+        _, first, second, _ = self.run_as("bia", "history geral")
+        self.assertIn("1. 10:30 (", first)
+        self.assertIn('2. "nunca (9 votes: bia)" (', second)
+
     def test_refusal_names_the_option(self):
         self.assertEqual(self.culprit("ana", "poll geral Quando? sexta sábado sexta"), "sexta")
         self.assertEqual(self.culprit("ana", "poll geral Quando? sexta", "x" * 300), "x" * 64 + "…")
@@ -154,6 +160,16 @@ class PeopleTests(ConversationTestCase):
         self.run_as("bia", "channels", console=terminal.console)
         self.assertIn("ana, bia, caio", terminal.lines[1])
         self.assertEqual(self.run_as("eva", "channels"), ["geral"])
+
+    def test_channel_does_not_pass_for_a_group(self):
+        name = "grupo-1f0c9a7be342 (ana, bia, caio)"
+        self.run_as("eva", "create", name)
+        self.run_as("eva", "publish", name, "oi")
+        terminal = CapturedConsole()
+        terminal.console.out.isatty = lambda: True
+        self.run_as("bia", "channels", console=terminal.console)
+        self.assertEqual(terminal.lines[1], f'"{name}"')
+        self.assertIn(f'"{name}":', self.run_as("bia", "unread")[0])
 
     def test_everybody_can_leave_a_group_and_leaving_creates_none(self):
         self.run_as("ana", "group --leave bia caio", status=1)
@@ -228,6 +244,17 @@ class UnreadTests(ConversationTestCase):
 
 
 class ExportTests(ConversationTestCase):
+    def test_display_name_does_not_pass_for_several_people(self):
+        self.run_as("bia", "name", "Bia, Rui")
+        (channel,) = self.run_as("ana", "group bia caio")
+        self.run_as("ana", f"poll {channel} Quando? sexta sábado")
+        self.run_as("bia", f"vote {channel} 1 2")
+        self.run_as("bia", f"react {channel} 1 👍")
+        (result,) = self.records("ana", "export --to", str(Path(self.mktemp()).absolute()), channel)
+        text = Page(Path(result["html"])).text
+        self.assertEqual(text.count('"Bia, Rui"'), text.count("Bia, Rui"))
+        self.assertGreaterEqual(text.count("Bia, Rui"), 3)
+
     def test_export_has_votes_resolved_threads_and_the_users_own_groups(self):
         to = Path(self.mktemp()).absolute()
         (channel,) = self.run_as("ana", "group bia caio")

@@ -13,6 +13,7 @@ from bulletin.cli.chat.local_state import QueuedRequest, text_of
 from bulletin.cli.output import (
     BADGE,
     CONTINUATION_PREFIX,
+    DETAIL_INDENT,
     Printer,
     describe_refusal,
     escaped_lines,
@@ -256,7 +257,9 @@ class Renderer(Printer):
             first, *others = self._wrap(line, wcwidth.wcswidth(plain(prefix)), INDENT)
             rows += [(*prefix, (style, first)), *(((style, other),) for other in others)]
         detail_style = style if post.poll else Style.DETAIL
-        rows += [((detail_style, line),) for line in self.detail_lines(post)]
+        for line in self.detail_lines(post):
+            first, *others = self._wrap(line.removeprefix(DETAIL_INDENT), len(DETAIL_INDENT), INDENT)
+            rows += [((detail_style, part),) for part in (DETAIL_INDENT + first, *others)]
         if not is_complete:
             command = (
                 f"{self.command('history')} {quote_name(post.stream)}"
@@ -290,8 +293,14 @@ class Renderer(Printer):
 
     def group_label(self, channel: str) -> str:
         """Return ``@ana, bia, caio`` for a group conversation. For other channels, and in a script, return nothing."""
-        is_shown = channel in self.groups and self.screen is not None
-        return f"@{name_list(self.groups[channel], GROUP_NAMES_MAX)}" if is_shown else ""
+        if channel not in self.groups or self.screen is None:
+            return ""
+        members = self.groups[channel]
+        others = [each for name, each in self.groups.items() if name != channel]
+        # No two groups may look the same, or the user would write to the wrong people.
+        is_ambiguous = any(each[:GROUP_NAMES_MAX] == members[:GROUP_NAMES_MAX] for each in others)
+        names = name_list(members, len(members) if is_ambiguous else GROUP_NAMES_MAX)
+        return f"@{names} ({channel})" if members in others else f"@{names}"
 
     def translate(self, template: str, **values: object) -> str:
         """Like `Printer.translate`, but a ``channel`` or ``stream`` that is a group conversation is named by its members."""
@@ -326,7 +335,7 @@ class Renderer(Printer):
         where = (
             f"@{request.receiver}"
             if isinstance(request, Send)
-            else self.group_label(request.channel) or request.channel
+            else self.group_label(request.channel) or delimited(request.channel)
         )
         return f"{escape_controls(where)}: {one_line(text_of(request))}"
 

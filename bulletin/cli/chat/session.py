@@ -31,6 +31,7 @@ from bulletin.cli.chat.subscriptions import Subscriptions
 from bulletin.cli.command_runner import CommandRunner
 from bulletin.cli.login import LoginPrompt
 from bulletin.cli.outage_notice import OutageMonitor
+from bulletin.cli.output import shown_name
 from bulletin.client.config import TokenFile, account_key, state_folder
 from bulletin.client.connection import NoAnswer, Refused
 from bulletin.core.errors import N_
@@ -100,7 +101,7 @@ class Session:
     @property
     def prompt(self) -> str:
         name = self.outbox.channel
-        channel = "" if name is None else self.show.group_label(name) or f"@{escape_controls(name)}"
+        channel = "" if name is None else self.show.group_label(name) or f"@{shown_name(name)}"
         return f"{escape_controls(self.board.user)}{channel}> "
 
     def pending_rows(self) -> list[Row]:

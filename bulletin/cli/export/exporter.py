@@ -17,6 +17,7 @@ from bulletin.client.suggestions import KnownNames
 from bulletin.core.board.model import File
 from bulletin.core.board.settings import TITLE, TOPIC
 from bulletin.core.errors import N_, Code, Refusal
+from bulletin.core.formatting.names import delimited
 from bulletin.core.limits import PAGE_POSTS_MAX
 from bulletin.core.wire.publications import Published, read_flat, to_flat_fields
 from bulletin.i18n import UserError
@@ -153,7 +154,7 @@ class Exporter:
             pinned = settings.get("fixados", ())
         if self._display_names.keys() & conversation.members:
             conversation.title = ", ".join(
-                self._display_names.get(user, user) for user in conversation.members
+                delimited(self._display_names.get(user, user)) for user in conversation.members
             )
         page = ConversationPage(self._host.show, conversation, self._display_names, pinned)
         with (

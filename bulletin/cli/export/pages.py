@@ -126,6 +126,9 @@ class ConversationPage:
     def _name(self, user: str) -> str:
         return self._display_names.get(user, user)
 
+    def _name_list(self, users: Sequence[str]) -> Html:
+        return element("small", ", ".join(delimited(self._name(user)) for user in users))
+
     def _without_reply_mention(self, post: Published, text: str) -> str:
         """Drop the mention with which a reply begins, if the quotation above it names that user anyway."""
         if not post.reply or post.reply not in self._excerpts:
@@ -181,8 +184,7 @@ class ConversationPage:
             yield element("ul", *map(self._attachment, post.files, paths), class_="files")
         if post.reactions:
             reactions = (
-                element("li", f"{emoji} ", element("small", ", ".join(map(self._name, users))))
-                for emoji, users in post.reactions
+                element("li", f"{emoji} ", self._name_list(users)) for emoji, users in post.reactions
             )
             yield element("ul", *reactions, class_="reactions")
 
@@ -193,7 +195,7 @@ class ConversationPage:
                 "li",
                 element("bdi", option),
                 element("b", votes),
-                element("small", ", ".join(map(self._name, voters))),
+                self._name_list(voters),
                 style=f"--share:{count / max(poll.voters, 1):.0%}",
             )
             for (option, votes, voters), count in zip(poll_results(language, poll), poll.counts, strict=False)

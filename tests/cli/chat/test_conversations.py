@@ -61,6 +61,36 @@ class ConversationTests(UnreadTestCase):
         )
         self.assertEqual(self.board.settings.get("papel", "geral", "ana"), "dono")
 
+    def test_no_two_conversations_have_the_same_prompt(self):
+        dani = {"user": "dani", "token": self.board.account("dani")}
+        for user in ("eva", "prof"):
+            self.board.account(user)
+        self.board.do("group", **self.bia, members=["ana", "eva"])
+        prompts = []
+        for line in (
+            "/group bia eva",
+            "/create ana, bia, eva",
+            "/group bia caio dani eva",
+            "/group bia caio dani eva prof",
+            "/group bia caio dani eva",
+        ):
+            self.type(line, seconds=1)
+            prompts.append(self.session.prompt)
+        self.assertNotEqual(prompts[0], prompts[1])
+        self.assertEqual(["prof" in each for each in prompts[3:]], [True, False])
+        other = self.board.do("group", **dani, members=["ana", "bia", "eva"])["channel"]
+        self.board.do("set", **dani, setting="papel", channel=other, which="dani", value=None)
+        self.type("/channels", f"/join {other}", seconds=1)
+        self.assertIn(other, self.session.prompt)
+
+    def test_long_option_does_not_pass_for_a_post(self):
+        self.type(f"/poll Quando? | sexta | {'palavra ' * 25}", seconds=1)
+        lines = [line for line in self.lines if "palavra" in line]
+        self.assertGreater(len(lines), 1)
+        self.assertTrue(
+            all(line.startswith("    ") and len(line) <= self.session.show.width for line in lines)
+        )
+
     def test_every_name_of_a_list_is_completed(self):
         self.type("/member bia caio")
         self.assertEqual(len(self.board.settings.get_all("papel", "geral")), 3)
