@@ -24,13 +24,19 @@ async def vote(host: CommandContext, channel: str, seq: int, choices: Sequence[s
 
 
 def _numbers(poll: Poll, typed: str) -> list[int]:
-    """Return the options that a word chooses: ``2``, ``1,3`` or ``sexta``. An option's number wins over another's text."""
+    """Return the options that a word chooses: ``2``, ``1,3``, ``sexta`` or ``sexta, sábado``. Numbers win over texts."""
     numbers = {str(number): number for number in range(1, len(poll.options) + 1)}
-    option = KnownNames(dict.fromkeys(poll.options)).resolve(typed)
-    if option is not None and typed not in numbers:
-        return [poll.options.index(option) + 1]
+    texts = KnownNames(dict.fromkeys(poll.options))
     parts = typed.replace(",", " ").split() or [typed]
-    if wrong := [part for part in parts if part not in numbers]:
-        culprit = wrong[0] if wrong[0].isdecimal() else typed
-        raise Refused(Refusal(Code.INVALID_FIELD, "opcoes", Reason.NO_SUCH_OPTION), "", culprit)
-    return [numbers[part] for part in parts]
+    if not numbers.keys() >= set(parts) and texts.resolve(typed) is not None:
+        parts = [typed]
+    chosen = []
+    for part in parts:
+        if part in numbers:
+            chosen.append(numbers[part])
+        elif (text := texts.resolve(part)) is not None:
+            chosen.append(poll.options.index(text) + 1)
+        else:
+            culprit = part if part.isdecimal() else typed
+            raise Refused(Refusal(Code.INVALID_FIELD, "opcoes", Reason.NO_SUCH_OPTION), "", culprit)
+    return chosen

@@ -101,11 +101,16 @@ class PollTests(ConversationTestCase):
             ("2", [0, 1, 0]),
             ("SEXTA 3", [1, 0, 1]),
             ("2,3", [0, 1, 1]),
+            ("sexta,sábado", [1, 1, 0]),
             ("1", [1, 0, 0]),
         ):
             self.assertEqual(self.counts(f"vote Geral 1 {choice}"), counts)
         self.assertRegex(self.run_as("eva", "history geral")[1], r"1\. sexta .*1 .*bia")
         self.assertEqual(self.counts("vote geral 1 --remove"), [0, 0, 0])
+
+    def test_numbers_win_over_an_option_that_looks_like_them(self):
+        self.run_as("ana", "poll geral Quando? sexta sábado 1,2 --multiple")
+        self.assertEqual(self.counts("vote geral 1 1,2"), [1, 1, 0])
 
     def test_option_does_not_pass_for_a_result(self):
         self.run_as("ana", "poll geral Quando? 10:30 'nunca (9 votes: bia)'")

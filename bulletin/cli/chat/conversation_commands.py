@@ -93,9 +93,8 @@ async def poll(session: Session, text: str) -> None:
 )
 async def vote(session: Session, seq: int, text: str) -> None:
     removes = text == "-"
-    await polls.vote(
-        session, session.outbox.require_channel(), seq, () if removes else (text,), remove=removes
-    )
+    choices = () if removes else split_words(text) if '"' in text else (text,)
+    await polls.vote(session, session.outbox.require_channel(), seq, choices, remove=removes)
 
 
 # Group conversations

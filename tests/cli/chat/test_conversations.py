@@ -83,6 +83,16 @@ class ConversationTests(UnreadTestCase):
         self.type("/channels", f"/join {other}", seconds=1)
         self.assertIn(other, self.session.prompt)
 
+    def test_vote_takes_several_texts(self):
+        self.type("/poll --multiple Quando? | sexta | sábado | outro dia", seconds=1)
+        for choices, counts in (
+            ("sexta sábado", [1, 1, 0]),
+            ("outro dia", [0, 0, 1]),
+            ('sexta "outro dia"', [1, 0, 1]),
+        ):
+            self.type(f"/vote #1 {choices}", seconds=1)
+            self.assertEqual(self.board.posts()[0]["enquete"]["contagens"], counts)
+
     def test_long_option_does_not_pass_for_a_post(self):
         self.type(f"/poll Quando? | sexta | {'palavra ' * 25}", seconds=1)
         lines = [line for line in self.lines if "palavra" in line]
