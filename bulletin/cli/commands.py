@@ -510,7 +510,7 @@ command(
     CHANNEL,
     attrs.evolve(NUMBER, optional=True),
     options=(
-        Option("open", FLAG, N_("list only the threads that are not resolved")),
+        Option("unresolved", FLAG, N_("list only the threads that are not resolved")),
         attrs.evolve(BEFORE, doc=N_("list the last threads that begin before this number")),
         attrs.evolve(limit_option(PAGE_POSTS_DEFAULT), doc=N_("the maximum number of threads in the list")),
         Option("follow", FLAG, N_("be notified of later replies in the thread")),
@@ -732,16 +732,15 @@ async def channel(
     client: CommandRunner, channel: str, words: tuple[str, ...], *, yes: bool, delete_recent: bool
 ) -> None:
     change, values, users = moderation.parse_subcommand(words, client.options) if words else ("", {}, [])
-    if delete_recent:
-        await moderation.check_delete_recent(client.board, change, users)
+    author = await moderation.author_to_delete(client.board, change, users) if delete_recent else ""
     if change:
         if change == "delete" and not yes:
             await client.confirm(
                 N_("Permanently delete {channel} and all its posts? [y/N]"), channel=escape_controls(channel)
             )
         await moderation.apply_subcommand(client.board, channel, change, values, users)
-        if delete_recent:
-            await moderation.delete_recent(client, users[0])
+        if author:
+            await moderation.delete_recent(client, author)
         if change == "delete":
             client.show.say(N_("{channel} was deleted."), channel=escape_controls(channel))
             client.show.record(channel=channel, removido=True)

@@ -10,6 +10,7 @@ from bulletin.client.connection import Refused
 from bulletin.client.conversations import check_members
 from bulletin.client.suggestions import NameCache
 from bulletin.core.board.commands import Value
+from bulletin.core.board.group_conversations import is_group_name
 from bulletin.core.board.settings import MEMBER, ROLE
 from bulletin.core.errors import N_, Code, Refusal
 from bulletin.core.wire.group_replies import Person
@@ -51,7 +52,7 @@ async def set_roles(board: Board, channel: str, role: Value, words: Sequence[str
     if role is not None:
         check_members(people)
     # A class list includes the teacher, whom adding it must not demote.
-    kept = await _users_with_roles(board, channel) if role == MEMBER else ()
+    kept = await _users_with_roles(board, channel) if role == MEMBER and len(people) > 1 else ()
     # The user's own change comes last, because it may end their permission for the others.
     for person in sorted(people, key=lambda person: person.name == board.user):
         if person.name not in kept:
@@ -76,7 +77,7 @@ async def open_group(board: Board, words: Sequence[str]) -> str:
 async def group(host: CommandContext, words: tuple[str, ...], *, leave: bool) -> None:
     """Print the channel of a group conversation, or leave it. Without names, list the user's groups."""
     if leave:
-        await leave_group(host, await _find_group(host.board, words))
+        await _leave_group(host, await _find_group(host.board, words))
     elif words:
         channel = await open_group(host.board, words)
         host.show.result([channel], channel=channel)
@@ -94,7 +95,7 @@ def channel_label(channel: str, groups: Mapping[str, Sequence[str]]) -> str:
     return shown_name(channel) + (f" ({name_list(members, len(members))})" if members else "")
 
 
-async def leave_group(host: CommandContext, channel: str) -> None:
+async def _leave_group(host: CommandContext, channel: str) -> None:
     await host.board.leave(channel)
     host.show.say(N_("You have left the group conversation, and can no longer read it."))
     host.show.record(channel=channel)
@@ -107,6 +108,8 @@ async def _find_group(board: Board, words: Sequence[str]) -> str:
     groups = await board.groups()
     if len(words) == 1 and words[0] in groups:
         return words[0]
+    if len(words) == 1 and is_group_name(words[0]):
+        raise UserError(N_("You are not in the group conversation {channel}."), channel=words[0])
     wanted = {board.user, *(person.name for person in await find_people(board, words))}
     match [channel for channel, members in groups.items() if set(members) == wanted]:
         case [channel]:

@@ -5,7 +5,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from contextlib import suppress
 from typing import Any, Final, cast, get_args
 
-from bulletin.cli.members import SEPARATORS, set_roles
+from bulletin.cli.members import find_people, set_roles
 from bulletin.cli.output import CommandContext, Printer, format_time, shown_name
 from bulletin.cli.parser import CommandParser
 from bulletin.client.api import Board
@@ -154,12 +154,15 @@ async def apply_subcommand(
         await board.set(setting, value, channel=channel, which=users[0] if users else "")
 
 
-async def check_delete_recent(board: Board, change: str, users: Sequence[str]) -> None:
-    """Refuse `DELETE_RECENT` before a subcommand is applied, so that the command is not done by half."""
-    if change not in {"mute", "ban", "remove"} or len(users) != 1 or SEPARATORS.search(users[0]):
+async def author_to_delete(board: Board, change: str, users: Sequence[str]) -> str:
+    """Return whose posts `DELETE_RECENT` deletes. Call it before the subcommand, so that a refusal changes nothing."""
+    if change == "remove":  # which also takes lists and display names
+        users = [person.name for person in await find_people(board, users)]
+    if change not in {"mute", "ban", "remove"} or len(users) != 1:
         raise UsageError(N_("--delete-recent works only when you mute, ban or remove one user"))
     if not (await board.settings())[ADMINISTRATOR]:
         raise UserError(N_("Nothing was changed, because only administrators can use --delete-recent."))
+    return users[0]
 
 
 async def delete_recent(host: CommandContext, user: str) -> None:

@@ -14,7 +14,7 @@ from bulletin.runtime.errors import UsageError
 
 async def thread(host: CommandContext, channel: str, seq: int | None, **options: Any) -> None:
     """Print, follow or unfollow the thread of a post. Without a number, list the channel's threads."""
-    follows, unfollows, only_open = (options.pop(name) for name in ("follow", "unfollow", "open"))
+    follows, unfollows, only_open = (options.pop(name) for name in ("follow", "unfollow", "unresolved"))
     if follows and unfollows:
         raise UsageError(N_("use either --follow or --unfollow, not both"))
     if seq is None:
@@ -22,7 +22,9 @@ async def thread(host: CommandContext, channel: str, seq: int | None, **options:
             raise UsageError(N_("--follow and --unfollow need the number of a post"))
         await list_threads(host, channel, only_open=only_open, **options)
     elif only_open or options["before"] is not None:
-        raise UsageError(N_("--open and --before select from the list of threads. Leave out the number"))
+        raise UsageError(
+            N_("--unresolved and --before select from the list of threads. Leave out the number")
+        )
     elif follows or unfollows:
         await follow(host, channel, seq, remove=unfollows)
     else:

@@ -61,11 +61,11 @@ class ThreadTests(ConversationTestCase):
             [(each["seq"], each["replies"], each["answered"]) for each in listed],
             [(1, 1, True), (2, 0, False)],
         )
-        self.assertEqual(self.values("seq", "eva", "thread geral --open"), [2])
+        self.assertEqual(self.values("seq", "eva", "thread geral --unresolved"), [2])
         self.assertEqual(self.values("before", "eva", "thread geral --limit 1"), [None, 2])
         self.assertIn("✓", self.run_as("eva", "history geral")[1])
         self.run_as("ana", "resolve geral 1 --remove")
-        self.assertEqual(self.values("seq", "eva", "thread geral --open"), [1, 2])
+        self.assertEqual(self.values("seq", "eva", "thread geral --unresolved"), [1, 2])
 
     def test_replies_are_mentions_while_the_thread_is_followed(self):
         self.run_as("ana", "publish geral um")
@@ -76,10 +76,15 @@ class ThreadTests(ConversationTestCase):
         self.run_as("caio", "publish --reply 1 geral três")
         self.assertNotIn(3, self.values("seq", "bia", "mentions"))
 
+    def test_variable_that_opens_a_board_to_the_network_does_not_affect_threads(self):
+        self.run_as("ana", "publish geral um")
+        self.environment["BULLETIN_OPEN"] = "yes"
+        self.assertEqual(len(self.run_command("thread", "geral", "1")), 1)
+
     def test_contradictory_options_are_usage_errors(self):
         for line in (
             "thread geral --follow",
-            "thread geral 1 --open",
+            "thread geral 1 --unresolved",
             "thread geral 1 --follow --unfollow",
             "unread geral 1 --clear",
             "vote geral 1",
@@ -181,6 +186,7 @@ class PeopleTests(ConversationTestCase):
         (channel,) = self.run_as("ana", "group bia caio")
         self.run_as("ana", "group --leave caio bia")
         self.run_as("ana", f"history {channel}", status=1)
+        self.assertNotEqual(self.culprit("ana", f"group --leave {channel}"), channel)  # it is no unknown user
         self.assertEqual(self.values("members", "bia", "group"), [["bia", "caio"]])
         self.run_as("bia", f"group --leave {channel}")
         self.run_as("caio", f"channel {channel} remove caio")
@@ -197,6 +203,18 @@ class PeopleTests(ConversationTestCase):
         (shown,) = self.records("ana", "channel geral member", "ana\nBia; caio")
         self.assertEqual(shown["papel"], {"ana": "dono", "bia": "membro", "caio": "membro"})
         self.assertEqual(self.values("papel", "ana", "channel geral remove ana bia"), [{"caio": "membro"}])
+
+    def test_display_name_works_like_the_user_name(self):
+        self.board.configure("administrador", True, "ana")
+        self.run_as("caio", "name Caio Souza")
+        self.run_as("caio", "publish geral oi")
+        self.run_as("ana", "channel geral moderator caio")
+        self.assertEqual(
+            self.values("papel", "ana", "channel geral member 'Caio Souza'")[0]["caio"], "membro"
+        )
+        self.assertEqual(
+            self.values("deleted", "ana", "channel geral remove 'Caio Souza' --delete-recent")[0], 1
+        )
 
     def test_owner_lets_everybody_mention_all(self):
         for who in ("everybody", "moderators"):
@@ -280,3 +298,4 @@ class ExportTests(ConversationTestCase):
         self.assertIn("@ana, @bia, @caio", index.text)
         self.assertIn(Path(result["html"]), index.links)
         self.assertEqual(self.values("channel", "eva", f"export --to {to}-eva"), ["geral"])
+        self.assertNotIn("members", json.loads(Path(f"{to}-eva/export.json").read_text())["conversations"][0])

@@ -30,6 +30,10 @@ class NameTests(SynchronousTestCase):
         self.assertEqual(done(self.ana.find_post("geral", seq)).poll.votes, (("ana", (2,)),))
         self.assertEqual(done(self.ana.delete_recent("EVA")), 1)
 
+    def test_options_that_are_no_texts_are_refused(self):
+        for options in ((9, 10), (["sexta", "sábado"],)):
+            self.failureResultOf(self.ana.poll("geral", "Quando?", *options), Refused)
+
     def test_refusal_names_the_user_at_fault(self):
         self.successResultOf(self.ana.remove_user("caio"))
         for user, code in (

@@ -126,7 +126,12 @@ class ExportDirectory:
         self._conversations[conversation.private, conversation.name] = conversation
 
     def save_manifest(self) -> None:
-        manifest = {**self._source, "conversations": list(map(attrs.asdict, self.conversations))}
+        # Earlier versions refuse a manifest with a field that they don't know.
+        conversations = [
+            attrs.asdict(each, filter=lambda field, value: field.name != "members" or bool(value))
+            for each in self.conversations
+        ]
+        manifest = {**self._source, "conversations": conversations}
         with self.replace(PurePosixPath(MANIFEST)) as file:
             file.write(json.dumps(manifest, indent=1).encode() + b"\n")
 
