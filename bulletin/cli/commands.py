@@ -18,6 +18,7 @@ from bulletin.cli import (
     polls,
     profile,
     threads,
+    unread,
     webhooks,
 )
 from bulletin.cli.command_runner import CommandRunner
@@ -497,7 +498,7 @@ command(
         Option("clear", FLAG, N_("mark CHANNEL as read; without one, all channels and private messages")),
     ),
     needs_user=True,
-)(threads.unread)
+)(unread.unread)
 
 
 @command(

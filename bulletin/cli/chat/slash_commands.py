@@ -10,7 +10,7 @@ from contextlib import suppress
 from pathlib import Path
 from typing import Any, Final
 
-from bulletin.cli import commands, finding, members, moderation, profile, threads
+from bulletin.cli import commands, finding, members, moderation, profile
 from bulletin.cli.chat.line_parser import (
     COMMANDS,
     COUNT,
@@ -36,6 +36,7 @@ from bulletin.cli.commands import CHANNEL, DISPLAY_NAME, EMOJI, FILE, LEVEL, NUM
 from bulletin.cli.moderation import CHANNEL_SUBCOMMANDS, describe_channel
 from bulletin.cli.outage_notice import OutageKind
 from bulletin.cli.parser import Argument
+from bulletin.cli.unread import mark_read, mark_unread
 from bulletin.client.connection import NoAnswer, Refused
 from bulletin.client.suggestions import KnownNames
 from bulletin.core.board.model import StreamKind
@@ -500,7 +501,7 @@ async def unread(session: Session, seq: int | None) -> None:
         return
     channel = session.outbox.require_channel()
     await session.subscriptions.save_markers()
-    await threads.mark_unread(session, channel, NUMBER.kind.parse(str(seq)))
+    await mark_unread(session, channel, NUMBER.kind.parse(str(seq)))
     session.subscriptions.keep_unread(channel)
 
 
@@ -515,7 +516,7 @@ async def read(session: Session, which: str | None) -> None:
     if which is None:
         session.subscriptions.dismiss_skipped(session.outbox.channel)
     elif which.lower() in {"all", "tudo", "todas"}:
-        await threads.mark_read(session)
+        await mark_read(session)
         session.subscriptions.forget_skipped()
     else:
         raise UserError(N_("Type it like this: {usage}"), usage=session.show.usage("read"))

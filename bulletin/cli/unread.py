@@ -1,0 +1,54 @@
+"""The ``unread`` command, which counts unread posts, and marks posts as read or unread."""
+
+from bulletin.cli.members import channel_label
+from bulletin.cli.output import CommandContext
+from bulletin.core.errors import N_
+from bulletin.core.wire.fields import to_fields
+from bulletin.runtime.errors import UsageError
+
+
+async def unread(host: CommandContext, channel: str | None, seq: int | None, *, clear: bool) -> None:
+    """Mark a post as unread, or with ``clear`` everything as read. Otherwise print the unread counts."""
+    if clear and seq is not None:
+        raise UsageError(N_("--clear marks a whole channel as read. Leave out the number"))
+    if clear:
+        await mark_read(host, channel)
+    elif channel is not None and seq is not None:
+        await mark_unread(host, channel, seq)
+    else:
+        await _print_counts(host, channel)
+
+
+async def mark_read(host: CommandContext, channel: str | None = None) -> None:
+    await host.board.mark_read(channel)
+    name = channel and host.board.spelled(channel)
+    host.show.say(
+        N_("{stream} is marked as read.") if name else N_("Everything is marked as read."), stream=name
+    )
+    host.show.record(channel=name)
+
+
+async def mark_unread(host: CommandContext, channel: str, seq: int) -> None:
+    await host.board.mark_unread(channel, seq)
+    host.show.say(
+        N_("Marked as unread from #{seq} on in {stream}."), seq=seq, stream=host.board.spelled(channel)
+    )
+    host.show.record(seq=seq)
+
+
+async def _print_counts(host: CommandContext, channel: str | None) -> None:
+    board, show = host.board, host.show
+    if channel is not None:
+        await board.settings(channel)  # refuses a wrong name, and finds the board's spelling
+    counts = [
+        each for each in await board.unread() if channel is None or each.channel == board.spelled(channel)
+    ]
+    groups = await board.groups()
+    for each in counts:
+        label = channel_label(each.channel, groups)
+        totals = [show.language.count("{number} post", "{number} posts", each.unread)]
+        if each.mentions:
+            totals.append(show.language.count("{number} mention", "{number} mentions", len(each.mentions)))
+        show.result([f"{label}: {', '.join(totals)}"], **to_fields(each, aliases=True))
+    if not counts:
+        show.notice(N_("There are no unread posts in the channels."))
