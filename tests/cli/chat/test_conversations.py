@@ -94,12 +94,11 @@ class ConversationTests(UnreadTestCase):
             self.assertEqual(self.board.posts()[0]["enquete"]["contagens"], counts)
 
     def test_long_option_does_not_pass_for_a_post(self):
+        self.screen.width = 80
         self.type(f"/poll Quando? | sexta | {'palavra ' * 25}", seconds=1)
         lines = [line for line in self.lines if "palavra" in line]
         self.assertGreater(len(lines), 1)
-        self.assertTrue(
-            all(line.startswith("    ") and len(line) <= self.session.show.width for line in lines)
-        )
+        self.assertTrue(all(line.startswith("    ") and len(line) <= 80 for line in lines))
 
     def test_every_name_of_a_list_is_completed(self):
         self.type("/member bia caio")
