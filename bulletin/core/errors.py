@@ -332,8 +332,8 @@ class Reason(Enum):
     )
     NO_SUCH_OPTION = (
         "opcao",
-        "A enquete não tem uma opção com este número. Escolha uma das que ela lista.",
-        "The poll has no option with this number. Choose one that it lists.",
+        "A enquete não tem esta opção. Escolha uma das que ela lista.",
+        "The poll has no such option. Choose one that it lists.",
     )
     SINGLE_CHOICE = (
         "uma_opcao",
