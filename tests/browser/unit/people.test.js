@@ -22,3 +22,9 @@ test('unknown and ambiguous entries leave the others alone, and a part of a word
   assert.deepEqual(resolved('zeca, lima, anab, davi, LUCIA, ..., constructor'),
     [['zeca'], ['lima', 'ana', 'caio.lima'], ['anab'], 'davi', ['LUCIA', 'lu', 'lucia2'], ['...'], ['constructor']]);
 });
+
+test('a name that is a list of other people does not take their place', () => {
+  const names = { bia: 'Bia Souza', cl: 'Caio Lima', eva: 'bia, caio', 'Bia Souza;Caio Lima': '' };
+  const among = new PeopleFinder(Object.entries(names).map(([name, shown]) => ({ name, display_name: shown })));
+  for (const list of ['Bia, Caio', 'Bia Souza;Caio Lima']) assert.ok(among.resolve(list)[0].users.includes('cl'), list);
+});

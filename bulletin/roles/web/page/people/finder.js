@@ -59,10 +59,20 @@ export class PeopleFinder {
    */
   resolve(list) {
     const cells = list.split(/[\t\r\n]/).flatMap((cell) => (this.#called(cell).length ? [cell] : cell.split(SEPARATOR))); // a name may have a comma
-    return cells.filter(bare).map((cell) => {
-      const exact = this.#called(cell);
-      return { entry: bare(cell), users: exact.length ? exact : this.#withWords(wordsOf(normal(bare(cell)))) };
-    });
+    return cells.filter(bare).map((cell) => ({ entry: bare(cell), users: this.#meant(cell) }));
+  }
+
+  /**
+   * @param {string} entry
+   * @returns {string[]}
+   */
+  #meant(entry) {
+    const exact = this.#called(entry);
+    if (!exact.length) return this.#withWords(wordsOf(normal(bare(entry))));
+    if (!SEPARATOR.test(entry)) return exact;
+    // Somebody who calls themselves "bia, caio" must not take the place of these two.
+    const others = entry.split(SEPARATOR).filter(bare).map((part) => this.#meant(part).filter((user) => !exact.includes(user)));
+    return others.every((users) => users.length) ? [...new Set([...exact, ...others.flat()])] : exact;
   }
 
   /** @param {string} entry */

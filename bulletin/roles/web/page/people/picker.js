@@ -53,7 +53,7 @@ export class PeoplePicker {
     const field = element('div', { className: 'chips', onclick: () => this.input.focus() }, this.#chips, this.input);
     /** @type {HTMLElement} */
     this.element = element('div', { className: `picker ${options.browses ? 'browses' : ''}` }, field, this.#list, this.#report, this.#nobody);
-    this.input.oninput = () => (SEPARATOR.test(this.input.value) ? this.commit() : this.#suggest());
+    this.input.oninput = () => (SEPARATOR.test(this.input.value) ? this.#take(this.input.value) : this.#suggest());
     this.input.onpaste = (event) => this.#paste(event);
     this.input.onkeydown = (event) => this.#key(event);
     this.input.onblur = () => options.browses || this.#offer([]);
@@ -82,11 +82,20 @@ export class PeoplePicker {
     this.#show();
   }
 
+  /** Takes in what is typed, and returns whether the form can be sent. A name that had to be completed is shown first. */
+  commit() {
+    const typed = this.input.value;
+    const fitting = this.#finder.resolve(typed)[0]?.users.length === 0 ? this.#offerable(typed) : [];
+    if (fitting.length !== 1) return this.#take(typed);
+    this.#choose(fitting[0]);
+    return false;
+  }
+
   /**
-   * Takes in what is typed, and returns whether each of its entries named one person.
+   * Chooses the people in a list, and returns whether each of its entries named one person.
    * @param {string} text
    */
-  commit(text = this.input.value) {
+  #take(text) {
     const entries = this.#finder.resolve(text);
     for (const { entry, users } of entries) {
       if (users.length !== 1) this.#problems.set(entry, users.length ? 'ambiguous' : 'unknown');
@@ -112,7 +121,7 @@ export class PeoplePicker {
     if (!SEPARATOR.test(pasted)) return;
     event.preventDefault();
     const { value, selectionStart, selectionEnd } = this.input;
-    this.commit(value.slice(0, selectionStart ?? 0) + pasted + value.slice(selectionEnd ?? 0));
+    this.#take(value.slice(0, selectionStart ?? 0) + pasted + value.slice(selectionEnd ?? 0));
   }
 
   /** @param {KeyboardEvent} event */
@@ -123,8 +132,8 @@ export class PeoplePicker {
     if (key === 'ArrowDown' && count) this.#select((this.#selected + 1) % count);
     else if (key === 'ArrowUp' && count) this.#select((this.#selected > 0 ? this.#selected : count) - 1);
     else if (key === 'Enter' && this.#selected >= 0) this.#choose(this.#suggested[this.#selected]);
-    else if (key === 'Enter' && value.trim()) this.commit();
-    else if (key === 'Escape' && value) this.commit('');
+    else if (key === 'Enter' && value.trim()) this.#take(value);
+    else if (key === 'Escape' && value) this.#take('');
     else if (key === 'Backspace' && !value && !event.repeat) this.remove(...[...this.#chosen].slice(-1));
     else if (key === 'ArrowLeft' && !value) this.#chips.lastElementChild?.firstElementChild.focus();
     else return;
@@ -150,10 +159,14 @@ export class PeoplePicker {
     this.input.focus();
   }
 
+  /** @param {string} typed */
+  #offerable(typed) {
+    return this.#finder.complete(typed).filter((user) => !this.#chosen.has(user) && !this.options.skips(user));
+  }
+
   #suggest() {
     const typed = this.input.value.trim();
-    const found = typed || this.options.browses ? this.#finder.complete(typed) : [];
-    this.#offer(found.filter((user) => !this.#chosen.has(user) && !this.options.skips(user)).slice(0, SUGGESTED));
+    this.#offer(typed || this.options.browses ? this.#offerable(typed).slice(0, SUGGESTED) : []);
     this.#nobody.textContent = typed && !this.#suggested.length && this.options.browses ? say('nobody') : '';
     if (typed && this.#suggested.length) this.#select(0);
   }
