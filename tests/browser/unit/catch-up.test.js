@@ -114,3 +114,11 @@ test('deleted posts in a row share a line, unless they have replies, and push no
   assert.deepEqual(shown.map(({ post, collapsed }) => [post.seq, collapsed?.length]), [[1, undefined], [2, undefined], [999, 997], [1000, undefined]]);
   assert.deepEqual([posts.atEnd, shown.at(-1).first], [true, true]);
 });
+
+test('a group that is left with two people differs from their private conversation, and suggests only its members', () => {
+  const store = new Store('bia');
+  store.apply({ event: 'people', people: ['bia', 'caio', 'davi'].map((name) => ({ name })) });
+  store.setSettings({ canais: { [GROUP]: 1 }, grupos: { [GROUP]: ['bia', 'caio'] } });
+  assert.notEqual(store.shown(`#${GROUP}`), store.shown('@caio'));
+  assert.deepEqual([`#${GROUP}`, '#geral'].map((name) => store.othersIn(name)), [['caio'], ['caio', 'davi']]);
+});

@@ -102,7 +102,7 @@ export class Chat {
     this.sidebar = new Sidebar(this.board, this.account, { current: () => this.conversation?.name, go: (name) => this.go(name), ready: () => this.composer.focus() });
     this.composer = new Composer(user, {
       send: (name, text, more) => this.#write(name, text, more),
-      people: () => this.board.others(),
+      people: () => this.board.othersIn(this.conversation?.name ?? ''),
       recent: () => this.conversation?.posts.items.map((post) => post.src ?? post.user).reverse() ?? [],
       mayMentionAll: () => Boolean(this.topic.settings.pode_todos),
       channels: () => this.board.namedChannels().map((channel) => this.board.shown(`#${channel}`).slice(1)),

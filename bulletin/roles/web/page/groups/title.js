@@ -28,5 +28,6 @@ export function groupTitle(members, me) {
   if (!members) return say('group');
   const names = byDisplayName(members.filter((user) => user !== me)).map(displayName);
   if (names.length > NAMED) names.splice(NAMED - 1, Infinity, say('more', { count: names.length - NAMED + 1 }));
+  if (names.length === 1) names.push(say('you')); // else it would look like the private conversation
   return list.format(names) || say('onlyYou');
 }

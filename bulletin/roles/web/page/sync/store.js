@@ -492,6 +492,12 @@ export class Store {
   /** The people to whom the user can write. */
   others = () => [...this.people].filter((name) => name !== this.user && !this.removed.has(name));
 
+  /** @param {string} name A conversation. In a group, only its members can be mentioned. */
+  othersIn(name) {
+    const members = this.groups.get(name.slice(1));
+    return this.others().filter((user) => !members || members.includes(user));
+  }
+
   /** @param {string} name */
   exists(name) {
     return name[0] === '#' ? this.channels.has(name.slice(1)) : this.people.has(name.slice(1));
