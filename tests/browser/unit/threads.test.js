@@ -101,9 +101,10 @@ test('the list marks first posts as read, and a thread its replies', () => {
 
 test('marking everything as read includes the replies that the list has left unread', () => {
   const store = newStore(2, { canais: {}, lido_fios: { 'duvidas 0': 2 } });
-  assert.equal(store.hasRead(reply(2, 1), NAME), false);
+  const state = () => [store.hasRead(reply(2, 1), NAME), store.mayHaveAnyUnread()];
+  assert.deepEqual(state(), [false, true]);
   store.seeAll();
-  assert.equal(store.hasRead(reply(2, 1), NAME), true);
+  assert.deepEqual(state(), [true, false]);
 });
 
 test('a browser keeps a bounded number of positions, and what was read stays read', () => {
@@ -141,4 +142,11 @@ test("what another device reads in a thread leaves the board's tally", async (t)
   assert.equal(store.calls(NAME), 2);
   store.apply({ event: 'thread', channel: 'duvidas', seq: 1, following: 1, read: 3 });
   assert.equal(store.calls(NAME), 1);
+});
+
+test('an own reply is no news, and leaves earlier replies unread', async (t) => {
+  const { list, after } = await openList(t, 2);
+  const { board } = list;
+  await after(...[reply(3, 1, { user: board.user }), reply(4, 2), reply(5, 2, { user: board.user })].map((each) => ({ event: 'post', post: each })));
+  assert.deepEqual([1, 2].map((root) => board.threadReadTo('duvidas', root)), [3, 0]);
 });

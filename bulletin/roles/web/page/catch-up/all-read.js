@@ -9,7 +9,7 @@ import { say } from './sentences.js';
 const CHECKS = 'm2 10.5 3.5 3.5L13 6M9.5 13.5l.5.5 8-8';
 
 /**
- * Returns a function that updates the button, which is there only while something is unread.
+ * Returns a function that updates the button, which is there only while something may be unread.
  * @param {import('../sync/store.js').Store} board
  * @param {HTMLElement} button
  */
@@ -24,7 +24,6 @@ export function offerAllRead(board, button) {
     toast(say('allRead'));
   };
   return () => {
-    const { calls, unread } = board.news();
-    button.hidden = !calls && !unread;
+    button.hidden = !board.mayHaveAnyUnread();
   };
 }

@@ -538,6 +538,10 @@ export class Store {
     return this.unread(`#${channel}`) > 0 || (this.threaded.has(channel) && (this.channels.get(channel) ?? 0) > (this.read[`#${channel}`] ?? 0));
   }
 
+  mayHaveAnyUnread() {
+    return this.news().calls > 0 || [...this.channels.keys()].some((channel) => this.mayHaveUnread(channel));
+  }
+
   /** @param {string} channel */
   #unreadUncounted(channel) {
     return [...(this.#uncounted.get(channel) ?? [])].filter((seq) => seq > this.countedFrom(channel));

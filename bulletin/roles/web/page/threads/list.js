@@ -155,6 +155,9 @@ export class ThreadList {
     // A thread whose first post is deleted is listed again once it has a reply.
     if (!root || (!thread && !this.onlyOpen && this.#isInRange(root))) return this.#expire();
     if (!thread || deleted || seq <= thread.last) return;
+    const { board, channel } = this;
+    // The user may have left the thread before their own reply came back.
+    if (user === board.user && !bot && thread.last <= board.threadReadTo(channel, root)) board.seeThread(channel, root, seq);
     thread.replies += 1;
     thread.last = seq;
     thread.participants = [...new Set([...thread.participants, user])].slice(0, PARTICIPANTS_MAX);
