@@ -25,7 +25,7 @@ function newStore(last, settings = {}) {
 
 /** Mocks a board, and returns the names of the operations that it was asked. */
 function mockBoard(t, answer) {
-  t.mock.timers.enable({ apis: ['setTimeout'] });
+  t.mock.timers.enable({ apis: ['setTimeout', 'Date'] });
   const asked = [];
   t.mock.method(globalThis, 'fetch', async (url) => {
     const { pathname, searchParams } = new URL(url, 'http://board/');
@@ -149,4 +149,21 @@ test('an own reply is no news, and leaves earlier replies unread', async (t) => 
   const { board } = list;
   await after(...[reply(3, 1, { user: board.user }), reply(4, 2), reply(5, 2, { user: board.user })].map((each) => ({ event: 'post', post: each })));
   assert.deepEqual([1, 2].map((root) => board.threadReadTo('duvidas', root)), [3, 0]);
+});
+
+test('somebody who keeps deleting replies causes fewer and fewer reloads, until they stop', async (t) => {
+  const { list, asked } = await openList(t, 3);
+  const reloadsIn = async (seconds, isDeleting) => {
+    asked.length = 0;
+    for (let second = 0; second < seconds; second += 1) {
+      if (isDeleting) list.follow({ event: 'edit', post: reply(4, 1, { deleted: true }) });
+      await settled();
+      t.mock.timers.tick(1000);
+    }
+    await settled();
+    return asked.filter((operation) => operation === 'threads').length;
+  };
+  assert.ok((await reloadsIn(600, true)) < 30);
+  await reloadsIn(300, false);
+  assert.ok((await reloadsIn(5, true)) >= 1);
 });

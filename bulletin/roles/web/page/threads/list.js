@@ -9,6 +9,7 @@ const PAGE_MAX = 500;
 const GROWTH_MAX = 200; // new threads that are added before old ones are dropped, since the page may be open for weeks
 const PARTICIPANTS_MAX = 5; // as in the board's summaries
 const RELOAD_SECONDS = 3; // the mean delay of a reload, which every page that shows the list makes
+const RELOAD_SECONDS_MAX = 60; // the same while reloads follow each other, since any member can cause them
 
 /**
  * @typedef {{replies: number, last: number, participants: string[], answered: boolean}} Summary
@@ -31,6 +32,7 @@ export class ThreadList {
   /** The channel's last imported post, as far as events have told. */
   #imported = 0;
   #isExpired = false;
+  #lastExpiry = { time: -Infinity, seconds: 0 };
   #isOlderThanLoad = false;
   #isClosed = false;
   isLoaded = false;
@@ -126,8 +128,13 @@ export class ThreadList {
   }
 
   #expire() {
-    if (!this.#isExpired) setTimeout(() => this.#inTurn(() => this.#isExpired && this.#load()), retryDelay(RELOAD_SECONDS, 0));
+    if (this.#isExpired) return;
+    const last = this.#lastExpiry;
+    const isRepeated = (Date.now() - last.time) / 1000 < 3 * last.seconds;
+    const seconds = isRepeated ? Math.min(2 * last.seconds, RELOAD_SECONDS_MAX) : RELOAD_SECONDS;
+    this.#lastExpiry = { time: Date.now(), seconds };
     this.#isExpired = true;
+    setTimeout(() => this.#inTurn(() => this.#isExpired && this.#load()), retryDelay(seconds, 0));
   }
 
   /** @param {number | undefined} root */
