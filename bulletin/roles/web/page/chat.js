@@ -298,8 +298,10 @@ export class Chat {
     toast(say(copy(text) ? confirmation : 'notCopied'));
   }
 
-  /** Says why, if the board refuses a request. */
+  /** Says why, if the board refuses a request. An earlier refusal goes away. */
   #report(request) {
+    this.problem = '';
+    this.show();
     return request.catch((error) => {
       this.problem = reason(error);
       this.show();
@@ -494,6 +496,7 @@ export class Chat {
         pins: this.topic.pins,
         missing: () => toast(say('noPost')),
         chain,
+        root: this.threads.list?.threads.find((thread) => thread.post.seq === chain)?.post,
         isThreaded,
       });
       this.composer.open(name, chain);

@@ -14,20 +14,21 @@ const REREAD = 500; // posts in a page that is read again: the most that the boa
 const DRAW = 100; // ms between two drawings of what others write: a busy channel must leave time for everything else
 
 /** Whether the reader can't see the posts: the tab is hidden, or a dialog or the sidebar lies over them. */
-const isCovered = () => document.hidden || Boolean(document.querySelector('dialog[open], #conversation[inert]'));
+export const isCovered = () => document.hidden || Boolean(document.querySelector('dialog[open], #conversation[inert]'));
 
 export class Conversation {
   /**
    * name: '#geral' or '@bia'. changed() is called when there is something else to see.
    * actions(post) gives the buttons of a post, {name: function}; react(post, emoji) adds a reaction, or takes it back; vote(post, choices) votes.
    * missing() is called if the post to show doesn't exist. `chain`: the number of a post, if only its reply chain is shown.
+   * `root`: that chain's first post, if it is known.
    * `isThreaded`: the channel is, so the chain has a read position of its own.
    */
-  constructor(name, { board, log, outbox, changed, actions, react, vote, pins, missing, chain, isThreaded = false }) {
+  constructor(name, { board, log, outbox, changed, actions, react, vote, pins, missing, chain, root, isThreaded = false }) {
     Object.assign(this, { name, board, log, outbox, changed, actions, react, vote, pins, missing, isThreaded });
     this.open = true; // false after the reader went elsewhere: answers that come later are dropped
     this.posts = new Posts();
-    this.chain = chain ? new Chain(name.slice(1), chain) : null;
+    this.chain = chain ? new Chain(name.slice(1), chain, root) : null;
     this.counts = name[0] === '#' && !chain ? new ReplyCounts(name.slice(1), this.posts, { wanted: () => this.open, changed: () => this.#drawSoon() }) : null;
     this.others = new Map(); // posts by their numbers that are answered here, but not loaded
     this.sent = []; // entries of the outbox that are confirmed, while the post itself has not come yet

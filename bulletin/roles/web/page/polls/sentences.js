@@ -3,6 +3,7 @@
 import { sentenceTable } from '../i18n/table.js';
 
 export const say = sentenceTable({
+  poll: 'Poll',
   create: 'Create a poll',
   question: 'Question',
   options: 'Options',
@@ -21,6 +22,7 @@ export const say = sentenceTable({
   votesTitle: 'Votes',
   unlisted: 'and {count} more',
 }, {
+  poll: 'Enquete',
   create: 'Criar uma enquete',
   question: 'Pergunta',
   options: 'Opções',

@@ -12,10 +12,12 @@ export class Chain {
   /**
    * @param {string} channel
    * @param {number} seq Any post of the chain.
+   * @param {Post} [root] If it is known, replies can be written before the board answers.
    */
-  constructor(channel, seq) {
+  constructor(channel, seq, root) {
     this.channel = channel;
     this.seq = seq;
+    this.root = root;
   }
 
   /** The `seq` of the thread's first post, which a retention limit may have purged. 0 until the chain is loaded. */

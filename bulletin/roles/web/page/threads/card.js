@@ -5,11 +5,13 @@ import { element, icon } from '../dom.js';
 import { avatar } from '../names/avatar.js';
 import { SHIELD } from '../names/badge.js';
 import { displayName } from '../names/directory.js';
+import { say as sayOfPolls } from '../polls/sentences.js';
 import { preview, previewKey } from '../preview/preview.js';
 import { say as sayOfPage } from '../sentences.js';
 import { say } from './sentences.js';
 
 export const CHECK = 'M4.5 10.5l3.7 3.7 7.3-8';
+const CHART = 'M5 16v-5M10 16V4M15 16V8';
 const CIRCLE = 'M10 15.5a5.5 5.5 0 1 1 0-11 5.5 5.5 0 0 1 0 11Z';
 
 /**
@@ -29,6 +31,7 @@ function facts({ thread: { post, replies, participants, answered }, href, news }
   const names = say('participants', { names: participants.map(displayName).join(', ') });
   return [
     ...(post.resolved ? [tag('resolved', icon(CHECK), say('resolved'))] : post.deleted ? [] : [tag('unresolved', icon(CIRCLE), say('open'))]),
+    ...(post.enquete ? [tag('has-poll', icon(CHART), sayOfPolls('poll'))] : []),
     element('span', { className: 'tally' },
       ...(replies ? [element('span', { className: 'faces', role: 'img', 'aria-label': names, title: names }, ...participants.map(avatar))] : []),
       replies ? sayOfPage(replies === 1 ? 'oneReply' : 'replies', { count: replies }) : say('noReplies')),
@@ -50,7 +53,7 @@ export function updateCard(item, card, me) {
   const version = previewKey(post, post.deleted, post.resolved, replies, participants.map(displayName), answered, card.news);
   if (item.dataset.version === version) return;
   item.dataset.version = version;
-  const shown = post.deleted ? { ...post, message: sayOfPage('deleted') } : post;
+  const shown = { ...post, message: post.deleted ? sayOfPage('deleted') : (post.enquete?.pergunta ?? post.message) };
   item.classList.toggle('deleted', Boolean(post.deleted));
   item.firstElementChild?.replaceChildren(...preview(shown, { me, open() {} }).childNodes, element('span', { className: 'facts' }, ...facts(card)));
 }

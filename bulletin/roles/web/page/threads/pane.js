@@ -1,6 +1,7 @@
 // @ts-check
 // The list of a threaded channel on the screen. The open thread is an ordinary conversation, beside it or over it.
 
+import { isCovered } from '../conversation.js';
 import { arrange, element, find, icon } from '../dom.js';
 import { itemForKey } from '../keyboard/arrows.js';
 import { address, postAddress } from '../links/address.js';
@@ -180,8 +181,8 @@ export class ThreadPane {
   #see() {
     const { list, board } = this;
     if (!list?.isLoaded || this.#listedBefore === undefined || this.#scroller.scrollTop > TOP) return;
-    const isCovered = document.hidden || document.querySelector('dialog[open], #conversation[inert]') || getComputedStyle(this.#section).visibility === 'hidden';
-    if (!isCovered && board.seeThread(list.channel, LIST, board.channels.get(list.channel) ?? 0)) this.changed();
+    if (isCovered() || getComputedStyle(this.#section).visibility === 'hidden') return;
+    if (board.seeThread(list.channel, LIST, board.channels.get(list.channel) ?? 0)) this.changed();
   }
 
   /** @returns {HTMLAnchorElement[]} */
