@@ -168,7 +168,7 @@ class IncidentTests(PartialCase):
         phone.find(CONFIRM).click()
         wait_for_text(phone, "#title", self.channel)
         phone.wait_until(lambda: not phone.find_all("#people li"), "the group is gone")
-        ana.wait_until(lambda: texts(ana, "#people .group + bdi") == ["Caio Lima"], "one member less")
+        ana.wait_until(lambda: texts(ana, "#people .group + bdi") == ["Caio Lima and you"], "one member less")
 
     def close_the_incident_in_a_thread(self):
         ana, phone = self.ana, self.phone
