@@ -115,7 +115,9 @@ class Hall:
         self.requests.clear()
         yield notes
         self.used = sum(seconds - before.get(pid, 0) for pid, seconds in self.cpu().items())
-        figures = f"{self.used:.2f} s of processor time in {time.monotonic() - started:.1f} s"
+        web = self.web.role.running.pid
+        in_web = self.cpu()[web] - before.get(web, 0)
+        figures = f"{self.used:.2f} s of processor time ({in_web:.2f} s in the web role) in {time.monotonic() - started:.1f} s"
         print(f"{name}: {'; '.join([figures, *notes])}; requests: {dict(self.requests) or 0}", flush=True)
         if self.browser:
             script = "const all = performance.getEntriesByType('resource'); performance.clearResourceTimings(); return all.map((each) => each.name)"
