@@ -57,7 +57,8 @@ def setup_key(board):
 def fill(board, posts, token):
     """Post to 30 channels; a tenth of the posts mentions somebody, and a seventh replies."""
     channels = [f"canal{number}" for number in range(30 if posts else 0)]
-    requests = [("channel", {"channel": name}) for name in channels]
+    send_all(board, [("channel", {"channel": name}) for name in channels], token)
+    requests = []
     for number in range(posts):
         text = f"{'@prof ' * (number % 10 == 0)}mensagem {number} {'palavra ' * 10}"
         reply = {"reply": 1 + number // 60} if number % 7 == 0 and number > 1000 else {}
@@ -163,9 +164,9 @@ class Hall:
     async def wait_for_idle_servers(self):
         """Wait until the search index is built."""
         used = 1.0
-        while used > 0.2:
+        while used > 0.6:
             before = sum(self.cpu().values())
-            await asyncio.sleep(1)
+            await asyncio.sleep(6)  # the indexer pauses for up to 5 s
             used = sum(self.cpu().values()) - before
 
     async def announce(self):

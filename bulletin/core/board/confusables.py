@@ -31,11 +31,13 @@ def load_prototypes() -> dict[int, str]:
 
     The first call reads the table, which takes about 50 ms.
     """
-    table = json.loads(files("confusable_homoglyphs").joinpath("confusables.json").read_bytes())
+    data = files("confusable_homoglyphs").joinpath("confusables.json").read_bytes()
+    table = json.loads(
+        data, object_hook=lambda entry: entry["c"] if "n" in entry and len(entry) == 2 else entry
+    )
     # The package lists each pair in both directions, and wraps right-to-left characters in U+200E.
     partners = {
-        text.strip("\u200e"): [other["c"].strip("\u200e") for other in others]
-        for text, others in table.items()
+        text.strip("\u200e"): [other.strip("\u200e") for other in others] for text, others in table.items()
     }
     in_sequences = {character for text in partners if len(text) > 1 for character in text}
 

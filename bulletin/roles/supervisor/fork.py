@@ -16,6 +16,7 @@ from typing import Any, Final
 from twisted.application.app import startApplication
 from twisted.logger import globalLogPublisher
 
+from bulletin.core.board.confusables import load_prototypes
 from bulletin.roles.supervisor import logs
 
 PRELOADED_MODULES: Final = (
@@ -34,6 +35,7 @@ def import_all() -> None:
     """Import the modules of all roles before forking."""
     for module in PRELOADED_MODULES:
         import_module(module)
+    load_prototypes()  # so that the servers share the table
     gc.freeze()  # a collection writes to every object, which would defeat copy-on-write
 
 
