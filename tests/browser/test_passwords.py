@@ -18,6 +18,16 @@ OVERLOADED = """
 """
 """Makes the first two requests with a password fail as if the board were overloaded."""
 
+HOLD_LOGIN = """
+    const send = fetch;
+    const released = new Promise((resolve) => (window.releaseLogin = resolve));
+    fetch = async (path, request) => {
+        if (String(path).includes('api/login')) await released;
+        return send(path, request);
+    };
+"""
+"""Delays logins until the test calls ``releaseLogin()``."""
+
 
 class PasswordTests(BrowserCase):
     def submit_passwords(self, person, *passwords):
@@ -65,3 +75,18 @@ class PasswordTests(BrowserCase):
         phone.wait_until(lambda: phone.find("#question .error").text, "told that it is too short")
         self.submit_passwords(phone, "curta", "compridas", "compridas")
         phone.wait_until_gone("#question")
+
+    def test_password_that_is_typed_while_the_name_is_being_checked_is_kept(self):
+        self.page.write("login", user="ana", password="segredos")
+        run("bulletin-admin", "--data", self.board.folder, "policy", "accounts").check_returncode()
+        ana = self.person("ana")
+        ana.driver.execute_cdp_cmd("Page.addScriptToEvaluateOnNewDocument", {"source": HOLD_LOGIN})
+        ana.open()
+        for early, late in (("segredos" + Keys.ENTER, ""), ("segr", "edos" + Keys.ENTER)):
+            ana.find("#login-name").send_keys("ana", Keys.ENTER)
+            ana.find("#login-password").send_keys(early)
+            ana.run("releaseLogin()")
+            if late:
+                ana.wait_until(lambda: ana.find("#login-button").is_enabled(), "the refusal")
+                ana.driver.switch_to.active_element.send_keys(late)
+            ana.menu_entry("#leave").click()

@@ -36,6 +36,7 @@ export function login(again = '', invitation = '') {
   };
   let offered = ''; // an existing name, to be used exactly as it is
   let chooses = false; // the name has no password yet
+  let isSubmitQueued = false; // Enter was pressed during a request, when the browser ignores it
   const busy = (yes) => {
     button.disabled = yes;
     button.textContent = yes ? say('entering') : invitation ? sayEntry('join') : say('enter');
@@ -96,6 +97,7 @@ export function login(again = '', invitation = '') {
         demand(find('login-password'));
         return;
       }
+      isSubmitQueued = false;
       busy(true);
       tell('');
       const id = random(16); // a second try gets the first answer
@@ -122,6 +124,11 @@ export function login(again = '', invitation = '') {
               const known = error.code !== 'nao_autorizado' || (await hasPassword(user));
               chooses = known === false;
               busy(false);
+              if (!secrets[0].parentElement.hidden && secrets[0].value !== password) {
+                // The refusal is for an earlier input, and selecting the field would discard what is being typed.
+                if (isSubmitQueued) button.click();
+                return;
+              }
               if (error.code === 'nao_autorizado' && user === again && !chooses && !invitation) tell(sayEntry('loginEnded'));
               else tell(known ? explain(error, user) : greeting() && !chooses ? '' : say('needsPassword'));
               if (isTurnedAway(error)) find('login-invited').hidden = !secrets[1].parentElement.hidden;
@@ -137,6 +144,9 @@ export function login(again = '', invitation = '') {
       if (!find('login-similar').hidden) return;
       const typed = field.value.trim();
       enter(typed === offered ? typed : typed.normalize());
+    };
+    form.onkeydown = ({ key }) => {
+      if (key === 'Enter' && button.disabled) isSubmitQueued = true;
     };
     field.oninput = () => {
       offer(null);
