@@ -28,8 +28,11 @@ def _numbers(poll: Poll, typed: str) -> list[int]:
     numbers = {str(number): number for number in range(1, len(poll.options) + 1)}
     texts = KnownNames(dict.fromkeys(poll.options))
     parts = typed.replace(",", " ").split() or [typed]
-    if not numbers.keys() >= set(parts) and texts.resolve(typed) is not None:
-        parts = [typed]
+    if not numbers.keys() >= set(parts):
+        for split in ([typed], [part.strip() for part in typed.split(",")]):
+            if all(part in numbers or texts.resolve(part) is not None for part in split):
+                parts = split
+                break
     chosen = []
     for part in parts:
         if part in numbers:

@@ -147,7 +147,7 @@ class ConversationOperations(GroupOperations):
     async def mark_unread(self, channel: str, seq: int) -> None:
         """Mark a post and the later ones of its conversation as unread, on all of the user's devices.
 
-        :param channel: a channel, or your own name for a private message to you.
+        :param channel: a channel that is not threaded, or your own name for a private message to you.
         """
         self._require_token()
         in_inbox = channel == self.user
@@ -155,6 +155,9 @@ class ConversationOperations(GroupOperations):
         if post is None:
             raise Refused(Refusal(Code.NO_SUCH_POST, "seq"), "")
         settings, name = await self.settings(), post.user if in_inbox else post.stream
+        if name in settings.get(THREADED, ()):
+            # Each thread has its own position there, so the channel's would mark unopened replies as read.
+            raise Refused(Refusal(Code.INVALID_FIELD, "canal", Reason.THREADED), "")
         read = settings.get(READ_MARKER, {}).get(name, 0 if name in settings.get("novos", ()) else seq)
         await self.set(READ_MARKER, min(read, seq - 1), which=name)
         for thread in (THREAD_LIST, post.thread or post.reply or seq):

@@ -325,6 +325,11 @@ class Reason(Enum):
         "Uma enquete tem de 2 a 12 opções, todas diferentes. Corrija as opções.",
         "A poll has 2 to 12 options, which must all differ. Correct the options.",
     )
+    THREADED = (
+        "em_topicos",
+        "Mensagens de um canal em tópicos não podem ser marcadas como não lidas. Anote o número para voltar a ela.",
+        "Posts in a threaded channel can't be marked as unread. Note the number to return to it.",
+    )
     NOT_A_POLL = (
         "sem_enquete",
         "Esta mensagem não é uma enquete, ou foi apagada. Confira o número dela.",

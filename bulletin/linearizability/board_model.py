@@ -20,7 +20,7 @@ from bulletin.core.board.marks import Pin, Reaction, Vote
 from bulletin.core.board.model import Post, StreamKind
 from bulletin.core.board.posts import PostEdit, PostExtras, RecentPosts
 from bulletin.core.board.setting_changes import SettingChange
-from bulletin.core.board.threads import ThreadMark, ThreadPosition
+from bulletin.core.board.threads import ThreadFlag, ThreadPosition
 from bulletin.core.board.uploads import UploadPiece
 from bulletin.core.errors import CODE_BY_WIRE_NAME, Code
 from bulletin.core.limits import SHARED_QUOTA_BYTES, USER_QUOTA_BYTES
@@ -303,7 +303,7 @@ class BoardModel:
         return post
 
     def _follow(self, requester: Requester, command: Command) -> WriteOutcome:
-        mark, channel = ThreadMark.unpack(command.payload), command.target
+        mark, channel = ThreadFlag.unpack(command.payload), command.target
         if not self._has_post(channel, mark.seq):
             return WriteOutcome(Code.NO_SUCH_POST)
         if requester.user not in self.users:
@@ -316,7 +316,7 @@ class BoardModel:
         return WriteOutcome(seq=root)
 
     def _resolve(self, requester: Requester, command: Command) -> WriteOutcome:
-        mark, channel = ThreadMark.unpack(command.payload), command.target
+        mark, channel = ThreadFlag.unpack(command.payload), command.target
         if not self._has_post(channel, mark.seq):
             return WriteOutcome(Code.NO_SUCH_POST)
         root = self._root_of(channel, mark.seq)

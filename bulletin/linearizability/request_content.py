@@ -9,7 +9,7 @@ from bulletin.core.board.group_conversations import GroupMembers
 from bulletin.core.board.marks import Pin, Reaction, Vote
 from bulletin.core.board.posts import PostEdit, PostExtras, RecentPosts
 from bulletin.core.board.setting_changes import SettingChange
-from bulletin.core.board.threads import ThreadMark, ThreadPosition
+from bulletin.core.board.threads import ThreadFlag, ThreadPosition
 from bulletin.core.board.uploads import UploadPiece
 from bulletin.core.board.webhooks import WebhookChange
 from bulletin.core.wire.group_requests import (
@@ -125,9 +125,9 @@ def _content_of_conversation_request(request: Write) -> RequestContent:
         case CastVote(user, channel, seq, choices):
             return CommandKind.VOTE, user, channel, "", Vote(seq, sorted(set(choices))).pack()
         case FollowThread(user, channel, seq, removes):
-            return CommandKind.FOLLOW, user, channel, "", ThreadMark(seq, removes).pack()
+            return CommandKind.FOLLOW, user, channel, "", ThreadFlag(seq, removes).pack()
         case ResolveThread(user, channel, seq, removes):
-            return CommandKind.RESOLVE, user, channel, "", ThreadMark(seq, removes).pack()
+            return CommandKind.RESOLVE, user, channel, "", ThreadFlag(seq, removes).pack()
         case MarkThread(user, channel, root, seq, only_higher):
             return CommandKind.MARK_THREAD, user, channel, "", ThreadPosition(root, seq, only_higher).pack()
         case OpenGroup(user, members):

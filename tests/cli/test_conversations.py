@@ -100,6 +100,10 @@ class PollTests(ConversationTestCase):
     def counts(self, line, user="bia"):
         return self.values("enquete", user, line)[-1]["contagens"]
 
+    def test_vote_for_several_options_with_spaces(self):
+        self.run_as("ana", "poll --multiple geral Onde? 'Sala A' 'Sala B' 'Sala C'")
+        self.assertEqual(self.counts("vote geral 1 'Sala A, Sala C'"), [1, 0, 1])
+
     def test_vote_by_number_or_text_replaces_the_earlier_one(self):
         self.run_as("ana", "poll GERAL Quando? sexta sábado 1 --multiple")
         for choice, counts in (
@@ -254,6 +258,12 @@ class UnreadTests(ConversationTestCase):
         self.run_as("bia", "unread geral 9", status=1)
         self.run_as("eva", "unread --clear", status=1)
 
+    def test_marking_as_unread_in_a_threaded_channel_is_refused_and_marks_nothing_as_read(self):
+        for line in ("create duvidas --threads", "publish duvidas um", "publish duvidas dois"):
+            self.run_as("ana", line)
+        self.run_as("bia", "unread duvidas 2", status=1)
+        self.assertEqual(self.values("unread", "bia", "unread duvidas"), [2])
+
     def test_reply_that_was_read_in_its_thread_becomes_unread(self):
         self.run_as("bia", "publish geral um")
         self.run_as("ana", "publish --reply 1 geral dois")
@@ -261,7 +271,7 @@ class UnreadTests(ConversationTestCase):
             self.board.do(
                 "mark_thread", user="bia", token=self.tokens["bia"], channel="geral", thread=thread, seq=2
             )
-        self.assertEqual(self.run_as("bia", "unread"), [])
+        self.assertEqual(self.values("mentions", "bia", "unread"), [[]])
         self.run_as("bia", "unread geral 2")
         self.assertEqual(self.values("mentions", "bia", "unread"), [[2]])
 

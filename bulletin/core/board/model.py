@@ -144,6 +144,12 @@ def post_key(stream: str, seq: int) -> str:
     return f"{stream} {seq}"
 
 
+def split_post_key(key: str) -> tuple[str, int]:
+    """Return the stream and the ``seq`` of a `post_key`."""
+    stream, _, seq = key.rpartition(" ")
+    return stream, int(seq)
+
+
 @attrs.define
 class StreamHead:
     """Identifies a stream (a channel, inbox or file), and holds what is needed to append its next post.

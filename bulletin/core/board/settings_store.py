@@ -8,7 +8,7 @@ import attrs
 
 from bulletin.core.board.attachments import FileIndex, StoredFile
 from bulletin.core.board.commands import secret_hash
-from bulletin.core.board.model import File, Post, StreamHead, post_key
+from bulletin.core.board.model import File, Post, StreamHead, post_key, split_post_key
 from bulletin.core.board.names import NameIndex
 from bulletin.core.board.polls import StoredPoll, read_poll
 from bulletin.core.board.reactions import group_reactions
@@ -127,8 +127,8 @@ class SettingsStore:
         def posts_among(keys: Mapping[str, Any]) -> list[str]:
             if len(seqs) <= len(keys):  # scanning all reactions of a large board is slow
                 return [key for seq in seqs if (key := post_key(stream, seq)) in keys]
-            split = [(key, *key.rsplit(" ", 1)) for key in keys]
-            return [key for key, name, seq in split if name == stream and int(seq) in seqs]
+            split = [(key, *split_post_key(key)) for key in keys]
+            return [key for key, name, seq in split if name == stream and seq in seqs]
 
         def seqs_among(keys: Mapping[str, Any]) -> list[str]:
             if len(seqs) <= len(keys):

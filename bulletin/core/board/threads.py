@@ -17,7 +17,7 @@ from bulletin.core.board.command_rules import (
     authenticated,
 )
 from bulletin.core.board.commands import AuthMethod, Command, Payload
-from bulletin.core.board.model import Post, StreamHead, post_key
+from bulletin.core.board.model import Post, StreamHead, post_key, split_post_key
 from bulletin.core.board.permissions import is_moderator, may_read
 from bulletin.core.board.settings import FOLLOWING, READ_MARKER, RESOLVED, THREAD_READ
 from bulletin.core.board.settings_store import SettingsStore
@@ -95,14 +95,14 @@ def follow_on_reply(board: BoardState, actor: Actor, channel: StreamHead) -> Non
 
 
 @value
-class ThreadMark(Payload):
+class ThreadFlag(Payload):
     """The payload of a command that follows or resolves the thread of a post, or takes that back."""
 
     seq: int
     removes: bool = False
 
 
-def _follow(board: BoardState, actor: Actor, command: Command, mark: ThreadMark) -> Effect:
+def _follow(board: BoardState, actor: Actor, command: Command, mark: ThreadFlag) -> Effect:
     settings, root = board.settings, actor.findings.thread
     if not board.has_user(actor.user):
         raise Refusal(Code.NO_SUCH_USER, "user")
@@ -116,17 +116,17 @@ def _follow(board: BoardState, actor: Actor, command: Command, mark: ThreadMark)
 
 
 FOLLOW: Final = CommandRule(
-    kind=16, payload=ThreadMark, handler=_follow,
+    kind=16, payload=ThreadFlag, handler=_follow,
     applies_to=POST, needs=Access.READ, who=anybody, when_muted=True,
 )  # fmt: skip
 
 
-def _may_resolve(settings: SettingsStore, actor: Actor, command: Command, _mark: ThreadMark) -> bool:
+def _may_resolve(settings: SettingsStore, actor: Actor, command: Command, _mark: ThreadFlag) -> bool:
     is_author = actor.user == actor.findings.author != ""
     return is_author or is_moderator(settings, actor.user, actor.auth, command.target)
 
 
-def _resolve(board: BoardState, actor: Actor, command: Command, mark: ThreadMark) -> Effect:
+def _resolve(board: BoardState, actor: Actor, command: Command, mark: ThreadFlag) -> Effect:
     settings, root = board.settings, actor.findings.thread
     if root <= settings.purged_seq(command.target):
         raise Refusal(Code.NO_SUCH_POST, "seq")  # nothing would ever remove the value
@@ -138,7 +138,7 @@ def _resolve(board: BoardState, actor: Actor, command: Command, mark: ThreadMark
 
 
 RESOLVE: Final = CommandRule(
-    kind=17, payload=ThreadMark, handler=_resolve,
+    kind=17, payload=ThreadFlag, handler=_resolve,
     applies_to=POST, needs=Access.WRITE, who=_may_resolve, when_muted=False,
 )  # fmt: skip
 
@@ -166,7 +166,7 @@ def _mark_read(board: BoardState, actor: Actor, command: Command, position: Thre
     seq = max(min(position.seq, last), (stored or 0) if position.only_higher else 0)
     if evicted := _store(settings, THREAD_READ, actor.user, key, _Stored(seq, actor.clock)):
         # The channel's position takes over, or replies that were read would become unread again.
-        channel, read = evicted[0].rpartition(" ")[0], evicted[1]
+        channel, read = split_post_key(evicted[0])[0], evicted[1]
         if board.has_channel(channel) and read > (settings.get(READ_MARKER, actor.user, channel) or 0):
             settings.set(READ_MARKER, actor.user, channel, read)
 

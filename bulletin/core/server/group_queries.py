@@ -9,7 +9,7 @@ from bulletin.core.board.imports import last_imported_seq
 from bulletin.core.board.legacy_mentions import is_legacy_user
 from bulletin.core.board.links import LinkKind, find_link
 from bulletin.core.board.mentions import find_mentions
-from bulletin.core.board.model import StreamKind, post_key
+from bulletin.core.board.model import StreamKind, post_key, split_post_key
 from bulletin.core.board.notifications import notification_level
 from bulletin.core.board.permissions import may_mention_all, may_read
 from bulletin.core.board.search import SearchQuery
@@ -33,6 +33,7 @@ from bulletin.core.board.settings import (
     NOTIFY_NONE,
     READ_MARKER,
     THREAD_READ,
+    THREADED,
 )
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.board.threads import THREAD_LIST, thread_value, thread_values
@@ -100,8 +101,9 @@ def count_reply(board: StateMachine, request: Request, page: PostCounts) -> Repl
         read = max(read, last_imported_seq(settings, name))
         if head.seq > read and notification_level(settings, user, name) != NOTIFY_NONE:
             seqs = tuple(seq for seq in mentions[name] if seq > read)
-            listed = thread_value(settings, THREAD_READ, user, post_key(name, THREAD_LIST)) or 0
-            if count := max(head.seq - max(read, listed), len(seqs)):
+            if settings.get(THREADED, name):
+                read = max(read, thread_value(settings, THREAD_READ, user, post_key(name, THREAD_LIST)) or 0)
+            if count := max(head.seq - read, len(seqs)):
                 channels.append(Unread(name, count, seqs))
     channels.sort(key=lambda channel: not channel.mentions)
     return UnreadChannels(tuple(channels[:COUNTED_MAX]))
@@ -234,7 +236,5 @@ def _for_user(board: StateMachine, request: Request, query: ListMentions | Count
 
 
 def _thread_values(board: StateMachine, setting: str, user: str) -> ThreadValues:
-    split = ((key.rpartition(" "), seq) for key, seq in thread_values(board.settings, setting, user).items())
-    return frozenset(
-        (board.streams.by_name[channel].number, int(root), seq) for (channel, _, root), seq in split
-    )
+    split = ((split_post_key(key), seq) for key, seq in thread_values(board.settings, setting, user).items())
+    return frozenset((board.streams.by_name[channel].number, root, seq) for (channel, root), seq in split)

@@ -27,6 +27,12 @@ def _list_threads(board: StateMachine, _request: Request, query: ListThreads) ->
     return SearchQuery("", channel, frozenset(), "", None, query.limit, selection=selection)
 
 
+def one_thread(board: StateMachine, channel: str, root: int) -> SearchQuery:
+    """Return the query for a list that has only this thread."""
+    selection = ThreadRoots(board.streams.by_name[channel].number, root - 1, root + 1, None)
+    return SearchQuery("", channel, frozenset(), "", None, 1, selection=selection)
+
+
 def thread_list(settings: SettingsStore, found: ThreadPage, page: HistoryPage) -> ThreadList:
     """Return the reply to `ListThreads`.
 

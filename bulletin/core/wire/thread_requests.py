@@ -58,7 +58,7 @@ class ResolveThread(PostMark):
     """A request to mark the thread of a post as resolved, or as open again."""
 
     def draft(self) -> Draft:
-        return threads.RESOLVE.draft(self.stream, threads.ThreadMark(self.seq, self.removes))
+        return threads.RESOLVE.draft(self.stream, threads.ThreadFlag(self.seq, self.removes))
 
 
 @operation("seguir", "follow", result=Amended)
@@ -67,7 +67,7 @@ class FollowThread(PostMark):
     """A request to be notified of later replies in the thread of a post, or to stop that."""
 
     def draft(self) -> Draft:
-        return threads.FOLLOW.draft(self.stream, threads.ThreadMark(self.seq, self.removes))
+        return threads.FOLLOW.draft(self.stream, threads.ThreadFlag(self.seq, self.removes))
 
 
 @operation("marcar fio", "mark_thread", result=Noted)

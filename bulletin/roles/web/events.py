@@ -34,7 +34,7 @@ class Listener:
 
     :param user: the user whose inbox it follows, or None.
     :param channels: the channels that it follows. Empty means all channels.
-    :param close: closes the connection. Browsers then reconnect.
+    :param close: closes the connection. Clients then reconnect.
     :param has_heads: whether it was sent the initial ``heads`` event with the latest sequence numbers.
     """
 
@@ -68,7 +68,7 @@ class EventHub:
         self._online = online
         self._listeners: dict[Listener, None] = {}
         self._private: dict[Stream, int] = {}
-        """For each stream that only logged-in users may read, the last post number announced to browsers."""
+        """For each stream that only logged-in users may read, the last post number announced to listeners."""
         self._listed: Collection[str] = ()
         """The channels in the board's latest list, which omits group conversations."""
         self._refreshing = self._refresh_again = False
@@ -77,7 +77,7 @@ class EventHub:
         return len(self._listeners)
 
     def add(self, listener: Listener) -> None:
-        """Add a browser connection. It gets the latest sequence number of each stream, then every new event."""
+        """Add a listener. It gets the latest sequence number of each stream, then every new event."""
         self._listeners[listener] = None
         self._initialize(listener)
 
@@ -96,9 +96,9 @@ class EventHub:
             listener.close()
 
     def proxy_connection_changed(self, connected: bool) -> None:
-        """After reconnecting to a proxy, send every browser the latest sequence number of each of its streams.
+        """After reconnecting to a proxy, send every listener the latest sequence number of each of its streams.
 
-        The browsers can then fetch the posts that were published while the connection was down.
+        The listeners can then fetch the posts that were published while the connection was down.
         """
         if connected:
             for listener in self._listeners:
@@ -150,7 +150,7 @@ class EventHub:
         )
         if self.board_reachable:
             if requires_login and not self.requires_login:
-                self.close()  # browsers reconnect and authenticate
+                self.close()  # listeners reconnect and authenticate
             self.requires_login, self._listed = requires_login, seqs.keys()
             if self._listeners:
                 for name, seq in seqs.items():
@@ -178,7 +178,7 @@ class EventHub:
             self._send_event(channel, "channel", {"channel": channel.name, "seq": seq})
 
     def _send_heads(self, listener: Listener) -> None:
-        """Send a browser the number of the latest post in each stream that it follows, and who is online."""
+        """Send a listener the number of the latest post in each stream that it follows, and who is online."""
         channels = {
             stream.name: self._reader.last_seq(stream)
             for stream in self._reader.streams
@@ -213,8 +213,7 @@ class EventHub:
                 self.refresh_channels()
             case WasReset() | Failed(_, Refusal(code=Code.NO_SUCH_CHANNEL)):
                 _log.info(
-                    "A channel was deleted, or the board was reset or restored from a backup. Open browser "
-                    "tabs reconnect automatically"
+                    "A channel was deleted, or the board was reset or restored from a backup. Closing the event streams"
                 )
                 self.close()
 
@@ -230,7 +229,7 @@ class EventHub:
         self._reader.handle_publication(publication)
 
     def _announce_changes(self, notice: ChangeNotice) -> None:
-        """Tell the browsers which posts, settings and people to fetch again."""
+        """Tell the listeners which posts, settings and people to fetch again."""
         for head in notice.heads:
             self._send_fetch(Stream(head.kind, head.stream), head.seq)
         for name in notice.settings:
@@ -265,7 +264,7 @@ class EventHub:
         )
 
     def _send_fetch(self, stream: Stream, seq: int) -> None:
-        """Tell the browsers that follow a private stream to fetch post ``seq`` with their own credentials."""
+        """Tell the listeners that follow a private stream to fetch post ``seq`` with their own credentials."""
         if stream in self._private or self._is_group(stream):
             key = "channel" if stream.kind is StreamKind.CHANNEL else "user"
             self._send_event(stream, "fetch", {key: stream.name, "seq": seq})

@@ -67,7 +67,14 @@ test('a list of 10,000 threads opens with two requests, and new threads, replies
   ]);
 });
 
-test('many deleted replies cause one reload, which keeps the older threads that were loaded', async (t) => {
+test('a deleted reply that comes with the summary of its thread causes no request', async (t) => {
+  const { list, after } = await openList(t, 3);
+  const summary = { replies: 1, last: 4, participants: ['caio'], answered: false };
+  assert.deepEqual(await after({ event: 'edit', post: reply(5, 3, { deleted: true }), summary }), []);
+  assert.deepEqual(list.threads[0], { ...summary, post: post(3) });
+});
+
+test('many deleted replies without a summary cause one reload, which keeps the older threads that were loaded', async (t) => {
   const { list, after } = await openList(t, 80);
   await list.loadOlder();
   const deletions = [1, 2, 3].map((root) => ({ event: 'edit', post: reply(80 + root, root, { deleted: true }) }));

@@ -13,7 +13,7 @@ from bulletin.core.board.marks import Pin, Reaction, Vote
 from bulletin.core.board.posts import PostEdit, PostExtras, RecentPosts
 from bulletin.core.board.setting_changes import SettingChange
 from bulletin.core.board.state_machine import COMMAND_RULES
-from bulletin.core.board.threads import ThreadMark, ThreadPosition
+from bulletin.core.board.threads import ThreadFlag, ThreadPosition
 from bulletin.core.board.uploads import UploadPiece
 from bulletin.core.limits import CLOCK_MAX
 from bulletin.linearizability.command_kinds import CommandKind
@@ -39,8 +39,8 @@ PAYLOADS = (
     (POST, CommandKind.CREATE_CHANNEL, ChannelKind(threads=True)),
     (POST, CommandKind.PUBLISH, PostExtras(0, b"", [], 2, poll_multiple=True)),
     (POST, CommandKind.VOTE, Vote(3, [1, 2])),
-    (POST, CommandKind.FOLLOW, ThreadMark(3)),
-    (POST, CommandKind.RESOLVE, ThreadMark(3, removes=True)),
+    (POST, CommandKind.FOLLOW, ThreadFlag(3)),
+    (POST, CommandKind.RESOLVE, ThreadFlag(3, removes=True)),
     (POST, CommandKind.MARK_THREAD, ThreadPosition(3, 4, only_higher=True)),
     (LOGIN, CommandKind.OPEN_GROUP, GroupMembers(["bia", "caio"])),
     (LOGIN, CommandKind.DELETE_RECENT, RecentPosts("bia")),

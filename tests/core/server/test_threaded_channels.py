@@ -218,8 +218,32 @@ class FollowTests(ThreadCase):
         )
         self.assertEqual((post["post"]["thread"], edit["post"]["resolved"]), (root, True))
 
+    def test_events_of_a_deleted_reply_and_of_a_reopened_thread_have_the_summary(self):
+        self.change(self.ana, "fios", True, channel="geral")
+        roots = [self.say(self.bia, "pergunta") for _ in range(2)]
+        replies = [self.say(who, "resposta", reply=root) for root in roots for who in (self.ana, self.dora)]
+        self.done("resolve", **self.bia, channel="geral", seq=roots[1])
+        cursor = self.done("changes", **self.bia)["cursor"]
+        self.done("resolve", **self.bia, channel="geral", seq=roots[1], remove=True)
+        self.done("delete", **self.ana, channel="geral", seq=replies[0])
+        deliveries = self.done("changes", **self.bia, cursor=cursor)["deliveries"]
+        summaries = [event["summary"] for delivery in deliveries for event in delivery["events"]]
+        self.assertEqual(summaries, self.threads()["threads"])
+        self.assertEqual([summary["participants"] for summary in summaries], [["ana", "dora"], ["dora"]])
+
 
 class PositionTests(ThreadCase):
+    def setUp(self):
+        super().setUp()
+        self.change(self.ana, "fios", True, channel="geral")
+
+    def test_position_in_the_list_ends_when_the_channel_becomes_a_discussion(self):
+        reply = self.say(self.ana, "resposta", reply=self.say(self.dora, "pergunta"))
+        self.read(self.bia, 0, reply)
+        self.assertEqual(self.unread(self.bia), [])
+        self.change(self.ana, "fios", None, channel="geral")
+        self.assertEqual(self.unread(self.bia), [(reply, [])])
+
     def test_reading_the_list_leaves_the_replies_unread(self):
         root = self.say(self.dora, "@bia pergunta")
         replies = [

@@ -4,7 +4,7 @@ from collections import OrderedDict, deque
 from enum import Enum, auto
 from typing import Final, NamedTuple
 
-from bulletin.core.board.model import StreamKind
+from bulletin.core.board.model import StreamKind, split_post_key
 from bulletin.core.board.outcome import Outcome
 from bulletin.core.board.rows import EditRow, PurgeRow, SettingRow, StreamRow
 from bulletin.core.board.setting_rules import Key, Reader, Scope
@@ -115,12 +115,12 @@ class Journal:
         rule, setting, subject, which = RULES[row.setting], row.setting, row.subject, row.which
         is_shown = rule.reader is not Reader.NOBODY
         if rule.scope is Scope.POST:
-            stream, seq = subject.rsplit(" ", 1)
+            stream, seq = split_post_key(subject)
             if setting == REACTION and self._streams.by_name[stream].kind is _CHANNEL:
-                return [Change(Kind.REACTION, stream, int(seq), which)]
+                return [Change(Kind.REACTION, stream, seq, which)]
             if setting == VOTE:
-                return [Change(Kind.VOTE, stream, int(seq), which)]
-            return [] if setting == POLL else [Change(Kind.EDIT, stream, int(seq))]
+                return [Change(Kind.VOTE, stream, seq, which)]
+            return [] if setting == POLL else [Change(Kind.EDIT, stream, seq)]
         if setting == RESOLVED:
             return [Change(Kind.EDIT, subject, int(which))]
         if setting in (FOLLOWING, THREAD_READ):

@@ -14,11 +14,20 @@ import attrs
 
 from bulletin.core.board.history import HistoryPage, PageQuery, post_bytes
 from bulletin.core.board.imports import last_imported_seq
-from bulletin.core.board.model import Post, StreamKind, post_key
+from bulletin.core.board.model import Post, StreamKind, post_key, split_post_key
 from bulletin.core.board.permissions import is_private, is_read_restricted
 from bulletin.core.board.polls import StoredPoll, count_votes
 from bulletin.core.board.setting_rules import Reader, Scope
-from bulletin.core.board.settings import FOLLOWING, OPEN, POLL, REACTION, READ_MARKER, THREAD_READ, VOTE
+from bulletin.core.board.settings import (
+    FOLLOWING,
+    OPEN,
+    POLL,
+    REACTION,
+    READ_MARKER,
+    THREAD_READ,
+    THREADED,
+    VOTE,
+)
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.board.threads import thread_value
 from bulletin.core.codec import pack
@@ -29,11 +38,13 @@ from bulletin.core.server.feed.journal import COUNTED_POSTS_MAX, Change, Journal
 from bulletin.core.server.feed.selection import select_changes
 from bulletin.core.server.group_queries import describe_person
 from bulletin.core.server.queries import declared_settings, shared_channel_settings
-from bulletin.core.server.request_steps import Read, Request
+from bulletin.core.server.request_steps import IndexQuery, Read, Request
+from bulletin.core.server.thread_queries import one_thread
 from bulletin.core.wire.feed import NAME_PREFIX, Changes, Delivery, ListChanges
 from bulletin.core.wire.fields import to_fields
 from bulletin.core.wire.publications import to_flat_fields
 from bulletin.core.wire.requests import History, Query, ReadLevel
+from bulletin.core.wire.thread_requests import ThreadList, ThreadSummary
 
 READS_MAX: Final = 64
 """The maximum number of table reads for one reply. The streams whose posts are left out are reported as stale."""
@@ -110,6 +121,8 @@ class _ChangedPosts:
         self.edited: Final[list[Post]] = []
         self.quoted: Final[dict[tuple[str, int], Post]] = {}
         """The posts that those reply to, by channel and number."""
+        self.summaries: Final[dict[tuple[str, int], ThreadSummary]] = {}
+        """The threads that may have lost a reply or been reopened, by channel and root."""
         self.stale_channels: Final = dict.fromkeys(stale_channels)
         self.stale_users: Final[set[str]] = set()
         """The channels, and the users' private conversations, that have changes that were not read."""
@@ -131,6 +144,7 @@ class _ChangedPosts:
         for change in sorted(edits, key=lambda change: board.has_user(change.name)):
             await self._read_change(change, listeners)
         await self._read_parents()
+        await self._read_summaries()
         return self._reads > 0
 
     async def _read_change(self, change: Change, listeners: Listeners) -> None:
@@ -158,11 +172,31 @@ class _ChangedPosts:
                     self._bytes += size
                     self.quoted[channel, seq] = quoted
 
+    async def _read_summaries(self) -> None:
+        """Read the summaries that a list of threads can't derive from the changed posts, so that no page has to."""
+        for channel, root in dict.fromkeys((post.stream, _root_to_summarize(post)) for post in self.edited):
+            if root and self._board.settings.get(THREADED, channel) and self._may_read_more():
+                self._reads += 1
+                query = IndexQuery(ReadLevel.LOCAL, one_thread(self._board, channel, root))
+                try:
+                    found = await Read(query, trusted=True, is_fresh=True)
+                except Refusal as refusal:
+                    if refusal.code is not Code.OVERLOADED:
+                        raise
+                    return  # A flood of searches must not hold up the other events.
+                assert isinstance(found, ThreadList)
+                if found.threads:
+                    self.summaries[channel, root] = found.threads[0]
+
+    def _may_read_more(self) -> bool:
+        return (
+            self._reads < READS_MAX and self._bytes < PAGE_BYTES_MAX // 2 and self._seconds() < self._deadline
+        )
+
     async def _read_range(self, stream: str, after: int, count: int) -> list[Post]:
         """Return posts of a stream. Some are missing if they are purged, or the reply is full."""
         head = self._board.head(self._board.streams.by_name[stream].kind, stream)
-        is_full = self._reads >= READS_MAX or self._bytes >= PAGE_BYTES_MAX // 2
-        if head is None or is_full or self._seconds() >= self._deadline:
+        if head is None or not self._may_read_more():
             return []
         self._reads += 1
         query = PageQuery(head.kind, stream, None, after, after + count + 1, count)
@@ -175,6 +209,13 @@ class _ChangedPosts:
         assert isinstance(page, HistoryPage)
         self._bytes += sum(map(post_bytes, page.posts))
         return list(page.posts)
+
+
+def _root_to_summarize(post: Post) -> int:
+    """Return the thread of a deleted reply or of an unresolved first post, or else 0."""
+    if post.reply:
+        return post.thread if post.deleted else 0
+    return 0 if post.deleted or post.resolved else post.seq
 
 
 def _events(
@@ -222,6 +263,8 @@ def _post_events(
             elif post.seq > gone:
                 if post.reply > gone and (quoted := posts.quoted.get((post.stream, post.reply))):
                     event["quoted"] = to_flat_fields(quoted)
+                if summary := posts.summaries.get((post.stream, _root_to_summarize(post))):
+                    event["summary"] = to_fields(summary, aliases=True)
                 yield listeners.of_channel(post.stream), event
     for channel in filter(board.has_channel, posts.stale_channels):
         yield (
@@ -282,7 +325,7 @@ def _thread_events(
 ) -> Iterator[tuple[Audience, Event]]:
     for kind, user, _, key in changes:
         if kind is Kind.THREAD and user in listeners:
-            channel, root = key.rsplit(" ", 1)
+            channel, root = split_post_key(key)
             following, read = (
                 thread_value(board.settings, setting, user, key) for setting in (FOLLOWING, THREAD_READ)
             )
@@ -291,7 +334,7 @@ def _thread_events(
                 {
                     "event": "thread",
                     "channel": channel,
-                    "seq": int(root),
+                    "seq": root,
                     "following": following,
                     "read": read,
                 },

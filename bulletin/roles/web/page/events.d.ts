@@ -83,7 +83,7 @@ interface ChannelEvent {
 }
 
 type BoardEvent =
-  | { event: 'post' | 'edit'; post: Post; quoted?: Post }
+  | { event: 'post' | 'edit'; post: Post; quoted?: Post; summary?: import('./threads/list.js').Summary }
   | ReactionsEvent
   | VotesEvent
   | ChannelEvent

@@ -29,7 +29,7 @@ export class ThreadList {
   /** @type {string[]} */
   #administrators = [];
   #wanted = PAGE;
-  /** The channel's last imported post, as far as events have told. */
+  /** The channel's last imported post, as far as the list has it. */
   #imported = 0;
   #isExpired = false;
   #lastExpiry = { time: -Infinity, seconds: 0 };
@@ -75,7 +75,7 @@ export class ThreadList {
   follow(change) {
     const { channel } = this;
     if (change.event === 'post' && change.post.channel === channel) this.#inTurn(() => this.#add(change.post));
-    else if (change.event === 'edit' && change.post.channel === channel) this.#inTurn(() => this.#revise(change.post));
+    else if (change.event === 'edit' && change.post.channel === channel) this.#inTurn(() => this.#revise(change.post, change.summary));
     else if (change.event === 'channel' && change.channel === channel && change.settings) this.#inTurn(() => this.#updateChannel(change));
     else if (change.event === 'people') this.#inTurn(() => this.#updateAdministrators());
     else if (change.event === 'loading') this.#isOlderThanLoad = true;
@@ -118,6 +118,7 @@ export class ThreadList {
   async #load() {
     this.#isExpired = false;
     this.#administrators = this.#currentAdministrators();
+    this.#imported ||= new Map(Object.entries(this.board.settings.importados ?? {})).get(this.channel) ?? 0;
     const wanted = Math.max(this.#wanted, this.#threads.length);
     const [answer, page] = await Promise.all([this.#ask('settings'), this.#read(wanted)]);
     if (!answer || !page) return;
@@ -147,11 +148,14 @@ export class ThreadList {
     return !this.hasOlder || root > (this.#threads.at(-1)?.post.seq ?? 0);
   }
 
-  /** @param {Post} post It may be in the loaded list already. */
-  #add(post) {
+  /**
+   * @param {Post} post It may be in the loaded list already.
+   * @param {Summary} summary
+   */
+  #add(post, summary = { replies: 0, last: 0, participants: [], answered: false }) {
     if (post.responde) return this.#count(post);
     if (this.#find(post.seq) || !this.#isInRange(post.seq)) return;
-    const threads = [{ post, replies: 0, last: 0, participants: [], answered: false }, ...this.#threads].sort((a, b) => b.post.seq - a.post.seq);
+    const threads = [{ ...summary, post }, ...this.#threads].sort((a, b) => b.post.seq - a.post.seq);
     this.#threads = threads.slice(0, this.#wanted + GROWTH_MAX);
     this.hasOlder ||= this.#threads.length < threads.length;
   }
@@ -171,13 +175,18 @@ export class ThreadList {
     thread.answered ||= Boolean(administrator) || (!bot && this.#moderators.includes(user));
   }
 
-  /** @param {Post} post It was edited, deleted, resolved or reopened. */
-  #revise(post) {
+  /**
+   * @param {Post} post It was edited, deleted, resolved or reopened.
+   * @param {Summary} [summary] Of its thread. A busy board leaves it out.
+   */
+  #revise(post, summary) {
     const thread = this.#find(post.responde ? post.thread : post.seq);
     if (post.responde) {
-      if (post.deleted && (thread || !post.thread)) this.#expire(); // only the board knows who else has replied
+      if (thread && summary) Object.assign(thread, summary);
+      else if (post.deleted && (thread || !post.thread)) this.#expire(); // only the board knows who else has replied
     } else if (thread) thread.post = post;
-    else if (!post.deleted && !post.resolved && this.#isInRange(post.seq)) this.#expire(); // the event has no summary
+    else if (summary) this.#add(post, summary);
+    else if (!post.deleted && !post.resolved && this.#isInRange(post.seq)) this.#expire();
   }
 
   /** @param {ChannelEvent} event */
