@@ -30,6 +30,13 @@ COUNT: Final = Argument(N_("NUMBER"), "number", OptionType(int), optional=True)
 COMPLETIONS_MAX: Final = 50
 """The maximum number of names that tab completion offers at once."""
 
+_PASTED_CODE: Final = re.compile(
+    r"//\s|(?=.*\n)(?://|/\*.*\*/"
+    r"|/(?:app|s?bin|boot|data|dev|etc|home|lib|lib64|mnt|opt|proc|root|run|srv|sys|tmp|usr|var|Library|Users)/)",
+    re.DOTALL,
+)
+"""Matches a comment or a path at the start of a text. Any other directory could be a mistyped command: ``/mgs/bia``."""
+
 COMMANDS: Final[list[Command]] = [each for each in SHELL_COMMANDS if each.portuguese]
 """The commands shared with the command line. :mod:`bulletin.cli.chat.slash_commands` adds the others."""
 
@@ -98,7 +105,7 @@ def parse_line(line: str, language: Language) -> ParsedCommand | str | None:
 
     A line that starts with a slash is a command; two slashes escape a text that starts with one. Whitespace
     before the slash is ignored: pasted text often has some, and a private message must never become a public
-    post.
+    post. Pasted code that starts with a comment or a path is posted as it is.
 
     :raises UserError: the command is unknown, or its arguments are invalid.
     """
@@ -106,10 +113,10 @@ def parse_line(line: str, language: Language) -> ParsedCommand | str | None:
     stripped = _strip_indent(line)
     if not stripped:
         return None
+    if not stripped.startswith("/") or _PASTED_CODE.match(stripped):
+        return line
     if stripped.startswith("//"):
         return stripped[1:]
-    if not stripped.startswith("/"):
-        return line
     word, rest = _split_first_word(stripped[1:])
     command = find_command(word, language)
     return ParsedCommand(command, _parse_arguments(command, rest, language))

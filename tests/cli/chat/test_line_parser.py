@@ -42,6 +42,15 @@ class ParsingTests(SynchronousTestCase):
         self.assert_parses_to("//b", "/b")
         self.assert_parses_to("um\n/dois", "um\n/dois")
 
+    def test_pasted_code_keeps_its_leading_slashes(self):
+        for text in ("// comment", "  //comment\nint x", "/* c */\nint x", "/**\n */", "/usr/bin/ld: a\nb"):
+            self.assertEqual(split_pasted(text), [text])
+            self.assert_parses_to(text, text)
+
+    def test_mistyped_private_message_of_several_lines_is_refused(self):
+        for start in ("/mgs bia", "/msg/bia", "/mgs/bia", "/*msg bia", "/msg: bia", "/msgbia", "/m/sg bia"):
+            self.error_for(f"{start} a\nb")
+
     def test_trailing_newline_is_removed(self):
         self.assert_parses_to("um\ndois\n", "um\ndois")
         self.assert_parses_to("//b\r\n", "/b")
