@@ -20,6 +20,7 @@ TOKENS = [
     *(".", ",", ":", "!", "<b>", '"', "“", "a", "word", "ação", "日本", "مريم", "42", "👍🏽", "\u202e", "\u200b"),
     *("*bold*", "_italic_", "~~struck~~", "`code`", "#geral", "https:// ", "www.a.example/", "https://a.example/b_c"),
     *("[label](https://b.example/c)", "](https://c.example/)", "[b.example", "[*x*"),
+    *("\n- a", "\n  ", "\n\t", "* ", "• ", "▪\ufe0e ", "2) ", "：", "（", "،", "https://a.example/b_"),
 ]  # fmt: skip
 
 PAGE_SCRIPT = """
@@ -64,6 +65,8 @@ class FormattingTests(SynchronousTestCase):
             "[a](www.a",
             "http://@",
             "- a\n",
+            "- a\n\n  b\n",
+            "_",
             "> a\n",
             " ",
         ):

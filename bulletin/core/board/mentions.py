@@ -15,25 +15,34 @@ from itertools import islice
 from typing import Final
 from unicodedata import category, is_normalized, normalize
 
+from bulletin.core.board.indentation import LINE_BREAK, mask_indented_code
 from bulletin.core.board.model import Post
 from bulletin.core.board.names import EVERYONE_NAMES, NameIndex
 from bulletin.core.limits import MENTIONS_MAX, NAME_BYTES_MAX
 from bulletin.core.value_class import value
 
 _CODE_OR_LINK: Final = re.compile(
+    r"```.+?```|(?<![^\W_])(?<!`)`[^`\s](?:[^`\n]*[^`\s])?`(?!`)|(?:https?://|(?<![a-z0-9_])www\.)[^\s<>\"]+",
+    re.DOTALL | re.IGNORECASE,
+)
+_LEGACY_CODE_OR_LINK: Final = re.compile(
     r"```.+?```|(?<![^\W_])(?<!`)`[^`\s](?:[^`\n]*[^`\s])?`(?!`)|^(?: {2}|\t)(?![ \t]*(?:-|\d+\.) )[^\n]+"
     r"|\b(?:https?://|www\.)[^\s<>\"]+",
     re.DOTALL | re.IGNORECASE | re.MULTILINE,
 )
 _QUOTE_OR_BARE_LINK: Final = re.compile(
-    r"(?<![^\n\r\u2028\u2029])> [^\n\r\u2028\u2029]*|(?<![\w.@-])(?=[\w.-]++[:/])[\w.-]+\.[a-zA-Z]{2,}+(?::[0-9]++)?/[^\s<>\"]*"
+    r"(?<![^\n])> .*|(?<![\w.@-])(?=[\w.-]++[:/])[\w.-]+\.[a-zA-Z]{2,}+(?::[0-9]++)?/[^\s<>\"]*"
 )
 """Matches a quoted line, or a link without a scheme, such as ``youtube.com/@channel``."""
 
-_AT_SIGN: Final = re.compile(r"(?<![^\W_])@")
+_UNSPACED: Final = re.compile(r"[\u0e01-\u0eff\u3041-\u30fa\u30fc\u3400-\u9fff\uac00-\ud7a3]")
+"""Matches Thai, Lao, Japanese, Chinese and Korean, which put no spaces around a name."""
+
+_AT_SIGN: Final = re.compile(rf"@(?:(?<![^\W_]@)|(?<={_UNSPACED.pattern}@))")
 _NAME_END: Final = re.compile(r"(?!(?:[.-]|_*+|@[\w-]++\.)[^\W_])")
 """Matches where a word ends. It goes on in ``bia.doces``, ``all-hands``, ``todos_nos`` and ``bia@example.org``."""
 
+_LEGACY_AT_SIGN: Final = re.compile(r"(?<![^\W_])@")
 _LEGACY_NAME_END: Final = re.compile(r"(?![^\W_])")
 _WORD: Final = re.compile(r"[^\W_]+(?:(?:[.-]|_+|@(?=[\w-]+\.[^\W_]))[^\W_]+)*")
 
@@ -63,31 +72,37 @@ class Mentions:
 
 def find_mentions(text: str, names: NameIndex) -> Mentions:
     """Return whom a text mentions."""
-    prose = _QUOTE_OR_BARE_LINK.sub(lambda match: match[0].replace("@", "#"), text)
-    found = _find(prose, names, _is_name_end)
+    prose = mask_indented_code(LINE_BREAK.sub("\n", text))
+    prose = _QUOTE_OR_BARE_LINK.sub(lambda match: match[0].replace("@", "#"), prose)
+    prose = _CODE_OR_LINK.sub("\n", prose)
+    found = _find(prose, names, _AT_SIGN, _is_name_end)
     # Some programs write accents as separate characters.
     is_decomposed = found.unknown and not is_normalized("NFC", prose)
-    composed = _find(normalize("NFC", prose), names, _is_name_end) if is_decomposed else found
+    composed = _find(normalize("NFC", prose), names, _AT_SIGN, _is_name_end) if is_decomposed else found
     return composed if composed.users >= found.users else found
 
 
 def find_legacy_mentions(text: str, names: NameIndex) -> Mentions:
     """Return whom a text mentioned before revision 3. The result must never change, since old posts depend on it."""
-    return _find(text, names, _LEGACY_NAME_END.match)
+    return _find(_LEGACY_CODE_OR_LINK.sub("\n", text), names, _LEGACY_AT_SIGN, _LEGACY_NAME_END.match)
 
 
 def _is_name_end(text: str, end: int) -> bool:
     following = text[end : end + 1]
+    if _UNSPACED.match(following):
+        return not _UNSPACED.match(text, end - 1)
     # A vowel sign or a combining accent continues the word. A variation selector doesn't.
     is_mark = following and category(following)[0] == "M" and not "\ufe00" <= following <= "\ufe0f"
     return not is_mark and _NAME_END.match(text, end) is not None
 
 
-def _find(text: str, names: NameIndex, is_name_end: Callable[[str, int], object]) -> Mentions:
+def _find(
+    prose: str, names: NameIndex, at_signs: re.Pattern[str], is_name_end: Callable[[str, int], object]
+) -> Mentions:
     users: set[str] = set()
     unknown: dict[str, None] = {}
-    everyone, consumed, prose = False, 0, _CODE_OR_LINK.sub("\n", text)
-    for at_sign in islice(_AT_SIGN.finditer(prose), MENTIONS_MAX):
+    everyone, consumed = False, 0
+    for at_sign in islice(at_signs.finditer(prose), MENTIONS_MAX):
         start = at_sign.end()
         if start < consumed:  # this @ is part of the previous name
             continue

@@ -6,17 +6,20 @@ from enum import StrEnum
 from itertools import groupby
 from typing import Final
 
+from bulletin.core.board.indentation import LINE_BREAK, LIST_MARK, is_preformatted
 from bulletin.core.value_class import value
 
 FENCE: Final = "```"
 
-_LINE_BREAK: Final = re.compile("\r\n?|[\u2028\u2029]")
 _FENCED: Final = re.compile("```(.+?)```", re.DOTALL)
 _OPENING: Final = re.compile(r"([A-Za-z][\w+#.-]{0,19})? *\n(?!\Z)", re.ASCII)
 """Matches the rest of a code block's first line, if that is empty or may name a language."""
 
-_LINE: Final = re.compile("[^\n]*\n|[^\n]+")
-_ITEM: Final = re.compile(r"( *)((?:-|[0-9]{1,9}\.) +)(?=\S)")
+_LINE: Final = re.compile(rf"[ \t]*{LIST_MARK}.*(?:\n+(?![ \t]*{LIST_MARK})(?:  |\t).*)*\n?|.*\n|.+")
+"""Matches a list item with the indented lines that continue it, or any other line."""
+
+_ITEM: Final = re.compile(rf"([ \t]*)({LIST_MARK})")
+_INDENT: Final = re.compile(r"(?<=\n)[ \t]+")
 _FINAL_BREAK: Final = re.compile(r"(?<=[^\n])\n\Z")
 
 
@@ -36,7 +39,7 @@ class Kind(StrEnum):
 class Block:
     """A part of a text that begins on a new line.
 
-    :param mark: the dash or number of a list item, with the spaces after it.
+    :param mark: the bullet or number of a list item, with the spaces after it.
     :param depth: the number of spaces before a list item.
     :param language: the language that a code block names.
     """
@@ -50,7 +53,7 @@ class Block:
 
 def blocks(text: str) -> Iterator[Block]:
     """Yield the blocks of a text."""
-    text, end = _LINE_BREAK.sub("\n", text), 0
+    text, end = LINE_BREAK.sub("\n", text), 0
     for match in _FENCED.finditer(text):
         if "\n" in match[1]:  # otherwise it is inline code
             yield from _unfenced(text[end : match.start()])
@@ -69,19 +72,20 @@ def _code_block(inside: str) -> Block:
 
 
 def _unfenced(text: str) -> Iterator[Block]:
-    lines = _LINE.findall(text)
-    if any(map(_is_indented_code, lines, ["", *lines])):
+    if is_preformatted(text):
         yield Block(Kind.TYPED, _FINAL_BREAK.sub("", text))
         return
-    for kind, group in groupby(_line_blocks(lines), lambda block: block.kind):
+    for kind, group in groupby(_line_blocks(_LINE.findall(text)), lambda block: block.kind):
         if kind is Kind.ITEM:
             yield from group
         else:
             yield Block(kind, _FINAL_BREAK.sub("", "".join(block.text for block in group)))
 
 
-def _is_indented_code(line: str, previous: str) -> bool:
-    return line.startswith(("  ", "\t")) and not (_ITEM.match(line) and _ITEM.match(previous))
+def _item_block(item: re.Match[str]) -> Block:
+    # The lines that continue an item lose as much indentation as its first line, so that pasted YAML keeps its shape.
+    text = _INDENT.sub(lambda indent: indent[0][item.end() :], item.string[item.end() :])
+    return Block(Kind.ITEM, _FINAL_BREAK.sub("", text), item[2], len(item[1].replace("\t", "  ")))
 
 
 def _line_blocks(lines: list[str]) -> Iterator[Block]:
@@ -89,7 +93,7 @@ def _line_blocks(lines: list[str]) -> Iterator[Block]:
     for line in lines:
         is_quoted = line.startswith("> ") or (is_quoted and line.rstrip() == ">")
         if item := _ITEM.match(line):
-            yield Block(Kind.ITEM, line[item.end() :].removesuffix("\n"), item[2], len(item[1]))
+            yield _item_block(item)
         elif is_quoted:
             yield Block(Kind.QUOTE, line[1:].removeprefix(" "))
         else:

@@ -11,10 +11,27 @@ WORD: Final = "a-zA-Z0-9\xc0-\u1fff\u2070-\u2fff\u3040-\ufeff\U00010000-\U0010ff
 
 _RUN: Final = re.compile(rf"\n|\*+|_+|~+|[{WORD}]+")
 
+_PUNCTUATION: Final = "，。、：；！？．،؛؟۔।॥։።（「『【《〈）」』】》〉"
+"""The punctuation of other scripts. In Chinese and Japanese, it takes the place of a space on either side of a mark."""
+
 # These match the characters before and after a mark. Beside a letter, a bracket or a quotation mark may be around the
 # mark; beside other signs, only a space, a mark or the end of a sentence. So COUNT(*), ["*"], *.log and /* stay.
-_OPENS: Final = re.compile(rf"""[\s(\[{{<"'“‘«„¿¡*_~][{WORD}@#]|[\s*_~][^\s{WORD}.,;:)\]}}>/]""")
-_CLOSES: Final = re.compile(rf"""[{WORD}][\s.,;:!?…)\]}}>"'”’»*_~–—-]|[^\s{WORD}(\[{{</][\s.,;:!?…*_~]""")
+_OPENS: Final = re.compile(
+    rf"""[\s(\[{{<"'“‘«„¿¡*_~{_PUNCTUATION}][{WORD}@#]|[\s*_~{_PUNCTUATION}][^\s{WORD}.,;:)\]}}>/]"""
+)
+_CLOSES: Final = re.compile(
+    rf"""[{WORD}][\s.,;:!?…)\]}}>"'”’»*_~{_PUNCTUATION}–—-]|[^\s{WORD}(\[{{</][\s.,;:!?…*_~{_PUNCTUATION}]"""
+)
+
+_ITALICS_EDGE: Final = re.compile(
+    rf"""((?:^|[\s(\[{{"'“‘«*~])_+(?=[{WORD}*~@#(\["“]|\Z))|_(?![{WORD}])|\n(?!_)"""
+)
+
+
+def ends_in_italics(text: str, *, italic: bool) -> bool:
+    """Return whether italics are open after a text, given whether they were before it."""
+    edges = _ITALICS_EDGE.findall(text)
+    return bool(edges[-1]) if edges else italic
 
 
 def find_marks(text: str) -> list[tuple[int, str]]:

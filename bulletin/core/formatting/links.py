@@ -12,7 +12,7 @@ URL_START: Final = re.compile(r"https?://|(?<![a-z0-9_])www\.(?=[^\W_])", re.IGN
 _INSIDE: Final = re.compile("[!#-;=?-_a-~·’–\u200c\u200d]")
 """Matches the characters of a URL, other than the letters, accents and digits of all scripts."""
 
-_TRAILING: Final = ".,;:!?'’*_~|"
+_TRAILING: Final = ".,;:!?'’*~|"
 """The characters at the end of a URL that belong to the sentence, quotation or emphasis around it."""
 
 _OPENING_BRACKETS: Final = {")": "(", "]": "[", "}": "{"}
@@ -31,10 +31,11 @@ _LIKE_HOST: Final = re.compile(r"[^\W_]\.[^\W\d_][^\W_]|\d\.\d{1,3}\.\d{1,3}\.\d
 """Matches in ``example.org`` and ``10.0.0.1``, but not in ``v1.2.3`` or ``e.g.``."""
 
 
-def url_at(text: str, start: int, *, enclosed: bool = False) -> str:
+def url_at(text: str, start: int, *, enclosed: bool = False, italic: bool = False) -> str:
     """Return the URL that begins at an offset.
 
     :param enclosed: whether a bracket ends the URL, so that it keeps its final punctuation.
+    :param italic: whether italics are open, so that a final underscore is their mark.
     """
     brackets: list[str] = []
     end = start
@@ -53,7 +54,7 @@ def url_at(text: str, start: int, *, enclosed: bool = False) -> str:
         if character in "([{":
             brackets.append(character)
         end += 1
-    return text[start:end] if enclosed else text[start:end].rstrip(_TRAILING)
+    return text[start:end] if enclosed else text[start:end].rstrip(_TRAILING + "_" * italic)
 
 
 def with_scheme(url: str) -> str:

@@ -8,7 +8,7 @@ from typing import Final
 import attrs
 
 from bulletin.core.formatting.blocks import FENCE, Block, Kind
-from bulletin.core.formatting.emphasis import STYLES, WORD, find_marks
+from bulletin.core.formatting.emphasis import STYLES, WORD, ends_in_italics, find_marks
 from bulletin.core.formatting.links import (
     URL_START,
     host_of,
@@ -19,11 +19,8 @@ from bulletin.core.formatting.links import (
 )
 from bulletin.core.value_class import value
 
-_CODE: Final = re.compile(
-    rf"```.+?```|(?<![{WORD}`])`[^`\s](?:[^`\n]*[^`\s])?`(?!`)|^(?: {{2}}|\t)(?![ \t]*(?:-|[0-9]+\.) )[^\n]+",
-    re.DOTALL | re.MULTILINE,
-)
-"""Matches inline code and indented lines. The accent in "a` noite" begins no code."""
+_CODE: Final = re.compile(rf"```.+?```|(?<![{WORD}`])`[^`\s](?:[^`\n]*[^`\s])?`(?!`)", re.DOTALL)
+"""Matches inline code. The accent in "a` noite" begins no code."""
 
 
 @value
@@ -51,34 +48,38 @@ def spans(block: Block) -> list[Span]:
 
 
 def _with_code(text: str, *, keeps_marks: bool) -> Iterator[Span]:
-    end = 0
+    end, italic = 0, False
     for match in _CODE.finditer(text):
-        yield from _with_links(text[end : match.start()], labels=not keeps_marks)
+        prose = text[end : match.start()]
+        yield from _with_links(prose, labels=not keeps_marks, italic=italic)
+        italic = ends_in_italics(prose, italic=italic)
         code, end = match[0], match.end()
-        if keeps_marks or not code.startswith("`"):
+        if keeps_marks:
             yield from _with_links(code)
         else:
             marks = len(FENCE) if code.startswith(FENCE) else 1
             yield from (
                 attrs.evolve(span, styles=frozenset({"code"})) for span in _with_links(code[marks:-marks])
             )
-    yield from _with_links(text[end:], labels=not keeps_marks)
+    yield from _with_links(text[end:], labels=not keeps_marks, italic=italic)
 
 
-def _with_links(text: str, *, labels: bool = False) -> Iterator[Span]:
+def _with_links(text: str, *, labels: bool = False, italic: bool = False) -> Iterator[Span]:
     """Yield the links of a text, and the plain spans between them.
 
     :param labels: whether a link may be written as ``[label](URL)``.
+    :param italic: whether italics are open where the text begins.
     """
     end = examined = 0
     for match in URL_START.finditer(text):
         start = match.start()
         if start < examined:  # inside the previous URL
             continue
+        italic = ends_in_italics(text[examined:start], italic=italic)
         if labels and (labelled := _labelled_link(text, examined, start)):
             start, examined, link = labelled
         else:
-            url = url_at(text, start)
+            url = url_at(text, start, italic=italic)
             examined, link = start + len(url), [Span(url, href=with_scheme(url))]
             if host_of(link[0].href) is None:
                 continue

@@ -16,7 +16,7 @@ class MentionTests(SynchronousTestCase):
     def test_legacy_posts_keep_their_grammar(self):
         for case in CASES:
             found = find_legacy_mentions(case.text, NameIndex.of(case.people))
-            expected = case.legacy or sorted(case.users) + ["@"] * case.everyone
+            expected = sorted(case.users) + ["@"] * case.everyone if case.legacy is None else case.legacy
             self.assertCountEqual([*found.users, *["@"] * found.everyone], expected, case.text)
             self.assertTrue(has_everyone_word(case.text) or not found.everyone, case.text)
 

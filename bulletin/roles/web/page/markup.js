@@ -3,6 +3,7 @@
 // Every step takes time in proportion to the text: one post with 64 KiB of stars must not hold up all who read it.
 // Exports and pushes follow the same rules, in core/formatting.
 
+import { LINE_BREAK, LIST_MARK, isPreformatted, maskIndentedCode } from './formatting/indentation.js';
 import { isHonestLabel, labelStart } from './formatting/labels.js';
 import { everyoneWords, namesOf } from './names/directory.js';
 
@@ -11,14 +12,14 @@ const WORD = 'a-zA-Z\\d\\u00c0-\\u1fff\\u2070-\\u2fff\\u3040-\\ufeff';
 
 // Code
 
-/** A `word`, or what is between ```. A line that begins with two blanks or a tab is code, too, unless it belongs to a list. */
-const CODE = /```[^]+?```|`[^`\s](?:[^`\n]*[^`\s])?`|^(?: {2}|\t)(?![ \t]*(?:-|\d+\.) ).+/gm;
+/** A `word`, or what is between ```. */
+const CODE = /```[^]+?```|`[^`\s](?:[^`\n]*[^`\s])?`/g;
 
 const ATTACHED = new RegExp(`[${WORD}\`]`);
 
 /** Pairs of place and text. An `@name` in code is no mention. The terminal has the same rule: see `core/board/mentions.py`. */
 function* code(text) {
-  if (!/`|^(?: {2}|\t)/m.test(text)) return;
+  if (!text.includes('`')) return;
   CODE.lastIndex = 0;
   for (let found; (found = CODE.exec(text)); ) {
     const [all] = found;
@@ -38,11 +39,15 @@ function* code(text) {
 const BEGINNING = /https?:\/\/|\bwww\.(?=[\p{L}\d])/giu;
 /** ASCII but <>"` and a few others; letters of all scripts. Browsers copy addresses with % in place of other punctuation and emoji. */
 const INSIDE = /[!#-;=?-_a-~\p{L}\p{M}\p{N}·’–\u200c\u200d]/u;
-const AFTER = '.,;:!?\'’*_~|'; // the end of a sentence, a quotation or emphasis
+const AFTER = '.,;:!?\'’*~|'; // the end of a sentence, a quotation or emphasis
 const BRACKETS = { ')': '(', ']': '[', '}': '{' };
+const ITALICS_EDGE = new RegExp(`((?:^|[\\s([{"'“‘«*~])_+(?=[${WORD}*~@#(["“]|$))|_(?![${WORD}])|\\n(?!_)`, 'g');
 
-/** The address with which a text begins, without what belongs to the sentence around it. `enclosed`: a bracket ends it, not the sentence. */
-function address(text, enclosed = false) {
+/** Whether italics are open after a text, given whether they were before it. Only then is the final _ of an address a mark. */
+const endsInItalics = (text, italic) => [...text.matchAll(ITALICS_EDGE)].reduce((_, edge) => Boolean(edge[1]), italic);
+
+/** The address with which a text begins, without what belongs to the sentence around it. `trailing`: the characters it can't end with. */
+function address(text, trailing) {
   const open = [];
   let end = 0;
   let previous = '';
@@ -54,7 +59,7 @@ function address(text, enclosed = false) {
     end += character.length;
     previous = character;
   }
-  while (!enclosed && AFTER.includes(text[end - 1])) end -= 1;
+  while (trailing.includes(text[end - 1])) end -= 1;
   return text.slice(0, end);
 }
 
@@ -74,7 +79,7 @@ const hrefOf = (link) => (/^www/i.test(link) ? `https://${link}` : link);
 function labelled(text, from, index, rest) {
   const start = labelStart(text.slice(from, index));
   if (start < 0) return null;
-  const link = address(text.slice(index), true);
+  const link = address(text.slice(index), '');
   const href = hrefOf(link);
   if (text[index + link.length] !== ')' || !isAddress(href)) return null;
   const target = new URL(href);
@@ -85,19 +90,20 @@ function labelled(text, from, index, rest) {
 }
 
 /** {text, href} for links; rest(text) gives the parts of everything else. `labels`: a link may be written as [label](address). */
-function links(text, rest = plainly, labels = false) {
+function links(text, rest = plainly, labels = false, italic = false) {
   const result = [];
   let end = 0;
   let looked = 0;
   for (const { index } of text.matchAll(BEGINNING)) {
     if (index < looked) continue; // inside of the last one
+    italic = endsInItalics(text.slice(looked, index), italic);
     const named = labels && labelled(text, looked, index, rest);
     if (named) {
       result.push(...rest(text.slice(end, named.begin)), ...named.inside);
       end = looked = named.end;
       continue;
     }
-    const link = address(text.slice(index));
+    const link = address(text.slice(index), italic ? `${AFTER}_` : AFTER);
     const href = hrefOf(link);
     looked = index + link.length;
     if (!isAddress(href)) continue;
@@ -115,6 +121,9 @@ const escaped = (name) => name.replace(/[\\^$.*+?()[\]{}|/]/g, '\\$&');
 
 /** Python has the same patterns, in core/board/mentions.py. A word goes on in '@bia.doces', '@all-hands' and '@bia@example.org'. */
 const NAME_END = '(?![^\\P{M}\\ufe00-\\ufe0f])(?!(?:[.-]|_*|@[\\p{L}\\p{N}_-]+\\.)[\\p{L}\\p{N}])';
+/** Thai, Lao, Japanese, Chinese and Korean, which put no spaces around a name. */
+const UNSPACED = /[\u0e01-\u0eff\u3041-\u30fa\u30fc\u3400-\u9fff\uac00-\ud7a3]/;
+const IN_WORD = `(?!${UNSPACED.source})[\\p{L}\\p{N}]$`;
 const QUOTED_LINE = /^> .*/gm;
 const BARE_LINK = '(?:^|[^\\p{L}\\p{N}_.@-])[\\p{L}\\p{N}_.-]+\\.[a-zA-Z]{2,}(?::\\d+)?/[^\\s<>"]*';
 
@@ -130,13 +139,14 @@ function mentions(text, me, people, withAll) {
   if (!called.length) return plainly(text);
   const mine = called.map(folded);
   const longer = [...people].flatMap(namesOf).filter((name) => mine.some((own) => name.length > own.length && folded(name).startsWith(own)));
-  const names = [...longer, ...called].sort((a, b) => b.length - a.length).map(escaped).join('|');
+  const pattern = (name) => escaped(name) + (UNSPACED.test(name.at(-1)) ? `(?!${UNSPACED.source})` : '');
+  const names = [...longer, ...called].sort((a, b) => b.length - a.length).map(pattern).join('|');
   const result = [];
   let end = 0;
-  // What is before the @ is a group of its own: older Safaris have no lookbehind.
-  for (const { 0: all, 1: before, 2: name, index } of outsideBareLinks(text).matchAll(new RegExp(`(^|[^\\p{L}\\p{N}])@(${names})${NAME_END}`, 'giu'))) {
-    if (!mine.includes(folded(name))) continue;
-    result.push(...plainly(text.slice(end, index + before.length)), { text: `@${name}`, mention: true });
+  const inWord = new RegExp(IN_WORD, 'u'); // older Safaris have no lookbehind
+  for (const { 0: all, 1: name, index } of outsideBareLinks(text).matchAll(new RegExp(`@(${names})(?:(?=${UNSPACED.source})|${NAME_END})`, 'giu'))) {
+    if (!mine.includes(folded(name)) || inWord.test(text.substring(index - 2, index))) continue;
+    result.push(...plainly(text.slice(end, index)), { text: `@${name}`, mention: true });
     end = index + all.length;
   }
   return [...result, ...plainly(text.slice(end))];
@@ -146,30 +156,45 @@ function mentions(text, me, people, withAll) {
 function pieces(text, me, people, withAll, typed) {
   const result = [];
   let end = 0;
+  let italic = false;
   for (const [index, all] of code(text)) {
     const marks = typed ? 0 : all.match(/^(?:```|`)?/)[0].length;
     const inside = links(all.slice(marks, all.length - marks));
-    result.push(...links(text.slice(end, index), (rest) => mentions(rest, me, people, withAll), !typed));
+    result.push(...links(text.slice(end, index), (rest) => mentions(rest, me, people, withAll), !typed, italic));
+    italic = endsInItalics(text.slice(end, index), italic);
     result.push(...(marks ? inside.map((part) => ({ ...part, code: true })) : inside));
     end = index + all.length;
   }
-  return [...result, ...links(text.slice(end), (rest) => mentions(rest, me, people, withAll), !typed)];
+  return [...result, ...links(text.slice(end), (rest) => mentions(rest, me, people, withAll), !typed, italic)];
+}
+
+/** The pieces of a text that keeps all its marks. Indented code and quoted lines mention nobody. */
+function typedPieces(text, me, people, withAll) {
+  const masked = maskIndentedCode(text).replace(QUOTED_LINE, withoutAtSigns);
+  let end = 0;
+  return pieces(text, me, people, withAll, true).map((part) => {
+    const isMasked = part.mention && masked[end] !== '@';
+    end += part.text.length;
+    return isMasked ? { text: part.text } : part;
+  });
 }
 
 /** How often a text calls the reader. `me` may be empty. `people`: all known names. `withAll`: its author was allowed to use @all. */
 export const timesCalled = (text, me, people = /** @type {Iterable<string>} */ ([]), withAll = false) =>
-  (text.includes('@') ? pieces(text.replace(QUOTED_LINE, withoutAtSigns), me, people, withAll, true).filter((part) => part.mention).length : 0);
+  (text.includes('@') ? typedPieces(text.replace(LINE_BREAK, '\n'), me, people, withAll).filter((part) => part.mention).length : 0);
 
 // Emphasis
 
 const STYLES = { '*': 'bold', '**': 'bold', _: 'italic', '~~': 'struck' };
 const TOKENS = new RegExp(`\n|\\*+|_+|~+|[${WORD}]+`, 'g');
+/** The punctuation of other scripts. In Chinese and Japanese, it takes the place of a space on either side of a mark. */
+const PUNCTUATION = '，。、：；！？．،؛؟۔।॥։።（「『【《〈）」』】》〉';
 /**
  * The characters before and after a mark that opens, and of one that closes. Beside a letter, a bracket or a quotation mark may
  * be around it; beside other signs, only a blank, a mark or the end of a sentence. So COUNT(*), ["*"], *.log and /* stay.
  */
-const OPENS = new RegExp(`^(?:[\\s([{<"'“‘«„¿¡*_~][${WORD}@#]|[\\s*_~][^\\s${WORD}.,;:)\\]}>/])`);
-const CLOSES = new RegExp(`^(?:[${WORD}][\\s.,;:!?…)\\]}>"'”’»*_~–—-]|[^\\s${WORD}([{</][\\s.,;:!?…*_~])`);
+const OPENS = new RegExp(`^(?:[\\s([{<"'“‘«„¿¡*_~${PUNCTUATION}][${WORD}@#]|[\\s*_~${PUNCTUATION}][^\\s${WORD}.,;:)\\]}>/])`);
+const CLOSES = new RegExp(`^(?:[${WORD}][\\s.,;:!?…)\\]}>"'”’»*_~${PUNCTUATION}–—-]|[^\\s${WORD}([{</][\\s.,;:!?…*_~${PUNCTUATION}])`);
 
 /** Pairs of place and mark: those that mean something. Both marks of a pair are in one line, with a word or an emoji between them. */
 function marks(text) {
@@ -222,29 +247,35 @@ function emphasized(parts) {
 
 // Blocks
 
-const ITEM = /^( *)((?:-|\d{1,9}\.) +)(?=\S)/;
+const ITEM = new RegExp(`^([ \\t]*)(${LIST_MARK})`);
+/** A list item with the indented lines that continue it, or any other line. */
+const LINE = new RegExp(`[ \\t]*${LIST_MARK}.*(?:\\n+(?![ \\t]*${LIST_MARK})(?:  |\\t).*)*\\n?|.*\\n|.+`, 'g');
+
+/** The lines that continue an item lose as much indentation as its first line, so that pasted YAML keeps its shape. */
+function itemBlock(typed, [start, indent, mark]) {
+  const text = typed.slice(start.length).replace(/\n([ \t]+)/g, (_, spaces) => `\n${spaces.slice(start.length)}`);
+  return { kind: 'item', text, mark, depth: indent.replaceAll('\t', '  ').length };
+}
 
 /** The blocks of a text without ```. */
 function lines(text) {
   if (!text) return [];
-  const result = /^[->\d\t ]/m.test(text) ? grouped(text) : [{ kind: 'text', text }];
+  const result = /^[-*•◦▪>\d\t ]/m.test(text) ? grouped(text) : [{ kind: 'text', text }];
   // A new block begins a new line by itself.
   return result.map((block) => ({ ...block, text: block.text.replace(/([^\n])\n$/, '$1') }));
 }
 
 /** The lines of a quote are together, and so are those of no kind. */
 function grouped(text) {
-  const all = text.match(/[^\n]*\n|[^\n]+/g) ?? [];
-  const isTyped = (line, index) => /^(?: {2}|\t)/.test(line) && !(ITEM.test(line) && ITEM.test(all[index - 1] ?? ''));
-  if (all.some(isTyped)) return [{ kind: 'typed', text }];
+  if (isPreformatted(text)) return [{ kind: 'typed', text }];
   const result = [];
-  for (const line of all) {
+  for (const line of text.match(LINE)) {
     const last = result.at(-1);
     const item = line.match(ITEM);
     const quoted = /^> /.test(line) || (last?.kind === 'quote' && /^>\s*$/.test(line));
     const kind = item ? 'item' : quoted ? 'quote' : 'text';
     const rest = quoted ? line.replace(/^> ?/, '') : line;
-    if (item) result.push({ kind, text: line.slice(item[0].length), mark: item[2], depth: item[1].length });
+    if (item) result.push(itemBlock(line, item));
     else if (kind === last?.kind) last.text += rest;
     else result.push({ kind, text: rest });
   }
@@ -264,7 +295,7 @@ function codeBlock(inside) {
  * and `typed`: lines of which some are indented, such as a pasted program or log. These stay as they are.
  */
 export function blocks(text) {
-  const whole = text.replace(/\r\n?|[\u2028\u2029]/g, '\n'); // browsers break lines at no other character
+  const whole = text.replace(LINE_BREAK, '\n');
   if (!whole.includes('```')) return lines(whole);
   const result = [];
   let end = 0;
@@ -285,7 +316,7 @@ export function blocks(text) {
 export function parts({ kind, text }, me, people = [], withAll = false) {
   if (kind === 'code') return links(text);
   if (kind === 'quote') return emphasized(pieces(text, '', people, false, false));
-  if (kind === 'typed') return pieces(text, me, people, withAll, true);
+  if (kind === 'typed') return typedPieces(text, me, people, withAll);
   return emphasized(pieces(text, me, people, withAll, false));
 }
 
