@@ -97,6 +97,18 @@ class TextTests(SynchronousTestCase):
             with self.subTest(text):
                 self.assertEqual(message_to_text(message), text)
 
+    def test_code_stays_as_it_was_typed(self):
+        for text, expected in {
+            "`git clone <mailto:git@example.com|git@example.com>:a/b.git`": "`git clone git@example.com:a/b.git`",
+            "```requests\nflask\nnumpy```": "```\nrequests\nflask\nnumpy```",
+            "```<http://a.example|a.example>\n<http://b>```ok\n.": "```\na.example\nhttp://b```ok\n.",
+            "`<http://a/f00|f00>` <http://a|`b`>": "`f00` (http://a/f00) `b` (http://a)",
+        }.items():
+            self.assertEqual(message_to_text({"text": text}), expected)
+        link = {"type": "link", "text": "a.example", "url": "http://a.example"}
+        block = {"type": "rich_text_preformatted", "elements": [link]}
+        self.assertEqual(message_to_text({"blocks": [block]}), "```\na.example\n```")
+
     def test_plain_text_is_unchanged(self):
         for text in (
             "web1\nDOWN\nweb2\nDOWN",

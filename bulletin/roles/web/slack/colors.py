@@ -4,6 +4,8 @@ import re
 from colorsys import rgb_to_hsv
 from typing import Final
 
+from bulletin.core.board.indentation import LIST_MARK
+
 _NAMED: Final = {
     "good": "🟢", "warning": "🟡", "danger": "🔴",
     "red": "🔴", "orange": "🟠", "yellow": "🟡", "green": "🟢", "blue": "🔵", "purple": "🟣",
@@ -14,7 +16,7 @@ _HEX: Final = re.compile(r"#?([0-9a-f]{6}|[0-9a-f]{3})")
 _BY_HUE: Final = ((15, "🔴"), (36, "🟠"), (70, "🟡"), (175, "🟢"), (255, "🔵"), (325, "🟣"), (360, "🔴"))
 """The emoji for the hues up to each angle of the colour wheel."""
 
-_BLOCK_START: Final = re.compile(r"```|> |- |[0-9]+\. |\s")
+_BLOCK_START: Final = re.compile(rf"```|> |{LIST_MARK}|\s")
 """Matches the marks that take effect only at the start of a line."""
 
 

@@ -10,7 +10,7 @@ from typing import Any, Final
 
 from bulletin.roles.web.slack.colors import with_color
 from bulletin.roles.web.slack.emoji import emoji
-from bulletin.roles.web.slack.mrkdwn import date, from_mrkdwn, from_plain_text, link
+from bulletin.roles.web.slack.mrkdwn import date, from_mrkdwn, from_plain_text, link, with_link_targets
 
 Node = dict[str, Any]
 
@@ -158,7 +158,8 @@ def _block(block: Node) -> Iterator[str]:
         case "rich_text_quote":
             yield "\n".join(f"> {line}" for line in _rich_text(block).splitlines())
         case "rich_text_preformatted":
-            yield f"```\n{_rich_text(block, styled=False)}\n```"
+            links = ((_string(each, "text"), _string(each, "url")) for each in _nodes(block.get("elements")))
+            yield with_link_targets(f"```\n{_rich_text(block, styled=False)}\n```", links)
         case "rich_text_list":
             yield from _rich_text_list(block)
         case _:
@@ -204,9 +205,10 @@ def _inline(element: Node, *, styled: bool) -> str:
     text = _string(element, "text") or _string(element, "label")
     if kind == "date":
         text = _string(element, "fallback") or date(_string(element, "timestamp"))
-    if styled:
-        text = _styled(text, element.get("style"))
     url = _string(element, "url")
+    if not styled:
+        return text or url
+    text = _styled(text, element.get("style"))
     return link(text, url) if url else text
 
 

@@ -1,11 +1,12 @@
 """Converts Slack's inline markup: links, mentions, dates, escapes and emoji short codes.
 
 Senders often forget to escape ``<`` and ``>``, so only well-formed links and mentions are converted. Bold,
-italics, quotes and code have the same syntax on the board, and pass through unchanged. Every pattern runs in
+italics, quotes and inline code have the same syntax on the board, and pass through unchanged. Every pattern runs in
 linear time, since anyone can send a megabyte.
 """
 
 import re
+from collections.abc import Iterable
 from datetime import UTC, datetime
 from typing import Final
 
@@ -26,6 +27,14 @@ _CONTROL_SEQUENCE: Final = re.compile(
     re.VERBOSE | re.IGNORECASE,
 )
 
+_CODE_OR_CONTROL_SEQUENCE: Final = re.compile(
+    f"(?P<code>{_CODE.pattern})|{_CONTROL_SEQUENCE.pattern}", _CODE.flags | _CONTROL_SEQUENCE.flags
+)
+"""Matches whichever begins first, since code can contain a link, and a link's label can contain code."""
+
+_ADDED_SCHEME: Final = re.compile(r"\A(?:https?://|mailto:)")
+_FENCE_BEFORE_WORD: Final = re.compile(r"\A```(?=[\w+#.-]++ *+[\r\n])")
+
 _SHORT_CODES: Final = re.compile(r"://[^\s|>]++|(?<![^\W_]|:)((?::[a-z\d_+-]{1,60}+:){1,50})(?![^\W_])")
 """Matches consecutive emoji short codes. It also matches URLs, so that codes inside them are left alone.
 
@@ -41,7 +50,24 @@ def from_mrkdwn(text: str) -> str:
         return ""
     segments = _CODE.split(with_double_tildes(text))
     segments[::2] = (_with_emoji(prose) for prose in segments[::2])
-    return _unescape(_CONTROL_SEQUENCE.sub(_expand, "".join(segments)))
+    return without_language_labels(_unescape(_CODE_OR_CONTROL_SEQUENCE.sub(_convert, "".join(segments))))
+
+
+def without_language_labels(text: str) -> str:
+    """Move a word that follows an opening fence to its own line. Slack and WhatsApp show it as code."""
+    return _CODE.sub(lambda code: _FENCE_BEFORE_WORD.sub("```\n", code[0]), text)
+
+
+def with_link_targets(code: str, links: Iterable[tuple[str, str]]) -> str:
+    """Append the URLs of the links in some code, except those that Slack has derived from the code itself.
+
+    :param links: the label and the URL of each link.
+    """
+    return code + "".join(
+        f" ({url})"
+        for label, url in links
+        if label and url and label not in {url, _ADDED_SCHEME.sub("", url)} and not url.startswith("tel:")
+    )
 
 
 def with_double_tildes(text: str) -> str:
@@ -86,6 +112,18 @@ def _with_emoji(text: str) -> str:
         return "".join(map(emoji, match[1][1:-1].split("::"))) if match[1] else match[0]
 
     return _SHORT_CODES.sub(replace, text)
+
+
+def _convert(match: re.Match[str]) -> str:
+    code = match["code"]
+    if code is None:
+        return _expand(match)
+    links = ((each["label"], each["url"]) for each in _CONTROL_SEQUENCE.finditer(code))
+    return with_link_targets(_CONTROL_SEQUENCE.sub(_expand_in_code, code), links)
+
+
+def _expand_in_code(match: re.Match[str]) -> str:
+    return (match["label"] or match["url"]) if match["url"] else _expand(match)
 
 
 def _expand(match: re.Match[str]) -> str:
