@@ -104,9 +104,10 @@ async def import_(admin: Admin, export: Path, **options: Any) -> int:
     archive = await admin.run_in_thread(lambda _: Archive(export))
     read = await _choose_reader(admin, archive, options)
     target = await fetch_target(admin)
-    namer = Namer(renames, target.people)
+    channel = options["channel"] and options["channel"].lstrip("#")
+    namer = Namer(renames, target.people, channel)
     plan = Plan(archive, Spool(), namer, target.settings[FILE_SIZE_LIMIT], is_private=options["private"])
-    await admin.run_in_thread(partial(_fill, plan, read, options["channel"]))
+    await admin.run_in_thread(partial(_fill, plan, read, channel))
     target = await with_progress(admin, target, plan)
     show_preview(admin, plan, target)
     if show_conflicts(admin, plan, target):
@@ -126,7 +127,7 @@ async def _choose_reader(admin: Admin, archive: Archive, options: dict[str, Any]
     root = slack.find_root(archive)
     if root is not None:
         return lambda plan, progress: slack.SlackExport(
-            archive, root, plan.omissions, plan.namer.user, progress
+            archive, root, plan.omissions, plan.namer, progress
         ).channels()
     path = await admin.run_in_thread(lambda _: whatsapp.find_chat(archive))
     if path is None:
@@ -173,7 +174,7 @@ def _fill(plan: Plan, read: ReadChannels, name: str | None, report: ProgressCall
     if name is not None:
         if len(channels) != 1:
             raise UserError(N_("--channel needs an export with one channel. Rename several with --names."))
-        channels = [attrs.evolve(channels[0], name=name.lstrip("#"))]
+        channels = [attrs.evolve(channels[0], name=name)]
     try:
         plan.add(channels, partial(report, N_("Sorting")))
     except (apsw.FullError, apsw.IOError, apsw.CantOpenError) as error:

@@ -2,11 +2,14 @@
 
 import csv
 import re
-from collections.abc import Iterable, Set as AbstractSet
+from collections.abc import Callable, Iterable, Set as AbstractSet
 from pathlib import Path
 from typing import Final, Self
+from unicodedata import category
 
 from bulletin.cli.admin.importer.model import Person
+from bulletin.core.board.chosen_text import check_name, is_board_voice
+from bulletin.core.board.confusables import skeleton
 from bulletin.core.board.lookalikes import search_form
 from bulletin.core.board.names import EVERYONE_NAMES
 from bulletin.core.board.validation import CONTROL, RESERVED_NAMES, visible_form, writable_name
@@ -43,6 +46,37 @@ def shorten(text: str, bytes_max: int) -> str:
 def clean_name(name: str, bytes_max: int = NAME_BYTES_MAX) -> str:
     """Return a name as one line that the board accepts, or an empty text if nothing is left."""
     return shorten(visible_form(CONTROL.sub(" ", name)), bytes_max)
+
+
+def _suits_channel(name: str) -> bool:
+    return check_name(name, "canal") is None
+
+
+def suits_person(name: str) -> bool:
+    """Return whether a new name has no badge, and passes neither for the board, a channel nor ``@all``."""
+    first, _, rest = name.lower().partition(" ")
+    captures_everyone = rest and first.rstrip(",:") in EVERYONE_NAMES
+    return not (
+        check_name(name, "user")
+        or is_board_voice(name)
+        or skeleton(name).startswith("#")
+        or captures_everyone
+    )
+
+
+def _allowed_form(name: str, allows: Callable[[str], bool]) -> str:
+    """Return a name as it is if that is allowed, and otherwise only its words, such as ``Eva-admin`` for ``Eva (admin)``."""
+    name = clean_name(name)
+    for kept in ("LMN", "LN"):  # Many scripts need their marks, so these go only if they are the cause.
+        if not allows(name):
+            name = "-".join("".join(each if category(each)[0] in kept else " " for each in name).split())
+    name = name or "_"
+    return name if allows(name) else f"{shorten(name, NAME_BYTES_MAX - 2)}-2"
+
+
+def _forms(name: str) -> set[str]:
+    """Return the forms of which a name shares at least one with each of its look-alikes."""
+    return {search_form(name), skeleton(name)}
 
 
 def _lookup_key(name: str) -> str:
@@ -92,6 +126,22 @@ class Renames:
                 return self._pairs[key][1]
         return None
 
+    def check(self, accounts: AbstractSet[str]) -> None:
+        """Refuse a new name that is not allowed.
+
+        :param accounts: the casefolded names of the board's users, which remain valid whatever they are.
+        """
+        for old, new in self._pairs.values():
+            if new == SKIP and not old.startswith("#"):
+                template = N_(
+                    "Only a #channel can be left out with -. Give {old} a name in the file of names, or remove that line."
+                )
+                raise UserError(template, old=old)
+            allows = _suits_channel if old.startswith("#") else suits_person
+            if new.casefold() not in accounts and not allows(new):
+                template = N_("The name {new} is not allowed. Choose another for {old} in the file of names.")
+                raise UserError(template, old=old, new=new)
+
     def new_names(self) -> list[str]:
         return [new for _, new in self._pairs.values()]
 
@@ -124,29 +174,40 @@ class Namer:
     Names don't depend on what else is on the board, so a repeated import chooses the same ones.
 
     :param accounts: the board's users. They only correct the case of a name in ``renames``.
+    :param only_channel: the name for the channel of an export that has only one.
     """
 
-    def __init__(self, renames: Renames, accounts: Iterable[str]) -> None:
+    def __init__(self, renames: Renames, accounts: Iterable[str], only_channel: str | None = None) -> None:
         self.renames: Final = renames
         self.mapped: Final[set[str]] = set()
         """The user names that the file of names has given."""
         self._exact: Final = set(accounts)
         self._accounts: Final[dict[str, str]] = {name.casefold(): name for name in sorted(self._exact)}
+        renames.check(self._accounts.keys())
+        self._only_channel: Final = only_channel
+        self._channels: Final[dict[str, str | None]] = {}
         self._users: Final[dict[str, str]] = {}
         self._taken: Final = {search_form(name) for name in RESERVED_NAMES}
         self._not_for_users: Final = {search_form(name) for name in (*EVERYONE_NAMES, *renames.new_names())}
 
     def channel(self, name: str) -> str | None:
-        """Return the name for the next channel, or None if it is to be left out."""
-        new = self.renames.find("#" + name)
-        return None if new == SKIP else self._unique(new or name)
+        """Return a channel's name, or None if it is to be left out."""
+        name = self._only_channel or name
+        if name not in self._channels:
+            new = self.renames.find("#" + name)
+            self._channels[name] = (
+                None if new == SKIP else self._unique(_allowed_form(new or name, _suits_channel))
+            )
+        return self._channels[name]
 
     def user(self, person: Person) -> str:
         """Return a person's name. Two people get the same one only if the file of names says so."""
         if person.key not in self._users:
             name = self.renames.find(person.key, person.name, person.display_name or person.name)
             if name is None:
-                name = self._unique(without_tilde(person.name), self._not_for_users)
+                name = self._unique(
+                    _allowed_form(without_tilde(person.name), suits_person), self._not_for_users
+                )
             else:
                 name = name if name in self._exact else self._accounts.setdefault(name.casefold(), name)
                 self.mapped.add(name)
@@ -155,10 +216,9 @@ class Namer:
 
     def _unique(self, name: str, avoided: AbstractSet[str] = frozenset()) -> str:
         """Return a name, with a number if it looks like an earlier one, or if its `search_form` is to be avoided."""
-        name = unique = clean_name(name) or "_"
-        number = 1
-        while search_form(unique) in self._taken or search_form(unique) in avoided:
+        unique, number = name, 1
+        while _forms(unique) & self._taken or search_form(unique) in avoided:
             number += 1
             unique = f"{shorten(name, NAME_BYTES_MAX - 8)}-{number}"
-        self._taken.add(search_form(unique))
+        self._taken.update(_forms(unique))
         return unique

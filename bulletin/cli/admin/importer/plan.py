@@ -12,7 +12,7 @@ import attrs
 
 from bulletin.cli.admin.importer.archive import Archive
 from bulletin.cli.admin.importer.model import Channel, Message, Omission, Omissions, Person
-from bulletin.cli.admin.importer.names import Namer, clean_name
+from bulletin.cli.admin.importer.names import Namer, clean_name, suits_person
 from bulletin.core.board.reactions import EMOJIS_MAX
 from bulletin.core.board.settings import TOPIC_BYTES_MAX
 from bulletin.core.board.validation import CONTROL_IN_TEXT, is_blank
@@ -53,7 +53,7 @@ class Author:
     @property
     def display_name(self) -> str:
         name = clean_name(self.people[0].display_name)
-        return "" if name == self.name else name
+        return name if name != self.name and suits_person(name) else ""
 
 
 @attrs.define

@@ -13,6 +13,7 @@ from typing import Any, Final
 
 from bulletin.cli.admin.importer.archive import Archive
 from bulletin.cli.admin.importer.model import Channel, Message, Omission, Omissions, Person
+from bulletin.cli.admin.importer.names import Namer
 from bulletin.core.errors import N_
 from bulletin.i18n import UserError
 from bulletin.roles.web.slack.emoji import emoji
@@ -102,7 +103,7 @@ class SlackExport:
 
     :param root: the result of `find_root`.
     :param omissions: counts what is left out.
-    :param name_of: returns a person's name on the board, for mentions.
+    :param namer: gives the names on the board, for mentions of people and channels.
     :param progress: is told the bytes read so far, and the total.
     """
 
@@ -111,12 +112,12 @@ class SlackExport:
         archive: Archive,
         root: str,
         omissions: Omissions,
-        name_of: Callable[[Person], str],
+        namer: Namer,
         progress: Callable[[int, int], object],
     ) -> None:
         self._archive: Final = archive
         self._omissions: Final = omissions
-        self._name_of: Final = name_of
+        self._namer: Final = namer
         self._progress: Final = progress
         paths = {path.removeprefix(root): path for path in archive.sizes if path.startswith(root)}
         self._indexes: Final = {name.lower(): path for name, path in paths.items() if "/" not in name}
@@ -149,7 +150,8 @@ class SlackExport:
         }
         self._omissions[Omission.PRIVATE_CONVERSATIONS] = len(private_folders)
         self._omissions[Omission.UNLISTED_FOLDERS] = len(self._days.keys() - public.keys() - private_folders)
-        self._channel_names.update({_text(entry, "id"): entry["name"] for entry in public.values()})
+        for entry in public.values():
+            self._channel_names[_text(entry, "id")] = self._namer.channel(entry["name"]) or entry["name"]
         return [
             Channel(
                 entry["name"],
@@ -255,7 +257,7 @@ class SlackExport:
         def replace(match: re.Match[str]) -> str:
             sign, id_ = match[1] or match[3], match[2] or match[4]
             if sign == "@" and id_ in self._people:
-                return "@" + self._name_of(self._people[id_])
+                return "@" + self._namer.user(self._people[id_])
             return "#" + self._channel_names[id_] if sign == "#" and id_ in self._channel_names else match[0]
 
         return _REFERENCE.sub(replace, text)

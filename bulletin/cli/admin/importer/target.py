@@ -9,6 +9,7 @@ from bulletin.cli.admin.command_runner import Admin
 from bulletin.cli.admin.control_client import fetch_settings, send_request
 from bulletin.cli.admin.importer.plan import Author, Plan, PlannedChannel
 from bulletin.client.attachments import format_size
+from bulletin.core.board.confusables import skeleton
 from bulletin.core.board.lookalikes import search_form
 from bulletin.core.board.settings import USER_QUOTA, VALUES_PER_SETTING_MAX
 from bulletin.core.errors import N_
@@ -62,11 +63,13 @@ class Target:
         return person is None or (person.has_password and not person.is_removed)
 
     def taken_channels(self, plan: Plan) -> list[PlannedChannel]:
-        names = {name.casefold() for name in (*self.channels, *self.people, *self.other_names)}
+        names = (*self.channels, *self.people, *self.other_names)
+        folded, skeletons = set(map(str.casefold, names)), set(map(skeleton, names))
         return [
             channel
             for channel in plan.channels
-            if self.posts_done(channel) is None and channel.name.casefold() in names
+            if self.posts_done(channel) is None
+            and (channel.name.casefold() in folded or skeleton(channel.name) in skeletons)
         ]
 
     def taken_authors(self, plan: Plan) -> list[tuple[Author, str]]:
@@ -75,11 +78,13 @@ class Target:
         for person in self.people.values():
             owners |= {search_form(name): person.name for name in (person.display_name, person.name) if name}
         channels = self.channels | {channel.name for channel in plan.channels}
+        shown = filter(None, (person.display_name for person in self.people.values()))
+        skeletons = set(map(skeleton, (*channels, *self.people, *shown, *self.other_names)))
         own = set(self.progress.users) | (plan.namer.mapped & self.people.keys())
         return [
             (author, owners.get(search_form(name), ""))
             for name, author in plan.authors.items()
-            if name not in own and (search_form(name) in owners or name in channels)
+            if name not in own and (search_form(name) in owners or skeleton(name) in skeletons)
         ]
 
     def check_limits(self, plan: Plan, limits_command: str) -> None:

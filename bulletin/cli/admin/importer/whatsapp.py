@@ -31,7 +31,7 @@ from bulletin.cli.admin.importer.whatsapp_dates import (
 from bulletin.core.errors import N_
 from bulletin.core.limits import KIB, MIB
 from bulletin.i18n import UserError
-from bulletin.roles.web.slack.mrkdwn import with_double_tildes
+from bulletin.roles.web.slack.mrkdwn import with_double_tildes, without_language_labels
 from bulletin.runtime.text_input import read_lines
 
 CHAT_BYTES_MAX: Final = 10**9
@@ -60,10 +60,17 @@ _ATTACHED: Final = re.compile(
 )
 """Matches Android's words after the name of a file. They matter only if the export lacks the file."""
 _OMITTED: Final = re.compile(
-    r"<(?=[^<>]*(?:m[eéií]d[iy][aeä]|omit|ocult|revelad|мед[иі]|媒[体體]|メディア|미디어|وسائط|मीडिया|מדיה))[^<>]{3,40}>",
+    r"<(?=[^<>]{3,40}>)(?:"
+    r"(?=.*\b(?:(?:multi)?m[eéií]d[iy][ae]|archivo|ficheiro|fichier|v[ií]deo|[aá]udio|image|voice))"
+    r"(?=.*\b(?:omi[st]|omess|ocult|revelad|ausgeschlossen|weggela|edilmedi|disertakan|pominięto|vynech|utel|udelad))"
+    r"|(?=.*(?:без\sмед[иі]а|медіа.*пропущ|媒[体體]|メディア|미디어|وسائط|मीडिया|מדיה))"
+    r")[^<>]+>",
     re.IGNORECASE,
 )
-"""Matches Android's placeholder for a file. In a language that is missing here, it is imported as text."""
+"""Matches Android's placeholder for a file: a word for media, and one for omitted, since either alone is ordinary text.
+
+In a language that is missing here, it is imported as text.
+"""
 _EDITED: Final = re.compile(
     r"\s(?:\u200e<[^<>:]{5,60}>|<(?=[^<>]*\s(?:was\sedited|editad|editó|bearbeitet|modifi|bewerkt))[^<>:]{5,60}>)$"
 )
@@ -195,7 +202,7 @@ class WhatsAppChat:
                 key,
                 Person(entry.author, entry.author),
                 moment.replace(tzinfo=zone).timestamp(),
-                with_double_tildes(_MENTION.sub(mention, text)).strip(MARKS),
+                without_language_labels(with_double_tildes(_MENTION.sub(mention, text))).strip(MARKS),
                 files=() if path is None or name is None else ((path, name),),
             )
 

@@ -188,6 +188,27 @@ class NameTests(ImportCase):
         expected = ["Dora", "dora-2", "turma-2", "servers-2", "todos-2", "é" * 32]
         self.assertEqual([post["user"] for post in self.posts()], expected)
 
+    def test_authors_lose_badges_and_pass_for_nobody_else(self):
+        names = {
+            "~ Eva (admin)": "Eva-admin", "Ivo 🛡\ufe0f": "Ivo", "🛡": "_", "the operator": "the-operator-2",
+            "#avisos": "avisos", "todos a": "todos-a", "Paulo": "Paulo", "PauIo": "PauIo-2", "Lia (mãe)": "Lia (mãe)",
+        }  # fmt: skip
+        self.imports(self.chat(*names))
+        self.assertEqual([post["user"] for post in self.posts()], list(names.values()))
+
+    def test_display_name_with_a_badge_is_left_out(self):
+        users = [user | {"profile": {"real_name": "Dora [admin]"}} for user in USERS]
+        self.imports(self.zip(workspace(said(0, "oi")) | {"users.json": users}))
+        self.assertNotIn("[admin]", str(self.done("people")))
+
+    def test_lookalike_of_a_channel_is_refused(self):
+        self.assert_refused("geraI = ", self.chat("geraI"))
+        self.assert_refused("#geraI = ", self.chat("Dora"), "--channel", "geraI")
+
+    def test_file_of_names_can_neither_skip_an_author_nor_give_a_badge(self):
+        for line in ("Dora = -", "Dora = Dora [admin]", "#turma = Dora 🛡"):
+            self.assert_refused("Dora", self.chat("Dora"), "--names", self.write("names.txt", line))
+
     def test_phone_numbers_get_a_warning_unless_they_are_renamed(self):
         chat = self.write(
             "turma.txt", "25/12/2023 19:02 - \u202a+55 11 98765‑4321\u202c: sou @5511987654321\n"

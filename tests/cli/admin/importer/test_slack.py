@@ -34,6 +34,13 @@ class SlackTests(ImportCase):
             ],
         )
 
+    def test_texts_name_a_renamed_channel_by_its_new_name(self):
+        export = self.zip(workspace(said(0, "<#C1|turma>")))
+        self.imports(export, "--names", self.write("names.txt", "#turma = antiga"))
+        self.imports(export, "--channel", "outra")
+        for channel in ("antiga", "outra"):
+            self.assertEqual(self.texts(channel=channel), [f"#{channel}"])
+
     def test_forwarded_message_is_quoted(self):
         forwarded = {
             "is_share": True,

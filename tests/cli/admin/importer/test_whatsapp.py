@@ -51,6 +51,18 @@ class ChatTests(ImportCase):
         self.assertEqual(photo["arquivos"][0]["tamanho"], 4)
         self.assertEqual(self.omitted(), {"notices": 2, "missing_files": 2})
 
+    def test_text_is_taken_neither_for_a_placeholder_nor_for_a_language(self):
+        kept = ["<calcular a média>", "<amigo oculto>", "<social media>", "<медицина>"]
+        omitted = [
+            "<Media omitted>",
+            "<Arquivo de mídia oculto>",
+            "<Medien ausgeschlossen>",
+            "<Без медиафайлов>",
+        ]
+        chat = "".join(f"25/12/2023 19:02 - Dora: {text}\n" for text in (*kept, *omitted, "```a\nb```"))
+        self.imports(self.write("turma.txt", chat))
+        self.assertEqual(self.texts(channel="turma"), [*kept, "```\na\nb```"])
+
     def test_iphone_in_any_encoding(self):
         for encoding in ("utf-8", "utf-8-sig", "utf-16"):
             files = {"_chat.txt": IPHONE.replace("\n", "\r\n").encode(encoding), "00000003-plano.pdf": b"pdf"}
