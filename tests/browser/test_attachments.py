@@ -186,6 +186,7 @@ class AttachmentTests(BrowserCase):
         ana.press_action(ana.find(".post:last-child"), "edit")
         self.assertEqual(ana.find("#text").get_property("value"), "Notes")
         ana.send_posts(Keys.BACKSPACE * len("Notes"))
+        ana.wait_until(lambda: self.newest_post().get("editada"), "the board has the edit")
         ana.find(".post:last-child .edited")
         self.assertIn("notes.bin", ana.find(".post:last-child .file").text)
         self.assertRegex(self.newest_post()["message"], r"\Anotes\.bin http\S+\Z")

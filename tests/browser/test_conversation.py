@@ -52,6 +52,9 @@ class ConversationTests(BrowserCase):
             self.check_replies,
             self.check_reactions,
             self.check_editing_and_deleting_a_picture,
+            self.check_changes_wait_in_order,
+            self.check_an_edit_stays_with_its_conversation,
+            self.check_a_reaction_leaves_the_text_alone,
             self.check_channel_lifecycle,
         ):
             step(ana)
@@ -124,8 +127,11 @@ class ConversationTests(BrowserCase):
         ana.wait_until(
             lambda: ana.find_all("#attached-state:not(:empty)"), "told that the post waits for the file"
         )
+        ana.find("#text").send_keys("e depois")
         self.board.broker.start()
         ana.wait_for_posts(["A aula"])
+        self.assertEqual(ana.find("#text").get_property("value"), "e depois")
+        ana.find("#text").send_keys(Keys.BACKSPACE * len("e depois"))
         (file,) = self.newest_post()["arquivos"]
         with urllib.request.urlopen(f"{self.page.address}/api/file/{file['id']}/aula.bin") as response:
             self.assertEqual(response.read(), content)
@@ -160,7 +166,7 @@ class ConversationTests(BrowserCase):
         ana.wait_until(lambda: len(ana.find_all(".reactions button")) == 2, "two reactions")
         ana.find(".reactions button").click()
         ana.wait_until(lambda: len(ana.find_all(".reactions button")) == 1, "one reaction")
-        self.assertEqual(self.newest_post()["reacoes"], {"🎉": ["bia"]})
+        ana.wait_until(lambda: self.newest_post()["reacoes"] == {"🎉": ["bia"]}, "the board has only one")
 
     def check_editing_and_deleting_a_picture(self, ana):
         """The sending browser can edit and delete a post without a password. Deletion removes the file."""
@@ -176,6 +182,66 @@ class ConversationTests(BrowserCase):
         with self.assertRaises(urllib.error.HTTPError) as refused:
             urllib.request.urlopen(address)
         self.assertEqual(refused.exception.code, 404)
+
+    def block(self, person, *operations):
+        person.driver.execute_cdp_cmd("Network.enable", {})
+        urls = [f"*/api/{operation}" for operation in operations]
+        person.driver.execute_cdp_cmd("Network.setBlockedURLs", {"urls": urls})
+
+    def check_changes_wait_in_order(self, ana):
+        """Unanswered changes are shown, survive a reload, and none overtakes an earlier one."""
+        poll = {"question": "Quando?", "options": ["hoje", "amanhã"]}
+        self.page.write("poll", user="bia", channel="geral", token=self.bia_token, **poll)
+        ana.send_posts("Engano", "Prova")
+        ana.wait_for_posts(["Engano", "Prova"])
+        self.block(ana, "edit")
+        for words in (" às 9", " em ponto"):
+            ana.find("#text").send_keys(Keys.ARROW_UP, words, Keys.ENTER)
+        ana.find(".poll .option").click()
+        ana.press_action(ana.find(".post:nth-last-child(2)"), "delete")
+        ana.find("#question footer button:last-child").click()
+        ana.wait_until_gone("#question")
+        ana.find("#text").send_keys("Fim", Keys.ENTER, Keys.ARROW_UP)
+        self.assertEqual(ana.find("#text").get_property("value"), "")  # not the post before it
+        ana.driver.refresh()
+        ana.wait_for_posts(["Engano", "Prova às 9 em ponto"])
+        ana.find(".option[aria-pressed=true]")
+        self.assertEqual(self.newest_post()["message"], "Prova")
+        self.block(ana)
+        ana.wait_for_posts(["Fim"])
+        voted, deleted, edited, _ = self.page.write("history", channel="geral", limit=4)["messages"]
+        self.assertEqual(voted["enquete"]["votos"], {"ana": [1]})
+        self.assertTrue(deleted["deleted"])
+        self.assertEqual(edited["message"], "Prova às 9 em ponto")
+
+    def check_an_edit_stays_with_its_conversation(self, ana):
+        def text_in(channel):
+            ana.find(f"#channels [href='#{channel}']").click()
+            ana.wait_until(lambda: ana.find("#title").text == f"#{channel}", "the other channel")
+            return ana.find("#text").get_property("value")
+
+        ana.find("#text").send_keys(Keys.ARROW_UP, " da aula")
+        self.assertEqual([text_in("turma"), text_in("geral")], ["", "Fim da aula"])
+        self.block(ana, "edit")
+        ana.send_posts("!")
+        text_in("turma")
+        seq = self.newest_post()["seq"]
+        self.page.write("delete", user="bia", channel="geral", seq=seq, token=self.bia_token)
+        self.block(ana)
+        ana.find("#notice.problem")
+        self.assertEqual([text_in("turma"), text_in("geral")], ["", "Fim da aula!"])
+        ana.find("#editing-cancel").click()
+
+    def check_a_reaction_leaves_the_text_alone(self, ana):
+        """A long post stays unfolded and selected."""
+        bia = {"user": "bia", "channel": "geral", "token": self.bia_token}
+        text = "Regra " * 600 + "final"
+        seq = self.page.write("publish", **bia, message=text)["seq"]
+        ana.find(".text > button").click()
+        ana.run("getSelection().selectAllChildren(arguments[0])", ana.find(".post:last-child .text"))
+        self.page.write("react", **bia, seq=seq, emoji="🎉")
+        ana.find(".post:last-child .reactions")
+        self.assertEqual(ana.run("return String(getSelection())"), text)
 
     def check_channel_lifecycle(self, ana):
         """The owner can retitle, archive and delete a channel. Its original URL works until it is deleted."""

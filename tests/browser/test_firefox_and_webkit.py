@@ -122,6 +122,9 @@ class EngineTests(BrowserCase):
             person.find("#text").send_keys(Keys.CONTROL, "v")
             self.assertEqual(person.find("#text").get_property("value"), "  a")
             person.find("#text").clear()
+            person.find("#text").send_keys("a :tada: :fir", Keys.TAB)
+            self.assertEqual(person.find("#text").get_property("value"), "a 🎉 🔥 ")
+            person.find("#text").clear()
         for person, other in ((ana, bia), (bia, ana)):
             person.write_to(other.name)
             person.send_posts(f"Psiu, {other.name}")

@@ -172,7 +172,9 @@ class ThreadTests(BrowserCase):
         wait_for_calls(teacher, 0)
         for calls in (0, 1):
             label = teacher.find("#thread-follow").text
+            teacher.run("document.getElementById('toast').replaceChildren()")
             teacher.find("#thread-follow").click()
+            teacher.find("#toast:not(:empty)")  # the board has confirmed it
             teacher.wait_until(
                 lambda old=label: teacher.find("#thread-follow").text != old, "the other label"
             )

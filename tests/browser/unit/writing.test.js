@@ -30,6 +30,20 @@ test('times, smileys, unknown codes and code are not taken for emoji', () => {
   for (const text of ['1:100:', 'a::x:', ':our_logo:', ':constructor:', '`:tada:', '```\n:tada:']) assert.equal(closedShortCode(text), null, text);
 });
 
+test('a channel that is typed in full comes first, and a number is no channel', () => {
+  const sources = { ...SOURCES, channels: () => ['1ano', 'Avisos projeto', 'projeto', 'projetos'] };
+  const labels = (before) => suggest(before, sources).suggestions.map(({ label }) => label);
+  assert.deepEqual(labels('see #projeto'), ['projeto', 'projetos', 'Avisos projeto']);
+  assert.deepEqual(labels('exercise #1'), []);
+  assert.deepEqual(labels('#1a'), ['1ano']);
+});
+
+test('nothing is completed in code, but a nested list is no code', () => {
+  for (const text of ['```java\n@An', '`@an', 'class A:\n    @an', 'a[1, :ta']) assert.deepEqual(offered(text), [], text);
+  for (const text of ['a[:100:', 'm[0][1, :x:']) assert.equal(closedShortCode(text), null, text);
+  for (const text of ['- a\n  - @an', '`a` @an', 'a[1] @an', '[@an']) assert.deepEqual(offered(text), ['@ana'], text);
+});
+
 test('a reply mentions the author once, and that mention can be hidden again', () => {
   const post = { type: 'channel', user: 'jp' };
   assert.equal(withMention('sim', post, 'ana'), '@jp sim');

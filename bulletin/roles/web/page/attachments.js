@@ -20,7 +20,7 @@ export class Attachments {
     this.posted = new Map(); // id: the item of a file whose post the board has not confirmed yet
     this.count = 0;
     this.problem = '';
-    this.waiting = new Map(); // conversation: what to do when its files are up
+    this.waiting = new Map(); // conversation: {text, then}, the post that goes out when its files are up
     this.queue = Promise.resolve();
     this.cancelling = Promise.resolve();
     const chooser = find('files');
@@ -65,6 +65,7 @@ export class Attachments {
 
   add(files) {
     const place = this.here();
+    this.waiting.delete(place); // these files were not there when the person pressed Send
     const room = MOST - this.#of(place).length;
     this.all.push(...files.slice(0, room).map((file) => this.#item(place, file)));
     this.problem = files.length > room ? say('tooManyFiles', { count: MOST }) : '';
@@ -75,6 +76,7 @@ export class Attachments {
 
   /** The files of a post that the board refused. `expired`: it has dropped one of them, so all that this page can still read are uploaded again. */
   giveBack(place, files, expired) {
+    this.waiting.delete(place); // the refused post must not go out with the next one
     for (const sent of files) {
       const item = this.posted.get(sent.id) ?? { ...this.#item(place, { name: sent.nome, size: sent.tamanho }), share: 1, id: sent.id, sent };
       if (expired) this.#cancel(item);
@@ -169,16 +171,23 @@ export class Attachments {
     this.show();
   }
 
-  /** Calls then(files) when all files of a conversation are up. */
-  whenReady(place, then) {
-    this.waiting.set(place, then);
+  /** Calls then(files) when all files of a conversation are up. `text` goes out with them. */
+  whenReady(place, text, then) {
+    this.waiting.set(place, { text, then });
     this.#finish(place);
+    this.show();
+  }
+
+  /** A post stops waiting for its files once the person corrects its text. Writing on after it is no correction. */
+  draftChanged(place, draft) {
+    if (draft.startsWith(this.waiting.get(place)?.text ?? '')) return;
+    this.waiting.delete(place);
     this.show();
   }
 
   #finish(place) {
     const items = this.#of(place);
-    const then = this.waiting.get(place);
+    const then = this.waiting.get(place)?.then;
     if (!then || items.some(({ sent, problem }) => !sent && !problem)) return;
     this.waiting.delete(place);
     this.all = this.all.filter((each) => each.place !== place);

@@ -1,9 +1,10 @@
 // Connects the parts: what happens on the board, and what the person does, goes to what shows it.
 
 import { Account } from './account.js';
-import { Refused, insist, write } from './ask.js';
+import { Refused, ignoreRefusal, write } from './ask.js';
 import { speak } from './attention.js';
 import { say as sayOfCatchUp } from './catch-up/sentences.js';
+import { isSamePost, targetOf, withChanges } from './changes/pending.js';
 import { Composer, notice } from './composer.js';
 import { Conversation } from './conversation.js';
 import { copy, find } from './dom.js';
@@ -51,15 +52,17 @@ import { Topic } from './topic.js';
 const PATIENCE = 2500; // ms without a connection before the page mentions it
 const RETRY_FILES = 30000; // ms
 const OWNED = 590; // seconds in which a post can be changed without a password; the board's clock may be a little ahead
+const NEED_SECRET = ['edit', 'delete']; // without a password, it proves who wrote the post
+const HAS_SYMBOL = /[\u2000-\uffff]/; // as every emoji has
 
 export class Chat {
   constructor(user) {
     this.user = user;
     this.board = new Store(user);
     this.outbox = new Outbox(user, {
-      send: (entry) => this.#send(entry),
-      sent: (entry) => this.#sent(entry),
-      refused: (entry, error) => this.#refused(entry, error),
+      send: (entry) => (entry.operation ? this.#sendChange(entry) : this.#send(entry)),
+      sent: (entry, answer) => (entry.operation ? this.#changeSent(entry, answer) : this.#sent(entry)),
+      refused: (entry, error) => (entry.operation ? this.#changeRefused(entry, error) : this.#refused(entry, error)),
     });
     this.loader = new Loader(this.board, () => this.#startAnew());
     this.account = new Account(this.board, () => {
@@ -90,22 +93,22 @@ export class Chat {
     this.hint = new MentionHint(this.board, find('mention-hint'), find('text'));
     this.threads = new ThreadPane(this.board, this.outbox, () => this.show());
     this.threadButtons = new ThreadButtons(this.board, {
-      newId: this.outbox.newId,
-      report: (request) => this.#report(request),
-      resolved: (root) => this.conversation?.chain?.root?.id === root.id && this.conversation.readAgain(root),
+      change: (operation, root, fields) => this.#change(operation, root, fields),
+      pending: this.outbox.changes,
     });
     this.conversation = null;
     this.problem = '';
     this.offline = false;
     this.isLoaded = false;
-    this.log = new Log(find('scroller'), find('list'), () => this.conversation?.moved());
+    this.log = new Log(find('scroller'), find('list'), () => this.conversation?.moved(), this.outbox.changes);
     this.sidebar = new Sidebar(this.board, this.account, { current: () => this.conversation?.name, go: (name) => this.go(name), ready: () => this.composer.focus() });
     this.composer = new Composer(user, {
       send: (name, text, more) => this.#write(name, text, more),
+      save: (edit) => this.#saveEdit(edit),
       people: () => this.board.othersIn(this.conversation?.name ?? ''),
       recent: () => this.conversation?.posts.items.map((post) => post.src ?? post.user).reverse() ?? [],
       mayMentionAll: () => Boolean(this.topic.settings.pode_todos),
-      channels: () => this.board.namedChannels().map((channel) => this.board.shown(`#${channel}`).slice(1)),
+      channels: (typed) => this.board.namedChannels().map((channel) => (channel === typed ? channel : this.board.shown(`#${channel}`).slice(1))),
       chainRoot: () => this.conversation?.chain?.root,
       editLast: () => this.#editLast(),
       typed: () => this.#previewMentions(),
@@ -253,9 +256,13 @@ export class Chat {
 
   // Writing
 
-  #write(name, text, more) {
-    this.outbox.add(name, text, more);
+  #enqueue(entry) {
+    this.outbox.add(entry);
     setTimeout(() => this.show(), PATIENCE + 100);
+  }
+
+  #write(name, text, more) {
+    this.#enqueue({ to: name, text, ...more });
     if (name[0] === '@') this.board.see(name, 0); // from now on there is a conversation
     if (this.conversation?.name !== name) return;
     this.problem = '';
@@ -275,7 +282,7 @@ export class Chat {
     const pinned = pins.has(post);
     const link = (more) => this.#postAddress({ name, post: place(post), ...more });
     const offered = {
-      react: !archived && (inChannel || post.dst === this.user) && ((anchor) => chooseEmoji(anchor, (emoji) => this.#react(post, emoji, false))),
+      react: !archived && (inChannel || post.dst === this.user) && ((anchor) => chooseEmoji(anchor, (emoji) => this.#reactWithTyped(post, emoji))),
       reply: writes && (() => this.composer.answer(post)),
       showChain: inChannel && post.responde && !chain && (() => (location.hash = link({ chain: true }))),
       copyLink: () => this.#copy(publicUrl() + link(), 'linkCopied'),
@@ -286,7 +293,7 @@ export class Chat {
       delete: !archived && (isMine || (inChannel && moderates)) && (() => this.#delete(post)),
     };
     const actions = Object.fromEntries(Object.entries(offered).filter(([, act]) => act));
-    const react = (emoji, remove) => this.#report(this.#react(post, emoji, remove));
+    const react = (emoji, remove) => this.#react(post, emoji, remove);
     return { ...actions, moreActions: (anchor) => openSheet({ post, me: this.user, anchor, actions, react }) };
   }
 
@@ -315,13 +322,14 @@ export class Chat {
   }
 
   /** Adds a reaction, or takes it back. */
-  async #react(post, emoji, remove = post.reacoes[emoji].includes(this.user)) {
-    const { conversation } = this;
-    const where = post.type === 'user' ? { dst: post.dst } : { channel: post.channel };
-    const request = { user: this.user, ...where, seq: post.seq, emoji, remove, id: this.outbox.newId() };
-    await insist(() => write('react', request));
-    const own = { [emoji]: [this.user] };
-    conversation.follow({ event: 'reactions', ...where, seq: post.seq, added: remove ? {} : own, removed: remove ? own : {} }); // the event may take a second
+  #react(post, emoji, remove = post.reacoes[emoji].includes(this.user)) {
+    this.#change('react', post, { emoji, remove });
+  }
+
+  /** A word is refused here, while the picker is still open. The board's stricter check may come much later. */
+  #reactWithTyped(post, emoji) {
+    if (!HAS_SYMBOL.test(emoji)) throw new Refused({ erro: 'campo_invalido', description: say('noEmoji') });
+    this.#react(post, emoji, false);
   }
 
   #createPoll() {
@@ -330,33 +338,26 @@ export class Chat {
     createPoll(fields, () => outbox.newId(), () => (conversation instanceof Overview ? this.threads : conversation).toNewest());
   }
 
-  async #vote({ channel, seq }, options) {
-    const { conversation, user } = this;
-    const request = { user, channel, seq, options, id: this.outbox.newId() };
-    await insist(() => write('vote', request));
-    conversation.follow({ event: 'votes', channel, seq, votes: { [user]: options } }); // the event may take a second
+  #edit(post) {
+    const quoted = post.type === 'channel' && post.responde ? this.conversation.answered(post.responde) : undefined;
+    const [mention, text] = splitMention(captionOf(post), quoted?.user);
+    const answered = mention ? { type: quoted.type, user: quoted.user, bot: quoted.bot } : undefined;
+    this.composer.edit({ target: targetOf(post), text, original: text, files: post.arquivos ?? [], answered });
   }
 
-  #edit(post, refused) {
-    const files = post.arquivos ?? [];
-    const answered = post.type === 'channel' && post.responde ? this.conversation.answered(post.responde) : undefined;
-    const [mention, old] = splitMention(captionOf(post), answered?.user);
-    this.composer.edit(refused ?? old, async (text) => {
-      if (text === old) return;
-      try {
-        await this.#amend('edit', post, { message: withLines(mention ? withMention(text, answered, this.user) : text, files) });
-        if (this.conversation?.name === placeOf(post, this.user)) this.hint.check(this.conversation.name, text);
-      } catch (error) {
-        if (!(error instanceof Refused)) throw error;
-        this.problem = error.message;
-        this.#edit(post, text);
-      }
-      this.show();
-    }, files.length > 0);
+  #saveEdit(edit) {
+    const { target, text, original, files, answered } = edit;
+    if (text !== original) this.#change('edit', target, { message: withLines(withMention(text, answered, this.user), files) }, edit);
   }
 
   #editLast() {
-    const last = this.conversation?.posts.items.filter((post) => (post.src ?? post.user) === this.user && !post.deleted).at(-1);
+    if (!this.conversation) return;
+    const { name, chain, posts, sent } = this.conversation;
+    const isOnItsWay = (entry) => entry.to === name && (!chain || entry.chain === chain.root?.seq) && !posts.items.some(({ id }) => id === entry.id);
+    if ([...sent, ...this.outbox.entries()].some(isOnItsWay)) return; // the last post has no number yet
+    const changes = this.outbox.changes();
+    const own = posts.items.filter((post) => (post.src ?? post.user) === this.user).map((post) => withChanges(post, changes, this.user));
+    const last = own.filter((post) => !post.deleted && post.pending?.operation !== 'delete').at(-1);
     if (last && this.#isMine(last) && !last.enquete) this.#edit(last);
   }
 
@@ -365,22 +366,44 @@ export class Chat {
       title: say('deleteQuestion'),
       help: excerpt(post, 200),
       button: say('delete'),
-      send: () => this.#amend('delete', post, {}),
+      send: () => this.#change('delete', post, {}),
     });
   }
 
-  async #amend(operation, post, fields) {
-    const { conversation } = this;
-    const where = post.type === 'user' ? { dst: post.dst } : { channel: post.channel };
-    const request = { user: this.user, ...where, seq: post.seq, ...fields, secret: this.outbox.secret, id: this.outbox.newId() };
-    try {
-      await insist(() => write(operation, request));
-    } catch (error) {
-      if (error.code !== 'sem_permissao' || this.account.proven) throw error;
-      throw new Refused({ erro: error.code, description: say('tooLate') });
-    }
+  /** Queues a change of a post in the open conversation. `edit` goes back to the composer if the board refuses. */
+  #change(operation, post, fields, edit) {
+    this.#enqueue({ operation, target: targetOf(post), fields, name: this.conversation.name, edit });
     this.problem = '';
-    await conversation.readAgain(post);
+    this.conversation.show();
+  }
+
+  #sendChange({ id, operation, target, fields }) {
+    return write(operation, { user: this.user, ...target, ...fields, ...(NEED_SECRET.includes(operation) && { secret: this.outbox.secret }), id });
+  }
+
+  /** The change has left the outbox, but its event may take a second. */
+  #changeSent(change, answer) {
+    const { operation, target, name, edit } = change;
+    const { conversation } = this;
+    if (operation === 'follow') this.threadButtons.followed(change, answer);
+    this.show();
+    if (conversation?.name !== name) return;
+    const { posts, chain } = conversation;
+    const apply = (post) => withChanges(post, [change], this.user);
+    posts.map(apply);
+    if (chain?.root) chain.root = apply(chain.root);
+    const loaded = [...posts.items, chain?.root].find((post) => post && isSamePost(post, target));
+    if (loaded && ['edit', 'delete', 'resolve'].includes(operation)) conversation.readAgain(loaded).catch(ignoreRefusal);
+    if (edit) this.hint.check(name, edit.text);
+  }
+
+  #changeRefused({ operation, target, name, edit }, error) {
+    const isSuperseded = this.outbox.changes().some((later) => later.edit && isSamePost(later.target, target));
+    if (edit && !isSuperseded) this.composer.giveBackEdit(edit);
+    const isLate = NEED_SECRET.includes(operation) && error.code === 'sem_permissao' && !this.account.proven;
+    this.problem = say('changeRefused', { name: this.board.shown(name), reason: isLate ? say('tooLate') : error.message });
+    this.conversation?.show();
+    this.show();
   }
 
   #send({ id, to, text, files = [], reply }) {
@@ -491,8 +514,8 @@ export class Chat {
         outbox: this.outbox,
         changed: () => this.show(),
         actions: (post) => this.#actions(post),
-        react: (post, emoji) => this.#report(this.#react(post, emoji)),
-        vote: (post, choices) => this.#report(this.#vote(post, choices)),
+        react: (post, emoji) => this.#react(post, emoji),
+        vote: async (post, options) => this.#change('vote', post, { options }),
         pins: this.topic.pins,
         missing: () => toast(say('noPost')),
         chain,

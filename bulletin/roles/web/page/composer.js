@@ -1,7 +1,9 @@
 // Where people write: drafts, replies and sending.
 
 import { Attachments } from './attachments.js';
+import { isSamePost } from './changes/pending.js';
 import { Completion } from './completion/list.js';
+import { Edits } from './composer/edits.js';
 import { fittedLabel } from './composer/placeholder.js';
 import { find } from './dom.js';
 import { Drafts } from './drafts.js';
@@ -20,14 +22,16 @@ export class Composer {
   /**
    * editLast() is called for the person's last post. latest(post) gives a post of the open conversation as it is now, if that is known.
    * chainRoot() is the first post of the open reply chain, if any. typed() is called when the text changes.
+   * save(edit) gets a finished edit: see composer/edits.js.
    * `sources` are for completion: see completion/suggestions.js.
    */
-  constructor(user, { send, editLast, latest, chainRoot, typed, ...sources }) {
-    Object.assign(this, { user, send, editLast, latest, chainRoot, typed });
+  constructor(user, { send, save, editLast, latest, chainRoot, typed, ...sources }) {
+    Object.assign(this, { user, send, save, editLast, latest, chainRoot, typed });
     this.answers = new Answers(user);
     this.attachments = new Attachments(user, () => this.draft, () => this.focus());
     this.drafts = new Drafts(user, () => this.draft);
-    this.save = null; // while a post is edited
+    this.edits = new Edits(user);
+    this.editing = null; // the edit that the field shows
     this.name = this.chain = this.draft = null;
     this.touch = matchMedia('(pointer: coarse)');
     this.text = find('text');
@@ -42,7 +46,7 @@ export class Composer {
     };
     // A press on the button must not close the keyboard of a phone.
     for (const id of ['send', 'names', 'block']) find(id).onpointerdown = (event) => event.preventDefault();
-    find('editing-cancel').onclick = () => this.#showDraft();
+    find('editing-cancel').onclick = () => this.#endEdit();
     find('answering-cancel').onclick = () => this.answer(null);
   }
 
@@ -63,28 +67,43 @@ export class Composer {
   }
 
   #showDraft() {
-    this.save = null;
-    find('editing').hidden = true;
-    this.text.value = this.drafts.get(this.draft);
+    this.editing = this.edits.get(this.draft);
+    find('editing').hidden = !this.editing;
+    this.text.value = this.editing?.text ?? this.drafts.get(this.draft);
     this.attachments.show();
     this.showAnswered();
     this.#changed();
     this.focus();
   }
 
-  /** Has a post edited; save(text) gets what becomes of it. The draft waits. A post with files needs no text. */
-  edit(text, save, hasFiles) {
-    this.save = save;
-    this.editedHasFiles = hasFiles;
-    find('editing').hidden = false;
-    this.text.value = text;
-    this.#changed();
+  /** Has a post edited. The draft waits. */
+  edit(edit) {
+    this.edits.set({ ...edit, draft: this.draft });
+    this.#showDraft();
     this.text.focus();
+  }
+
+  #endEdit() {
+    this.edits.delete(this.draft);
+    this.#showDraft();
+  }
+
+  /** The board refused this edit. It returns to where it was written, as a draft if another post is being edited there. */
+  giveBackEdit(edit) {
+    const { draft, target, text } = edit;
+    const current = this.edits.get(draft);
+    if (!current) {
+      this.edits.set(edit);
+      if (draft === this.draft) this.#showDraft();
+    } else if (!isSamePost(current.target, target)) {
+      this.drafts.giveBack(draft, text);
+      this.attachments.draftChanged(draft, this.drafts.get(draft));
+    }
   }
 
   /** Has a post answered, or none any more. */
   answer(post) {
-    if (this.save) this.#showDraft();
+    if (this.editing) this.#endEdit();
     if (post) this.answers.set(this.draft, { ...post });
     else this.answers.delete(this.draft);
     this.showAnswered();
@@ -117,29 +136,30 @@ export class Composer {
 
   #submit() {
     const text = this.text.value; // as it is: program text begins with blanks
-    const { name, draft, save } = this;
-    if (!text.trim() && !(save ? this.editedHasFiles : this.attachments.any())) return;
-    if (save) {
-      this.#showDraft();
-      save(text);
+    const { name, draft, editing } = this;
+    if (!text.trim() && !(editing ? editing.files.length : this.attachments.any())) return;
+    if (editing) {
+      this.#endEdit();
+      this.save({ ...editing, text });
       return;
     }
     this.drafts.set(draft, text); // an extension of the browser may have written it without an event
     const root = this.chainRoot();
     if (this.chain && !root) return; // it is not loaded yet, and the post would be no reply
-    this.attachments.whenReady(draft, (files) => this.#send(name, files, root));
+    const chosen = this.answers.get(draft);
+    this.attachments.whenReady(draft, text, (files) => this.#send({ name, root, text, chosen, files }));
   }
 
-  /** The person may have gone elsewhere while files were on their way. */
-  #send(name, files, root) {
+  /** While files were on their way, the person may have gone elsewhere, or begun the next post. That one stays in the draft. */
+  #send({ name, root, text, chosen, files }) {
     const draft = draftOf(name, root?.seq);
-    const answered = this.answers.get(draft) ?? root;
+    const answered = chosen ?? root;
     // Only a chosen post's author is mentioned: the root's would otherwise be notified of every reply, even after they stopped following.
-    this.send(name, withMention(this.drafts.own(draft), this.answers.get(draft), this.user), { ...(files.length && { files }), ...(answered && { reply: place(answered) }), chain: root?.seq });
-    this.drafts.set(draft, '');
-    this.answers.delete(draft);
-    if (this.save || draft !== this.draft) return;
-    this.text.value = '';
+    this.send(name, withMention(text, chosen, this.user), { ...(files.length && { files }), ...(answered && { reply: place(answered) }), chain: root?.seq });
+    this.drafts.remove(draft, text);
+    if (this.answers.get(draft)?.id === chosen?.id) this.answers.delete(draft);
+    if (this.editing || draft !== this.draft) return;
+    this.text.setRangeText('', 0, text.length);
     this.showAnswered();
     this.#changed();
   }
@@ -165,7 +185,11 @@ export class Composer {
   #changed() {
     const { text } = this;
     find('block').hidden = true;
-    if (!this.save) this.drafts.set(this.draft, text.value); // else the draft is another text
+    if (this.editing) this.edits.set({ ...this.editing, text: text.value });
+    else {
+      this.drafts.set(this.draft, text.value);
+      this.attachments.draftChanged(this.draft, text.value);
+    }
     text.style.height = 'auto';
     text.style.height = `${text.scrollHeight + 2}px`;
     this.completion.update();
@@ -173,9 +197,9 @@ export class Composer {
   }
 
   #key(event) {
-    if (this.completion.press(event.key)) event.preventDefault();
+    if (this.completion.press(event)) event.preventDefault();
     else if (event.key === 'Enter' && (event.ctrlKey || event.metaKey || !(event.shiftKey || this.touch.matches))) this.#submit(); // a tablet may have a keyboard, too
-    else if (event.key === 'Escape' && this.save) this.#showDraft();
+    else if (event.key === 'Escape' && this.editing) this.#endEdit();
     else if (event.key === 'Escape' && this.answers.has(this.draft)) this.answer(null);
     else if (event.key === 'ArrowUp' && !event.altKey && !this.text.value) this.editLast();
     else return;

@@ -23,17 +23,17 @@ export class Drafts {
       session.set(key, left);
       local.remove(key);
     }
-    return this.own(name);
-  }
-
-  /** What was written in this tab, without taking over what another one has left. */
-  own(name) {
-    return session.get(this.prefix + name) ?? '';
+    return session.get(key) ?? '';
   }
 
   set(name, text) {
     if (text) session.set(this.prefix + name, text);
     else session.remove(this.prefix + name);
+  }
+
+  /** Takes a text that was sent out of its draft. */
+  remove(name, text) {
+    if (text) this.set(name, this.get(name).replace(text, ''));
   }
 
   /** A text that the board refused comes back, before what was written since. */

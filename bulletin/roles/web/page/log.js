@@ -2,6 +2,7 @@
 
 import { Actions, DRAWINGS } from './actions.js';
 import { speak } from './attention.js';
+import { withChanges } from './changes/pending.js';
 import { arrange, copy, element, find, icon } from './dom.js';
 import { inColor } from './emojis.js';
 import { excerpt } from './formatting/plain.js';
@@ -25,9 +26,9 @@ const hour = new Intl.DateTimeFormat(wanted, { timeStyle: 'short' });
 const moment = new Intl.DateTimeFormat(language, { dateStyle: 'full', timeStyle: 'medium' });
 
 export class Log {
-  /** Calls moved() after the reader or the window has moved. */
-  constructor(scroller, list, moved) {
-    Object.assign(this, { scroller, list });
+  /** Calls moved() after the reader or the window has moved. pending() gives the reader's changes that wait in the outbox. */
+  constructor(scroller, list, moved, pending = () => []) {
+    Object.assign(this, { scroller, list, pending });
     this.following = true; // the reader is at the end, and new posts move the list up
     let due = false;
     scroller.addEventListener('scroll', () => {
@@ -99,14 +100,16 @@ export class Log {
     // A post, not a day's heading: that one moves up when older posts of its day come.
     const anchor = this.following ? null : this.#posts().find((child) => this.#top(child) + child.offsetHeight > 0);
     const before = anchor && this.#top(anchor);
-    arrange(this.list, rows, (row) => create(row, context), (child, row) => {
+    const changes = this.pending();
+    const changed = rows.map((row) => (row.post ? { ...row, post: withChanges(row.post, changes, context.me) } : row));
+    arrange(this.list, changed, (row) => create(row, context), (child, row) => {
       try {
         update(child, row, context);
       } catch (error) {
         console.error(error);
         showUnformatted(child, row);
       }
-      if (row.post) this.actions.set(child, () => (row.post.deleted ? {} : context.actions(row.post)));
+      if (row.post) this.actions.set(child, () => (row.post.deleted || row.post.pending?.operation === 'delete' ? {} : context.actions(row.post)));
     });
     // Of all posts and their buttons, only the newest one is reached with the tabulator. The arrows lead to the others.
     for (const post of this.list.querySelectorAll('.post[tabindex="0"]')) post.tabIndex = -1;
@@ -164,12 +167,12 @@ function update(child, row, context) {
   const names = [row.author, answered?.src ?? answered?.user, ...Object.values(post?.reacoes ?? {}).flat()].map(displayName);
   if (post?.enquete && child.querySelector('.poll')) pollOf(post, context, child.querySelector('.poll'));
   const channels = text?.includes('#') && context.channels.size;
-  const version = JSON.stringify([post?.editada, post?.deleted, called, post?.reacoes, context.archived, answered && [answered.editada, answered.deleted], marks, names, channels]);
+  const version = JSON.stringify([post?.editada, post?.pending?.id, post?.deleted, called, post?.reacoes, context.archived, answered && [answered.editada, answered.deleted], marks, names, channels]);
   if (child.dataset.version === version) return;
   child.dataset.version = version;
   const focused = child.contains(document.activeElement) && document.activeElement.dataset.action;
   const [files, actions] = ['.files, .poll', '.actions'].map((kept) => child.querySelector(kept)); // a video may be playing
-  setChildren(child, [...content(row, context, files), ...(actions && !post.deleted ? [actions] : [])]);
+  setChildren(child, [...content(row, context, files, child.querySelector('.text')), ...(actions && !post.deleted ? [actions] : [])]);
   if (focused) ([...child.querySelectorAll('[data-action]')].find((each) => each.dataset.action === focused) ?? child).focus({ preventScroll: true });
 }
 
@@ -201,8 +204,8 @@ function create(row) {
   return post;
 }
 
-/** `shown`: the post's files or its poll, if they are there. */
-function content(row, context, shown) {
+/** `shown`: the post's files or its poll, if they are there. `oldText`: likewise its text. */
+function content(row, context, shown, oldText) {
   const { post } = row;
   const files = (post ? post.arquivos : row.entry.files) ?? [];
   const number = post ? post.responde : row.entry.reply;
@@ -212,6 +215,7 @@ function content(row, context, shown) {
   const text = rest.trim() || files.length ? rest : typed;
   const time = new Date(row.time * 1000);
   const name = displayName(row.author);
+  const note = post?.pending ? { edit: 'editWaiting', delete: 'deleteWaiting' }[post.pending.operation] : post?.edited && 'edited';
   return [
     avatar(row.author),
     element('header', {},
@@ -222,10 +226,10 @@ function content(row, context, shown) {
       ...(post && context.isPinned(post) ? [element('span', { className: 'pin-mark' }, icon(DRAWINGS.pin), say('pinned'))] : []),
     ),
     ...(number && number !== context.chainRoot && !post?.deleted ? [quote(number, context)] : []),
-    ...(post?.deleted ? [element('p', { className: 'text muted' }, say('deleted'))] : text || !files.length ? [body(text, { ...context, me: highlightedUser(post, context), withAll: post?.todos })] : []),
+    ...(post?.deleted ? [element('p', { className: 'text muted' }, say('deleted'))] : text || !files.length ? [body(text, { ...context, me: highlightedUser(post, context), withAll: post?.todos }, oldText)] : []),
     ...(files.length ? [shown ?? filesOf(files, context.me, !post)] : []),
     ...(post?.enquete ? [pollOf(post, context, shown)] : []),
-    ...(post?.edited ? [element('p', { className: 'muted edited' }, say('edited'))] : []),
+    ...(note ? [element('p', { className: 'muted edited' }, say(note))] : []),
     ...(post?.reacoes ? [reactions(post, context)] : []),
     ...(post && context.repliesTo(post) ? [replies(post, context)] : []),
     ...(row.kind === 'waiting' ? [element('p', { className: 'state muted' }, say('waiting'))] : []),
@@ -265,23 +269,27 @@ function reactions(post, { me, react, archived }) {
 export const renderText = (text, board) => body(text, { me: board.user, people: board.people, channels: board.labels() });
 
 /** A text that can't be formatted is shown as it was typed, and its post keeps its files and reactions. */
-function body(text, context) {
+function body(text, context, old) {
   try {
-    return formatted(text, context);
+    const fresh = formatted(text, context, old?.isUnfolded);
+    return old?.source === text && old.isEqualNode(fresh) ? old : fresh; // the old one has the reader's selection and scroll positions
   } catch (error) {
     console.error(error);
     return element('div', { className: 'text', dir: 'auto' }, text);
   }
 }
 
-function formatted(text, context) {
-  const result = element('div', { className: 'text', dir: 'auto' });
+function formatted(text, context, isUnfolded) {
+  const result = element('div', { className: 'text', dir: 'auto', source: text, isUnfolded });
   const all = blocks(text);
-  const short = shortened(all);
+  const short = isUnfolded ? all : shortened(all);
   result.append(...shown(short, context));
   if (short === all) return result;
   const more = element('button', { type: 'button', className: 'plain' }, say('showAll'));
-  more.onclick = () => result.replaceChildren(...shown(all, context));
+  more.onclick = () => {
+    result.isUnfolded = true;
+    result.replaceChildren(...shown(all, context));
+  };
   result.append('… ', more);
   return result;
 }

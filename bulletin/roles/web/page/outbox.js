@@ -1,4 +1,4 @@
-// What a person sent and the board has not confirmed yet. It survives a reload and a lost connection.
+// What a person sent and the board has not confirmed yet: new posts, and changes of posts. It survives a reload and a lost connection.
 //
 // Each entry has its own key in the browser's storage, so several tabs can add and remove at the same time.
 // Each tab sends all entries, oldest first. The board runs a request with the same id once, so sending one twice does no harm.
@@ -30,13 +30,16 @@ export class Outbox {
     return entries.filter(Boolean).sort((a, b) => a.time - b.time || (a.id < b.id ? -1 : 1));
   }
 
+  /** The entries that are no new posts: see changes/pending.js. */
+  changes = () => this.entries().filter((entry) => entry.operation);
+
   isMine = (post) => Boolean(post.id?.startsWith(this.mark));
 
-  /** Keeps a text for a conversation. `more`: the post's files, the number of the post that it answers, and the reply chain in which it was written. */
-  add(to, text, more) {
+  /** Keeps a change, or a new post: {to, text}, its `files`, the number of the post that it answers (`reply`), and the `chain` in which it was written. */
+  add(content) {
     const last = this.entries().at(-1);
     const time = Math.max(Date.now(), last ? last.time + 1 : 0); // the order stays even if the clock is set back
-    const entry = { id: this.newId(), to, text, time, ...more };
+    const entry = { id: this.newId(), time, ...content };
     local.set(this.prefix + entry.id, JSON.stringify(entry));
     this.flush();
     return entry;

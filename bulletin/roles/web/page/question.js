@@ -33,14 +33,16 @@ export function question({ title, help = '', user, details = /** @type {HTMLElem
   form.onsubmit = async (event) => {
     event.preventDefault();
     answer.disabled = true;
+    cancel.textContent = say('close'); // a request can't be called back
     problem.textContent = '';
     try {
       await send(...inputs.map((input) => input.value));
-      dialog.close();
+      if (form.isConnected) dialog.close(); // else the dialog may hold another question by now
     } catch (error) {
       problem.textContent = reason(error);
     } finally {
       answer.disabled = false;
+      cancel.textContent = say('cancel');
     }
   };
   dialog.replaceChildren(form, ...more);

@@ -41,16 +41,16 @@ export class Completion {
 
   /**
    * Handles a key of the field, and returns whether it was meant for the list.
-   * @param {string} key
+   * @param {KeyboardEvent} event
    */
-  press(key) {
+  press({ key, shiftKey, ctrlKey, metaKey, altKey }) {
     const chosen = this.#suggestions[this.#selected];
-    if (!chosen) return false;
+    if (!chosen || shiftKey || ctrlKey || metaKey || altKey) return false;
     if (!this.#before().endsWith(this.#typed)) {
       this.#show([]); // the cursor has moved away
       return false;
     }
-    if (key === 'Tab' || (key === 'Enter' && chosen.text !== this.#typed)) this.#choose(chosen);
+    if (key === 'Tab' || (key === 'Enter' && chosen.text.toLowerCase() !== this.#typed.toLowerCase())) this.#choose(chosen);
     else if (key === 'ArrowDown') this.#select(this.#selected + 1);
     else if (key === 'ArrowUp') this.#select(this.#selected - 1);
     else if (key === 'Escape') this.#show([]);
@@ -73,7 +73,10 @@ export class Completion {
    */
   #replace(typed, text) {
     const end = this.field.selectionStart;
-    this.field.setRangeText(text, end - typed.length, end, 'end');
+    this.field.focus();
+    this.field.setSelectionRange(end - typed.length, end);
+    // Only execCommand() keeps the undo history. Browsers refuse it while another command runs.
+    if (!document.execCommand('insertText', false, text)) this.field.setRangeText(text, end - typed.length, end, 'end');
     this.changed();
   }
 

@@ -2,6 +2,7 @@
 // What the composer offers for the word before the cursor: people after @, channels after #, and emoji after a colon.
 
 import { say } from '../inbox/sentences.js';
+import { timesCalled } from '../markup.js';
 import { displayName, everyoneWords, namesOf } from '../names/directory.js';
 import { complete, fold } from '../text.js';
 import { EMOJI } from './emoji.js';
@@ -22,17 +23,19 @@ const MOST = 6;
  * @property {() => string[]} people
  * @property {() => string[]} recent The authors in the open conversation, the latest first.
  * @property {() => boolean} mayMentionAll
- * @property {() => string[]} channels Titles, or names where there is none.
+ * @property {(typed: string) => string[]} channels Titles, or names where there is none or the name is typed in full.
  */
 
 /**
- * Whether the end of a text is inside a code block or inline code, where short codes are meant literally.
+ * Whether the end of a text is inside code, where everything is meant literally: after an open backtick or `a[`, or in an indented line.
  * @param {string} text
  */
 function endsInCode(text) {
   const sections = text.split('```');
   const line = sections[sections.length - 1].split('\n').pop() ?? '';
-  return sections.length % 2 === 0 || line.split('`').length % 2 === 0;
+  if (sections.length % 2 === 0 || line.split('`').length % 2 === 0 || /[\w)\]]\[[^[\]]*$/.test(line)) return true;
+  // Not every indented line is code. It is if a mention there would not count.
+  return /^\s/.test(line) && timesCalled(`${text} @x`, 'x') === timesCalled(text, 'x');
 }
 
 /**
@@ -59,7 +62,17 @@ function mentionsFor(typed, { people, recent, mayMentionAll }) {
 /** @type {Record<string, (typed: string, sources: Sources) => Suggestion[]>} */
 const SUGGESTERS = {
   '@': mentionsFor,
-  '#': (typed, { channels }) => complete(channels(), typed).map((/** @type {string} */ label) => ({ text: `#${label}`, label, sign: '#' })),
+  '#': (typed, { channels }) => {
+    /** @type {string[]} */
+    const found = complete(channels(typed), typed);
+    const ranked = [
+      ...found.filter((label) => label === typed),
+      ...found.filter((label) => fold(label) === fold(typed)),
+      ...found.filter((label) => fold(label).startsWith(fold(typed))),
+      ...found,
+    ];
+    return [...new Set(ranked)].map((label) => ({ text: `#${label}`, label, sign: '#' }));
+  },
   ':': (typed) => {
     const wanted = fold(typed);
     const codes = [...EMOJI.keys()];
@@ -75,6 +88,7 @@ const SUGGESTERS = {
 
 // A colon needs two characters after it, so that :D and :p stay what they are.
 const TYPED = /(?:^|[^\p{L}\p{N}])(@[^\s@]{0,64})$|(?:^|[\s(])(#[^\s#]{1,64}|:[\p{L}\d_+-]{2,40})$/u;
+const NUMBER = /^[#:]\d+$/; // as in 'exercise #1'
 
 /**
  * Returns the word that is being typed, with its sign, and what may replace it.
@@ -85,7 +99,7 @@ const TYPED = /(?:^|[^\p{L}\p{N}])(@[^\s@]{0,64})$|(?:^|[\s(])(#[^\s#]{1,64}|:[\
 export function suggest(before, sources) {
   const [, mention, other] = before.slice(-100).match(TYPED) ?? [];
   const typed = mention ?? other;
-  if (!typed || ((other || typed === '@') && endsInCode(before))) return { typed: '', suggestions: [] };
+  if (!typed || NUMBER.test(typed) || endsInCode(before)) return { typed: '', suggestions: [] };
   return { typed, suggestions: SUGGESTERS[typed[0]](typed.slice(1), sources).slice(0, MOST) };
 }
 

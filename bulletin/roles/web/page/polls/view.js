@@ -13,7 +13,7 @@ const TICK = 'M5.5 10.5l3 3 6-7';
  * @typedef {object} PollContext
  * @property {string} me
  * @property {boolean} archived
- * @property {(post: Post, choices: number[]) => Promise<unknown>} vote Never rejects.
+ * @property {(post: Post, choices: number[]) => void} vote
  */
 
 /** @type {WeakMap<Element, PollView>} */
@@ -35,10 +35,6 @@ export function pollOf(post, context, shown) {
 const votesLabel = (count) => say(count === 1 ? 'oneVote' : 'votes', { count });
 
 class PollView {
-  /** @type {number[] | null} The user's latest choice, until the board has answered. */
-  #pending = null;
-  /** @type {Promise<unknown>} Votes are sent one at a time, so that the last one counts. */
-  #sending = Promise.resolve();
   #total = element('span');
   #showVotes = element('button', { type: 'button', className: 'plain', 'aria-haspopup': 'dialog', onclick: () => this.#openVoters() }, say('showVotes'));
   #voters = element('div', { className: 'poll-voters', tabIndex: 0, role: 'group', 'aria-label': say('votesTitle') });
@@ -61,7 +57,11 @@ class PollView {
     views.set(this.element, this);
   }
 
-  update(post = this.post, context = this.context) {
+  /**
+   * @param {Post & {enquete: Poll}} post
+   * @param {PollContext} context
+   */
+  update(post, context) {
     this.post = post;
     this.context = context;
     const { contagens, votantes } = post.enquete;
@@ -79,22 +79,14 @@ class PollView {
   }
 
   #chosen() {
-    return this.#pending ?? choicesOf(this.post.enquete, this.context.me);
+    return choicesOf(this.post.enquete, this.context.me);
   }
 
   /** @param {number} number */
   #toggle(number) {
     const chosen = this.#chosen();
     const others = this.post.enquete.varias ? chosen.filter((each) => each !== number) : [];
-    const choices = chosen.includes(number) ? others : [...others, number];
-    this.#pending = choices;
-    this.update();
-    this.#sending = this.#sending.then(async () => {
-      if (this.#pending !== choices) return;
-      await this.context.vote(this.post, choices);
-      if (this.#pending === choices) this.#pending = null;
-      this.update();
-    });
+    this.context.vote(this.post, chosen.includes(number) ? others : [...others, number]);
   }
 
   #openVoters() {

@@ -1,13 +1,15 @@
 // @ts-check
 // The buttons above an open thread: follow it or stop that, and resolve or reopen it.
 
-import { insist, write } from '../ask.js';
+import { isSamePost, withChanges } from '../changes/pending.js';
 import { element, find, icon } from '../dom.js';
 import { toast } from '../feedback/toast.js';
 import { LEVEL_ICONS, MENTIONS, MUTED } from '../inbox/levels.js';
 import { CHECK } from './card.js';
 import { UNFOLLOWED, rootOf } from './marks.js';
 import { say } from './sentences.js';
+
+/** @typedef {import('../changes/pending.js').PostChange} PostChange */
 
 const REOPEN = 'M4 4.5v4h4M4.3 8.5a6 6 0 1 1-.1 3';
 
@@ -32,24 +34,24 @@ export class ThreadButtons {
   /**
    * @param {import('../sync/store.js').Store} board
    * @param {object} hooks
-   * @param {() => string} hooks.newId
-   * @param {(request: Promise<unknown>) => void} hooks.report Says why, if the board refuses.
-   * @param {(root: Post) => Promise<unknown>} hooks.resolved The user has resolved or reopened this thread.
+   * @param {(operation: string, root: Post, fields: {remove: boolean}) => void} hooks.change Puts a change into the outbox.
+   * @param {() => PostChange[]} hooks.pending The changes in the outbox.
    */
   constructor(board, hooks) {
     this.board = board;
     this.hooks = hooks;
-    this.#follow.onclick = () => this.#root && hooks.report(this.#toggleFollowing(this.#root));
-    this.#resolve.onclick = () => this.#root && hooks.report(this.#toggleResolved(this.#root));
+    this.#follow.onclick = () => this.#root && hooks.change('follow', this.#root, { remove: this.#follows(this.#root) });
+    this.#resolve.onclick = () => this.#root && hooks.change('resolve', this.#root, { remove: Boolean(this.#root.resolved) });
     find('chain')?.append(this.#state, this.#follow, this.#resolve);
   }
 
   /**
-   * @param {Post | undefined} root The first post of the open thread, if that is loaded.
+   * @param {Post | undefined} first The first post of the open thread, if that is loaded.
    * @param {{isThreaded: boolean, moderates: boolean}} channel
    */
-  show(root, { isThreaded, moderates }) {
+  show(first, { isThreaded, moderates }) {
     const { board } = this;
+    const root = first && withChanges(first, this.hooks.pending(), board.user);
     this.#root = root;
     this.#state.hidden = !(isThreaded && root?.resolved);
     this.#follow.hidden = !root;
@@ -67,31 +69,24 @@ export class ThreadButtons {
 
   /** @param {Post} root Its author begins to follow with the first reply. */
   #follows(root) {
+    const pending = this.hooks.pending().filter(({ operation, target }) => operation === 'follow' && isSamePost(target, root)).at(-1);
+    if (pending) return !pending.fields.remove;
     const after = this.board.threads.followsAfter(root.channel ?? '', rootOf(root) ?? root.seq);
     return after === undefined ? this.#isMine(root) : after !== UNFOLLOWED;
   }
 
-  /** @type {(operation: string, root: Post, remove: boolean) => Promise<{seq: number}>} */
-  #write = (operation, { channel, seq }, remove) => {
-    const request = { user: this.board.user, channel, seq, remove, id: this.hooks.newId() };
-    return insist(() => write(operation, request));
-  };
-
-  /** @param {Post} root */
-  async #toggleFollowing(root) {
+  /**
+   * The board has confirmed that the user follows a thread, or has stopped.
+   * @param {PostChange} change
+   * @param {{seq: number}} answer
+   */
+  followed({ target: { channel = '' }, fields: { remove: stops } }, { seq }) {
     const { board } = this;
-    const [channel, stops] = [root.channel ?? '', this.#follows(root)];
-    const { seq } = await this.#write('follow', root, stops);
     toast(say(stops ? 'unfollowed' : board.isMuted(channel) ? 'followedInMuted' : 'followed'));
-    if (this.#follows(root) !== stops) return;
+    const after = board.threads.followsAfter(channel, seq);
+    if (after !== undefined && (after === UNFOLLOWED) === stops) return;
     // The event may take a second.
     const following = stops ? UNFOLLOWED : (board.channels.get(channel) ?? seq);
     board.apply({ event: 'thread', channel, seq, following, read: board.threads.position(channel, seq) || null });
-  }
-
-  /** @param {Post} root */
-  async #toggleResolved(root) {
-    await this.#write('resolve', root, Boolean(root.resolved));
-    await this.hooks.resolved(root);
   }
 }
