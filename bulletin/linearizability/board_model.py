@@ -363,12 +363,22 @@ class BoardModel:
             )
             return WriteOutcome(existing=True, channel=latest)
         name = f"grupo-{command.salt[:6].hex()}"
-        if len(groups) >= self.channels_max // 2 or self._name_refusal(name, StreamKind.CHANNEL):
+        if self._count_towards_limit(groups) >= self.channels_max // 2 or self._name_refusal(
+            name, StreamKind.CHANNEL
+        ):
             return WriteOutcome(Code.FULL)
         self._register(name, StreamKind.CHANNEL)
         accounts.values |= {("grupo", name, ""): True, ("privado", name, ""): True}
+        if command.revision >= 4:
+            accounts.values["criador_grupo", name, ""] = requester.user
         accounts.values |= {("papel", name, member): "membro" for member in members}
         return WriteOutcome(channel=name)
+
+    def _is_orphaned(self, name: str) -> bool:
+        return bool(self.accounts.get("banido", "", self.accounts.get("criador_grupo", name) or ""))
+
+    def _count_towards_limit(self, names: Iterable[str]) -> int:
+        return sum(1 for name in names if self._kind_of(name) and not self._is_orphaned(name))
 
     def _groups(self) -> list[str]:
         return [name for name in self.channels if self.accounts.get("grupo", name) and self._kind_of(name)]
@@ -532,7 +542,7 @@ class BoardModel:
         names, most = (
             (self.users, self.users_max) if kind is StreamKind.INBOX else (self.channels, self.channels_max)
         )
-        return Code.FULL if len(list(filter(self._kind_of, names))) >= most else None
+        return Code.FULL if self._count_towards_limit(names) >= most else None
 
     def _register(self, name: str, kind: StreamKind) -> bool:
         """Register a name, and return whether it already existed."""
@@ -600,7 +610,7 @@ class BoardModel:
         elif change.setting == "senha":
             self.threads.forget_user(change.subject)
         for group in self._groups():
-            if not self.accounts.of("papel", group):
+            if not self.accounts.of("papel", group) or (self._is_orphaned(group) and not self._posts[group]):
                 self._delete_channel(group)
         return WriteOutcome()
 

@@ -19,13 +19,31 @@ from bulletin.core.board.history import (
 from bulletin.core.board.model import Post, StreamKind
 from bulletin.core.limits import CLOCK_MAX
 from bulletin.core.store.records import SEQ_BITS, RowDamaged, decode_post, decode_posts, post_key
-from bulletin.storage.tables import read_removed, read_stream, transaction
+from bulletin.storage.tables import read_posts, read_removed, read_stream, transaction
 
 _SELECT_POSTS: Final = "SELECT key, body FROM posts WHERE key BETWEEN ? AND ? ORDER BY key"
 _SELECT_SIDE: Final = f"""
     SELECT clock, inbox << {SEQ_BITS} | seq, body FROM conversations LEFT JOIN posts ON key = inbox << {SEQ_BITS} | seq
     WHERE inbox = ? AND sender = ? AND clock BETWEEN ? AND ? ORDER BY clock"""
 _BACKWARD: Final = " DESC"
+
+_NEXT_SENDER: Final = "SELECT min(sender) FROM conversations WHERE inbox = ? AND sender > ?"
+_LAST_OF_SENDER: Final = f"""
+    SELECT seq, inbox << {SEQ_BITS} | seq IN changed FROM conversations
+    WHERE inbox = ? AND sender = ? ORDER BY clock DESC LIMIT 20"""
+
+
+def unread_by_sender(
+    connection: apsw.Connection, inbox: int, markers: Mapping[str, int]
+) -> Iterator[tuple[str, list[int]]]:
+    """Yield each sender who has unread messages among their last ones, with those numbers. A flood costs nothing extra."""
+    sender: Any = ""
+    while sender := connection.execute(_NEXT_SENDER, (inbox, sender)).get:
+        rows: Any = connection.execute(_LAST_OF_SENDER, (inbox, sender)).fetchall()
+        unread = {seq: is_changed for seq, is_changed in rows if seq > markers.get(sender, 0)}
+        changed = read_posts(connection, [post_key(inbox, seq) for seq in unread if unread[seq]])
+        if seqs := sorted(unread.keys() - {post.seq for _, post in changed if post.deleted}):
+            yield sender, seqs
 
 
 def read_page(connection: apsw.Connection, query: PageQuery, numbers: Mapping[str, int]) -> HistoryPage:

@@ -30,11 +30,13 @@ from bulletin.core.board.selections import (
     Thread,
     ThreadRoots,
     ThreadSizes,
+    UnreadMessages,
     WithFiles,
 )
 from bulletin.core.limits import CLOCK_MAX
 from bulletin.core.store.records import SEQ_BITS, SEQ_MAX, post_key
 from bulletin.storage import recipient_index, thread_index
+from bulletin.storage.history import unread_by_sender
 from bulletin.storage.legacy_mentions import LegacyMentions
 from bulletin.storage.search_index import IndexEntry, SearchIndex
 from bulletin.storage.tables import read_posts, read_searchable_text, read_stream
@@ -61,7 +63,7 @@ def index_entries(tables: apsw.Connection, keys: Iterable[int], legacy: LegacyMe
 
 def needs_index(query: SearchQuery) -> bool:
     """Return whether a query is for :func:`run_query`, rather than for :func:`run_without_index`."""
-    return not isinstance(query.selection, Listed)
+    return not isinstance(query.selection, Listed | UnreadMessages)
 
 
 def run_query(
@@ -110,7 +112,7 @@ def run_query(
             return build_search_page(_meant_for(selection, index, tables, candidates, legacy), query)
         case ForUser():
             return _counts(tables, index.query(recipient_index.unread, selection, hidden, query.limit))
-        case Listed():
+        case Listed() | UnreadMessages():
             return run_without_index(tables, query)
         case WithFiles() | None:
             return build_search_page(_matching_posts(index, tables, query, hidden), query)
@@ -118,11 +120,16 @@ def run_query(
 
 
 def run_without_index(tables: apsw.Connection, query: SearchQuery) -> HistoryPage:
-    """Answer a query for listed posts, which needs no index. Any other query finds nothing."""
+    """Answer a query for listed posts or unread messages, which needs no index. Any other query finds nothing."""
     match query.selection:
         case Listed(listed):
             posts = read_posts(tables, [post_key(stream, seq) for stream, seq in listed])
             return build_search_page((post for _, post in posts if not post.deleted), query)
+        case UnreadMessages(inbox, markers):
+            senders = islice(unread_by_sender(tables, inbox, markers), query.limit)
+            return PostCounts(
+                (), False, counts=tuple((name, seq, 1) for name, seqs in senders for seq in seqs)
+            )
         case ThreadSizes() | ForUser(markers=frozenset()):
             return PostCounts((), more=False)
         case ThreadRoots():

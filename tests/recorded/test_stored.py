@@ -21,6 +21,7 @@ VERSIONS = (
     "format-12",
     "format-13",
     "format-14",
+    "format-15",
 )
 """``deec4b4c`` has format 8, with attachments."""
 

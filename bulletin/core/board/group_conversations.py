@@ -7,7 +7,7 @@ from bulletin.core.board.actor import Actor
 from bulletin.core.board.command_rules import BOARD, Access, CommandRule, Effect, anybody
 from bulletin.core.board.commands import AuthMethod, Command, Payload
 from bulletin.core.board.model import StreamKind
-from bulletin.core.board.settings import CHANNEL_SHARE, GROUP, MEMBER, PRIVATE, ROLE
+from bulletin.core.board.settings import CHANNEL_SHARE, GROUP, GROUP_CREATOR, MEMBER, PRIVATE, ROLE
 from bulletin.core.board.shares import check_room, take_share
 from bulletin.core.board.state import BoardState
 from bulletin.core.errors import Code, Refusal
@@ -61,7 +61,7 @@ def _open_group(board: BoardState, actor: Actor, command: Command, group: GroupM
         latest = max(existing, key=lambda stream: (stream.received, stream.number))
         return Effect(existing=True, seq=latest.number)
     # No administrator can delete a group conversation, so they must not be able to crowd out all other channels.
-    if len(groups) >= board.streams.channels_max // 2:
+    if len(groups) - settings.count_orphaned_groups() >= board.streams.channels_max // 2:
         raise Refusal(Code.FULL, "membros")
     name = f"grupo-{command.salt[:_NAME_RANDOM_BYTES].hex()}"
     if name in board.streams.by_name:
@@ -71,6 +71,8 @@ def _open_group(board: BoardState, actor: Actor, command: Command, group: GroupM
     take_share(settings, actor, CHANNEL_SHARE, "membros")
     board.create_stream(StreamKind.CHANNEL, name, actor.position)
     settings.set(GROUP, name, "", True)
+    if actor.revision >= 4:
+        settings.set(GROUP_CREATOR, name, "", actor.user)
     settings.set(PRIVATE, name, "", True)
     for user in sorted(members):
         settings.set(ROLE, name, user, MEMBER)

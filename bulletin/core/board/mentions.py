@@ -10,14 +10,15 @@ Both implementations are tested against ``tests/support/mention_cases.json``.
 """
 
 import re
-from collections.abc import Callable
-from itertools import islice
+from collections.abc import Callable, Iterator
+from itertools import islice, pairwise
 from typing import Final
-from unicodedata import category, is_normalized, normalize
+from unicodedata import category
 
 from bulletin.core.board.indentation import LINE_BREAK, mask_indented_code
 from bulletin.core.board.model import Post
 from bulletin.core.board.names import EVERYONE_NAMES, NameIndex
+from bulletin.core.board.validation import compose_start
 from bulletin.core.limits import MENTIONS_MAX, NAME_BYTES_MAX
 from bulletin.core.value_class import value
 
@@ -75,16 +76,16 @@ def find_mentions(text: str, names: NameIndex) -> Mentions:
     prose = mask_indented_code(LINE_BREAK.sub("\n", text))
     prose = _QUOTE_OR_BARE_LINK.sub(lambda match: match[0].replace("@", "#"), prose)
     prose = _CODE_OR_LINK.sub("\n", prose)
-    found = _find(prose, names, _AT_SIGN, _is_name_end)
+    found = _find(prose, names)
     # Some programs write accents as separate characters.
-    is_decomposed = found.unknown and not is_normalized("NFC", prose)
-    composed = _find(normalize("NFC", prose), names, _AT_SIGN, _is_name_end) if is_decomposed else found
+    normalized = "@".join(map(compose_start, prose.split("@", MENTIONS_MAX))) if found.unknown else prose
+    composed = found if normalized == prose else _find(normalized, names)
     return composed if composed.users >= found.users else found
 
 
 def find_legacy_mentions(text: str, names: NameIndex) -> Mentions:
     """Return whom a text mentioned before revision 3. The result must never change, since old posts depend on it."""
-    return _find(_LEGACY_CODE_OR_LINK.sub("\n", text), names, _LEGACY_AT_SIGN, _LEGACY_NAME_END.match)
+    return _find(_LEGACY_CODE_OR_LINK.sub("\n", text), names, is_legacy=True)
 
 
 def _is_name_end(text: str, end: int) -> bool:
@@ -96,9 +97,20 @@ def _is_name_end(text: str, end: int) -> bool:
     return not is_mark and _NAME_END.match(text, end) is not None
 
 
-def _find(
-    prose: str, names: NameIndex, at_signs: re.Pattern[str], is_name_end: Callable[[str, int], object]
-) -> Mentions:
+def _overshadowed(text: str, ends: list[int], names: NameIndex) -> Iterator[str]:
+    """Yield the users whose mentions a longer name must not capture: one that only adds punctuation, or a removed user's.
+
+    :param ends: the lengths of the names with which the text begins, the longest first.
+    """
+    for longer, end in pairwise(ends):
+        if _WORD.search(text, end, longer) and not names.removed.issuperset(names.called(text[:longer])):
+            return
+        yield from names.called(text[:end])
+
+
+def _find(prose: str, names: NameIndex, *, is_legacy: bool = False) -> Mentions:
+    at_signs = _LEGACY_AT_SIGN if is_legacy else _AT_SIGN
+    is_name_end: Callable[[str, int], object] = _LEGACY_NAME_END.match if is_legacy else _is_name_end
     users: set[str] = set()
     unknown: dict[str, None] = {}
     everyone, consumed = False, 0
@@ -107,12 +119,11 @@ def _find(
         if start < consumed:  # this @ is part of the previous name
             continue
         rest = prose[start : start + NAME_BYTES_MAX + _LOOKAHEAD]
-        for end in names.name_lengths(rest[:NAME_BYTES_MAX]):
-            if not is_name_end(rest, end):
-                continue
+        ends = [end for end in names.name_lengths(rest[:NAME_BYTES_MAX]) if is_name_end(rest, end)]
+        for end in ends:
             called = names.called(rest[:end])
             if called or rest[:end].lower() in EVERYONE_NAMES:
-                users.update(called)
+                users.update(called, _overshadowed(rest, ends, names) if called and not is_legacy else ())
                 everyone, consumed = everyone or not called, start + end
                 break
         else:

@@ -85,4 +85,12 @@ class ForUser:
     thread_markers: ThreadValues = attrs.field(default=frozenset(), eq=False)
 
 
-Selection = WithFiles | Listed | Thread | ThreadSizes | ThreadRoots | ReceivedSince | ForUser
+@value
+class UnreadMessages:
+    """Counts the last few messages from each sender in an inbox that are above that sender's read marker."""
+
+    inbox: int
+    markers: dict[str, int] = attrs.field(eq=False)
+
+
+Selection = UnreadMessages | WithFiles | Listed | Thread | ThreadSizes | ThreadRoots | ReceivedSince | ForUser

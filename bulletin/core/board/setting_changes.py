@@ -26,13 +26,16 @@ from bulletin.core.board.settings import (
     BOARD_NAME,
     DISPLAY_NAME,
     FILE,
+    GROUP_CREATOR,
     MODERATOR,
     MUTED,
+    NOTIFY,
     OWNER,
     PASSWORD,
     PRIVATE,
     PURGED,
     PUSH,
+    READ_MARKER,
     REMOVED,
     ROLE,
     RULES,
@@ -54,6 +57,9 @@ from bulletin.core.value_class import value as value_class
 
 CLAIM_TOKENS_MAX: Final = 16
 """The board also knows earlier tokens of its claim, since a deposed leader's write may reach the store late."""
+
+CONVERSATIONS_PER_USER_MAX: Final = 10_000
+"""The limit of a user's read positions, and of their notification levels. It is far above one account's share of channels."""
 
 _REPLACED_KIND: Final = {ANNOUNCEMENTS: THREADED, THREADED: ANNOUNCEMENTS}
 
@@ -215,6 +221,10 @@ def _apply_consequences(board: BoardState, change: SettingChange) -> None:
             settings.set(_REPLACED_KIND[change.setting], change.subject, "", None)
     elif change.setting == BANNED and change.value:
         _revoke_access(board, Ends.WITH_REMOVAL, change.which)
+        for group, creator in sorted(settings.by_subject(GROUP_CREATOR).items()):
+            # Pages don't list a group without posts, so its other members can't leave it.
+            if creator[""] == change.which and not board.last_seq(group):
+                _delete_group(board, group)
     elif change.setting == ADMINISTRATOR and change.value:
         # A setup link that was printed and never used must not remain a way in.
         drop_unused_links(settings, LinkKind.SETUP)
@@ -233,8 +243,12 @@ def _delete_abandoned(board: BoardState, groups: Iterable[str]) -> None:
     """Delete those of these group conversations that have no member left."""
     for group in sorted(groups):
         if not board.settings.get_all(ROLE, group):
-            board.settings.set(REMOVED, group, "", True)
-            _empty_channel(board, group)
+            _delete_group(board, group)
+
+
+def _delete_group(board: BoardState, group: str) -> None:
+    board.settings.set(REMOVED, group, "", True)
+    _empty_channel(board, group)
 
 
 def _revoke_access(board: BoardState, event: Ends, user: str) -> None:
@@ -350,9 +364,14 @@ def _store_value(board: BoardState, actor: Actor, change: SettingChange) -> Any:
     if setting == MUTED and isinstance(value, int | float):
         value += actor.time
         expired = [name for name, until in values.items() if until <= actor.time and name != which]
+    values_max = VALUES_PER_SETTING_MAX
+    if actor.revision >= 4 and setting in (READ_MARKER, NOTIFY):
+        values_max = CONVERSATIONS_PER_USER_MAX
+        if which not in values and len(values) >= VALUES_PER_SETTING_MAX:
+            expired = sorted(name for name in values if not (board.has_channel(name) or board.has_user(name)))
     # Administrators are exempt from the limit, so that other users cannot lock them out by reaching it.
     is_full = settings.size >= SETTINGS_MAX and not has_admin_rights(settings, actor.user, actor.auth)
-    if which not in values and (is_full or len(values) - len(expired) >= VALUES_PER_SETTING_MAX):
+    if which not in values and (is_full or len(values) - len(expired) >= values_max):
         raise Refusal(Code.FULL, "ajuste")
     if (
         which not in values and which

@@ -235,6 +235,9 @@ THREADED: Final = declare("fios", Scope.CHANNEL, Key.NONE, TRUE,
 ALL_MAY_MENTION_ALL: Final = declare("mencao_todos", Scope.CHANNEL, Key.NONE, TRUE,
     Writer.OWNER, Reader.MEMBERS, Audit.VALUE, Ends.WITH_CHANNEL, restricts=False)
 
+GROUP_CREATOR: Final = declare("criador_grupo", Scope.CHANNEL, Key.NONE, INTERNAL,
+    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_CHANNEL, restricts=False)
+
 GROUP: Final = declare("grupo", Scope.CHANNEL, Key.NONE, TRUE,
     Writer.HANDLER, Reader.MEMBERS, Audit.NOTHING, Ends.NEVER, restricts=False)
 """The channel is a group conversation, in which nobody has more than a member's permissions.

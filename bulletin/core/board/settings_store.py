@@ -23,6 +23,7 @@ from bulletin.core.board.settings import (
     DISPLAY_NAME,
     FILE,
     GROUP,
+    GROUP_CREATOR,
     LEGACY_WEBHOOK_DEVICE,
     MUTED,
     OPEN,
@@ -294,6 +295,10 @@ class SettingsStore:
         webhook = self.get(WEBHOOK, channel, id_)
         return None if webhook is None else StoredWebhook(*webhook).name
 
+    @property
+    def webhook_names(self) -> AbstractSet[str]:
+        return self._webhook_names.keys()
+
     def is_webhook_name(self, name: str) -> bool:
         """Return whether any webhook posts under this name."""
         return name in self._webhook_names
@@ -320,6 +325,14 @@ class SettingsStore:
     def is_group(self, channel: str) -> bool:
         """Return whether a channel is a group conversation, or was one until it was deleted."""
         return channel in self._values.get(GROUP, _EMPTY)
+
+    def count_orphaned_groups(self) -> int:
+        """Count the group conversations whose creator was removed from the board.
+
+        They don't count towards the board's limits: administrators can't delete them, and need a way to undo a flood.
+        """
+        removed = self.get_all(BANNED)
+        return sum(values[""] in removed for values in self.by_subject(GROUP_CREATOR).values())
 
     def channels_of(self, user: str) -> AbstractSet[str]:
         """Return the channels in which a user has a role. The result is a live view, so do not keep it."""

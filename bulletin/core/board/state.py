@@ -114,7 +114,9 @@ class BoardState:
         if is_title or was_group or (stream is not None and stream.kind is not _CHANNEL):
             raise Refusal(Code.NAME_IN_USE, "canal")
         deleted = self.settings.by_subject(REMOVED) if revision >= 3 else ()
-        if (stream is None or name in deleted) and self.streams.is_full(_CHANNEL, deleted=len(deleted)):
+        if (stream is None or name in deleted) and self.streams.is_full(
+            _CHANNEL, deleted=len(deleted) + self.settings.count_orphaned_groups()
+        ):
             raise Refusal(Code.FULL, "canal")
 
     def create_stream(self, kind: StreamKind, name: str, position: int) -> bool:

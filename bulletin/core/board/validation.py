@@ -35,9 +35,18 @@ _INVISIBLE: Final = re.compile(rf"(?!\s)[{BLANK_CHARACTERS}{_VARIATION_SELECTORS
 _VISIBLE: Final = re.compile(f"[^{BLANK_CHARACTERS}{_VARIATION_SELECTORS}]")
 
 
+NORMALIZED_CHARACTERS_MAX: Final = 512
+"""Unicode normalization is quadratic in the marks on one letter, so it is applied to no more than this at a time."""
+
+
+def compose_start(text: str) -> str:
+    """Return a text whose first :data:`NORMALIZED_CHARACTERS_MAX` characters are in NFC."""
+    return unicodedata.normalize("NFC", text[:NORMALIZED_CHARACTERS_MAX]) + text[NORMALIZED_CHARACTERS_MAX:]
+
+
 def visible_form(name: str) -> str:
     """Return the form shared by all look-alikes of a name: NFC, without invisible characters or extra spaces."""
-    visible = name if name.isascii() else _INVISIBLE.sub("", unicodedata.normalize("NFC", name))
+    visible = name if name.isascii() else _INVISIBLE.sub("", compose_start(name))
     return " ".join(visible.split())
 
 

@@ -5,7 +5,7 @@ import unicodedata
 from string import ascii_letters, digits
 from typing import Final
 
-from bulletin.core.board.validation import visible_form
+from bulletin.core.board.validation import NORMALIZED_CHARACTERS_MAX, visible_form
 
 URL_START: Final = re.compile(r"https?://|(?<![a-z0-9_])www\.(?=[^\W_])", re.IGNORECASE)
 
@@ -81,6 +81,8 @@ def label_start(before: str) -> int | None:
 
 def is_honest_label(label: str, host: str) -> bool:
     """Return whether a label is visible, and names no host other than its link's."""
+    if len(label) > NORMALIZED_CHARACTERS_MAX:
+        return False
     letters = unicodedata.normalize("NFKC", visible_form(label))
     visible = _DOT.sub(".", "".join(each for each in letters if unicodedata.category(each)[0] != "M")).lower()
     if _BIDI_CONTROL.search(label) or not visible.strip() or "//" in visible:

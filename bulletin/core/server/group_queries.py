@@ -20,6 +20,7 @@ from bulletin.core.board.selections import (
     Thread,
     ThreadSizes,
     ThreadValues,
+    UnreadMessages,
     WithFiles,
 )
 from bulletin.core.board.settings import (
@@ -70,6 +71,7 @@ from bulletin.core.wire.group_requests import (
 )
 from bulletin.core.wire.replies import Reply
 
+PEOPLE_BYTES_PER_PAGE: Final = 64 * KIB
 PEOPLE_PER_PAGE: Final = 1000
 
 COUNTED_MAX: Final = 1000
@@ -92,6 +94,8 @@ def count_reply(board: StateMachine, request: Request, page: PostCounts) -> Repl
     mentions = defaultdict(list)
     for channel, seq, _ in sorted(page.counts):
         mentions[channel].append(seq)
+    if query.private:
+        return UnreadChannels(tuple(Unread(name, len(seqs), tuple(seqs)) for name, seqs in mentions.items()))
     hidden, channels = hidden_channels(board, request), []
     for head in board.heads():
         name = head.name
@@ -132,7 +136,9 @@ def _list_links(board: StateMachine, request: Request, _query: ListLinks) -> Lin
 def _list_people(board: StateMachine, request: Request, query: ListPeople) -> People:
     settings = board.settings
     if not query.which:
-        names, more = board.users(query.after, 64 * KIB)
+        names, more = board.streams.names(
+            StreamKind.INBOX, query.after, PEOPLE_BYTES_PER_PAGE, settings.webhook_names
+        )
     elif board.has_user(query.which):
         names, more = (query.which,), False
     else:
@@ -219,6 +225,11 @@ def _for_user(board: StateMachine, request: Request, query: ListMentions | Count
     if not board.has_user(user):
         raise unknown_name_refusal(board, StreamKind.INBOX, user, "user")
     inbox = board.streams.by_name[user]
+    if isinstance(query, CountUnread) and query.private:
+        if not may_read(settings, request.user, request.auth_method, StreamKind.INBOX, user):
+            raise forbidden(request)
+        messages = UnreadMessages(inbox.number, dict(settings.get_all(READ_MARKER, user)))
+        return SearchQuery("", None, frozenset(), "", None, COUNTED_MAX, selection=messages)
     joined = 0 if is_legacy_user(settings, inbox) else inbox.position
     hidden = hidden_channels(board, request)
     following = _thread_values(board, FOLLOWING, user)

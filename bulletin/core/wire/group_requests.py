@@ -300,9 +300,10 @@ class ListMentions(Query):
 @operation("nao lidas", "unread", result=UnreadChannels)
 @value
 class CountUnread(Query):
-    """A request for a user's unread posts and mentions in each channel."""
+    """A request for a user's unread posts and mentions in each channel, or with ``private`` from each sender."""
 
     user: Annotated[str, OPTIONAL_USER]
+    private: Annotated[bool, Field("privadas private", is_true, default=False)] = False
 
 
 @operation("conferir mencoes", "check_mentions", result=MentionReport, safe=False)

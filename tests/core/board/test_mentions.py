@@ -1,5 +1,8 @@
 """Tests for the rule that decides whom a text mentions, and for the detection of imitated names."""
 
+import unicodedata
+from unittest import mock
+
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.board.mentions import find_legacy_mentions, find_mentions, has_everyone_word
@@ -19,6 +22,19 @@ class MentionTests(SynchronousTestCase):
             expected = sorted(case.users) + ["@"] * case.everyone if case.legacy is None else case.legacy
             self.assertCountEqual([*found.users, *["@"] * found.everyone], expected, case.text)
             self.assertTrue(has_everyone_word(case.text) or not found.everyone, case.text)
+
+    def test_added_punctuation_and_removed_users_capture_no_mention(self):
+        names = NameIndex.of(dict.fromkeys(["prof", "prof,", "bia", "bia can"], ""))
+        text = "@prof, @bia can you help?"
+        self.assertEqual(find_mentions(text, names).users, {"prof", "prof,", "bia can"})
+        names.removed.add("bia can")
+        self.assertIn("bia", find_mentions(text, names).users)
+
+    def test_long_run_of_marks_is_never_normalized_at_once(self):
+        text = "@zz a" + "\u0301" * 16000 + "\u0316" * 16000 + " @Jose\u0301"
+        with mock.patch.object(unicodedata, "normalize", wraps=unicodedata.normalize) as normalize:
+            self.assertEqual(find_mentions(text, NameIndex.of({"José": ""})).users, {"José"})
+        self.assertLess(max(len(call.args[1]) for call in normalize.call_args_list), 1000)
 
     def test_words_that_name_nobody_are_reported_once(self):
         found = find_mentions("@bob, @ana e @bob; @x.y. `@code` @ @ana.b", NameIndex.of({"ana": ""}))

@@ -34,6 +34,19 @@ class GroupConversationTests(ConversationCase):
             self.done("settings", **self.edu)["settings"]["grupos"][name], ["bia", "dora", "edu"]
         )
 
+    def test_removing_their_creator_frees_the_limit_and_deletes_the_groups_without_posts(self):
+        for server in self.cluster.alive:
+            server.replica.board.streams.channels_max = 4
+        used, _ = self.group(self.bia, "dora", "edu"), self.group(self.bia, "dora", "ana")
+        self.say(self.dora, "oi", used)
+        self.refused("cheio", "group", **self.dora, members=["edu", "ana"])
+        self.change(self.ana, "banido", True, which="bia")
+        self.token("rui")
+        new = [self.group(self.dora, "edu", third) for third in ("ana", "rui")]
+        self.done("channel", **self.dora, channel="sala")
+        self.assertCountEqual(self.done("settings", **self.dora)["settings"]["grupos"], [used, *new])
+        self.assertEqual(self.texts(**self.edu, channel=used), ["oi"])
+
     def test_members_need_passwords_and_are_at_least_three(self):
         self.refused("nao_autorizado", "group", **self.caio, members=["bia", "dora"])
         self.refused("sem_senha", "group", **self.bia, members=["caio", "dora"])

@@ -92,7 +92,9 @@ export class Loader {
   async #loadInbox() {
     // On a new board, the user may not be registered yet.
     const page = await ask('history', { limit: INBOX_POSTS }).catch(ignoreRefusal);
-    this.store.setInbox(page?.messages ?? []);
+    // One sender may have filled the page.
+    const unread = page?.more ? await ask('unread', { private: true }).catch(ignoreRefusal) : undefined;
+    this.store.setInbox(page?.messages ?? [], unread?.channels);
   }
 
   /** @param {string[]} channels */

@@ -128,9 +128,16 @@ export class Store {
     this.signal({ event: 'channels' });
   }
 
-  /** @param {Post[]} posts The newest posts in the user's inbox. */
-  setInbox(posts) {
+  /**
+   * @param {Post[]} posts The newest posts in the user's inbox.
+   * @param {{channel: string, mentions: number[]}[]} unread The numbers of unread ones by sender, which may be older.
+   */
+  setInbox(posts, unread = []) {
     this.received.clear();
+    const oldest = posts[0]?.seq ?? 0; // a newer one than `posts` has must be news when its event comes
+    for (const { channel: sender, mentions } of unread) {
+      if (sender !== this.user && mentions[0] < oldest) this.received.set(sender, mentions.filter((seq) => seq < oldest));
+    }
     for (const post of posts) this.#receive(post);
     this.#noteActivity(posts);
   }
