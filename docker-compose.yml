@@ -99,6 +99,7 @@ services:
     environment:
       BULLETIN_ADDRESS: ${BULLETIN_ADDRESS:-}
       BULLETIN_HOSTNAMES: ${BULLETIN_HOSTNAMES:-}
+    tmpfs: ["/tmp:mode=1777,size=256m"]  # for uploads without Content-Length
     ports: ["${BULLETIN_PUBLISH:-127.0.0.1}:5559:5559"]
     networks: [clients, servers]
     depends_on: &when_served

@@ -21,6 +21,7 @@ from bulletin.roles.web.cookies import (
     bearer_token,
     cookie_device_key,
     cookie_token,
+    expire_oldest_logins,
     set_device_key_cookie,
     set_token_cookie,
 )
@@ -162,6 +163,7 @@ async def call_operation(
     except (Refused, NoAnswer) as error:
         return refusal_response(request, error, header.id)
     if isinstance(result, replies.LoggedIn) and result.token:
+        expire_oldest_logins(request)
         set_token_cookie(request, user, result.token)
         set_device_key_cookie(request, user, result.device_key)
     return HttpResponse(200, pack_json(replies.fields_of_result(header, result)) + b"\n")

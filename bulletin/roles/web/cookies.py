@@ -22,6 +22,11 @@ _BEARER: Final = "bearer "
 _SECONDS_PER_DAY: Final = 86_400
 _DEVICE_SUFFIX: Final = "-device"
 
+_LOGIN_COOKIE: Final = re.compile(rf"\b(bulletin-[0-9a-f]{{24}}(?:{_DEVICE_SUFFIX})?)=")
+
+LOGIN_COOKIES_MAX: Final = 40
+"""Each person who uses a shared browser leaves two cookies, and nginx refuses a header above 8 KiB."""
+
 _COOKIE_DAYS_MAX: Final = 400
 """Browsers keep no cookie for longer."""
 
@@ -52,6 +57,15 @@ def set_device_key_cookie(request: Request, user: str, key: str) -> None:
     _set_cookie(
         request, _token_cookie_name(request, user) + _DEVICE_SUFFIX, key, _COOKIE_DAYS_MAX, httpOnly=True
     )
+
+
+def expire_oldest_logins(request: Request) -> None:
+    """Delete two more cookies than a login adds, if there are too many. Browsers send the oldest first.
+
+    Deleting all the surplus at once could exceed a reverse proxy's limit on the headers of a response.
+    """
+    for name in _LOGIN_COOKIE.findall(header(request, "cookie") or "")[:-LOGIN_COOKIES_MAX][:4]:
+        _set_cookie(request, name, "", httpOnly=True)
 
 
 def _read_cookie(request: Request, name: str) -> str | None:

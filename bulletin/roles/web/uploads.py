@@ -4,6 +4,7 @@ An upload that the board would refuse is rejected from its headers, before the b
 body is forwarded to the board piece by piece as it arrives.
 """
 
+import errno
 import os
 from collections.abc import Awaitable, Callable
 from functools import partial
@@ -20,6 +21,7 @@ from bulletin.core.board.settings import (
     FILE_SIZE_LIMIT,
     MUTED,
     OPEN,
+    PAGE_URL,
     PASSWORD,
     POLICY,
     TOKEN,
@@ -64,9 +66,10 @@ class Uploads:
         user, token = user_and_token(request)
         validation.writable_name(user or None, "user")
         channel, name, id_ = fields.get("channel", ""), _file_name(request), os.urandom(16).hex()
-        post = _build_post(request, user, channel, id_, name) if channel else None
         try:
-            account, limit = await self._check_permission(user, token, channel)
+            account, board = await self._check_permission(user, token, channel)
+            limit = int(board[FILE_SIZE_LIMIT])
+            post = _build_post(request, board[PAGE_URL], user, channel, id_, name) if channel else None
             if (request.body.length or 0) > limit:
                 raise _too_large()
             result: dict[str, Any] = {"status": "sucesso", "id": id_, "nome": name}
@@ -85,8 +88,10 @@ class Uploads:
             return refusal_response(request, error)
         return HttpResponse(200, pack_json(result) + b"\n")
 
-    async def _check_permission(self, user: str, token: str | None, channel: str) -> tuple[str, int]:
-        """Check that the user may upload. Return their name if they are logged in, and the maximum file size.
+    async def _check_permission(
+        self, user: str, token: str | None, channel: str
+    ) -> tuple[str, dict[str, Any]]:
+        """Check that the user may upload. Return their name if they are logged in, and the board's settings.
 
         This only saves the client a useless upload; the board checks each piece again.
 
@@ -117,7 +122,7 @@ class Uploads:
                 raise Refusal(Code.MUTED, "user")
             if scope.get(ARCHIVED):
                 raise Refusal(Code.FORBIDDEN, "user", Reason.ARCHIVED)
-        return user if logged_in else "", int(board[FILE_SIZE_LIMIT])
+        return user if logged_in else "", board
 
     async def _store(
         self, body: Body, send: Callable[..., Awaitable[object]], account: str, limit: int
@@ -143,6 +148,10 @@ class Uploads:
                 spool.seek(0)
                 await send(async_reader(spool), size)
                 return size
+        except OSError as error:
+            if error.errno not in (errno.ENOSPC, errno.EDQUOT):
+                raise
+            raise Refusal(Code.DISK_FULL) from None
         finally:
             self._spooled.remove(account)
 
@@ -156,9 +165,11 @@ def _file_name(request: StreamingRequest) -> str:
     return validation.file_name(segment, "nome")
 
 
-def _build_post(request: StreamingRequest, user: str, channel: str, id_: str, name: str) -> Publish:
+def _build_post(
+    request: StreamingRequest, page: str | None, user: str, channel: str, id_: str, name: str
+) -> Publish:
     scheme = "https" if request.isSecure() else "http"
-    line = attachment_line(f"{scheme}://{header(request, 'host')}", id_, name)
+    line = attachment_line(page or f"{scheme}://{header(request, 'host')}", id_, name)
     text = "\n".join(filter(None, (dict(query_fields(request)).get("message"), line)))
     content_type = guess_media_type(name) or UNKNOWN_TYPE
     return Publish(user, channel, text, files=(Attachment(id_, name, content_type),))

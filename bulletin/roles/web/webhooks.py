@@ -51,6 +51,8 @@ _FENCE: Final = "```"
 async def handle_webhook(link: BoardConnection, request: StreamingRequest) -> HttpResponse:
     """Convert a webhook request to one or more posts and publish them."""
     parts = [unquote(part) for part in request.path.decode("latin-1").split("/")[2:]]
+    if len(parts) > 3 and parts[-1].startswith(TOKEN_PREFIX):
+        parts[:-2] = ["/".join(parts[:-2])]  # nginx decodes the slashes in a channel's name
     if len(parts) != 3:  # the URL was not copied correctly
         return _text_response(404, "no_service")
     channel, name, token = parts

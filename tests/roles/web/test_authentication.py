@@ -217,3 +217,17 @@ class EventTests(AuthenticationTestCase):
         self.assertEqual(ana.events[0], ("heads", {"channels": {}}))
         self.publish_heads((StreamKind.CHANNEL, "geral", 2))
         self.assertIn(("fetch", {"channel": "geral", "seq": 2}), ana.events)
+
+
+class SharedBrowserTests(AuthenticationTestCase):
+    def test_cookies_of_many_people_stay_within_a_reverse_proxys_limit(self):
+        jar = {"other": "kept"}
+        for number in range(60):
+            sent = "; ".join(map("=".join, jar.items()))
+            response = self.request(
+                "/api/login", body={"user": f"u{number}", "password": "segredo"}, Cookie=sent
+            )
+            new = dict(cookie.partition(";")[0].split("=") for cookie in cookies(response))
+            jar = {name: value for name, value in (jar | new).items() if value}
+        self.assertLess(len(jar), 45)
+        self.assertLessEqual({"kept", self.board.tokens["u59"]}, set(jar.values()))

@@ -72,6 +72,14 @@ class FormatTests(UploadCase):
             self.assert_stored(self.request(f"/api/upload{query}", "POST", body, Content_Type=content_type))
 
 
+class PutTests(UploadCase):
+    def test_link_begins_with_the_boards_address(self) -> None:
+        self.board.configure("pagina", "https://board.example.org/turma")
+        self.board.do("channel", channel="geral")
+        self.request("/api/files/a.txt?user=ana&channel=geral", method="PUT", body=b"a")
+        self.assertIn("https://board.example.org/turma/api/file/", self.board.texts()[-1])
+
+
 class PermissionTests(UploadCase):
     def assert_refused(self, response: Connection, status: int) -> None:
         self.assertEqual((response.status, self.board.file_bytes), (status, 0), response.body)

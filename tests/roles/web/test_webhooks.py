@@ -65,6 +65,12 @@ class WebhookTests(WebTestCase):
         self.board.do("set", setting="removido", value=True, **self.owner)
         self.assertIn(self.post_webhook(), {(404, b"channel_not_found"), (403, b"no_service")})
 
+    def test_slash_in_the_channels_name_may_arrive_decoded(self):
+        owner = self.owner | {"channel": "2026/1"}
+        self.board.do("channel", **owner)
+        self.board.do("create_webhook", **owner, name="alertas", key=f"{KEY}0")
+        self.assertEqual(self.post_webhook(path=f"/hooks/2026/1/alertas/{KEY}0"), (200, b"ok"))
+
     def test_url_with_the_wrong_number_of_segments_returns_404(self):
         for path in ("/hooks/geral", "/hooks/geral/alertas", f"{PATH}/x"):
             self.assertEqual(self.post_webhook(path=path), (404, b"no_service"))

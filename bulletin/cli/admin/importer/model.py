@@ -17,6 +17,7 @@ class Omission(StrEnum):
     LEADING_LINES = auto()
     EMPTY_MESSAGES = auto()
     MISSING_FILES = auto()
+    UNNAMED_FILES = auto()
     LARGE_FILES = auto()
     REACTIONS = auto()
     THREAD_LINKS = auto()

@@ -22,6 +22,7 @@ _OMISSIONS: Final = {
     Omission.LEADING_LINES: N_("lines before the first message: {number}"),
     Omission.EMPTY_MESSAGES: N_("messages without content: {number}"),
     Omission.MISSING_FILES: N_("files that the export does not contain (known names are kept): {number}"),
+    Omission.UNNAMED_FILES: N_("files that no message names: {number}"),
     Omission.LARGE_FILES: N_("files above the board's size limit (their names are kept): {number}"),
     Omission.REACTIONS: N_("reactions with a custom emoji, or beyond a post's limit: {number}"),
     Omission.THREAD_LINKS: N_("links from a reply to a missing post (the reply is kept): {number}"),

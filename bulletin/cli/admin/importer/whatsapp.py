@@ -51,8 +51,9 @@ _QUOTATION_MARK: Final = re.compile('["“”„«»]')
 _ANY_MARK: Final = re.compile("[\u200e\u200f]")
 
 _IPHONE_FILE: Final = re.compile(rf"<[^<>:：]{{1,40}}[:：]\s*(?P<name>[^<>]{{1,300}}?)\s*>[\s{MARKS}]*$")
-_ANDROID_FILE: Final = re.compile(r"(?P<name>.{1,300}\.\w{1,8})\s?[(<（](?P<words>[^()<>]{2,40})[)>）]")
-_MEDIA_NAME: Final = re.compile(r"[A-Z]{3}-\d{8}-WA\d+\.\w+|\d{8}-.+\.\w+")
+_ANDROID_FILE: Final = re.compile(r"(?P<name>.{1,300}?)\s?[(<（](?P<words>[^()<>]{2,40})[)>）]")
+_FILE_NAME: Final = re.compile(r".{1,300}\.\w{1,8}")
+_MEDIA_NAME: Final = re.compile(r"[A-Z]{3}-\d{8}-WA\d+\.?\w*|\d{8}-.+\.\w+")
 _ATTACHED: Final = re.compile(
     r"file\sattached|(?:arquivo|ficheiro)\sanexado|archivo\sadjunto|fichier\sjoint|datei\sangehängt|file\sallegato"
     r"|bestand\sbijgevoegd",
@@ -182,6 +183,7 @@ class WhatsAppChat:
             name = _author_name(match[1] or match[2])
             return "@" + (renames.find(name) or without_tilde(name))
 
+        unnamed = set(self._files.values())
         for key, entry in enumerate(self._entries(progress)):
             if key == 0:
                 omissions[Omission.LEADING_LINES] += entry.line - 1
@@ -193,6 +195,10 @@ class WhatsAppChat:
             if name is not None and path is None:
                 omissions[Omission.MISSING_FILES] += 1
                 lines += [] if name in lines else [name]
+            elif name is not None and path is not None:
+                unnamed.discard(path)
+                if "." not in name[:-1] and lines and _FILE_NAME.fullmatch(lines[0]) and "/" not in lines[0]:
+                    name = lines.pop(0)  # the name under which it was sent
             text = _EDITED.sub("", "\n".join(lines).strip())
             if name == "" and not text:
                 continue
@@ -205,9 +211,12 @@ class WhatsAppChat:
                 without_language_labels(with_double_tildes(_MENTION.sub(mention, text))).strip(MARKS),
                 files=() if path is None or name is None else ((path, name),),
             )
+        omissions[Omission.UNNAMED_FILES] += len(unnamed)
 
     def _find(self, name: str) -> str | None:
-        return self._files.get(unicodedata.normalize("NFC", name).casefold())
+        # Android ends some names with a dot, which Windows drops when it unpacks them.
+        key = unicodedata.normalize("NFC", name).casefold()
+        return self._files.get(key) or self._files.get(key.rstrip("."))
 
     def _split_file(self, entry: _Entry) -> tuple[list[str], str | None]:
         """Return the lines that the author wrote, and the name of the entry's file: None without one, empty if unknown."""
@@ -221,7 +230,8 @@ class WhatsAppChat:
                 return [*lines[:-1], "" if is_title else caption], name
         if match := _ANDROID_FILE.fullmatch(without_marks(first).strip()):
             name = match["name"]
-            if self._find(name) or _MEDIA_NAME.fullmatch(name) or _ATTACHED.fullmatch(match["words"]):
+            signs = self._find(name), _ATTACHED.fullmatch(match["words"])
+            if _MEDIA_NAME.fullmatch(name) or (any(signs) if _FILE_NAME.fullmatch(name) else all(signs)):
                 return [line for line in rest if line != name], name
         if _OMITTED.fullmatch(without_marks(first).strip()):
             return rest, ""

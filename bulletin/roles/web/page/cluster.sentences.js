@@ -48,13 +48,13 @@ const ENGLISH = {
   referenceBack: 'The reference answers again.',
   // the clocks
   clocks: 'Clocks',
-  clocksHelp: 'Clocks drift apart. Every 2 seconds the reference asks all servers for the time, takes the average, and sends each its offset (Berkeley algorithm). The bar around a dot shows the possible error. The scale is logarithmic: each grid line is ten times the previous one.',
+  clocksHelp: 'Clocks drift apart. Every 2 seconds the reference asks all servers for the time, takes the median, and sends each its offset (Berkeley algorithm). The bar around a dot shows the possible error. The scale is logarithmic: each grid line is ten times the previous one.',
   boardTime: 'board’s time',
   ahead: '{offset} ahead',
   late: '{offset} behind',
   unset: 'not set yet',
   free: 'not synchronized',
-  outlier: 'not in the average',
+  outlier: 'not in the median',
   noAnswer: 'no answer',
 };
 
@@ -100,13 +100,13 @@ const PORTUGUESE = {
   referenceGone: 'A referência não responde.',
   referenceBack: 'A referência responde de novo.',
   clocks: 'Relógios',
-  clocksHelp: 'Os relógios se desviam com o tempo. A cada 2 segundos, a referência pergunta a hora a todos os servidores, calcula a média e envia a cada um o seu desvio (algoritmo de Berkeley). A barra em volta do ponto mostra o erro possível. A escala é logarítmica: cada linha vale dez vezes a anterior.',
+  clocksHelp: 'Os relógios se desviam com o tempo. A cada 2 segundos, a referência pergunta a hora a todos os servidores, calcula a mediana e envia a cada um o seu desvio (algoritmo de Berkeley). A barra em volta do ponto mostra o erro possível. A escala é logarítmica: cada linha vale dez vezes a anterior.',
   boardTime: 'hora do mural',
   ahead: '{offset} adiantado',
   late: '{offset} atrasado',
   unset: 'ainda não acertado',
   free: 'sem sincronização',
-  outlier: 'fora da média',
+  outlier: 'fora da mediana',
   noAnswer: 'sem resposta',
 };
 

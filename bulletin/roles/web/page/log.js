@@ -20,6 +20,7 @@ import { splitMention } from './replies/mention.js';
 import { language, say, wanted } from './sentences.js';
 import { beginning, hue } from './text.js';
 
+const BLOCKS_MAX = 50; // shown before "Show all"; each costs several elements, however short it is
 const LONG = 3000; // characters after which a text is folded
 const EXCERPT = 150; // characters of a post above its answer
 const hour = new Intl.DateTimeFormat(wanted, { timeStyle: 'short' });
@@ -297,8 +298,8 @@ function formatted(text, context, isUnfolded) {
 /** The first blocks of a long text. */
 function shortened(all) {
   let left = LONG;
-  const end = all.findIndex(({ text }) => (left -= text.length) < 0);
-  if (end < 0) return all;
+  const end = all.slice(0, BLOCKS_MAX).findIndex(({ text }) => (left -= text.length) < 0);
+  if (end < 0) return all.length > BLOCKS_MAX ? all.slice(0, BLOCKS_MAX) : all;
   const last = all[end];
   const text = beginning(last.text, left + last.text.length).replace(/\s\S{0,200}$/, ''); // half an address would be another one
   return [...all.slice(0, end), { ...last, text, whole: last.text }];

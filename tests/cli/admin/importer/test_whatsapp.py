@@ -51,6 +51,22 @@ class ChatTests(ImportCase):
         self.assertEqual(photo["arquivos"][0]["tamanho"], 4)
         self.assertEqual(self.omitted(), {"notices": 2, "missing_files": 2})
 
+    def test_files_without_an_extension_are_imported_and_unnamed_ones_counted(self):
+        texts = (
+            "DOC-20231225-WA0020. (x y)\nplano.pdf",
+            "AUD-20231225-WA0021. (x y)",
+            "Makefile (file attached)",
+            "Makefile (de ontem)",
+        )
+        chat = "".join(f"25/12/2023 19:02 - Dora: {text}\n" for text in texts)
+        files = dict.fromkeys(("DOC-20231225-WA0020.", "AUD-20231225-WA0021", "Makefile", "outro.pdf"), b"x")
+        self.imports(self.zip({"turma.txt": chat, **files}))
+        self.assertEqual(
+            [[file["nome"] for file in post.get("arquivos", ())] for post in self.posts()],
+            [["plano.pdf"], ["AUD-20231225-WA0021."], ["Makefile"], []],
+        )
+        self.assertEqual(self.omitted(), {"unnamed_files": 1})
+
     def test_text_is_taken_neither_for_a_placeholder_nor_for_a_language(self):
         kept = ["<calcular a média>", "<amigo oculto>", "<social media>", "<медицина>"]
         omitted = [

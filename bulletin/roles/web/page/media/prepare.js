@@ -75,11 +75,21 @@ async function decode(file) {
  * @returns {Promise<Pick<Prepared, 'content' | 'about'> | null>} Null if the browser can't encode it, for lack of memory for example.
  */
 async function asJpeg(bitmap, name) {
+  if (!isCanvasReadable()) return null;
   const canvas = draw(bitmap, uploadScale(bitmap));
   /** @type {Blob | null} */
   const content = await new Promise((resolve) => canvas.toBlob(resolve, 'image/jpeg', JPEG_QUALITY));
   const nome = name.replace(/\.(?:hei[cf]s?|hif|avif|png|webp)$/i, '.jpg');
   return content && { content, about: { nome, tipo: 'image/jpeg', largura: canvas.width, altura: canvas.height } };
+}
+
+/** Against fingerprinting, some browsers add slight noise to a canvas, and others replace its pixels altogether. */
+function isCanvasReadable() {
+  const context = document.createElement('canvas').getContext('2d');
+  if (!context) return false;
+  context.fillStyle = 'rgb(100 100 100)';
+  context.fillRect(0, 0, 4, 4);
+  return context.getImageData(0, 0, 4, 4).data.every((value, index) => index % 4 === 3 || Math.abs(value - 100) < 16);
 }
 
 /**
