@@ -233,7 +233,7 @@ class ConversationTests(BrowserCase):
         ana.find("#editing-cancel").click()
 
     def check_a_reaction_leaves_the_text_alone(self, ana):
-        """A long post stays unfolded and selected."""
+        """A long post stays unfolded and selected. One with many short blocks is folded too."""
         bia = {"user": "bia", "channel": "geral", "token": self.bia_token}
         text = "Regra " * 600 + "final"
         seq = self.page.write("publish", **bia, message=text)["seq"]
@@ -242,6 +242,9 @@ class ConversationTests(BrowserCase):
         self.page.write("react", **bia, seq=seq, emoji="🎉")
         ana.find(".post:last-child .reactions")
         self.assertEqual(ana.run("return String(getSelection())"), text)
+        self.page.write("publish", **bia, message="```\na```" * 800)
+        ana.find(".post:last-child .text > button")
+        self.assertLess(ana.run("return document.querySelectorAll('.post:last-child *').length"), 800)
 
     def check_channel_lifecycle(self, ana):
         """The owner can retitle, archive and delete a channel. Its original URL works until it is deleted."""

@@ -90,3 +90,14 @@ test('a page goes on if only its stream is behind, or the servers have restarted
   assert.deepEqual(await reconnect('a:30', { cursor: 'a:50', complete: true }), [false, [9]]);
   assert.deepEqual(await reconnect('a:70', { cursor: 'a:70', complete: false }), [false, [9]]);
 });
+
+test('one sender who fills the first page of the inbox hides no other', async () => {
+  const answers = {
+    history: { messages: [{ src: 'eva', dst: 'dora', seq: 900, recebido: 1 }], more: true },
+    unread: { channels: [{ channel: 'eva', mentions: [899, 900] }, { channel: 'prof', mentions: [1] }] },
+  };
+  globalThis.fetch = async (url) => Response.json(answers[url.match(/api\/(\w+)/)[1]] ?? { settings: {}, channels: [], seqs: [], people: [] });
+  const store = new Store('dora');
+  await new Loader(store, assert.fail).follower.receive({ since: 'a:1', cursor: 'a:1', events: [] });
+  assert.deepEqual([store.unread('@eva'), store.unread('@prof')], [2, 1]);
+});
