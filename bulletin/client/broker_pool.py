@@ -179,6 +179,14 @@ class BrokerPool:
                 machines.board
             )  # a tunnel, such as ssh -L: tokens must not leave it in plaintext
         is_switch = number in self._configured and self._record_board(number, announced.board)
+        if is_switch and self._machines.brokers and announced.board != self._machines.board:
+            self._role.rate_limited_log.warn(
+                "board changed",
+                "The broker at {endpoint} no longer names the same board, and this client follows it. Unless the "
+                "board was rescued or restored, set --broker to another of its machines: {brokers}",
+                endpoint=self._endpoints[number],
+                brokers=", ".join(self._machines.brokers),
+            )
         if is_switch or announced.board == self._machines.board:
             self._machines = machines
         self._remember()

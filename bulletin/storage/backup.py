@@ -52,7 +52,7 @@ class Freshness(Enum):
     CURRENT = auto()
     """The server has passed a read barrier, so it has every acknowledged write."""
     UNCONFIRMED = auto()
-    """The board is running, but no quorum has confirmed that the server is current."""
+    """The server may be behind: no quorum confirms it, its machine was removed, or a stopped peer is unreadable."""
 
 
 def back_up(

@@ -19,6 +19,7 @@ from operator import itemgetter
 from pathlib import Path
 from typing import Final
 
+import apsw
 import attrs
 
 from bulletin.core.errors import N_
@@ -33,10 +34,12 @@ from bulletin.storage.backup_file import (
     has_database_header,
     may_be_incomplete,
     open_backup,
+    set_incomplete,
 )
 from bulletin.storage.blob_directory import BlobDirectory
 from bulletin.storage.directory_lock import lock_file, make_directory, sync
 from bulletin.storage.log_replay import PostSummary
+from bulletin.storage.migrations import last_entry
 from bulletin.storage.offline_copy import ProgressCallback
 from bulletin.storage.offline_errors import (
     DAMAGED_BACKUP_MESSAGE,
@@ -44,7 +47,8 @@ from bulletin.storage.offline_errors import (
     report_damage,
     report_io_errors,
 )
-from bulletin.storage.server_directory import BLOBS_DIRECTORY
+from bulletin.storage.server_directory import BLOBS_DIRECTORY, LOST_AND_FOUND
+from bulletin.storage.tables import read_bootstrap_document
 
 MARKER_FILE: Final = "bulletin-backups"
 
@@ -59,12 +63,33 @@ class IncrementalBackup:
 
     :param dropped: the older backups that were deleted.
     :param cleanup_error: why old backups or their blobs could not be deleted, if so.
+    :param behind: an earlier backup that has a later state of the same board, if any.
     """
 
     file: Path
     contents: PostSummary
     dropped: Sequence[Path] = ()
     cleanup_error: UserError | None = None
+    behind: Path | None = None
+
+
+@attrs.frozen
+class _Position:
+    """How far a backup reaches in its board's log."""
+
+    board: bytes
+    index: int
+    term: int
+
+    @classmethod
+    def of(cls, tables: apsw.Connection) -> "_Position":
+        document = read_bootstrap_document(tables)
+        assert document is not None
+        return cls(document.cluster, *last_entry(tables))
+
+    def is_behind(self, other: "_Position") -> bool:
+        # A longer log of an earlier term ends with entries that were never committed.
+        return self.board == other.board and self.index < other.index and self.term <= other.term
 
 
 def list_backups(target: Path) -> list[Path]:
@@ -101,6 +126,24 @@ def most_complete(backups: Sequence[Path]) -> Path:
     return max((each for each in candidates if each[0] == board), key=itemgetter(1, 2))[3]
 
 
+def compare_renamed(best: Path) -> tuple[Path, list[Path]]:
+    """Compare a backup with the renamed ones next to it, which have no number to order them by.
+
+    :returns: the one that reaches furthest, and those that can't be compared: unreadable, or of another board.
+    """
+    with open_backup(best) as backup:
+        reached = _Position.of(backup.connection)
+    skipped = []
+    for file, position in _read_positions(best.parent):
+        if _NAME.fullmatch(file.name):
+            continue
+        if position is None or position.board != reached.board:
+            skipped.append(file)
+        elif reached.is_behind(position):
+            best, reached = file, position
+    return best, skipped
+
+
 def back_up_to(
     directory: Path,
     target: Path,
@@ -114,7 +157,7 @@ def back_up_to(
     The other parameters are those of :func:`bulletin.storage.backup.back_up`.
 
     :param target: the directory of the backups, created if necessary.
-    :param keep: how many backups of this board to keep. With None, or if this one may be incomplete, all stay.
+    :param keep: how many complete backups of this board to keep. With None, or if this one may be incomplete, all stay.
     :raises UserError: the backup failed. The earlier ones are intact.
     """
     with report_io_errors(target), _claimed(target):
@@ -128,14 +171,17 @@ def back_up_to(
             copy_server(directory, others, draft, progress, blob_bytes=0, freshness=freshness) as copy,
         ):
             copy.tables.pragma("application_id", INCREMENTAL_APPLICATION_ID)
-            keep = None if copy.contents.may_be_incomplete else keep
+            behind = _find_ahead(target, _Position.of(copy.tables))
+            is_incomplete = copy.contents.may_be_incomplete or behind is not None
+            set_incomplete(copy.tables, is_incomplete=is_incomplete)
+            keep = None if is_incomplete else keep
             if keep is not None:  # On a full disk, deleting old backups by hand must make room.
                 cleanup_error = _remove_unused(target, blobs, named_blobs(copy.tables))
             contents = copy.copy_blobs(blobs.put, progress, blobs.keep)
+        contents = attrs.evolve(contents, may_be_incomplete=is_incomplete)
         if keep is None or contents.missing_files or cleanup_error is not None:
-            return IncrementalBackup(file, contents, (), cleanup_error)
-        board = _board_of(file)
-        dropped = [each for each in list_backups(target) if _board_of(each) == board][:-keep]
+            return IncrementalBackup(file, contents, (), cleanup_error, behind)
+        dropped = _expired(target, _board_of(file), keep)
         for old in dropped:
             old.unlink()
         return IncrementalBackup(file, contents, dropped, _remove_unused(target, blobs) if dropped else None)
@@ -147,7 +193,7 @@ def _claimed(target: Path) -> Iterator[None]:
     if target.is_file():
         raise UserError(N_("{file} is a file. Specify a directory."), file=target)
     make_directory(target, 0o700)
-    names = {path.name for path in target.iterdir()} - {"lost+found"}
+    names = {path.name for path in target.iterdir()} - {LOST_AND_FOUND}
     if MARKER_FILE not in names and any(not name.startswith(".") for name in names):
         message = N_("{directory} has other files. Choose a new or empty directory for the backups.")
         raise UserError(message, directory=target)
@@ -173,6 +219,34 @@ def _board_of(file: Path) -> bytes:
         return backup.document.cluster
 
 
+def _expired(target: Path, board: bytes, keep: int) -> list[Path]:
+    """Return a board's backups from before its newest ``keep`` complete ones. Incomplete ones displace none."""
+    backups = [file for file in list_backups(target) if _board_of(file) == board]
+    while backups and keep:
+        with open_backup(backups.pop()) as backup:
+            keep -= not may_be_incomplete(backup.connection)
+    return backups
+
+
+def _find_ahead(target: Path, own: _Position) -> Path | None:
+    """Return a backup that has a later state of the same board, if there is one."""
+    return next((file for file, other in _read_positions(target) if other and own.is_behind(other)), None)
+
+
+def _read_positions(target: Path) -> Iterator[tuple[Path, _Position | None]]:
+    """Yield every backup in a directory, whatever its name, with its position, or None if it is unreadable."""
+    for file in sorted(target.iterdir(), reverse=True):
+        try:
+            with report_io_errors(file):
+                if not _may_be_backup(file):
+                    continue
+                with open_backup(file) as backup:
+                    position = _Position.of(backup.connection)
+        except UserError:
+            position = None
+        yield file, position
+
+
 def _remove_unused(
     target: Path, blobs: BlobDirectory, needed: Iterable[list[bytes]] = ()
 ) -> UserError | None:
@@ -185,7 +259,7 @@ def _remove_unused(
     unused.difference_update(*needed)
     try:
         for file in target.iterdir():
-            if file.is_file() and file.suffix != PARTIAL_SUFFIX and _may_be_backup(file):
+            if _may_be_backup(file):
                 with open_backup(file) as backup, report_damage(file, DAMAGED_BACKUP_MESSAGE):
                     if backup.connection.pragma("application_id") != database.BACKUP_APPLICATION_ID:
                         unused.difference_update(*named_blobs(backup.connection))
@@ -199,4 +273,8 @@ def _remove_unused(
 
 def _may_be_backup(file: Path) -> bool:
     """Return whether a file is a backup, even if it has been renamed, compressed or damaged."""
-    return _SUFFIX in file.name or has_database_header(file)
+    return (
+        file.is_file()
+        and file.suffix != PARTIAL_SUFFIX
+        and (_SUFFIX in file.name or has_database_header(file))
+    )

@@ -31,6 +31,10 @@ DAMAGED_BACKUP_MESSAGE: Final = N_(
 )
 
 
+class DataDamaged(UserError):
+    """A server's data or a backup is damaged. The values are ``place`` and ``why``."""
+
+
 def disk_full_error(place: Path, missing_bytes: int = FREE_BYTES_MIN) -> UserError:
     """Return the error for a full disk.
 
@@ -64,12 +68,12 @@ def report_damage(place: Path, message: str) -> Iterator[None]:
     """Convert errors that indicate damaged data into an error for the user.
 
     :param message: the error's text, with the placeholders ``place`` and ``why``.
-    :raises UserError: the data is damaged.
+    :raises DataDamaged: the data is damaged.
     """
     try:
         yield
     except database.DAMAGE_ERRORS as error:
-        raise UserError(message, place=place, why=error) from error
+        raise DataDamaged(message, place=place, why=error) from error
 
 
 @contextmanager

@@ -9,9 +9,9 @@ were acknowledged, so all of them are used.
 
 import errno
 import os
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from contextlib import ExitStack, closing, contextmanager
-from itertools import takewhile
+from itertools import pairwise, takewhile
 from pathlib import Path
 from typing import Final
 from urllib.parse import quote
@@ -87,23 +87,48 @@ def find_server_directories(directory: Path) -> list[Path]:
     ]
 
 
-def find_newest_server(directory: Path) -> Path:
-    """Return the directory of the most up-to-date server: the latest term wins, then the longest log.
+def require_one_board(boards: Mapping[Path, bytes]) -> None:
+    """Check that servers have the same cluster id. Terms and indexes of different boards can't be compared.
 
-    :raises UserError: the directory holds no server's data.
+    :raises UserError: they have not.
     """
-    found = []
+    for one, other in pairwise(boards):
+        if boards[one] != boards[other]:
+            raise UserError(
+                N_("{one} and {other} belong to different boards. Specify directories of one board only."),
+                one=one,
+                other=other,
+            )
+
+
+def rank_servers(directory: Path) -> tuple[list[Path], dict[Path, UserError]]:
+    """Return the readable servers, most up-to-date first, and why each of the others can't be read.
+
+    The latest term wins, then the longest log.
+
+    :raises UserError: the directory holds no readable server, or servers of several boards.
+    """
+    ends, boards, errors = {}, {}, {}
     for server in find_server_directories(directory):
-        with (
-            report_io_errors(server),
-            report_damage(server, DAMAGED_SERVER_MESSAGE),
-            closing(_open_tables(server)) as connection,
-        ):
-            index, term = (0, 0) if read_bootstrap_document(connection) is None else last_entry(connection)
-            found.append((max((term, index), _log_end(server, connection)), server))
-    if not found:
+        try:
+            with (
+                report_io_errors(server),
+                report_damage(server, DAMAGED_SERVER_MESSAGE),
+                closing(_open_tables(server)) as connection,
+            ):
+                index, term = 0, 0
+                if (document := read_bootstrap_document(connection)) is not None:
+                    boards[server], (index, term) = document.cluster, last_entry(connection)
+                ends[server] = max((term, index), _log_end(server, connection))
+        except UserError as error:
+            errors[server] = error
+    require_one_board(boards)
+    for server, why in errors.items():
+        if all(each.parent != server.parent for each in ends):  # servers elsewhere may be another board's
+            raise why
+    if not ends:
         raise no_data_error(directory)
-    return max(found)[1]
+    return sorted(ends, key=lambda server: (ends[server], server), reverse=True), errors
 
 
 @contextmanager

@@ -22,6 +22,7 @@ from bulletin.storage.log_replay import PostSummary, apply_entry, load_state_mac
 from bulletin.storage.migrations import read_member_of_any_version
 from bulletin.storage.offline_copy import ProgressCallback
 from bulletin.storage.offline_errors import DAMAGED_SERVER_MESSAGE, report_damage, report_io_errors
+from bulletin.storage.offline_moves import destination_of, link_contents, move_aside, staging_path
 from bulletin.storage.offline_reader import (
     RESCUED_SUFFIX,
     RESCUING_SUFFIX,
@@ -30,11 +31,12 @@ from bulletin.storage.offline_reader import (
     is_in_use,
     open_offline_data,
     read_board_id,
+    require_one_board,
 )
 from bulletin.storage.reference_state import FILE_NAME as REFERENCE_FILE, ReferenceStore
 from bulletin.storage.restore import bootstrap_from, change_owner
 from bulletin.storage.s3_bucket import Bucket
-from bulletin.storage.server_directory import BLOBS_DIRECTORY
+from bulletin.storage.server_directory import BLOBS_DIRECTORY, DATABASE_FILE
 
 REFERENCE_DIRECTORY: Final = "reference"
 """The reference keeps its data in a directory of this name, next to the servers' directories."""
@@ -106,14 +108,7 @@ def most_up_to_date(disks: Sequence[SurvivingData]) -> SurvivingData:
 
     :raises UserError: the servers belong to different boards.
     """
-    first = disks[0]
-    for disk in disks:
-        if disk.document.cluster != first.document.cluster:
-            raise UserError(
-                N_("{one} and {other} belong to different boards. Specify directories of one board only."),
-                one=first.directory,
-                other=disk.directory,
-            )
+    require_one_board({disk.directory: disk.document.cluster for disk in disks})
     return max(disks, key=lambda disk: disk.end)
 
 
@@ -138,10 +133,11 @@ def rescue(
     :param others: the directories of other servers, which supply the blobs that the best one lacks.
     :param bucket: where the new board keeps its blobs, if not in its directory.
     :returns: the new paths of the directories that were moved aside, and the files that are incomplete.
+    :raises DataDamaged: the best data is damaged. Nothing has changed.
     :raises UserError: the rescue failed.
     """
     _require_stopped(data)
-    draft = place.with_name(place.name + RESCUING_SUFFIX)
+    draft = staging_path(place, RESCUING_SUFFIX)
     with report_io_errors(place), report_damage(best.directory, DAMAGED_SERVER_MESSAGE):
         with (
             hold_blob_sources(best.directory, others) as sources,
@@ -159,7 +155,7 @@ def rescue(
         if place.exists():
             change_owner((draft, *draft.rglob("*")), place.stat())
         _require_stopped(data)  # systemd may have started the old board meanwhile
-        complete = draft.rename(place.with_name(place.name + RESCUED_SUFFIX))
+        complete = draft.rename(staging_path(place, RESCUED_SUFFIX))
         sync_parent(complete)
     return _replace_old_board(complete, data), contents.missing_files
 
@@ -177,7 +173,7 @@ def resume_rescue(data: Path) -> tuple[SurvivingData, list[Path]] | None:
     for complete in _leftovers(data, RESCUED_SUFFIX):
         _require_stopped(data)
         aside = _replace_old_board(complete, data)
-        return inspect_server(complete.with_suffix("")), aside
+        return inspect_server(destination_of(complete)), aside
     return None
 
 
@@ -189,26 +185,40 @@ def is_rescue_unfinished(data: Path) -> bool:
 def _leftovers(data: Path, suffix: str) -> list[Path]:
     """Return the directories with this suffix that are in a data directory, or next to that of a single server."""
     beside = data.parent / (data.name + suffix)
-    return [path for path in (beside, *data.glob(f"*{suffix}"), *data.glob(f"*/*{suffix}")) if path.is_dir()]
+    inside = (
+        path
+        for pattern in (f"*{suffix}", f"*/*{suffix}", f"*/*/{suffix}")
+        for path in data.glob(pattern)
+        if not any(part.endswith(RETIRED_SUFFIX) for part in path.relative_to(data).parts)
+    )
+    return [path for path in (beside, *inside) if path.is_dir()]
 
 
 def _replace_old_board(complete: Path, data: Path) -> list[Path]:
     """Move the old directories aside, and the new server's into place. Each step can be repeated."""
-    place = complete.with_suffix("")
+    place = destination_of(complete)
     with report_io_errors(place):
-        aside = [_move_aside(path) for path in find_server_directories(data)]
+        if complete.parent == place and not (complete / DATABASE_FILE).exists():
+            shutil.rmtree(complete)  # only this last step was left
+            return []
+        aside = [move_aside(path) for path in find_server_directories(data)]
         for reference in _find_references(data, place):
-            aside.append(_move_aside(reference))
+            owner = reference.stat()
+            aside.append(move_aside(reference))
             # An empty reference would adopt the old board if one of its servers registered first.
             with closing(ReferenceStore(reference)) as store:
                 store.open()
                 store.write(ReferenceRecord(cluster=read_board_id(complete)))
-            change_owner((reference, *reference.iterdir()), aside[-1].stat())
-        if place.exists():
-            aside.append(_move_aside(place))
-        complete.rename(place)
-        sync_parent(place)
-    return aside
+            change_owner((reference, *reference.iterdir()), owner)
+        aside.append(move_aside(place))
+        if complete.parent == place:
+            change_owner(link_contents(complete), place.stat())
+            sync_parent((complete / DATABASE_FILE).rename(place / DATABASE_FILE))
+            shutil.rmtree(complete)
+        else:
+            complete.rename(place)
+        sync_parent(complete)
+    return [path for path in aside if path is not None]
 
 
 def _find_references(data: Path, server: Path) -> list[Path]:
@@ -231,11 +241,3 @@ def _require_stopped(data: Path) -> None:
 
 def _in_use_error(directory: Path) -> DirectoryInUse:
     return DirectoryInUse(N_("{directory} is in use. Stop the whole board first."), directory=directory)
-
-
-def _move_aside(path: Path) -> Path:
-    target = path.with_name(path.name + RETIRED_SUFFIX)
-    while target.exists():
-        target = target.with_name(target.name + RETIRED_SUFFIX)
-    path.rename(target)
-    return target

@@ -47,11 +47,12 @@ from bulletin.storage.offline_errors import (
     report_damage,
     report_io_errors,
 )
+from bulletin.storage.offline_moves import is_mount_point, live_entries
 from bulletin.storage.offline_reader import OfflineData
 from bulletin.storage.s3_address import ADDRESS_FILE, record_address
 from bulletin.storage.s3_blobs import S3Blobs
 from bulletin.storage.s3_bucket import Bucket
-from bulletin.storage.server_directory import BLOBS_DIRECTORY, DATABASE_FILE, ServerDirectory
+from bulletin.storage.server_directory import BLOBS_DIRECTORY, DATABASE_FILE, LOST_AND_FOUND, ServerDirectory
 from bulletin.storage.tables import (
     read_applied_state,
     set_needs_new_raft_log,
@@ -179,15 +180,19 @@ def is_restore_unfinished(directory: Path) -> bool:
     return (directory / _DRAFT).exists() and not (directory / DATABASE_FILE).exists()
 
 
-def require_empty_directory(directory: Path) -> None:
+def require_empty_directory(directory: Path, apart_from: str = "") -> None:
     """Check that a directory holds no files that a new server might overwrite.
 
     :raises UserError: the directory is not empty.
     """
-    names = {path.name for path in directory.iterdir()}
+    entries = (path for path in live_entries(directory) if path.name != apart_from)
+    # An emptied mount point, such as another server's disk, can't be moved away.
+    names = {
+        path.name for path in entries if not (path.is_dir() and is_mount_point(path)) or live_entries(path)
+    }
     if _DRAFT in names:  # a killed restore has left these too
         names -= {BLOBS_DIRECTORY, ADDRESS_FILE, f"{ADDRESS_FILE}.new"}
-    if any(not name.startswith((LOCK_FILE, _DRAFT, "lost+found")) for name in names):
+    if any(not name.startswith(_DRAFT) for name in names):
         raise UserError(
             N_("{directory} is not empty. Choose a new directory, or move this one away."),
             directory=directory,
@@ -227,6 +232,6 @@ def _remove_all(directory: Path) -> None:
     """Remove the blobs and all files in a directory, except its lock file."""
     shutil.rmtree(directory / BLOBS_DIRECTORY, ignore_errors=True)
     for path in directory.iterdir():
-        if not path.name.startswith((LOCK_FILE, "lost+found")):
+        if not path.name.startswith((LOCK_FILE, LOST_AND_FOUND)):
             with suppress(OSError):
                 path.unlink()

@@ -36,6 +36,10 @@ DAMAGE_MARKER: Final = "damage"
 QUARANTINE_DIRECTORY: Final = "damaged"
 _QUARANTINE_IN_PROGRESS: Final = "damaged.new"
 """The quarantine directory has this name until all files have been moved into it."""
+LOST_AND_FOUND: Final = "lost+found"
+"""A directory that is a mount point may have this entry, which only root can read or move."""
+IGNORED_SUFFIXES: Final = (LOST_AND_FOUND, ".old")
+"""Entries whose names end like this are no part of the running board, and may belong to root."""
 WAL_SUFFIX: Final = "-wal"
 SHM_SUFFIX: Final = "-shm"
 JOURNAL_SUFFIXES: Final = (WAL_SUFFIX, SHM_SUFFIX)
@@ -180,7 +184,7 @@ class ServerDirectory:
         if not files.exists(moving):
             return
         for name in files.names(self.path):
-            if name not in {LOCK_FILE, _QUARANTINE_IN_PROGRESS}:
+            if name not in {LOCK_FILE, _QUARANTINE_IN_PROGRESS} and not name.endswith(IGNORED_SUFFIXES):
                 files.rename(self.path / name, moving / name)
         files.sync(moving)
         files.rename(moving, self.path / QUARANTINE_DIRECTORY)

@@ -8,7 +8,7 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.storage.backup import back_up
 from bulletin.storage.directory_lock import DirectoryLock
-from bulletin.storage.offline_reader import find_newest_server, find_server_directories
+from bulletin.storage.offline_reader import find_server_directories, rank_servers
 from bulletin.storage.rescue import inspect_server, most_up_to_date, rescue
 from bulletin.storage.restore import restore
 from tests.recorded.sample_data import LATEST, LATEST_POSTS
@@ -42,7 +42,7 @@ class OfflineCommandTests(SynchronousTestCase):
             with self.subTest(archive):
                 data = self.unpack(archive)
                 before = stored_bytes(data)
-                saved = back_up(find_newest_server(data), self.folder / "backup", no_progress)
+                saved = back_up(rank_servers(data)[0][0], self.folder / "backup", no_progress)
                 self.assertGreater(saved.posts, 10)
                 self.assertEqual(
                     restore(self.folder / "backup", self.folder / "new", "one", no_progress), saved
@@ -56,13 +56,13 @@ class OfflineCommandTests(SynchronousTestCase):
     def test_backup_includes_posts_that_are_only_in_the_log(self):
         for archive in BOARDS:
             with self.subTest(archive):
-                back_up(find_newest_server(self.unpack(archive)), self.folder / "backup", no_progress)
+                back_up(rank_servers(self.unpack(archive))[0][0], self.folder / "backup", no_progress)
                 self.assertTrue(
                     f"{LATEST} {LATEST_POSTS - 1}".encode() in (self.folder / "backup").read_bytes()
                 )
 
     def test_backup_works_while_an_older_server_holds_the_lock(self):
-        server = find_newest_server(self.unpack(RECORDED / "2834dba" / "board.tar.xz"))
+        server = rank_servers(self.unpack(RECORDED / "2834dba" / "board.tar.xz"))[0][0]
         lock = DirectoryLock(server)
         lock.acquire()
         self.addCleanup(lock.release)

@@ -64,7 +64,7 @@ class BackupTestCase(SynchronousTestCase):
 
 
 class NewestServerTests(SynchronousTestCase):
-    def test_find_newest_server_prefers_a_later_raft_term_to_a_longer_log(self):
+    def test_ranking_prefers_a_later_raft_term_to_a_longer_log(self):
         """A partitioned leader keeps appending entries that are never committed, while the others elect a new leader."""
         data = Path(self.mktemp())
         for name, term, posts in (("cut-off", 2, 9), ("elected", 3, 2)):
@@ -75,7 +75,7 @@ class NewestServerTests(SynchronousTestCase):
             for number in range(posts):
                 disk.write(core.persist([core.login(f"{number}")]))
             disk.stop()
-        self.assertEqual(offline_reader.find_newest_server(data).name, "elected")
+        self.assertEqual(offline_reader.rank_servers(data)[0][0].name, "elected")
 
 
 class RestoredServerTests(BackupTestCase):

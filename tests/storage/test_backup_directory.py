@@ -11,12 +11,18 @@ from bulletin.core.board.attachments import blob_hash
 from bulletin.core.limits import PIECE_BYTES
 from bulletin.i18n import UserError
 from bulletin.storage.backup import Freshness, back_up
-from bulletin.storage.backup_directory import MARKER_FILE, back_up_to, list_backups, most_complete
+from bulletin.storage.backup_directory import (
+    MARKER_FILE,
+    back_up_to,
+    compare_renamed,
+    list_backups,
+    most_complete,
+)
 from bulletin.storage.blob_directory import BlobDirectory, prevent_removal
 from bulletin.storage.directory_lock import lock_file
 from bulletin.storage.filesystem import SystemFiles
 from bulletin.storage.offline_errors import FREE_BYTES_MIN
-from bulletin.storage.offline_reader import find_newest_server
+from bulletin.storage.offline_reader import rank_servers
 from bulletin.storage.snapshots import STAGED_FILE
 from tests.storage.board_with_files import BoardWithFiles, contents_of
 from tests.storage.test_backup import ignore_progress
@@ -155,6 +161,25 @@ class IncrementalBackupTests(SynchronousTestCase):
         fuller = unconfirmed(self.board)
         self.assertEqual(most_complete(list_backups(self.target)), fuller)
 
+    def test_backup_that_is_behind_an_earlier_one_is_incomplete_and_displaces_none(self):
+        frozen = shutil.copytree(self.board.directory, Path(self.mktemp()))
+        self.board.attach("b.pdf")
+        good = self.back_up().file
+        stale = back_up_to(frozen, self.target, ignore_progress, keep=1)
+        self.assertEqual((stale.contents.may_be_incomplete, stale.behind, stale.dropped), (True, good, ()))
+        self.assertEqual(most_complete(list_backups(self.target)), good)
+        self.assertEqual(self.back_up(keep=2).dropped, [self.first])
+        self.assertEqual(self.back_up(keep=2).dropped, [good, stale.file])
+
+    def test_renamed_backup_is_chosen_if_it_is_the_newest_and_listed_if_it_is_of_another_board(self):
+        other = BoardWithFiles.restored(self, self.first)
+        foreign = back_up_to(other.directory, self.target, ignore_progress).file.rename(self.target / "other")
+        self.board.attach("b.pdf")
+        kept = self.back_up().file.rename(self.target / "before the upgrade")
+        self.assertEqual(compare_renamed(self.first), (kept, [foreign]))
+        newest = self.back_up().file
+        self.assertEqual(compare_renamed(newest), (newest, [foreign]))
+
     def test_directory_with_other_contents_or_a_running_backup_is_refused(self):
         self.assertRaises(UserError, self.back_up, keep=1, target=self.board.directory)
         self.addCleanup(os.close, lock_file(self.target / MARKER_FILE))
@@ -170,6 +195,6 @@ class InterruptedInstallationTests(SynchronousTestCase):
         for journal in board.directory.glob("board.sqlite-*"):
             journal.unlink()
         before = sorted(board.directory.iterdir())
-        back_up(find_newest_server(board.directory), file, ignore_progress)
+        back_up(rank_servers(board.directory)[0][0], file, ignore_progress)
         self.assertEqual(sorted(board.directory.iterdir()), before)
         self.assertTrue(BoardWithFiles.restored(self, file).has("a.pdf"))

@@ -1,7 +1,10 @@
 """Tests rescuing a board that has lost its quorum from the surviving data directories."""
 
+import contextlib
+import errno
+import os
 import shutil
-from contextlib import closing
+from itertools import count
 from pathlib import Path
 
 import attrs
@@ -13,6 +16,8 @@ from bulletin.storage.filesystem import SystemFiles
 from bulletin.storage.offline_reader import find_server_directories
 from bulletin.storage.reference_state import ReferenceStore
 from bulletin.storage.rescue import DirectoryInUse, inspect_server, most_up_to_date, rescue, resume_rescue
+from bulletin.storage.server_directory import ServerDirectory
+from tests.storage.board_with_files import BoardWithFiles
 from tests.storage.harness import SqliteHarness
 
 
@@ -68,7 +73,7 @@ class RescueTests(SynchronousTestCase):
     def test_reference_accepts_only_the_rescued_board_even_if_data_is_a_parent_directory(self):
         best = most_up_to_date(self.inspect_all())
         rescue(best, best.directory, best.name, self.data.parent, ignore_progress)
-        with closing(ReferenceStore(self.data / "reference")) as reference:
+        with contextlib.closing(ReferenceStore(self.data / "reference")) as reference:
             self.assertEqual(reference.open().cluster, self.inspect_all()[0].document.cluster)
 
     def test_rescue_that_is_killed_at_any_rename_loses_nothing_when_it_is_repeated(self):
@@ -122,3 +127,50 @@ class RescueTests(SynchronousTestCase):
         path.write_bytes(data[: end - 50] + b"?" + data[end - 49 :])
         disk = inspect_server(self.data / "two")
         self.assertEqual((disk.contents.posts, disk.unreadable_entries), (8, 1))
+
+
+class MountPointTests(SynchronousTestCase):
+    def setUp(self):
+        self.patch(os, "fsync", lambda _: None)
+        self.patch(os.path, "ismount", lambda path: (path / "lost+found").exists())
+        self.steps = count()
+        for name in ("rename", "link", "rmdir"):
+            self.patch(os, name, self.interruptible(getattr(os, name)))
+
+    def interruptible(self, function):
+        def call(path, *arguments, **options):
+            if os.path.ismount(Path(path)) or Path(path).name == "lost+found":
+                raise OSError(errno.EBUSY, "busy")
+            if ".rescuing" not in str(path) and next(self.steps, None) is None:
+                raise SystemExit
+            return function(path, *arguments, **options)
+
+        return call
+
+    def test_rescue_keeps_the_old_and_the_new_data_on_the_disk_wherever_it_is_killed(self):
+        for survived in count():
+            board = BoardWithFiles.new(self, "a.pdf")
+            board.stop()
+            place, data = board.directory, board.directory.parent
+            (place / "lost+found").mkdir()
+            old, self.steps = inspect_server(place), iter(range(survived))
+            with contextlib.suppress(SystemExit):
+                rescue(old, place, old.name, data, ignore_progress)
+            self.steps = count()
+            was_killed = resume_rescue(data) is not None
+            self.assertEqual(find_server_directories(data), [place])
+            self.assertNotEqual(inspect_server(place).document.cluster, old.document.cluster)
+            self.assertEqual(attrs.evolve(inspect_server(place / "data.old"), directory=place), old)
+            board.start()
+            self.assertTrue(board.has("a.pdf"))
+            if not was_killed:
+                break
+        self.assertGreater(survived, 5)
+
+    def test_quarantine_leaves_lost_and_found_and_old_data_in_place(self):
+        place = Path(self.mktemp())
+        (place / "lost+found").mkdir(parents=True)
+        (place / "data.old").mkdir()
+        (place / "log.1").touch()
+        ServerDirectory(place, SystemFiles()).quarantine("a bad checksum")
+        self.assertEqual({path.name for path in place.iterdir()}, {"damaged", "data.old", "lost+found"})

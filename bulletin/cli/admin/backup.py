@@ -16,14 +16,15 @@ from bulletin.cli.output import format_time
 from bulletin.cli.parser import EXIT_OK, EXIT_REFUSED, EXIT_USAGE, Argument
 from bulletin.core.errors import N_
 from bulletin.i18n import UserError
+from bulletin.roles.machine.roster_file import load_roster
 from bulletin.roles.supervisor.layout import LAYOUT_FILE
 from bulletin.runtime.escape import escape_controls
 from bulletin.runtime.option_types import DIRECTORY, FLAG, Option, integer
 from bulletin.storage.backup import Freshness, back_up
 from bulletin.storage.backup_directory import back_up_to
 from bulletin.storage.log_replay import PostSummary
-from bulletin.storage.offline_errors import no_data_error
-from bulletin.storage.offline_reader import find_newest_server, find_server_directories, is_in_use
+from bulletin.storage.offline_errors import DataDamaged, no_data_error
+from bulletin.storage.offline_reader import find_server_directories, is_in_use, rank_servers
 
 
 @command(
@@ -58,15 +59,19 @@ async def backup(
         update_status(admin, due=admin.now().wall)  # so that doctor also notices if the first run fails
     next_run = {"due": admin.now().wall + INTERVAL_SECONDS} if scheduled else {}
     path = parse_path(str(to) if file is None else file)
-    server, freshness = await _choose_server(admin)
+    others, unreadable = rank_servers(admin.options["data"])
+    for error in unreadable.values():
+        admin.show.notice(skip_template(error), **error.values)
+    server, freshness = await _choose_server(admin, others)
+    if freshness is Freshness.STOPPED and (unreadable or _may_be_removed(admin, server.parent)):
+        freshness = Freshness.UNCONFIRMED
     if to is None:
-        others = find_server_directories(admin.options["data"])
         contents = await admin.run_in_thread(
             partial(back_up, server, path, others=others, freshness=freshness)
         )
         status = _report_backup(admin, path, contents)
     else:
-        path, status = await _back_up_incrementally(admin, server, freshness, path, keep)
+        path, status = await _back_up_incrementally(admin, server, others, freshness, path, keep)
     if status == EXIT_OK:
         update_status(admin, succeeded=admin.now().wall, file=str(path), **next_run)
     return status
@@ -85,14 +90,15 @@ def _unschedule(admin: Admin, *, has_other_arguments: bool) -> int:
 
 
 async def _back_up_incrementally(
-    admin: Admin, server: Path, freshness: Freshness, path: Path, keep: int | None
+    admin: Admin, server: Path, others: Sequence[Path], freshness: Freshness, path: Path, keep: int | None
 ) -> tuple[Path, int]:
     """Add a backup to the directory ``path``, and return its file and the exit status."""
-    others = find_server_directories(admin.options["data"])
     result = await admin.run_in_thread(
         partial(back_up_to, server, path, others=others, keep=keep, freshness=freshness)
     )
-    status = _report_backup(admin, result.file, result.contents, dropped=[*map(str, result.dropped)])
+    status = _report_backup(
+        admin, result.file, result.contents, result.behind, dropped=[*map(str, result.dropped)]
+    )
     for old in result.dropped:
         admin.show.say(N_("Deleted the old backup {file}."), file=old)
     if result.cleanup_error is not None:
@@ -102,11 +108,29 @@ async def _back_up_incrementally(
     return result.file, status
 
 
-async def _choose_server(admin: Admin) -> tuple[Path, Freshness]:
+def skip_template(error: UserError) -> str:
+    """Return the message for a server that is left out because of an error. It takes the error's values."""
+    if isinstance(error, DataDamaged):
+        return N_("The data in {place} is damaged ({why}), so it is not used.")
+    return error.template
+
+
+def _may_be_removed(admin: Admin, machine: Path) -> bool:
+    """Return whether a machine's data may be frozen because it has left its board, and if so, tell the user."""
+    try:
+        roster = load_roster(machine)
+    except UserError as error:
+        admin.show.notice(error.template, **error.values)
+        return True
+    if roster is None or roster.own_id not in roster.removed:
+        return False
+    admin.show.notice(N_("This machine was removed from the board. Make the backups on another one."))
+    return True
+
+
+async def _choose_server(admin: Admin, servers: Sequence[Path]) -> tuple[Path, Freshness]:
     """Return the directory to back up: that of a server which passes a read barrier, or else the newest."""
-    data: Path = admin.options["data"]
-    newest = find_newest_server(data)
-    servers = sorted(find_server_directories(data), key=lambda server: server != newest)
+    newest = servers[0]
     deadline = admin.now().monotonic + admin.options["timeout"]
     # A supervisor counts too: its server may be down only for a restart.
     supervised = [server.parent for server in servers if (server.parent / LAYOUT_FILE).exists()]
@@ -120,13 +144,21 @@ async def _choose_server(admin: Admin) -> tuple[Path, Freshness]:
     return newest, Freshness.STOPPED
 
 
-def _report_backup(admin: Admin, path: Path, contents: PostSummary, **fields: Any) -> int:
+def _report_backup(
+    admin: Admin, path: Path, contents: PostSummary, behind: Path | None = None, **fields: Any
+) -> int:
     """Print the outcome of a backup, and return the exit status."""
     admin.show.say(
         N_("Backup saved to {file}: {contents}."), file=path, contents=describe_contents(admin, contents)
     )
     admin.show.record(file=str(path), **json_fields(contents), missing=contents.missing_files, **fields)
-    if contents.may_be_incomplete:
+    if behind is not None:
+        template = N_(
+            "The backup is incomplete: {file} has a later state of this board. No older backup was deleted. Back up "
+            "a machine that is up to date. If you set the board back on purpose, use a new directory for its backups."
+        )
+        admin.show.notice(template, file=behind)
+    elif contents.may_be_incomplete:
         template = N_(
             "The backup may be incomplete: no quorum confirmed that this server has the latest posts. No older "
             "backup was deleted. Run 'doctor', and make another backup, if possible on another machine."

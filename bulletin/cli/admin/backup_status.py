@@ -59,14 +59,15 @@ def update_status(admin: Admin, **changes: Any) -> bool:
     data = admin.options["data"]
     before = read_status(data)
     text = json.dumps(attrs.asdict(attrs.evolve(before, revision=before.revision + 1, **changes)))
-    try:
-        for server in find_server_directories(data):
+    is_saved = True
+    for server in find_server_directories(data):
+        try:
             write_private(server / STATUS_FILE, text.encode())
-    except UserError as error:
-        why = admin.show.language.translate_error(error)
-        admin.show.notice(N_("This run was not recorded for 'doctor': {why}"), why=why)
-        return False
-    return True
+        except UserError as error:  # one bad disk must not keep the record from the others
+            why = admin.show.language.translate_error(error)
+            admin.show.notice(N_("This run was not recorded for 'doctor': {why}"), why=why)
+            is_saved = False
+    return is_saved
 
 
 def say_last_backup(admin: Admin, status: BackupStatus) -> None:

@@ -2,6 +2,8 @@
 
 import json
 from collections.abc import AsyncIterator, Mapping, Sequence
+from contextlib import suppress
+from functools import cache
 from http import HTTPStatus
 from pathlib import Path
 from secrets import token_hex
@@ -24,6 +26,10 @@ from bulletin.core.wire.requests import ListUsers, Query, ReadLevel, ShowSetting
 from bulletin.i18n import UserError
 from bulletin.monitoring import http_client
 from bulletin.monitoring.control_socket import CONTROL_SOCKET_NAME
+from bulletin.roles.supervisor.layout import LAYOUT_FILE
+from bulletin.storage.offline_errors import DAMAGED_SERVER_MESSAGE, report_damage, report_io_errors
+from bulletin.storage.offline_reader import read_board_id, require_one_board
+from bulletin.storage.server_directory import IGNORED_SUFFIXES
 
 ServerState = Mapping[str, Any]
 """The reply of a local server to ``GET /state``; see :mod:`bulletin.roles.server.control`."""
@@ -49,12 +55,15 @@ class NoServerError(UserError):
 async def _local_replies(admin: Admin, request: str, body: bytes = b"") -> AsyncIterator[str]:
     """Send a request to each server under ``--data`` in turn, and yield the replies.
 
-    :raises UserError: no server is running, or the body is too large.
+    :raises UserError: no server is running, the servers belong to several boards, or the body is too large.
     :raises UnavailableError: no running server answers in time.
     """
     data, seconds = admin.options["data"], admin.options["timeout"]
     answered, timed_out = False, None
-    for directory in _socket_directories(data):
+    directories = _socket_directories(data)
+    if len(directories) > 1 and not (data / LAYOUT_FILE).exists():  # a supervisor runs only one board
+        _refuse_several_boards(*directories)
+    for directory in directories:
         try:
             answer = await http_client.send_request(
                 admin.reactor, directory, request, seconds, body=body, bytes_max=FRAME_BYTES_MAX
@@ -78,17 +87,24 @@ async def _local_replies(admin: Admin, request: str, body: bytes = b"") -> Async
         raise NoServerError(template, data=data)
 
 
+@cache  # a command may send thousands of requests
+def _refuse_several_boards(*servers: Path) -> None:
+    boards = {}
+    for server in servers:
+        # An empty server has no board yet, and a damaged one reports that itself.
+        with suppress(UserError), report_io_errors(server), report_damage(server, DAMAGED_SERVER_MESSAGE):
+            boards[server] = read_board_id(server)
+    require_one_board(boards)
+
+
 def _socket_directories(data: Path) -> list[Path]:
     """Return the directories that have a control socket, among ``data`` and its subdirectories.
 
     :raises UserError: ``data`` is missing or unreadable.
     """
     try:
-        return [
-            directory
-            for directory in (data, *sorted(data.iterdir()))
-            if (directory / CONTROL_SOCKET_NAME).is_socket()
-        ]
+        inside = sorted(path for path in data.iterdir() if not path.name.endswith(IGNORED_SUFFIXES))
+        return [directory for directory in (data, *inside) if (directory / CONTROL_SOCKET_NAME).is_socket()]
     except FileNotFoundError:
         template = N_(
             "There is no directory {data}. Run this where you started the board, or add --data DIRECTORY"

@@ -201,7 +201,9 @@ def _check_other_boards(cluster: ClusterView) -> Iterator[Finding]:
             if other["server"]:
                 template = N_(
                     "{server} of another board, {board}, keeps connecting to the broker at {address}, which ignores "
-                    "it. If that is the board from before a rescue or a restore, stop it: posts to it don't arrive here."
+                    "it. If that is the board from before a rescue or a restore, stop it: posts to it don't arrive here. "
+                    "But if {server} has the recovered data, keep it: stop all services, move the data of the other "
+                    "servers and of the reference service away, and start those servers only once {server} is ready."
                 )
             yield Finding("other_board", other["board"], template, other)
 

@@ -1,5 +1,6 @@
 """The ``restore`` and ``rescue`` commands, which make a new board from a backup or from surviving data."""
 
+import re
 import shlex
 from collections.abc import Sequence
 from functools import partial
@@ -10,7 +11,13 @@ import attrs
 from twisted.internet.threads import deferToThread
 
 from bulletin import invocation
-from bulletin.cli.admin.backup import describe_contents, json_fields, parse_path, report_missing_files
+from bulletin.cli.admin.backup import (
+    describe_contents,
+    json_fields,
+    parse_path,
+    report_missing_files,
+    skip_template,
+)
 from bulletin.cli.admin.command_runner import Admin, command
 from bulletin.cli.parser import EXIT_OK, YES, Argument
 from bulletin.core.errors import N_
@@ -18,9 +25,8 @@ from bulletin.i18n import UserError
 from bulletin.roles.machine.roster_file import load_roster, update_roster
 from bulletin.roles.supervisor.layout import DEFAULT_SERVERS, LAYOUT_FILE, load_layout
 from bulletin.runtime.option_types import NAME, Option, OptionType
-from bulletin.storage.backup_directory import list_backups, most_complete
-from bulletin.storage.directory_lock import LOCK_FILE
-from bulletin.storage.offline_errors import no_data_error, report_io_errors
+from bulletin.storage.backup_directory import compare_renamed, list_backups, most_complete
+from bulletin.storage.offline_errors import DataDamaged, no_data_error, report_io_errors
 from bulletin.storage.offline_reader import find_server_directories
 from bulletin.storage.rescue import (
     DirectoryInUse,
@@ -69,7 +75,7 @@ _FILES: Final = Option(
     N_(
         "Creates a board with one server from the backup FILE, in the new directory --data, and "
         "prints how to start it. If you use bulletin-board, omit --name. If you start each server"
-        " yourself, start the first with the same --data and --name as here, then the others with"
+        " yourself, start the first with the same --data and --name as here and, once it is ready, the others with"
         " empty data directories. If FILE is a directory of incremental backups, the newest complete one is used."
     ),
     Argument(N_("FILE"), "file"),
@@ -82,11 +88,11 @@ async def restore(admin: Admin, file: str, name: str | None, files: S3Address | 
     contents = await admin.run_in_thread(work)
     show.say(N_("The new board has {contents}."), contents=describe_contents(admin, contents))
     if contents.may_be_incomplete:
-        show.notice(N_("This backup was made without a quorum. Another one may have more posts."))
+        show.notice(N_("This backup may be incomplete. Another one may have more posts."))
     if name is None:
         _print_board_steps(admin, files, data)
     else:
-        _print_server_steps(admin, server_name, is_single_server=True)
+        _print_server_steps(admin, directory, server_name)
     missing = contents.missing_files
     show.record(directory=str(directory), name=server_name, **json_fields(contents), missing=missing)
     return report_missing_files(admin, _NEW_BOARD_LACKS_FILES, missing)
@@ -100,12 +106,16 @@ def _choose_backup(admin: Admin, path: Path) -> Path:
         backups = list_backups(path)
     if not backups:
         raise UserError(N_("{file} is a directory. Specify the backup file."), file=path)
-    best = most_complete(backups)
-    template = N_("Restoring the newest backup, {file}.")
-    if best != backups[-1]:
+    numbered = most_complete(backups)
+    best, skipped = compare_renamed(numbered)
+    for file in skipped:
         template = N_(
-            "Restoring {file}. The newer backups are empty, or were made without a quorum and may lack posts."
+            "{file} was not considered: it is unreadable, or of another board. To restore it, specify that file."
         )
+        admin.show.notice(template, file=file)
+    template = N_("Restoring the newest backup, {file}.")
+    if numbered != backups[-1]:
+        template = N_("Restoring {file}. The newer backups are empty, or may lack posts.")
     admin.show.say(template, file=best)
     return best
 
@@ -133,13 +143,13 @@ def _files_option(files: S3Address | None) -> tuple[str, ...]:
 async def rescue(
     admin: Admin, others: tuple[str, ...], name: str | None, files: S3Address | None, *, yes: bool
 ) -> int:
-    data: Path = admin.options["data"]
+    data = _machine_directory(admin.options["data"])
     if (resumed := await deferToThread(resume_rescue, data)) is not None:
         disk, old_directories = resumed
         admin.print_item(N_("An interrupted rescue has now been finished."))
         _report_rescue(admin, disk.directory, disk.name, old_directories, files, missing=())
         return EXIT_OK
-    directories = [data, *map(parse_path, others)]
+    directories = [admin.options["data"], *map(parse_path, others)]
     servers = dict.fromkeys(
         server for directory in directories for server in find_server_directories(directory)
     )
@@ -152,10 +162,38 @@ async def rescue(
         except DirectoryInUse:
             raise
         except UserError as error:
-            admin.print_item(error.template, **error.values)
-    if not disks:
-        raise UserError(N_("No server has intact data. Restore a backup."))
-    best = most_up_to_date(disks)
+            admin.print_item(skip_template(error), **error.values)
+    local = [disk for disk in disks if disk.directory in find_server_directories(data)]
+    while disks:
+        best = most_up_to_date(disks)
+        await _confirm_rescue(admin, disks, best, yes=yes)
+        target, server_name = _prepare_target(data, name, best, local)
+        try:
+            aside, missing = await admin.run_in_thread(
+                partial(
+                    rescue_disk, best, target, server_name, data, others=list(servers), bucket=_bucket(files)
+                )
+            )
+        except DataDamaged as error:  # only the copy verifies every post
+            admin.print_item(skip_template(error), **error.values)
+            disks.remove(best)
+        else:
+            _report_rescue(
+                admin, target, server_name, aside, files, missing, uses_etcd=not best.membership.voters
+            )
+            return report_missing_files(admin, _NEW_BOARD_LACKS_FILES, missing)
+    raise UserError(N_("No server has intact data. Restore a backup."))
+
+
+def _machine_directory(data: Path) -> Path:
+    """Return the directory whose board a rescue replaces. A supervisor's servers can only be replaced together."""
+    is_supervised = re.fullmatch(r"server\d+", data.name) and (data.parent / LAYOUT_FILE).exists()
+    return data.parent if is_supervised else data
+
+
+async def _confirm_rescue(
+    admin: Admin, disks: list[SurvivingData], best: SurvivingData, *, yes: bool
+) -> None:
     _print_comparison(admin, disks, best)
     if not best.contents.posts:
         raise UserError(
@@ -164,20 +202,20 @@ async def rescue(
     if not yes:
         question = N_("Create a new board from the data in {directory}? [y/N]")
         await admin.confirm(question, directory=best.directory)
-    local_disks = [disk for disk in (best, *disks) if disk.directory in find_server_directories(data)]
-    target, server_name = (
-        (local_disks[0].directory, local_disks[0].name) if local_disks else _first_server(data, name)
-    )
-    if local_disks and (roster := load_roster(target.parent)) is not None and not roster.cluster:
+
+
+def _prepare_target(
+    data: Path, name: str | None, best: SurvivingData, local: Sequence[SurvivingData]
+) -> tuple[Path, str]:
+    """Return the directory and the name of the rescued server: those of a server in ``data``, if there is one."""
+    if not local:
+        return _first_server(data, name)
+    disk = best if best in local else local[0]
+    target = disk.directory
+    if (roster := load_roster(target.parent)) is not None and not roster.cluster:
         # The next start must see that the cluster has changed, and a roster of format 11 doesn't name the old one.
         update_roster(target.parent, lambda latest: attrs.evolve(latest, cluster=best.document.cluster))
-    old_directories, missing = await admin.run_in_thread(
-        partial(rescue_disk, best, target, server_name, data, others=list(servers), bucket=_bucket(files))
-    )
-    _report_rescue(
-        admin, target, server_name, old_directories, files, missing, uses_etcd=not best.membership.voters
-    )
-    return report_missing_files(admin, _NEW_BOARD_LACKS_FILES, missing)
+    return target, disk.name
 
 
 def _report_rescue(
@@ -199,7 +237,7 @@ def _report_rescue(
     if (target.parent / LAYOUT_FILE).exists() or target == data / FIRST_SERVER_NAME:
         _print_board_steps(admin, files, target.parent, uses_etcd=uses_etcd)
     else:
-        _print_server_steps(admin, name, is_single_server=target == data, uses_etcd=uses_etcd)
+        _print_server_steps(admin, target, name, uses_etcd=uses_etcd)
     admin.show.record(directory=str(target), name=name, aside=[*map(str, aside)], missing=missing)
 
 
@@ -255,8 +293,9 @@ def _first_server(data: Path, name: str | None) -> tuple[Path, str]:
     if name is not None:
         return data, name
     # An interrupted restore leaves the server's directory, which is checked later.
-    if data.is_dir() and {path.name for path in data.iterdir()} - {LOCK_FILE} != {FIRST_SERVER_NAME}:
-        require_empty_directory(data)
+    with report_io_errors(data):
+        if data.is_dir():
+            require_empty_directory(data, apart_from=FIRST_SERVER_NAME)
     return data / FIRST_SERVER_NAME, FIRST_SERVER_NAME
 
 
@@ -283,11 +322,11 @@ def _print_board_steps(admin: Admin, files: S3Address | None, data: Path, *, use
     show.line("  " + admin.command("add-machine"))
 
 
-def _print_server_steps(admin: Admin, name: str, *, is_single_server: bool, uses_etcd: bool = False) -> None:
+def _print_server_steps(admin: Admin, server: Path, name: str, *, uses_etcd: bool = False) -> None:
     """Print the same for a board whose roles the operator starts one by one.
 
-    :param is_single_server: whether ``--data`` holds only one server instead of a whole board. The operator
-        must then clear the reference's data directory separately.
+    :param server: the recovered server's directory. If that is all of ``--data``, the operator must clear the
+        reference's data directory separately.
     """
     show = admin.show
     show.say(
@@ -295,16 +334,25 @@ def _print_server_steps(admin: Admin, name: str, *, is_single_server: bool, uses
             "Stop all services of the old board, including its brokers, and move the other servers' data away."
         )
     )
-    if is_single_server:
+    if server == admin.options["data"]:
         show.say(
             N_(
                 "Restart the reference service (bulletin-reference) with an empty directory as its "
                 "--data. Otherwise it still remembers the old board, and rejects the new one."
             )
         )
-    show.say(N_("Start all services again, and {name} with the recovered data."), name=name)
     if uses_etcd:
         show.say(_NEW_ETCD_NAME)
+    show.say(
+        N_(
+            "Start the reference service, the brokers, the proxies and {name}, but no other server: empty servers "
+            "could create an empty board. Start the others once this command says that all is well:"
+        ),
+        name=name,
+    )
+    show.line("  " + invocation.command(invocation.ADMIN, "doctor", data=server))
+    if uses_etcd:
         return
     show.say(N_("The other servers join as learners. When they are ready, promote each one to voter:"))
-    show.line("  " + admin.command("add", show.language.translate(N_("SERVER"))))
+    placeholder = show.language.translate(N_("SERVER"))
+    show.line("  " + invocation.command(invocation.ADMIN, "add", placeholder, data=server))

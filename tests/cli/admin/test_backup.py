@@ -2,19 +2,27 @@
 
 import io
 import json
+import os
 import shutil
+import stat
 import time
+from contextlib import closing
 from pathlib import Path
 
-from twisted.internet.defer import Deferred
+import apsw
+from twisted.internet.defer import Deferred, succeed
 from twisted.trial.unittest import TestCase
 
-from bulletin.cli.admin import Options
+from bulletin.cli.admin import Options, backup
 from bulletin.cli.admin.backup_status import STATUS_FILE, read_status
 from bulletin.cli.admin.command_runner import Admin
 from bulletin.cli.admin.doctor import check_backups
 from bulletin.cli.output import Console, Printer
 from bulletin.i18n import Language
+from bulletin.monitoring.control_socket import CONTROL_SOCKET_NAME
+from bulletin.roles.machine.roster import Machine, Roster
+from bulletin.roles.machine.roster_file import save_roster
+from bulletin.roles.supervisor.layout import save_layout
 from bulletin.storage.directory_lock import DirectoryLock
 from tests.storage.board_with_files import BoardWithFiles
 from tests.storage.harness import SqliteHarness
@@ -99,6 +107,45 @@ class BackupCommandTests(TestCase):
         status, (again,) = await self.run_command("--data", self.data / "b", "backup", self.file)
         self.assertEqual((status, again["may_be_incomplete"]), (0, False))
 
+    async def test_commands_refuse_a_directory_with_two_boards(self):
+        await self.run_command("--data", self.data, "backup", self.file)
+        await self.run_command("--data", self.data / "rehearsal", "restore", "--name", "one", self.file)
+        for server in ("server2", "rehearsal"):
+            os.mknod(self.data / server / CONTROL_SOCKET_NAME, stat.S_IFSOCK | 0o600)
+        for words in (("backup", self.data / "second"), ("policy", "open"), ("servers",)):
+            self.assertEqual(await self.run_command("--data", self.data, *words), (1, []))
+            self.assertIn(b"rehearsal", self.err.getvalue())
+        (self.data / "rehearsal").rename(self.data / "rehearsal.old")
+        await self.run_command("--data", self.data, "servers")
+        self.assertNotIn(b"rehearsal", self.err.getvalue())
+
+    async def test_rehearsal_does_not_stand_in_for_an_unreadable_board(self):
+        await self.run_command("--data", self.data, "backup", self.file)
+        await self.run_command("--data", self.data / "new", "restore", self.file)
+        (self.data / "server2" / "board.sqlite").write_bytes(b"gone")
+        self.assertEqual(await self.run_command("--data", self.data, "backup", self.data / "second"), (1, []))
+
+    async def test_backup_next_to_an_unreadable_server_is_complete_only_if_a_quorum_confirms_it(self):
+        (self.data / "server1").mkdir()
+        (self.data / "server1" / "board.sqlite").write_bytes(b"gone")
+        words = ("--data", self.data, "backup", "--to", self.data / "backups")
+        status, (result,) = await self.run_command(*words)
+        self.assertEqual((status, result["posts"], result["may_be_incomplete"]), (1, 1, True))
+        running = DirectoryLock(self.data / "server2")
+        running.acquire()
+        self.addCleanup(running.release)
+        self.patch(backup, "has_current_tables", lambda *_: succeed(True))
+        status, _ = await self.run_command(*words)
+        self.assertEqual(status, 0)
+        self.assertIn(b"server1", self.err.getvalue())
+
+    async def test_backup_of_a_removed_machine_is_incomplete(self):
+        machines = tuple(Machine(str(n), n, f"10.0.0.{n}", 5555, (n,)) for n in (1, 2))
+        for removed, expected in (("1", (0, False)), ("2", (1, True))):
+            save_roster(self.data, Roster("board", "2", machines, removed=frozenset({removed})))
+            status, (result,) = await self.run_command("--data", self.data, "backup", self.data / removed)
+            self.assertEqual((status, result["may_be_incomplete"]), expected)
+
     def findings_after(self, hours):
         return [each.code for each in check_backups(read_status(self.data), time.time() + hours * 3600)]
 
@@ -135,9 +182,12 @@ class BackupCommandTests(TestCase):
 
     async def test_restore_passes_over_the_backups_of_a_board_that_has_started_over_empty(self):
         empty, backups = Path(self.mktemp()), self.data / "backups"
-        disk = SqliteHarness.unsynced(self, empty)
+        disk = SqliteHarness.unsynced(self, Path(self.mktemp()))
         disk.begin()
         disk.stop()
+        # The harness always uses the same cluster id, but a board that starts over has a new one.
+        await self.run_command("--data", disk.directory, "backup", self.file)
+        await self.run_command("--data", empty, "restore", self.file)
         for number, (data, posts) in enumerate(((empty, 0), (self.data, 1), (empty, 1), (empty, 1))):
             status, _ = await self.run_command("--data", data, "backup", "--to", backups, "--scheduled")
             self.assertEqual(status, 0)
@@ -149,6 +199,8 @@ class BackupCommandTests(TestCase):
         draft = self.data / "new" / "server1" / "board.sqlite.new"
         draft.parent.mkdir(parents=True)
         draft.write_bytes(b"half")
+        for ignored in ("lost+found", "1.old"):
+            (self.data / "new" / ignored).mkdir()
         for expected in (0, 1):
             status, _ = await self.run_command("--data", self.data / "new", "restore", self.file)
             self.assertEqual(status, expected)
@@ -172,6 +224,21 @@ class BackupCommandTests(TestCase):
         new = self.data / "new"
         status, (*_, result) = await self.run_command("--data", new, "rescue", "--yes", self.data / "server2")
         self.assertEqual((status, result["directory"]), (0, str((new / "server1").absolute())))
+
+    async def test_rescue_turns_to_the_next_server_if_a_post_of_the_best_is_damaged(self):
+        damaged = shutil.copytree(self.data / "server2", self.data / "server1")
+        with closing(apsw.Connection(str(damaged / "board.sqlite"))) as tables:
+            tables.execute("UPDATE posts SET body = zeroblob(length(body))")
+        status, (first, *_, result) = await self.run_command("--data", self.data, "rescue", "--yes")
+        self.assertEqual((Path(first["directory"]).name, first["best"]), ("server1", True))
+        self.assertEqual((status, Path(result["directory"]).name, len(result["aside"])), (0, "server2", 2))
+
+    async def test_rescue_from_one_server_of_a_supervisor_moves_the_others_aside(self):
+        shutil.copytree(self.data / "server2", self.data / "server1")
+        save_layout(self.data, (3, 5555))
+        status, (_, result) = await self.run_command("--data", self.data / "server2", "rescue", "--yes")
+        aside = [Path(each).name for each in result["aside"]]
+        self.assertEqual((status, aside), (0, ["server1.old", "server2.old"]))
 
     async def test_rescue_skips_a_corrupt_database(self):
         damaged = self.data / "server3" / "board.sqlite"
