@@ -5,6 +5,7 @@ from functools import partial
 from itertools import takewhile
 from typing import Any, Final
 
+from bulletin.core.server.blobs.shared_writes import OnWritten, SharedWrites
 from bulletin.core.server.context import ServerContext
 from bulletin.core.store.blobs import Blobs, BlobsUnavailable, NoRoomForBlobs
 
@@ -15,6 +16,7 @@ class LocalBlobs:
     def __init__(self, context: ServerContext) -> None:
         self._context: Final = context
         self.is_shared: Final = context.store.blobs.is_shared
+        self._shared_writes: Final = SharedWrites(self._write, lambda: context.clock().monotonic)
         self._pinned_until: Final[dict[bytes, float]] = {}
         """When each pin expires, in monotonic seconds, earliest first."""
         self.on_pinned: Callable[[Iterable[bytes]], object] = lambda _: None
@@ -47,7 +49,7 @@ class LocalBlobs:
             lambda kept: done(set() if isinstance(kept, BlobsUnavailable) else kept),
         )
 
-    def put(self, contents: Mapping[bytes, bytes], done: Callable[[BlobsUnavailable | None], object]) -> None:
+    def put(self, contents: Mapping[bytes, bytes], done: OnWritten) -> None:
         """Pin blobs, and store them durably."""
 
         def on_put(error: BlobsUnavailable | None) -> None:
@@ -56,7 +58,13 @@ class LocalBlobs:
             done(error)
 
         self._pin(contents)
-        self.run(lambda blobs: blobs.put(contents), on_put)
+        write = self._shared_writes.put if self.is_shared else self._write
+        write(contents, partial(self._on_result, on_put))
+
+    def _write(self, contents: Mapping[bytes, bytes], done: OnWritten) -> None:
+        self._context.store.blobs.run(
+            lambda blobs: blobs.put(contents), partial(self._context.dispatch, done)
+        )
 
     def _pin(self, hashes: Iterable[bytes]) -> None:
         until = self._context.clock().monotonic + self._context.settings.blob_pin_seconds
