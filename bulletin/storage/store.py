@@ -98,6 +98,14 @@ class StoreTuning:
     search: bool = True
 
 
+def _count_voters(connection: apsw.Connection) -> int | None:
+    """Return the number of voters, which is 0 if the log is in etcd, or None if the server has no data yet."""
+    document = read_bootstrap_document(connection)
+    if document is None:
+        return None
+    return len(Membership.from_stored(document, read_applied_state(connection).membership).voters)
+
+
 class SqliteStore:
     """Implements :class:`bulletin.core.store.interface.Store`, which documents the public methods, on SQLite.
 
@@ -204,16 +212,13 @@ class SqliteStore:
         except apsw.Error:
             return
         with contextlib.closing(connection), contextlib.suppress(*database.DAMAGE_ERRORS, apsw.Error):
-            document = read_bootstrap_document(connection)
-            if document is not None:
-                membership = Membership.from_stored(document, read_applied_state(connection).membership)
-                if len(membership.voters) == 1:
-                    raise StoreError(
-                        f"The data in {self._directory.path} is damaged ({reason}), and this server is the only "
-                        "voter. To recover from another server's data, see: "
-                        f"{invocation.command(invocation.ADMIN, 'rescue', '--help', data=self._directory.path)}. "
-                        "Otherwise, restore a backup."
-                    )
+            if _count_voters(connection) == 1:
+                raise StoreError(
+                    f"The data in {self._directory.path} is damaged ({reason}), and this server is the only "
+                    "voter. To recover from another server's data, see: "
+                    f"{invocation.command(invocation.ADMIN, 'rescue', '--help', data=self._directory.path)}. "
+                    "Otherwise, restore a backup."
+                )
 
     def _open(self) -> OpenedStore:
         directory, files, environment = self._directory, self._directory.files, self._environment
@@ -229,6 +234,10 @@ class SqliteStore:
             connection.execute("BEGIN IMMEDIATE; COMMIT")  # fails if another program is writing
             self._check_room_for_migration(connection)
             if self._has_raft_log:
+                if _count_voters(connection) == 0:  # The absent Raft log must not be taken for damage.
+                    raise StoreError(
+                        "This board uses etcd, but --log is missing. Start it with --log etcd://…, as before."
+                    )
                 self._log_files = environment.log_files(directory, self._call_from_thread, self._failed)
                 on_failure.callback(self._log_files.close)
                 self._raft_log = self._open_raft_log(connection, self._log_files)

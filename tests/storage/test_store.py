@@ -9,6 +9,7 @@ import apsw
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.limits import MIB
+from bulletin.core.log.membership import Membership
 from bulletin.core.store.errors import StoreBusy, StoreError
 from bulletin.storage import store
 from bulletin.storage.database import check_structure, open_writer
@@ -244,3 +245,17 @@ class SwitchToEtcdTests(SynchronousTestCase):
         harness.has_raft_log = False
         with self.assertRaisesRegex(StoreError, "make a backup"):
             harness.start()
+
+    def test_start_without_etcd_is_refused_and_leaves_the_data_of_an_etcd_board_alone(self):
+        harness = SqliteHarness.unsynced(self)
+        harness.has_raft_log = False
+        core = harness.begin()
+        core.persist([core.channel("geral")])
+        core.board.store_membership(Membership(()).encode())
+        harness.call(harness.store.write, core.apply(), core.term)
+        harness.stop()
+        harness.has_raft_log = True
+        with self.assertRaisesRegex(StoreError, "--log"):
+            harness.start()
+        harness.has_raft_log = False
+        self.assertEqual(harness.start().board.applied_state.applied, core.last_index)

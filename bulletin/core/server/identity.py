@@ -4,19 +4,16 @@ from bulletin.core.log.membership import Membership
 from bulletin.core.store.interface import OpenedStore
 
 
-def check_identity(opened: OpenedStore, name: str, *, etcd: bool = False) -> str | None:
+def check_identity(opened: OpenedStore, name: str) -> str | None:
     """Return why a server must not start with this data directory, or None if it may.
 
     A directory belongs to one server. That server's name never changes, but its endpoint may.
 
     :param opened: the data found in the directory.
-    :param etcd: whether the server is configured to keep the log in etcd.
     """
     if opened.document is None or opened.board is None:
         return None
     membership = Membership.from_stored(opened.document, opened.board.applied_state.membership)
-    if not membership.voters and not etcd:
-        return "This board uses etcd, but --log is missing. Start the server with --log etcd://…, as before."
     own = membership.find(opened.member)
     if own is not None and own.name != name:
         return f"The data directory belongs to server {own.name!r}. Use that as --name, or choose another --data."

@@ -174,7 +174,7 @@ class ServerRole(Role):
 
     def _start_core(self, store: Store, opened: OpenedStore) -> None:
         options, address = self.options, self.options["log"]
-        mismatch = check_identity(opened, options["name"], etcd=address is not None)
+        mismatch = check_identity(opened, options["name"])
         if mismatch is not None:
             raise StartError(mismatch)
         admin_command = invocation.command(invocation.ADMIN, data=options["data"])
