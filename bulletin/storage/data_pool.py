@@ -38,6 +38,7 @@ from bulletin.storage.directory_lock import (
 )
 from bulletin.storage.filesystem import SYSTEM_FILES
 from bulletin.storage.server_directory import DATABASE_FILE
+from bulletin.storage.siblings import find_board_id
 from bulletin.storage.tables import read_bootstrap_document
 
 DIRECTORY_PREFIX: Final = "servidor-"
@@ -91,6 +92,11 @@ def claim_slot(pool: Path) -> PoolSlot:
             f"{pool} cannot be used for data: {error.strerror}. Check its permissions, or choose "
             "another --data-pool."
         ) from error
+
+
+def has_board(pool: Path) -> bool:
+    """Return whether any server of the pool has a board's data."""
+    return find_board_id(path for path in pool.iterdir() if _DIRECTORY_NAME.match(path.name)) is not None
 
 
 def _choose(pool: Path) -> PoolSlot:

@@ -21,6 +21,8 @@ class EtcdServer(MemoryServer):
     cluster: "EtcdCluster"
     cancel_watch: Callable[[], None] | None = None
     """Cancels the server's current watch."""
+    bandwidth: float | None = None
+    """If set, etcd is 150 ms away, and its responses arrive at this many bytes per second."""
 
     def etcd(self) -> EtcdBackend:
         rng = Random(self.cluster.rng.getrandbits(64))
@@ -47,7 +49,8 @@ class EtcdServer(MemoryServer):
             self.cancel_watch = cluster.etcd.watch(request.body, respond)
 
         def respond(value: Any) -> None:
-            cluster.in_order(connection, 0.0005, 0.003, partial(deliver, value))
+            delay = 0.0 if self.bandwidth is None else 0.15 + len(str(value)) / self.bandwidth
+            cluster.in_order(connection, delay + 0.0005, delay + 0.003, partial(deliver, value))
 
         def deliver(value: Any) -> None:
             if not cluster.reaches(self, request):

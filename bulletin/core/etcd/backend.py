@@ -87,11 +87,17 @@ class EtcdBackend:
         self.document: bytes | None = None
         """The cluster's encoded id and initial members, or None until :meth:`_bootstrap` has obtained them."""
 
-    def tick(self, local_member: Member, now: Instant, *, empty: bool) -> None:
+    @property
+    def needs_snapshot(self) -> bool:
+        """Whether etcd has deleted log entries that this server lacks."""
+        return self._registry.trimmed == NEEDS_SNAPSHOT
+
+    def tick(self, local_member: Member, now: Instant, *, empty: bool, may_create: bool) -> None:
         """Run due timers, and start the background tasks if they are not running yet.
 
         :param local_member: this server, as it is announced to its peers.
         :param empty: whether this server has no data yet.
+        :param may_create: whether an empty server creates the cluster if etcd has none, rather than wait for it.
         """
         scheduler, registry = self._scheduler, self._registry
         registry.local_member = local_member
@@ -99,25 +105,29 @@ class EtcdBackend:
         if not self._has_started[empty]:
             self._has_started[empty] = True
             member_tasks = registry.poll, registry.keep_alive, self._check_compaction
-            for task in (self._bootstrap,) if empty else member_tasks:
+            for task in (partial(self._bootstrap, may_create=may_create),) if empty else member_tasks:
                 scheduler.run(task())
 
-    async def _bootstrap(self) -> None:
+    async def _bootstrap(self, *, may_create: bool) -> None:
         """Create the cluster in etcd, or join it if it exists, and set :attr:`document`.
 
-        Joining waits for as long as another live server has this server's name.
+        Joining waits for as long as another live server has this server's name. If that one was killed, its
+        lease expires soon.
         """
         local_member = self._registry.local_member
         document = BootstrapDocument(self._cluster_id, (local_member,)).encode()
         request = self._scheduler.keys.bootstrap(LogStart(document, BOOTSTRAP_TERM, BOOTSTRAP_INDEX))
+        if not may_create:
+            request["success"] = []
+        pause = 0.0
         while self.document is None:
-            # If the name's holder was killed, its lease expires soon.
-            await self._scheduler.sleep(POLL_SECONDS if self._is_name_taken else 0)
+            await self._scheduler.sleep(pause)
             with suppress(RequestFailed):
                 response = await self._scheduler.request(TXN_PATH, request)
-                if response.get("succeeded"):
-                    self.document = document
-                    return
+                pause = POLL_SECONDS
+                if response.get("succeeded"):  # etcd had no cluster
+                    self.document = document if may_create else None
+                    continue
                 others = {
                     member.name for member in live_servers_in(response, 1) if member.id != local_member.id
                 }

@@ -13,12 +13,12 @@ Other programs may share the etcd cluster, so the board touches no other keys.
 """
 
 from base64 import b64decode, b64encode
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Sequence
 from typing import Any, Final
 
 import msgpack
 
-from bulletin.core.limits import DEDUP_WINDOW_OPERATIONS
+from bulletin.core.limits import DEDUP_WINDOW_OPERATIONS, KIB
 from bulletin.core.log.interface import ENTRY_COMMANDS_MAX, EntryKind, LogMismatch
 from bulletin.core.log.membership import Member, Membership
 from bulletin.core.value_class import value
@@ -31,6 +31,12 @@ RANGE_PATH: Final = "/v3/kv/range"
 
 PAGE_BATCHES: Final = 256
 """Maximum number of batches read in one request."""
+
+PAGE_BATCHES_MIN: Final = 2
+"""A page repeats the last batch of the previous one, so a smaller page would make no progress."""
+
+PAGE_BYTES: Final = 512 * KIB
+"""The target size of a page, which has to arrive within the request timeout."""
 
 LATE_AFTER_ENTRIES: Final = DEDUP_WINDOW_OPERATIONS // ENTRY_COMMANDS_MAX
 """How many log entries may overtake a batch of commands on its way to etcd before it counts as *late*.
@@ -155,7 +161,7 @@ class EtcdKeys:
         """
         return {"success": [self._put("read"), self._range("head"), self._range("board")]}
 
-    def page(self, last: int, revision: int) -> Json:
+    def page(self, last: int, revision: int, limit: int) -> Json:
         """Build an etcd transaction that fetches the log's start position and the next page of command batches.
 
         A batch's key contains the last log index that its proposer knew. A batch takes effect only if it
@@ -163,6 +169,7 @@ class EtcdKeys:
 
         :param last: the index of this server's last log entry.
         :param revision: the etcd revision (global write counter) of the first batch to read.
+        :param limit: the maximum number of batches.
         """
         batches = self._range(
             f"log/{max(0, last - LATE_AFTER_ENTRIES):016x}/",
@@ -170,7 +177,7 @@ class EtcdKeys:
             min_mod_revision=str(revision),
             sort_target="MOD",
             sort_order="ASCEND",
-            limit=str(PAGE_BATCHES),
+            limit=str(limit),
         )
         return {"success": [self._range("board"), batches]}
 
@@ -266,6 +273,16 @@ def batches_of(kvs: Iterable[Json]) -> Iterator[Batch]:
         if content[0] not in _KINDS or content[1] > BATCH_FORMAT:
             raise LogMismatch(NEWER_VERSION_MESSAGE)
         yield Batch(int(kv["mod_revision"]), int(seen, 16), ticket, EntryKind(content[0]), content[2:])
+
+
+def next_page_limit(page: Sequence[Batch]) -> int:
+    """Return how many batches to request after this page.
+
+    etcd limits a response only by its number of keys. Pages therefore start small and double, so a link that is
+    too slow for :data:`PAGE_BYTES` still makes progress between timeouts.
+    """
+    fitting = PAGE_BYTES * len(page) // max(1, sum(len(batch.body) for batch in page))
+    return max(PAGE_BATCHES_MIN, min(2 * len(page), fitting, PAGE_BATCHES))
 
 
 def live_servers_in(response: Json, position: int) -> dict[Member, int]:

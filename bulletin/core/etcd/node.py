@@ -12,6 +12,7 @@ from math import inf
 from typing import Final
 
 from bulletin.core.etcd.keys import (
+    PAGE_BATCHES_MIN,
     TXN_PATH,
     WATCH_PATH,
     Batch,
@@ -21,9 +22,10 @@ from bulletin.core.etcd.keys import (
     head_of,
     kvs_of,
     log_start_of,
+    next_page_limit,
     revision_of,
 )
-from bulletin.core.etcd.leases import NEEDS_SNAPSHOT, ServerRegistry
+from bulletin.core.etcd.leases import NEEDS_SNAPSHOT, POLL_SECONDS, ServerRegistry
 from bulletin.core.etcd.requests import RequestFailed, RequestScheduler
 from bulletin.core.limits import LOG_BUDGET_BYTES, LOG_RETENTION_SECONDS, MIB
 from bulletin.core.log.compaction_holds import Holds
@@ -66,6 +68,15 @@ TAKEOVER_STAGGER_SECONDS: Final = 0.4
 
 The first candidate takes over when the leader times out, the second this much later, and so on.
 """
+
+DISCOVERY_SECONDS: Final = 2 * POLL_SECONDS
+"""A server that has just registered waits this much longer for a heartbeat: the leader must first find it in etcd."""
+
+LEADER_LAG_SECONDS: Final = 4.0
+"""A leader steps down after being behind the log for this long. Each failover within etcd puts it behind briefly."""
+
+BEHIND: Final = 1
+"""The ``round`` with which a server answers heartbeats while it is catching up, and so cannot take over."""
 
 DISK_STALL_SECONDS: Final = 20.0
 """This server's disk counts as stalled if its database has not been synced to disk for this long."""
@@ -129,7 +140,10 @@ class EtcdNode:
     ) -> None:
         self.commit = applied
         """Index of the last entry read from etcd."""
-        self.term = self._last_term = term
+        self.term = 0
+        """The term of the latest known leader."""
+        self._last_term = term
+        """The term of the last entry. It grows with etcd's revision, so it soon exceeds that of a healthy leader."""
         self.leader: bytes | None = None
         self.snapshot_source: bytes | None = None
         self.snapshot_index = 0
@@ -141,9 +155,10 @@ class EtcdNode:
         """The voters that the cluster had under Raft. Emptied once this server has found the log in etcd."""
         self._heard_at: dict[bytes, float] = {}
         """When each peer last replied to this server."""
+        self._peers_behind: set[bytes] = set()
         self._last_leader: bytes | None = None
-        self._leader_heard_at = scheduler.now
-        """When this server last heard from a leader."""
+        self._silent_since = scheduler.now + DISCOVERY_SECONDS
+        """The time from which the leader's silence counts: usually that of its last heartbeat."""
         self._needs_snapshot = False
         """Whether this server needs a snapshot, because etcd has deleted log entries that it has not read."""
         self._is_caught_up = False
@@ -200,6 +215,7 @@ class EtcdNode:
         return False
 
     def transfer_leadership(self, excluded: frozenset[bytes] = frozenset()) -> bool:
+        excluded |= self._peers_behind
         eligible = [
             peer for peer, trimmed in self._peers() if trimmed != NEEDS_SNAPSHOT and peer not in excluded
         ]
@@ -252,24 +268,27 @@ class EtcdNode:
         end up with two leaders. That is safe, because etcd orders the log.
         """
         servers, now = [*self._registry.servers], self._scheduler.now
-        if not self._registry.is_writable or self._member not in servers:
+        is_lagging = not self._is_caught_up and now - self._caught_up_at >= LEADER_LAG_SECONDS
+        if not self._registry.is_writable or self._member not in servers or (self.is_leader and is_lagging):
             self.transfer_leadership()  # a peer may still reach etcd
-            self.leader, self._leader_heard_at = None, now
+            self.leader, self._silent_since = None, now + DISCOVERY_SECONDS
         elif self.is_leader:
             for member, _ in self._peers():
                 self._send(member, LeaderCheck(self.term, 0))
         elif len(servers) == 1 or self._last_leader == self._member:
-            self._become_leader()
-        elif now - self._leader_heard_at >= LEADER_TIMEOUT_SECONDS:
+            self.leader = None
+            self._try_to_lead()
+        elif now - self._silent_since >= LEADER_TIMEOUT_SECONDS:
             self.leader = None
             waiting = [member for member in servers if member != self._last_leader]
-            if (
-                now - self._leader_heard_at
-                >= LEADER_TIMEOUT_SECONDS + TAKEOVER_STAGGER_SECONDS * waiting.index(self._member)
+            if now - self._silent_since >= LEADER_TIMEOUT_SECONDS + TAKEOVER_STAGGER_SECONDS * waiting.index(
+                self._member
             ):
-                self._become_leader()
+                self._try_to_lead()
 
-    def _become_leader(self) -> None:
+    def _try_to_lead(self) -> None:
+        if not self._is_caught_up:  # it could not propose anything
+            return
         self.leader = self._last_leader = self._member
         self.term = max(self.term, self._last_term) + 1  # brokers detect a new leader by its higher term
         self._registry.probe_writes()
@@ -278,14 +297,15 @@ class EtcdNode:
     def received(self, sender: bytes, message: LogMessage) -> None:
         term = message.term
         if isinstance(message, LeaderCheck):  # the leader's heartbeat
-            self._send(sender, LeaderConfirmed(term, 0))
+            self._send(sender, LeaderConfirmed(term, 0 if self._is_caught_up else BEHIND))
             if (term, sender) >= (self.term, self.leader or b""):
-                self.term, self._last_leader, self._leader_heard_at = term, sender, self._scheduler.now
+                self.term, self._last_leader, self._silent_since = term, sender, self._scheduler.now
                 self.leader = sender if self._registry.is_writable else None
         elif isinstance(message, LeaderConfirmed):
             self._heard_at[sender] = self._scheduler.now
+            (self._peers_behind.add if message.round == BEHIND else self._peers_behind.discard)(sender)
         elif isinstance(message, TimeoutNow) and not self.is_leader and self._registry.is_writable:
-            self._become_leader()
+            self._try_to_lead()
 
     # Writing. While one batch is being written, new commands accumulate for the next. Only full batches don't
     # wait.
@@ -367,11 +387,11 @@ class EtcdNode:
             return
         if BootstrapDocument.decode(log_start.document).cluster != self._document.cluster:
             raise LogMismatch(OTHER_BOARD_MESSAGE)
-        self._raft_voters, base, has_more = (), log_start.base, True
+        self._raft_voters, base, has_more, limit = (), log_start.base, True, PAGE_BATCHES_MIN
         while has_more:
             # A page starts with the batch of the last entry, if that entry came from etcd.
             last = max(0, self._last_term - base)
-            response = await scheduler.request(TXN_PATH, keys.page(self.commit, last))
+            response = await scheduler.request(TXN_PATH, keys.page(self.commit, last, limit))
             log_start = log_start_of(response, 0)
             if log_start is None or revision_of(response) < self._barrier_revision:
                 return  # the read may be stale: see `Keys.barrier`
@@ -386,6 +406,7 @@ class EtcdNode:
             self._revision = last
             self._add(batches, base)
             has_more = response["responses"][1]["response_range"].get("more", False)
+            limit = next_page_limit(batches)
         self._revision = revision_of(response)
         self._is_caught_up, self._caught_up_at = True, scheduler.now
         watch = scheduler.request(WATCH_PATH, keys.watch(self._revision + 1))

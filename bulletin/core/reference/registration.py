@@ -8,6 +8,7 @@ import attrs
 from bulletin.core.clocks import Instant
 from bulletin.core.codec import pack, unpack
 from bulletin.core.errors import Refusal
+from bulletin.core.limits import MEMBERS_MAX
 from bulletin.core.wire.reference import HEARTBEAT_TIMEOUT_SECONDS, HeartbeatRequest, RankRequest
 
 
@@ -58,6 +59,8 @@ def bootstrap_blocker(candidates: Sequence[RankRequest]) -> str | None:
         )
     initial = candidates[:expect]
     names = ", ".join(request.user for request in initial)
+    if len(initial) < expect == MEMBERS_MAX:
+        return f"Only empty servers of an existing board have registered: {names}. Start a server that has its data."
     if len(initial) < expect:
         return (
             f"A new cluster needs {expect} servers, and {len(initial)} registered: {names}. Start the others."

@@ -48,8 +48,8 @@ from bulletin.core.server.request_steps import Request
 from bulletin.core.server.requests import Requests
 from bulletin.core.server.retention import Retention
 from bulletin.core.server.router import RequestRouter
-from bulletin.core.server.settings import ServerSettings
-from bulletin.core.server.status import STALE_DATA_DIRECTORY, ServerStatus
+from bulletin.core.server.settings import JOIN_ONLY, ServerSettings
+from bulletin.core.server.status import CATCHING_UP, STALE_DATA_DIRECTORY, ServerStatus
 from bulletin.core.store.errors import StoreError
 from bulletin.core.store.interface import OpenedStore, Store
 from bulletin.core.wire import broker as broker_wire, peers as peer_wire, reference as reference_wire
@@ -471,7 +471,7 @@ class ServerCore:
 
     def _tick_etcd(self, etcd: "EtcdBackend") -> None:
         member = Member(self.member, self.settings.name, self.bootstrap.endpoint, self.bootstrap.rank or 1)
-        etcd.tick(member, self.now, empty=self.replica is None)
+        etcd.tick(member, self.now, empty=self.replica is None, may_create=self.settings.expect != JOIN_ONLY)
         if self.replica is None and etcd.document is not None:
             self.bootstrap.accept_document(etcd.document, self.now, votes=False)
         problem = etcd.describe_problem(self.now)
@@ -499,7 +499,7 @@ class ServerCore:
         )
         if replica.peers.should_step_down:
             replica.try_leadership_transfer(now)
-        accepts_requests = status.unavailable_reason(replica) is None
+        accepts_requests = self.unavailable_reason() is None
         is_fit = accepts_requests and not replica.peers.should_step_down
         replica.peers.has_room = is_fit and self.blobs.room.is_ample(now)
         if accepts_requests:
@@ -576,7 +576,10 @@ class ServerCore:
 
     def unavailable_reason(self) -> str | None:
         """Return why this server accepts no requests, or None if it does."""
-        return self._status.unavailable_reason(self.replica)
+        reason = self._status.unavailable_reason(self.replica)
+        if reason is None and self._etcd is not None and self._etcd.needs_snapshot:
+            return self._status.etcd_problem or CATCHING_UP  # no running server can send one
+        return reason
 
     def not_ready_reason(self) -> str | None:
         """Return why this server is not fully operational, or None if it is. ``/readyz`` shows the result."""

@@ -1,14 +1,20 @@
 """The configuration of a server."""
 
+from typing import Final
+
 import attrs
 
 from bulletin.core.limits import (
     DEDUP_WINDOW_OPERATIONS,
     ENTRIES_RETAINED,
     LOG_RETENTION_SECONDS,
+    MEMBERS_MAX,
     MIB,
 )
 from bulletin.core.server.retention import SCAN_INTERVAL_SECONDS
+
+JOIN_ONLY: Final = MEMBERS_MAX
+"""The ``expect`` of a server whose board exists already. If it is empty, it waits instead of bootstrapping another."""
 
 
 @attrs.frozen
@@ -16,7 +22,7 @@ class ServerSettings:
     """The settings with which a server is started.
 
     :param endpoint: the address that its peers connect to.
-    :param expect: the number of servers that bootstrap a new board.
+    :param expect: the number of servers that bootstrap a new board, or :data:`JOIN_ONLY`.
     :param brokers: the number of brokers, which are numbered from 0.
     :param flat_publications: whether to publish posts in the flat format only.
     :param clock_offset: an artificial clock error in seconds, for testing clock synchronization.

@@ -11,6 +11,7 @@ import attrs
 from twisted.internet.error import VerifyError
 
 from bulletin.core.limits import BALLAST_BYTES, ENTRIES_RETAINED, LOG_RETENTION_SECONDS, MEMBERS_MAX, MIB
+from bulletin.core.server.settings import JOIN_ONLY
 from bulletin.core.store.errors import StoreError
 from bulletin.roles.machine.options import MACHINES
 from bulletin.runtime.errors import UsageError, write_execute_error_message
@@ -31,7 +32,7 @@ from bulletin.runtime.option_types import (
 )
 from bulletin.runtime.options import HTTP, ProgramOptions, listening
 from bulletin.runtime.web_options import ADDRESS, CLOSED_UNTIL_SETUP, NO_PUSH, PUSH_ORIGINS
-from bulletin.storage.data_pool import PoolSlot, claim_slot
+from bulletin.storage.data_pool import PoolSlot, claim_slot, has_board
 from bulletin.storage.s3_address import S3Address
 from bulletin.storage.s3_bucket import check_requirements
 from bulletin.transport.endpoints import TCP, is_wildcard, parse_endpoint, parse_host_port
@@ -263,3 +264,5 @@ class Options(ProgramOptions):
         except StoreError as error:
             raise UsageError(str(error).rstrip(".")) from None
         self["name"], self["data"] = place.name, place.directory
+        if has_board(self["data-pool"]):
+            self["expect"] = JOIN_ONLY

@@ -13,15 +13,14 @@ import attrs
 import zmq
 
 from bulletin.core.errors import Refusal
-from bulletin.core.store.errors import StoreError
 from bulletin.i18n import UserError
 from bulletin.roles.machine.invitations import INVITATIONS_FILE, Secret, was_issued_here
 from bulletin.roles.machine.roster import Port, Roster
 from bulletin.roles.machine.roster_file import ROSTER_FILE, update_roster, write_private
 from bulletin.runtime import shutdown
 from bulletin.runtime.errors import UsageError
-from bulletin.storage.offline_errors import DAMAGED_SERVER_MESSAGE, report_damage, report_io_errors
-from bulletin.storage.offline_reader import RETIRED_SUFFIX, read_board_id
+from bulletin.storage.offline_reader import RETIRED_SUFFIX
+from bulletin.storage.siblings import find_board_id
 from bulletin.transport.curve import CurveKeys
 
 PROBE_TIMEOUT_SECONDS: Final = 3.0
@@ -48,7 +47,7 @@ def has_joined_with(directory: Path, roster: Roster, secret: Secret) -> bool:
 
 def adopt_cluster(directory: Path, roster: Roster) -> Roster:
     """Record the cluster of this machine's servers in its roster. A rescue has given them a new one."""
-    cluster = _read_cluster(directory, roster)
+    cluster = find_board_id(directory / name for name in roster.own.server_names)
     if cluster is None or cluster == roster.cluster:
         return roster
     if roster.cluster:
@@ -60,18 +59,6 @@ def adopt_cluster(directory: Path, roster: Roster) -> Roster:
     except UserError as error:
         shutdown.print_error(f"{error}.")  # a board must also start on a full disk
         return roster
-
-
-def _read_cluster(directory: Path, roster: Roster) -> bytes | None:
-    for server in (directory / name for name in roster.own.server_names):
-        # An empty server has none, and a damaged one reports that when it starts.
-        with (
-            suppress(UserError, StoreError),
-            report_io_errors(server),
-            report_damage(server, DAMAGED_SERVER_MESSAGE),
-        ):
-            return read_board_id(server)
-    return None
 
 
 def refuse_copy_of_running_machine(directory: Path, roster: Roster, keys: CurveKeys) -> None:

@@ -10,11 +10,12 @@ from typing import Any, Final
 
 import attrs
 
-from bulletin.core.limits import MEMBERS_MAX
+from bulletin.core.server.settings import JOIN_ONLY
 from bulletin.roles.machine.roster import DEFAULT_BASE_PORT, Machine, Port, server_name
 from bulletin.roles.machine.roster_file import ROSTER_FILE
 from bulletin.runtime.errors import UsageError
 from bulletin.storage.filesystem import replace_durably
+from bulletin.storage.siblings import find_board_id
 from bulletin.transport.curve import ENCRYPTED_PORT_OFFSET, encrypted_endpoint
 
 HOST: Final = "127.0.0.1"
@@ -118,15 +119,16 @@ def plan_roles(options: Mapping[str, Any], machine: Machine | None = None) -> li
     common = keys if machine is None else keys | {"machines": str(data / ROSTER_FILE)}
     serving = {"encrypted-only": ""} if options["encrypted-only"] else {}
     reference = {"reference": at(HOST, Port.REFERENCE)}
+    numbers = machine.servers if machine else range(1, options["servers"] + 1)
+    has_board = machine is not None or find_board_id(data / server_name(number) for number in numbers)
 
     def server(number: int) -> RoleSpec:
         name, port = server_name(number), Port.FIRST_SERVER + number - (machine.number if machine else 1)
         own = {"name": name, "listen": at(internal_host, port), "data": str(data / name)}
         others = {"broker": at(HOST, Port.SERVERS), "proxy": at(HOST, Port.PUBLISHERS), **reference}
-        cluster = {"expect": str(options["servers"])}
+        cluster = {"expect": str(JOIN_ONLY if has_board else options["servers"])}
         if machine is not None:
-            # The board exists already, so an empty server that is cut off must never bootstrap another one.
-            cluster = {"expect": str(MEMBERS_MAX), "advertise": at(machine.host, port)}
+            cluster["advertise"] = at(machine.host, port)
         skews = {
             skew: str(options[skew][number])
             for skew in ("clock-offset", "clock-drift")
@@ -154,7 +156,7 @@ def plan_roles(options: Mapping[str, Any], machine: Machine | None = None) -> li
             "reference",
             {"listen": at(internal_host, Port.REFERENCE), "data": str(data / "reference"), **common},
         ),
-        *map(server, machine.servers if machine else range(1, options["servers"] + 1)),
+        *map(server, numbers),
         RoleSpec("web", web | reference | keys | passed_on(*_WEB_OPTIONS)),
         *([] if machine is None else [RoleSpec("machine", agent | common)]),
     ]

@@ -8,12 +8,13 @@ import attrs
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.etcd import backend, keys, node
-from bulletin.core.etcd.keys import LATE_AFTER_ENTRIES, TXN_PATH, EtcdKeys
+from bulletin.core.etcd.keys import LATE_AFTER_ENTRIES, TXN_PATH, WATCH_PATH, EtcdKeys
 from bulletin.core.log.interface import EntryKind, encode_batch
 from bulletin.core.server import replica
+from bulletin.core.server.settings import JOIN_ONLY
 from tests.support.fake_etcd import Key
 from tests.support.memory_cluster import ClientCall, MemoryCluster
-from tests.support.memory_etcd_cluster import MEMBERS, EtcdCluster
+from tests.support.memory_etcd_cluster import MEMBERS, EtcdCluster, EtcdServer
 
 RECORDED = Path(__file__).with_name("log_2834dba.json")
 
@@ -211,6 +212,67 @@ class FailureTests(LogCase):
                 cluster.silent, cluster.cut_off_from_etcd = set(), set()
 
 
+class LeadershipTests(LogCase):
+    def restart_with_backlog(self, cluster: MemoryCluster, server: EtcdServer, bandwidth: float) -> None:
+        server.kill()
+        for number in range(100):
+            cluster.ask("publish", channel="geral", user="ana", message=f"{number}" + "x" * 60_000)
+        server.bandwidth = bandwidth
+        server.start()
+
+    def followers(self, cluster: MemoryCluster) -> list[EtcdServer]:
+        """Return the followers in the order in which they would take over."""
+        servers = [cluster.names[member.name] for member in cluster.leader.replica.membership.learners]
+        return [server for server in servers if not server.is_leader]
+
+    def test_restarted_follower_does_not_depose_the_leader(self) -> None:
+        """It may return before or after its lease expires, and at any moment between the leader's polls."""
+        cluster = self.cluster(size=2)
+        leader, term = cluster.leader, cluster.leader.replica.log.term
+        (follower,) = self.followers(cluster)
+        self.publish(cluster, 5, "x")
+        cluster.run(12.0)
+        for downtime in (0.1, 7.0, 7.2, 7.4, 7.6, 7.8):
+            follower.kill()
+            cluster.run(downtime)
+            follower.start()
+            cluster.run(5.0)
+            self.assertEqual((cluster.leader, follower.replica.log.term), (leader, term))
+
+    def test_distant_follower_catches_up_on_large_posts(self) -> None:
+        for bandwidth in (1.5e6, 3e5):
+            cluster = self.cluster()
+            leader, far = cluster.leader, self.followers(cluster)[0]
+            self.restart_with_backlog(cluster, far, bandwidth)
+            cluster.until(lambda far=far: far.core.not_ready_reason() is None, 300.0)
+            self.assertEqual((cluster.leader, far.installs), (leader, 0))
+
+    def test_follower_that_is_catching_up_is_passed_over_as_successor(self) -> None:
+        for is_killed in (True, False):
+            cluster = self.cluster()
+            leader, (far, near) = cluster.leader, self.followers(cluster)
+            self.restart_with_backlog(cluster, far, 1e6)
+            cluster.run(1.5)
+            if is_killed:
+                leader.kill()
+            else:
+                leader.input(leader.core.update_disk_space, 1, 1)
+            cluster.run(1.5)
+            self.assertIs(cluster.leader, near)
+            self.publish(cluster, 1, "x")
+
+    def test_leader_that_cannot_read_the_log_steps_down(self) -> None:
+        cluster = self.cluster()
+        leader, send = cluster.leader, cluster.reaches
+        cluster.reaches = lambda server, request: (
+            send(server, request)
+            and not (server is leader and (request.path == WATCH_PATH or "sort_target" in str(request.body)))
+        )
+        self.post(cluster, "x")
+        cluster.until(lambda: cluster.leader not in {None, leader}, 10.0)
+        self.publish(cluster, 1, "y")
+
+
 class ReadingTests(LogCase):
     def test_batch_of_commands_that_reaches_etcd_too_many_entries_late_is_ignored(self) -> None:
         """Such a batch could run twice, because the servers may have forgotten the ids of its commands."""
@@ -399,6 +461,16 @@ class MigrationTests(LogCase):
         newcomer = new.add()
         self.assert_converged(new, 10)
         self.assertEqual(newcomer.installs, 1)
+
+    def test_empty_server_of_an_existing_board_waits_for_the_one_with_the_data(self) -> None:
+        new = self.moved(1)
+        new.size = JOIN_ONLY
+        empty = new.add()
+        new.run(5.0)
+        self.assertEqual(new.etcd.keys, {})
+        new.servers[0].start()
+        new.until(lambda: empty.installs)
+        self.assert_converged(new, 5)
 
     def test_server_cannot_move_the_log_to_etcd_while_there_are_other_voters(self) -> None:
         """The other voters may have entries that it lacks."""
