@@ -35,7 +35,7 @@ class UploadWindow:
         self._in_flight -= 1
         if seconds > CLIENT_CHUNK_SECONDS_MAX:
             self._size = max(CHUNKS_MIN, self._size / 2)
-        elif self._waiting and 2 * seconds <= CLIENT_CHUNK_SECONDS_MAX:
+        elif self._waiting:
             self._size = min(CHUNKS_MAX, self._size + 1 / self._size)
         self._admit()
 

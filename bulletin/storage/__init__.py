@@ -23,6 +23,7 @@
       backup_directory.py   incremental backups; ``backup_file.py`` opens a backup of either kind
       backup_blobs.py       copies the contents of files; ``blob_sources.py`` finds where they are
       offline_reader.py     opens a server's data read-only; ``log_reader.py`` reads its log
+      offline_moves.py      moves data directories aside, including mount points
       import_spool.py       the temporary database in which ``bulletin import`` sorts its posts
       log_replay.py         applies log entries to the tables
       offline_errors.py     the error messages of these commands

@@ -10,7 +10,7 @@ class UploadWindowTests(SynchronousTestCase):
     def test_more_chunks_are_in_flight_only_while_replies_are_quick(self):
         window, released = UploadWindow(), 0
         turns = [window.acquire() for _ in range(300)]
-        for seconds, expected in ((0.01, CHUNKS_MAX), (0.8, CHUNKS_MIN)):
+        for seconds, expected in ((0.3, CHUNKS_MAX), (0.8, CHUNKS_MIN)):
             for _ in range(100):
                 window.release(seconds)
             released += 100

@@ -18,6 +18,7 @@ from bulletin.core.clocks import Instant
 from bulletin.core.errors import N_, Refusal
 from bulletin.core.log.membership import BootstrapDocument, Membership
 from bulletin.core.server.notices import Notices
+from bulletin.core.server.settings import JOIN_ONLY
 from bulletin.core.wire.broker import ReferenceVerdict
 from bulletin.core.wire.envelope import Dialect
 from bulletin.core.wire.reference import (
@@ -296,7 +297,9 @@ class Bootstrap:
         if self.is_reference_up(now):
             self._notices.add_rate_limited(
                 "few servers",
-                f"The board will be created once {self._expect} servers have registered (--expect). "
+                "This server is empty, and its board exists already. Start a server that has the data."
+                if self._expect == JOIN_ONLY
+                else f"The board will be created once {self._expect} servers have registered (--expect). "
                 "Start the others.",
                 now,
             )

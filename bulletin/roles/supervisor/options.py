@@ -251,7 +251,10 @@ class Options(ProgramOptions):
                 data=directory,
             )
         if (inviter is None) != (secret is None):
-            raise UsageError("use --join and --secret together, as 'add-machine' prints them")
+            raise UsageError(
+                "use --join and --secret together, as 'add-machine' prints them. If this machine has joined "
+                "already, check --data, and that its disk is mounted"
+            )
         return inviter is not None
 
     def _names_own_board(self, roster: Roster) -> bool:
