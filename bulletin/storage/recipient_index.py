@@ -18,7 +18,7 @@ import apsw
 from bulletin.core.board.mentions import addressees
 from bulletin.core.board.model import Post
 from bulletin.core.board.selections import ForUser
-from bulletin.core.board.threads import THREAD_LIST, UNFOLLOWED
+from bulletin.core.board.threads import UNFOLLOWED
 from bulletin.core.limits import CLOCK_MAX
 from bulletin.core.store.records import SEQ_BITS, SEQ_MAX, post_key
 from bulletin.storage.thread_index import replies_of_others
@@ -167,11 +167,11 @@ def _above(
 
     :param read: maps the root of a thread to the key of the last post that was read in it.
     """
-    before, listed = post_key(number, SEQ_MAX), read.get(post_key(number, THREAD_LIST), 0)
+    before = post_key(number, SEQ_MAX)
     bindings = bindings | {"after": post_key(number, min(seq, SEQ_MAX)), "limit": _KEYS_PER_READ}
     while True:
         rows: Any = connection.execute(_IN_CHANNEL, bindings | {"before": before}).fetchall()
-        yield from (key for key, root in rows if key > max(read.get(root or key, 0), 0 if root else listed))
+        yield from (key for key, root in rows if key > read.get(root or key, 0))
         if len(rows) < _KEYS_PER_READ:
             return
         before, _ = rows[-1]

@@ -93,7 +93,7 @@ class IncidentTests(PartialCase):
         ana.find("#group-open")
         self.group = ana.run("return location.hash.slice(1)")
         self.assertEqual(self.write("caio", "group", members=["ana", "vr"])["channel"], self.group)
-        self.assertEqual(ana.find("#title").text, "Caio Lima and Vitória Ramos")
+        self.assertEqual(ana.find("#title").text, "Caio and Vitória")
         self.assertEqual(self.phone.find_all("#people li"), [])
 
     def answer_on_the_phone(self):
@@ -168,7 +168,7 @@ class IncidentTests(PartialCase):
         phone.find(CONFIRM).click()
         wait_for_text(phone, "#title", self.channel)
         phone.wait_until(lambda: not phone.find_all("#people li"), "the group is gone")
-        ana.wait_until(lambda: texts(ana, "#people .group + bdi") == ["Caio Lima and you"], "one member less")
+        ana.wait_until(lambda: texts(ana, "#people .group + bdi") == ["Caio and you"], "one member less")
 
     def close_the_incident_in_a_thread(self):
         ana, phone = self.ana, self.phone

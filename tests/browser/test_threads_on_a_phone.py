@@ -48,6 +48,15 @@ class NarrowPhoneTests(BrowserCase):
         ana.press_action(ana.find(post(2)), "reply")
         ana.wait_until_gone("#new-poll")  # the poll would not answer that post
 
+        # A mention in another thread stays unread in the list, and that thread opens at its top.
+        self.page.write("publish", **marta, message="@ana" + "\nlinha" * 25)
+        wait_for_texts(ana, "#elsewhere", ["1"])
+        ana.find("#chain-back").click()
+        ana.find("#threads .calls").click()
+        ana.find(post(3))
+        ana.wait_until_gone("#elsewhere")
+        self.assertEqual(ana.run("return document.getElementById('scroller').scrollTop"), 0)
+
         ana.find("#menu").click()
         ana.find("#new-message-open").click()
         ana.find("#recipients").send_keys("mar")

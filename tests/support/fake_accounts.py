@@ -7,6 +7,8 @@ from bulletin.core.board.settings import MUTED, PASSWORD, PRIVATE, READ_MARKER, 
 from bulletin.core.client.streams import Stream
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.wire import requests
+from bulletin.core.wire.group_replies import UnreadChannels
+from bulletin.core.wire.group_requests import CountUnread
 from bulletin.core.wire.replies import Amended, LoggedIn, Noted, PublishedPage, SettingsShown
 from tests.support.fake_board import WALL_TIME, FakeBoard
 
@@ -86,6 +88,8 @@ class BoardWithAccounts(FakeBoard):
                 return Noted()
             case requests.ShowSettings(_, user, channel):
                 return SettingsShown(self.settings_for(user, channel))
+            case CountUnread():
+                return UnreadChannels(())
             case requests.Search(_, _, text):
                 posts = [post for posts in self.posts.values() for post in posts if text in post.message]
                 return PublishedPage(tuple(reversed(posts)), more=False)

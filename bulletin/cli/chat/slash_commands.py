@@ -619,6 +619,7 @@ async def password(session: Session) -> None:
         raise UserError(N_("The password was not changed."))
     session.on_login(result)
     session.show.notice(N_("You are logged in."))
+    await session.subscriptions.load_markers()
 
 
 # The session itself

@@ -1,5 +1,6 @@
 """Follows channels and the inbox, and shows each post once across sessions and devices."""
 
+from collections.abc import Collection, Mapping
 from contextlib import suppress
 from typing import Final
 
@@ -30,6 +31,9 @@ BACKLOG_POSTS_MAX: Final = 100
 
 NEWCOMER_ANNOUNCEMENTS: Final = 5
 """The number of posts that a new user has yet to read in each announcement channel."""
+
+STARTS_PER_SAVE: Final = 10
+"""Spreads the writes of a new user, who has a starting position for every channel."""
 
 SCANNED_CHANNELS_MAX: Final = 20
 """The maximum number of channels whose unread posts are fetched to count them exactly.
@@ -82,6 +86,8 @@ class Subscriptions:
         The user's next input marks these posts as read.
         """
         self._unsaved: dict[str, int] = {}
+        self._unsaved_starts: dict[str, int] = {}
+        """The starting positions of channels that had no marker. Unless they are saved, the next session starts later."""
         self._gaps: dict[str | None, _Gap] = {}
         """The skipped posts, by channel. A read position is one number, so it can't advance past them."""
         self._awaited: dict[tuple[Stream, int], Deferred[None]] = {}
@@ -323,7 +329,13 @@ class Subscriptions:
         self._last_shown[channel] = 0, ""
         if not self._reset_channels or channel in self._reset_channels:
             self._reset_channels.clear()
-            for markers in (self._markers, self._unconfirmed, self._unsaved, self._gaps):
+            for markers in (
+                self._markers,
+                self._unconfirmed,
+                self._unsaved,
+                self._unsaved_starts,
+                self._gaps,
+            ):
                 markers.clear()
             self._board.names.clear()
             self._renderer.notice(BOARD_RESET_NOTICE)
@@ -334,13 +346,14 @@ class Subscriptions:
     async def load_markers(self, *, is_newcomer: bool = False) -> None:
         """Fetch from the board how far the user has read each conversation, on any device.
 
-        A channel that has no marker and is newer than the user's account counts as entirely unread. In an older
-        announcement channel, the last few posts do.
+        A channel that has no marker and is newer than the user's account counts as entirely unread. An older
+        one gets a starting position.
 
         :param is_newcomer: whether the user has just registered. Without a password, only then is anything known.
         """
         if not (self._board.is_interactive and (self._renderer.is_authenticated or is_newcomer)):
             return
+        heads = await self._board.channels()  # first, so that the settings know all of them
         try:
             settings = await self._board.settings()
         except Refused as refused:
@@ -350,15 +363,32 @@ class Subscriptions:
         read = dict.fromkeys(settings.get("novos", ()), 0) | (settings.get(READ_MARKER) or {})
         read |= {name: max(seq, read.get(name, 0)) for name, seq in settings.get("importados", {}).items()}
         self._markers |= {name: max(seq, self._markers.get(name, 0)) for name, seq in read.items()}
-        unmarked = [name for name in settings.get(ANNOUNCEMENTS) or () if name not in self._markers]
-        heads = await self._board.channels() if unmarked else {}
-        for name in unmarked:
-            # It is saved, or else the next session would count back from a later post.
-            self._set_marker(name, max(0, (heads.get(name) or 0) - NEWCOMER_ANNOUNCEMENTS))
+        unmarked = {
+            name: head for name, head in heads.items() if head is not None and name not in self._markers
+        }
+        if unmarked:
+            await self._set_starts(unmarked, settings.get(ANNOUNCEMENTS) or ())
+
+    async def _set_starts(self, heads: Mapping[str, int], announcements: Collection[str]) -> None:
+        """Start channels at their ends, but before the last few announcements, unread mentions, and posts since the last session."""
+        starts = {
+            name: max(0, heads[name] - NEWCOMER_ANNOUNCEMENTS) for name in announcements if name in heads
+        }
+        if self._renderer.is_authenticated:
+            mentions = {each.channel: each.mentions for each in await self._board.unread()}
+            for name, head in heads.items():
+                if name in self._last_shown:
+                    starts[name] = min(head, self._last_shown[name][0])
+                else:
+                    starts[name] = min([starts.get(name, head), *(seq - 1 for seq in mentions.get(name, ()))])
+        self._unsaved_starts |= starts
+        self._markers = starts | self._markers
 
     def _set_marker(self, name: str, seq: int) -> None:
         if self._renderer.is_authenticated:
             self._unsaved[name] = seq
+        elif name in self._unsaved_starts:
+            self._unsaved_starts[name] = seq  # saved if the user sets a password
         self._markers[name] = seq
 
     def mark_read(self, *names: str) -> None:
@@ -372,7 +402,7 @@ class Subscriptions:
 
     def keep_unread(self, channel: str) -> None:
         """Forget what was read in a channel, so that the session doesn't undo a mark as unread."""
-        for markers in (self._markers, self._unconfirmed, self._unsaved):
+        for markers in (self._markers, self._unconfirmed, self._unsaved, self._unsaved_starts):
             markers.pop(channel, None)
 
     async def save_markers(self) -> None:
@@ -380,9 +410,16 @@ class Subscriptions:
         unsaved, self._unsaved = self._unsaved, {}
         with suppress(NoAnswer, Refused):
             for name, seq in unsaved.items():
-                await self._board.ask(
-                    SetSetting(self._board.user, READ_MARKER, "", name, seq, only_higher=True), Noted
-                )
+                await self._save_marker(name, seq)
+            for name in tuple(self._unsaved_starts)[:STARTS_PER_SAVE]:
+                if self._renderer.is_authenticated and name in self._unsaved_starts:
+                    await self._save_marker(name, self._unsaved_starts[name])
+
+    async def _save_marker(self, name: str, seq: int) -> None:
+        self._unsaved_starts.pop(name, None)
+        await self._board.ask(
+            SetSetting(self._board.user, READ_MARKER, "", name, seq, only_higher=True), Noted
+        )
 
     async def unread_counts(self) -> dict[str, int]:
         """Return the number of unread posts in each channel that has any and is not muted."""

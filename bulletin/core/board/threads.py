@@ -17,6 +17,7 @@ from bulletin.core.board.command_rules import (
     authenticated,
 )
 from bulletin.core.board.commands import AuthMethod, Command, Payload
+from bulletin.core.board.mentions import is_meant_for
 from bulletin.core.board.model import Post, StreamHead, post_key, split_post_key
 from bulletin.core.board.permissions import is_moderator, may_read
 from bulletin.core.board.settings import FOLLOWING, READ_MARKER, RESOLVED, THREAD_READ
@@ -33,7 +34,7 @@ UNFOLLOWED: Final = 0
 """Stored in place of the ``seq`` after which a user follows a thread, if they have stopped."""
 
 THREAD_LIST: Final = 0
-"""Stands for the root in the read position of a channel's list of threads, which covers their first posts."""
+"""Stands for the root in the read position of a channel's list of threads; see :func:`is_read_in_thread`."""
 
 
 class _Stored(NamedTuple):
@@ -55,10 +56,15 @@ def thread_values(settings: SettingsStore, setting: str, user: str) -> dict[str,
 
 
 def is_read_in_thread(settings: SettingsStore, user: str, post: Post) -> bool:
-    """Return whether a user's position in a post's thread covers it, or for a first post, that in the list of threads."""
+    """Return whether a user's position in a post's thread covers it, or for a first post, that in the list of threads.
+
+    The list's position passes threads that were never on the screen, so it covers no post that is meant for the user.
+    """
     if post.reply and not post.thread:
         return False
-    roots = (post.thread,) if post.reply else (post.seq, THREAD_LIST)
+    roots = [post.thread if post.reply else post.seq]
+    if not (post.reply or is_meant_for(user, post, "", None)):
+        roots.append(THREAD_LIST)
     keys = (post_key(post.stream, root) for root in roots)
     return any((thread_value(settings, THREAD_READ, user, key) or 0) >= post.seq for key in keys)
 

@@ -291,6 +291,10 @@ def _user_settings(board: StateMachine, request: Request, named_user: str) -> Se
         "privados": [name for name in settings.by_subject(PRIVATE) if name not in others_groups],
         "grupos": _members_of_groups(board, request.user),
     }
+    if times := {
+        name: head.received for name in shown["grupos"] if (head := board.streams.by_name[name]).seq
+    }:
+        shown["grupos_recebido"] = times
     for kind in (ANNOUNCEMENTS, THREADED):
         shown[kind] = sorted(
             name for name in settings.by_subject(kind) if _may_read(board, request, StreamKind.CHANNEL, name)

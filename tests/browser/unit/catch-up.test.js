@@ -122,3 +122,41 @@ test('a group that is left with two people differs from their private conversati
   assert.notEqual(store.shown(`#${GROUP}`), store.shown('@caio'));
   assert.deepEqual([`#${GROUP}`, '#geral'].map((name) => store.othersIn(name)), [['caio'], ['caio', 'davi']]);
 });
+
+test("a newcomer's starting positions reach other devices, one write at a time", async (t) => {
+  t.mock.timers.enable({ apis: ['setTimeout', 'setInterval', 'Date'] });
+  const lido = {};
+  const { mock } = t.mock.method(globalThis, 'fetch', async (_, { body }) => {
+    const { which, value } = JSON.parse(body);
+    lido[which] = value;
+    return { ok: true, json: async () => ({}) };
+  });
+  const open = (device, seqs) => {
+    const store = new Store(device);
+    store.setSettings({ canais: {}, lido });
+    store.setChannels({ channels: ['geral', 'vazio'], seqs });
+    store.apply({ event: 'people', people: [{ name: 'caio' }] });
+    return store;
+  };
+  const phone = open('first device', [10, 0]);
+  phone.see('@caio', 0);
+  saveReadPositions(phone);
+  for (const writes of [1, 2, 3, 3]) {
+    t.mock.timers.tick(1500);
+    await settled();
+    assert.equal(mock.callCount(), writes);
+  }
+  const laptop = open('second device', [12, 3]);
+  assert.deepEqual([laptop.unread('#geral'), laptop.unread('#vazio'), recentConversations(laptop), laptop.unsavedStarts()], [2, 3, ['@caio'], []]);
+});
+
+test('groups are sorted by their last post, and named as briefly as tells their members apart', () => {
+  const store = new Store('eva');
+  const names = { joao: 'João Pedro Oliveira', marta: 'Prof. Marta Reis', vl: 'Vitória Alves Lima', vs: 'Vitória Souza', vas: 'Vitória Alves Souza' };
+  store.apply({ event: 'people', people: Object.entries(names).map(([name, shown]) => ({ name, display_name: shown })) });
+  const grupos = { a: ['eva', 'joao', 'vl'], b: ['eva', 'joao', 'vs'], c: ['eva', 'marta', 'vas'] };
+  store.setSettings({ canais: {}, grupos, grupos_recebido: { a: 1, b: 3, c: 2 } });
+  store.setChannels({ channels: ['a', 'b', 'c'], seqs: [1, 1, 1] });
+  const members = recentConversations(store).map((name) => store.shown(name).split(/ (?:and|e) /));
+  assert.deepEqual(members, [['Vitória Souza', 'João'], ['Prof. Marta', 'Vitória Alves Souza'], ['Vitória Lima', 'João']]);
+});

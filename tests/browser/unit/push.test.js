@@ -50,6 +50,7 @@ test('a late push shows its post only if that is unread and still readable, and 
     [settings({ lido: { geral: 4 } }), 1],
     [settings({ lido: { geral: 5 } }), 0],
     [settings({ lido_fios: { 'geral 0': 5 } }), 0],
+    [settings({ lido_fios: { 'geral 0': 5 } }, posts({ seq: 5, todos: true })), 1],
     [settings({ lido_fios: { 'geral 0': 5 } }, posts({ seq: 5, responde: 3, thread: 2 })), 1],
     [settings({ lido_fios: { 'geral 2': 5 } }, posts({ seq: 5, responde: 3, thread: 2 })), 0],
     [settings({}, refusal('sem_permissao', 403)), 0],

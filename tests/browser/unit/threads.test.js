@@ -16,10 +16,10 @@ const reply = (seq, thread, more = {}) => post(seq, { responde: thread, thread, 
 let browsers = 0;
 
 /** Returns the store of a browser that has not seen the board before. Unless `settings` say otherwise, the whole channel is unread. */
-function newStore(last, settings = {}) {
+function newStore(last, settings = {}, unread = []) {
   const store = new Store(`ana${++browsers}`);
   store.setSettings({ fios: ['duvidas'], novos: ['duvidas'], ...settings });
-  store.setChannels({ channels: ['duvidas'], seqs: [last] });
+  store.setChannels({ channels: ['duvidas'], seqs: [last] }, unread);
   return store;
 }
 
@@ -89,7 +89,7 @@ test('the list stays short while it is open for a long time', async (t) => {
   assert.equal(list.threads[0].post.seq, 1003);
 });
 
-test('the list marks first posts as read, and a thread its replies', () => {
+test('the list marks first posts as read unless they are for the user, and a thread all its posts', () => {
   const store = newStore(0, { canais: {}, seguindo: { 'duvidas 1': 1 } });
   const posts = [post(1), reply(2, 1), post(3, { mencoes: [store.user] }), reply(4, 3)];
   for (const each of posts) {
@@ -99,10 +99,12 @@ test('the list marks first posts as read, and a thread its replies', () => {
   const state = () => [store.unread(NAME), store.calls(NAME), posts.filter((each) => store.hasRead(each, NAME)).map(({ seq }) => seq)];
   assert.deepEqual(state(), [4, 2, []]);
   store.seeThread('duvidas', LIST, 4);
-  assert.deepEqual(state(), [1, 1, [1, 3]]);
+  assert.deepEqual(state(), [2, 2, [1]]);
+  assert.deepEqual(store.mentions.rootsAfter('duvidas', 0), [1, 3]);
+  store.seeThread('duvidas', 3, 3);
   store.seeThread('duvidas', 1, 2);
   assert.deepEqual(state(), [0, 0, [1, 2, 3]]);
-  assert.deepEqual(store.threads.unsaved().map(({ root, seq }) => [root, seq]), [[LIST, 4], [1, 2]]);
+  assert.deepEqual(store.threads.unsaved().map(({ root, seq }) => [root, seq]), [[LIST, 4], [3, 3], [1, 2]]);
   assert.equal(store.seen.size, 0);
 });
 
@@ -124,8 +126,8 @@ test('a browser keeps a bounded number of positions, and what was read stays rea
   assert.equal(reloaded.hasRead(reply(2 * roots.length + 1, 1), NAME), false);
 });
 
-test('on a new device, replies since the user took part stay unread', () => {
-  const store = newStore(20, { canais: {}, novos: [], seguindo: { 'duvidas 5': 5 }, lido_fios: { 'duvidas 0': 20 } });
+test('on a new device, replies for the user stay unread although no start was saved', () => {
+  const store = newStore(20, { canais: {}, novos: [], seguindo: { 'duvidas 5': 5 }, lido_fios: { 'duvidas 0': 20 } }, [{ channel: 'duvidas', mentions: [9] }]);
   assert.deepEqual([reply(4, 1), reply(9, 5)].map((each) => store.hasRead(each, NAME)), [true, false]);
 });
 

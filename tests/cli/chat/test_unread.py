@@ -102,3 +102,21 @@ class NewcomerTests(UnreadTestCase):
         self.assert_greeted_with("avisos (7)")
         counts = self.board.do("unread", user="ana", token=token)["channels"]
         self.assertEqual({each["channel"]: each["unread"] for each in counts}["avisos"], 7)
+
+    def test_posts_since_the_first_session_are_unread_in_a_channel_that_was_never_opened(self):
+        self.begin()
+        self.set_password()
+        self.pass_time(11)
+        self.stop_session()
+        for channel in ("avisos", "geral"):
+            self.write(channel, TEXTS[8:10])
+        self.begin()
+        self.assert_greeted_with("avisos (7), geral (2)")
+
+    def test_mention_before_the_first_session_stays_unread(self):
+        self.board.do("login", user="ana", password="segredos")
+        self.write("geral", ["@ana oi", "depois"])
+        self.begin()
+        self.answer("segredos")
+        self.stop_session()
+        self.assertEqual(self.marker("geral"), 8)

@@ -30,6 +30,10 @@ class GroupConversationTests(ConversationCase):
         self.assertNotEqual(self.group(self.bia, "dora", "edu", "ana"), name)
         self.say(self.dora, "oi", name)
         self.assertEqual(self.texts(**self.edu, channel=name), ["oi"])
+        (post,) = self.done("history", **self.edu, channel=name)["messages"]
+        self.assertEqual(
+            self.done("settings", **self.edu)["settings"]["grupos_recebido"], {name: post["recebido"]}
+        )
         self.assertEqual(
             self.done("settings", **self.edu)["settings"]["grupos"][name], ["bia", "dora", "edu"]
         )

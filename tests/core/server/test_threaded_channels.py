@@ -244,14 +244,14 @@ class PositionTests(ThreadCase):
         self.change(self.ana, "fios", None, channel="geral")
         self.assertEqual(self.unread(self.bia), [(reply, [])])
 
-    def test_reading_the_list_leaves_the_replies_unread(self):
+    def test_reading_the_list_leaves_the_mentions_unread(self):
         root = self.say(self.dora, "@bia pergunta")
         replies = [
             self.say(self.dora, "@bia detalhe", reply=root),
             self.say(self.ana, "@bia outro", reply=root),
         ]
         self.read(self.bia, 0, replies[1])
-        self.assertEqual(self.unread(self.bia), [(2, replies)])
+        self.assertEqual(self.unread(self.bia), [(3, [root, *replies])])
         self.read(self.bia, root, replies[0])
         self.read(self.bia, root, root, only_higher=True)
         self.assertEqual(self.unread(self.bia), [(1, replies[1:])])
@@ -274,6 +274,12 @@ class PositionTests(ThreadCase):
 
 
 class PushTests(PushCase):
+    def test_list_stops_the_push_of_a_first_post_unless_that_mentions_the_user(self):
+        self.done("set", **self.ana, setting="avisos", which="geral", value="tudo")
+        self.post("@ana oi")
+        self.done("mark_thread", **self.ana, channel="geral", thread=0, seq=self.post("outra"))
+        self.assertEqual(self.bodies(), ["@ana oi"])
+
     def test_reply_is_pushed_to_followers_who_have_not_read_it_in_its_thread(self):
         root = self.post("pergunta")
         self.post("palpite", reply=root, **self.ana)

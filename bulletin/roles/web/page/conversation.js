@@ -62,6 +62,12 @@ export class Conversation {
     return chain ? Math.max(chain.first, board.threadReadTo(chain.channel, chain.first)) : board.readTo(this.name);
   }
 
+  /** Whether this is somebody else's thread that the user has never read, loaded from its first post. */
+  #isUnopenedThread() {
+    const { board, chain, posts: { items: [top] } } = this;
+    return Boolean(chain) && top?.seq === chain.first && top.user !== board.user && !board.threads.position(chain.channel, chain.first);
+  }
+
   /** One request after the other, so that the posts stay without gaps. range() may be null: nothing to do any more. */
   #load(range, add) {
     this.loading += 1;
@@ -128,6 +134,7 @@ export class Conversation {
       this.#draw();
       if (number) this.log.toPost(`post ${number}`);
       else this.log.start();
+      if (readTo !== null && this.#isUnopenedThread() && this.log.above() > 0) this.log.toStart();
       this.moved();
     });
   }

@@ -27,6 +27,8 @@ interface AccountSettings {
   novos?: string[];
   /** The members of each of the user's group conversations. */
   grupos?: Record<string, string[]>;
+  /** The time of the last post in each of them. */
+  grupos_recebido?: Record<string, number>;
   importados?: Record<string, number>;
   /** The last post of each channel that only members may read. It is there only for a user with a password. */
   canais?: Record<string, number>;

@@ -153,7 +153,7 @@ export class Sidebar {
       this.inSight = here; // once: the person may scroll away from it
       open.scrollIntoView({ block: 'nearest' });
     }
-    showCount(find('elsewhere'), board.news().calls - (here ? board.calls(here) : 0), 'unreadForYou');
+    showCount(find('elsewhere'), board.news().calls - (here && !board.isThreaded(here) ? board.calls(here) : 0), 'unreadForYou');
     this.showAllRead();
     this.pointToUnread();
   }

@@ -18,6 +18,7 @@ import { unsubscribe } from './push/subscription.js';
 import { question } from './question.js';
 import { say, translate } from './sentences.js';
 import { forget, local, onChange, session } from './storage.js';
+import { saveOnLeaving } from './sync/read-positions.js';
 
 const NAME = 'name';
 const AGAIN = 'again';
@@ -95,7 +96,7 @@ async function start() {
   button.onclick = async () => {
     button.disabled = true;
     button.textContent = say('entering');
-    await Promise.race([chat.outbox.flush(), pause(SENDING)]);
+    await Promise.race([Promise.all([chat.outbox.flush(), chat.board.proven && saveOnLeaving(chat.board)]), pause(SENDING)]);
     button.disabled = false;
     chat.show();
     const count = chat.outbox.entries().length;

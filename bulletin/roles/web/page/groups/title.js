@@ -2,6 +2,7 @@
 // A group conversation is a private channel with a random name. People see the names of its members instead.
 
 import { displayName } from '../names/directory.js';
+import { shortNames } from '../names/short.js';
 import { language } from '../sentences.js';
 import { say } from './sentences.js';
 
@@ -21,13 +22,22 @@ export const hasGroupName = (channel) => /^grupo-[0-9a-f]{12}$/.test(channel);
 export const byDisplayName = (users) => [...users].sort((a, b) => order.compare(displayName(a), displayName(b)));
 
 /**
- * @param {string[] | undefined} members Undefined if they are unknown.
+ * Returns a function that gives a group's title. Titles are often cut off, so they begin with the members who are in the fewest other groups.
+ * @param {string[][]} groups The members of all the user's groups.
  * @param {string} me
  */
-export function groupTitle(members, me) {
-  if (!members) return say('group');
-  const names = byDisplayName(members.filter((user) => user !== me)).map(displayName);
-  if (names.length > NAMED) names.splice(NAMED - 1, Infinity, say('more', { count: names.length - NAMED + 1 }));
-  if (names.length === 1) names.push(say('you')); // else it would look like the private conversation
-  return list.format(names) || say('onlyYou');
+export function groupTitler(groups, me) {
+  /** @type {Map<string, number>} */
+  const memberships = new Map();
+  for (const user of groups.flat()) memberships.set(user, (memberships.get(user) ?? 0) + 1);
+  const short = shortNames([...memberships.keys()]);
+  return (/** @type {string[] | undefined} */ members) => {
+    if (!members) return say('group');
+    const names = byDisplayName(members.filter((user) => user !== me))
+      .sort((a, b) => (memberships.get(a) ?? 0) - (memberships.get(b) ?? 0))
+      .map((user) => short.get(user) ?? displayName(user));
+    if (names.length > NAMED) names.splice(NAMED - 1, Infinity, say('more', { count: names.length - NAMED + 1 }));
+    if (names.length === 1) names.push(say('you')); // else it would look like the private conversation
+    return list.format(names) || say('onlyYou');
+  };
 }

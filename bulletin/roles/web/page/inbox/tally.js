@@ -80,7 +80,17 @@ export class MentionTally {
    * @param {number} marker The last post that was read.
    */
   countAfter(channel, marker) {
-    return [...(this.#numbers.get(channel) ?? [])].filter(([seq, root]) => seq > marker && !(root && this.threads?.covers(channel, root, seq))).length;
+    return this.rootsAfter(channel, marker).length;
+  }
+
+  /**
+   * Returns the root of each unread post's thread, where that is known.
+   * @param {string} channel
+   * @param {number} marker
+   */
+  rootsAfter(channel, marker) {
+    const unread = [...(this.#numbers.get(channel) ?? [])].filter(([seq, root]) => seq > marker && !(root && this.threads?.covers(channel, root, seq)));
+    return unread.map(([, root]) => root);
   }
 
   /** @param {{channel?: string, seq: number}} post */

@@ -94,7 +94,7 @@ export class MentionWatcher {
     this.hooks.changed();
   }
 
-  /** The board's tally has no threads, which are needed to leave out what was read in them here, or is read in the list. */
+  /** The board's tally has no threads, which are needed to leave out what was read in them here, and to mark them in the list. */
   async #placeInThreads() {
     const { mentions, threaded, read: markers, proven } = this.board;
     if (![...threaded].some((channel) => mentions.hasUnplaced(channel, markers[`#${channel}`] ?? 0, Infinity))) return;

@@ -3,6 +3,7 @@
 
 import { element, icon } from '../dom.js';
 import { panel } from '../feedback/panel.js';
+import { withoutMarks } from '../formatting/plain.js';
 import { displayName } from '../names/directory.js';
 import { say } from './sentences.js';
 import { choicesOf } from './votes.js';
@@ -50,7 +51,7 @@ class PollView {
     this.options = opcoes.map((text, index) => element('button', { type: 'button', className: 'plain option', onclick: () => this.#toggle(index + 1) },
       element('span', { className: 'mark' }, icon(TICK)), element('bdi', {}, text),
       element('span', { className: 'count', 'aria-hidden': 'true' }), element('span', { className: 'spoken' })));
-    this.element = element('div', { className: varias ? 'poll multiple' : 'poll', role: 'group', 'aria-label': pergunta },
+    this.element = element('div', { className: varias ? 'poll multiple' : 'poll', role: 'group', 'aria-label': withoutMarks(pergunta) },
       element('p', { className: 'muted' }, `${say(varias ? 'chooseSeveral' : 'chooseOne')} ${say('isPublic')}`),
       ...this.options,
       element('footer', { className: 'muted' }, this.#total, this.#showVotes));
@@ -106,6 +107,6 @@ class PollView {
         element('ul', {}, ...[...names, ...(unlisted > 0 ? [say('unlisted', { count: unlisted })] : [])].map((name) => element('li', {}, element('bdi', {}, name)))),
       ];
     });
-    this.#voters.replaceChildren(element('p', { dir: 'auto' }, pergunta), ...sections);
+    this.#voters.replaceChildren(element('p', { dir: 'auto' }, withoutMarks(pergunta)), ...sections);
   }
 }

@@ -1,5 +1,5 @@
 // @ts-check
-// When each private or group conversation last had a post. The browser keeps the latest times, since a load tells only those of received messages.
+// When each private or group conversation last had a post. The browser keeps the latest times, since a load tells only those of groups and of received messages.
 
 import { local } from '../storage.js';
 

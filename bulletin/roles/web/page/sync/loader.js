@@ -63,8 +63,10 @@ export class Loader {
 
   async #loadLists() {
     const [{ settings }, list] = await Promise.all([ask('settings'), this.#channels()]);
+    const isNewDevice = 'canais' in settings && this.store.marks.missing();
+    const unread = isNewDevice ? await ask('unread').catch(ignoreRefusal) : undefined;
     this.store.setSettings(settings);
-    this.store.setChannels(list);
+    this.store.setChannels(list, unread?.channels);
   }
 
   /** @returns {Promise<ChannelList>} */

@@ -6,6 +6,9 @@ import { remember } from '../storage.js';
 
 const INTERVAL = 30000; // ms
 const THREADS_PER_SAVE = 20; // a name that gets a password may have hundreds
+const STARTS_ON_LEAVING = 5;
+const START_PAUSE_MIN = 1000; // ms
+const START_PAUSE_FACTOR = 50; // so about one page in this many waits for such a write at any time
 const BEFORE_PUSH = 2000; // ms; the board waits 5 s before it pushes a post
 const EVENT_WAIT = 3000; // ms; a write that changes nothing has no event
 
@@ -110,11 +113,31 @@ export async function markUnread(store, name, seq) {
   await savePositions(store);
 }
 
+/** @type {(store: Store, count: number) => Promise<unknown>} */
+const saveStarts = (store, count) => Promise.all(store.unsavedStarts().slice(0, count).map((name) => saveHigher(store, name, store.read[name])));
+
+/** @param {Store} store */
+export const saveOnLeaving = (store) => Promise.all([savePositions(store), saveStarts(store, STARTS_ON_LEAVING)]);
+
+/**
+ * A newcomer has a starting position for every channel, and a whole class may join at once. So the slower the board, the longer the pauses.
+ * @param {Store} store
+ * @param {number} pause
+ */
+function keepSavingStarts(store, pause) {
+  setTimeout(async () => {
+    const began = Date.now();
+    await saveStarts(store, 1);
+    keepSavingStarts(store, Math.min(INTERVAL, Math.max(START_PAUSE_MIN, START_PAUSE_FACTOR * (Date.now() - began))));
+  }, pause * (0.5 + Math.random()));
+}
+
 /** @param {Store} store */
 export function saveReadPositions(store) {
+  keepSavingStarts(store, START_PAUSE_MIN);
   setInterval(() => savePositions(store), INTERVAL);
   setInterval(() => store.hasReadNotification && store.settings.push && savePositions(store), BEFORE_PUSH);
-  document.addEventListener('visibilitychange', () => document.hidden && savePositions(store));
+  document.addEventListener('visibilitychange', () => document.hidden && saveOnLeaving(store));
   store.onChange(({ event }) => {
     if (event === 'loaded' && store.marks.lowered().length) savePositions(store);
     if (event !== 'read') return;

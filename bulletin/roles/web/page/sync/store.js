@@ -3,7 +3,7 @@
 //
 // A conversation is named as in the page's address: '#geral' is a channel, '@bia' the private one with bia. A group conversation is a channel.
 
-import { groupTitle, hasGroupName } from '../groups/title.js';
+import { groupTitler, hasGroupName } from '../groups/title.js';
 import { EVERYTHING, MUTED, defaultLevel } from '../inbox/levels.js';
 import { MentionTally } from '../inbox/tally.js';
 import { channelLabels } from '../links/channels.js';
@@ -65,6 +65,8 @@ export class Store {
   #uncounted = new Map();
   /** @type {((change: Change) => void)[]} */
   #listeners = [];
+  /** @type {ReturnType<typeof groupTitler> | undefined} Cached until the next change. */
+  #groupTitle;
 
   /** @param {string} user */
   constructor(user) {
@@ -88,6 +90,7 @@ export class Store {
 
   /** @param {Change} change */
   signal(change) {
+    this.#groupTitle = undefined;
     for (const listener of this.#listeners) listener(change);
   }
 
@@ -104,6 +107,7 @@ export class Store {
     const groups = new Map(Object.entries(settings.grupos ?? {}));
     for (const channel of this.groups.keys()) if (!groups.has(channel)) this.#drop(channel);
     this.groups = groups;
+    this.activity.note(Object.entries(settings.grupos_recebido ?? {}).map(([channel, time]) => [`#${channel}`, time]));
     const heads = new Map(Object.entries(settings.canais ?? {}));
     for (const channel of this.secret) if (!heads.has(channel)) this.#hide(channel);
     if (this.ready) this.#readAsSaved();
@@ -113,8 +117,9 @@ export class Store {
   /**
    * Replaces the channels. Call `setSettings` first.
    * @param {ChannelList} list
+   * @param {import('../inbox/tally.js').UnreadChannel[]} unread The board's count, which only the first visit needs.
    */
-  setChannels({ channels, seqs, titulos = {}, arquivados = [] }) {
+  setChannels({ channels, seqs, titulos = {}, arquivados = [] }, unread = []) {
     const listed = new Set(channels);
     const marked = Object.keys(this.read).filter((name) => name[0] === '#').map((name) => name.slice(1));
     for (const channel of [...this.channels.keys(), ...marked]) if (!listed.has(channel)) this.#drop(channel);
@@ -123,7 +128,7 @@ export class Store {
     this.titles = new Map(Object.entries(titulos));
     this.archived = new Set(arquivados);
     this.ready = true;
-    if (this.marks.missing()) this.#markHistoryAsRead();
+    if (this.marks.missing()) this.#markHistoryAsRead(unread);
     this.#readAsSaved();
     this.signal({ event: 'channels' });
   }
@@ -269,7 +274,7 @@ export class Store {
     const [followed, position] = [this.threads.followsAfter(channel, root), this.threads.position(channel, root)];
     this.threads.apply(event);
     const hasToggled = (followed === UNFOLLOWED) !== (following === UNFOLLOWED);
-    return { needsRecount: hasToggled || (read !== null && read > position && this.mentions.hasUnplaced(channel, this.read[`#${channel}`] ?? 0, read)) };
+    return { needsRecount: hasToggled || (root !== LIST && read !== null && read > position && this.mentions.hasUnplaced(channel, this.read[`#${channel}`] ?? 0, read)) };
   }
 
   /** @param {Profile[]} people */
@@ -391,7 +396,9 @@ export class Store {
   /** @param {Post} post */
   #isReadInThread(post) {
     const root = rootOf(post) ?? this.mentions.rootOf(post);
-    return Boolean(post.channel && root && this.threads.covers(post.channel, root, post.seq));
+    if (!post.channel || !root) return false;
+    const isListed = root === post.seq && !this.mentions.has(post) && this.threads.covers(post.channel, LIST, post.seq);
+    return isListed || this.threads.covers(post.channel, root, post.seq);
   }
 
   /**
@@ -418,12 +425,25 @@ export class Store {
     }
   }
 
-  /** At the first visit, what was written before is history, unless the board says that it is new to the user. */
-  #markHistoryAsRead() {
-    const unread = (/** @type {string} */ channel) => (this.announcements.has(channel) ? NEWCOMER_ANNOUNCEMENTS : 0);
-    // A threaded channel has no `lido` that would tell of earlier visits on other devices.
-    const joined = (/** @type {string} */ channel) => (this.threaded.has(channel) ? this.threads.earliest(channel) : Infinity);
-    const history = [...this.channels].map(([channel, last]) => [`#${channel}`, Math.min(joined(channel), Math.max(0, last - unread(channel)))]);
+  /** Returns the conversations for which only this browser knows where the unread posts start. Those that have some come first. */
+  unsavedStarts() {
+    if (!this.proven || this.isOffline || this.marks.missing()) return [];
+    const pending = new Set([...this.seen.keys(), ...this.saving, ...this.marks.lowered()]);
+    return Object.keys(this.read)
+      .filter((name) => !this.#saved.has(name) && !pending.has(name) && this.exists(name) && !this.archived.has(name.slice(1)))
+      .sort((a, b) => this.unread(b) - this.unread(a));
+  }
+
+  /**
+   * At the first visit, a channel without a saved position starts at its end, or before the first unread post for the user.
+   * @param {import('../inbox/tally.js').UnreadChannel[]} unread
+   */
+  #markHistoryAsRead(unread) {
+    const firstMentions = new Map(unread.map(({ channel, mentions }) => [channel, mentions[0]]));
+    const history = [...this.channels].map(([channel, last]) => {
+      const end = Math.max(0, last - (this.announcements.has(channel) ? NEWCOMER_ANNOUNCEMENTS : 0));
+      return [`#${channel}`, Math.min(end, (firstMentions.get(channel) ?? Infinity) - 1)];
+    });
     this.#mark({ ...Object.fromEntries(history), ...this.#savedPositions() });
   }
 
@@ -434,9 +454,6 @@ export class Store {
     for (const [name, seq] of Object.entries(saved)) {
       this.noteSaved(name, seq);
       if (this.read[name] > seq) this.seen.set(name, this.read[name]); // it was read offline
-    }
-    for (const name of [...this.announcements].map((channel) => `#${channel}`)) {
-      if (!(name in saved) && name in this.read) this.seen.set(name, this.read[name]); // else another device would count back from a later post
     }
   }
 
@@ -455,7 +472,8 @@ export class Store {
 
   /** @param {Record<string, number>} positions */
   #readElsewhere(positions) {
-    const further = Object.entries(positions).filter(([name, seq]) => seq > (this.read[name] ?? 0));
+    // A private conversation has the position 0 while only the user has written in it.
+    const further = Object.entries(positions).filter(([name, seq]) => seq > (this.read[name] ?? (name[0] === '@' ? -1 : 0)));
     if (further.length) this.#mark(Object.fromEntries(further));
   }
 
@@ -489,7 +507,10 @@ export class Store {
 
   /** What people see of a conversation's name. */
   shown = (/** @type {string} */ name) => {
-    if (this.isGroup(name)) return groupTitle(this.groups.get(name.slice(1)), this.user);
+    if (this.isGroup(name)) {
+      this.#groupTitle ??= groupTitler([...this.groups.values()], this.user);
+      return this.#groupTitle(this.groups.get(name.slice(1)));
+    }
     return name[0] === '#' ? `#${readable(this.titles.get(name.slice(1)) ?? name.slice(1))}` : displayName(name.slice(1));
   };
 

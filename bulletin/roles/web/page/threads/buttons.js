@@ -58,7 +58,7 @@ export class ThreadButtons {
     this.#resolve.hidden = !(root && isThreaded && !root.deleted && !root.responde && !board.archived.has(root.channel ?? '') && (moderates || this.#isMine(root)));
     if (!root) return;
     const follows = this.#follows(root);
-    paint(this.#follow, LEVEL_ICONS[follows ? MUTED : MENTIONS], say(follows ? 'unfollow' : 'follow'));
+    paint(this.#follow, LEVEL_ICONS[follows ? MENTIONS : MUTED], say(follows ? 'unfollow' : 'follow'));
     paint(this.#resolve, root.resolved ? REOPEN : CHECK, say(root.resolved ? 'reopen' : 'resolve'));
   }
 

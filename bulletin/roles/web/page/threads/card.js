@@ -2,6 +2,7 @@
 // A thread in the list: its first post in short, and what has happened since.
 
 import { element, icon } from '../dom.js';
+import { newCount, showCount } from '../inbox/count.js';
 import { avatar } from '../names/avatar.js';
 import { SHIELD } from '../names/badge.js';
 import { displayName } from '../names/directory.js';
@@ -20,15 +21,18 @@ const CIRCLE = 'M10 15.5a5.5 5.5 0 1 1 0-11 5.5 5.5 0 0 1 0 11Z';
  * @property {import('./list.js').Thread} thread
  * @property {string} [href] Missing while the first post is in the outbox.
  * @property {'' | 'newThread' | 'newReplies'} news
+ * @property {number} calls How many of its unread posts are for the user.
  */
 
 /** @type {(name: string, ...children: (Node | string)[]) => HTMLElement} */
 const tag = (name, ...children) => element('span', { className: `tag ${name}` }, ...children);
 
 /** @param {Card} card */
-function facts({ thread: { post, replies, participants, answered }, href, news }) {
+function facts({ thread: { post, replies, participants, answered }, href, news, calls }) {
   if (!href) return [element('span', { className: 'muted' }, sayOfPage('waiting'))];
   const names = say('participants', { names: participants.map(displayName).join(', ') });
+  const badge = newCount('calls');
+  showCount(badge, calls, 'unreadForYou');
   return [
     ...(post.resolved ? [tag('resolved', icon(CHECK), say('resolved'))] : post.deleted ? [] : [tag('unresolved', icon(CIRCLE), say('open'))]),
     ...(post.enquete ? [tag('has-poll', icon(CHART), sayOfPolls('poll'))] : []),
@@ -37,6 +41,7 @@ function facts({ thread: { post, replies, participants, answered }, href, news }
       replies ? sayOfPage(replies === 1 ? 'oneReply' : 'replies', { count: replies }) : say('noReplies')),
     ...(answered ? [element('span', { className: 'answered', title: say('answeredHelp') }, icon(SHIELD), say('answered'))] : []),
     ...(news ? [tag('news', say(news))] : []),
+    ...(calls ? [badge] : []),
   ];
 }
 
@@ -50,7 +55,7 @@ export const newCard = ({ href }) => element('li', {}, href ? element('a', { cla
  */
 export function updateCard(item, card, me) {
   const { post, replies, participants, answered } = card.thread;
-  const version = previewKey(post, post.deleted, post.resolved, replies, participants.map(displayName), answered, card.news);
+  const version = previewKey(post, post.deleted, post.resolved, replies, participants.map(displayName), answered, card.news, card.calls);
   if (item.dataset.version === version) return;
   item.dataset.version = version;
   const shown = { ...post, message: post.deleted ? sayOfPage('deleted') : (post.enquete?.pergunta ?? post.message) };

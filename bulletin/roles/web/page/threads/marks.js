@@ -3,7 +3,7 @@
 //
 // A thread is named by its channel and its root, the `seq` of its first post.
 
-/** Stands for the root in the read position of a channel's list of threads, which covers their first posts and no reply. */
+/** Stands for the root in the read position of a channel's list of threads, which covers their first posts, except those for the user. */
 export const LIST = 0;
 /** Stands in place of the `seq` after which the user follows a thread, if they have stopped. */
 export const UNFOLLOWED = 0;
@@ -84,21 +84,13 @@ export class ThreadMarks {
   }
 
   /**
-   * Whether a post was read in its thread or, if it is the first one, in the list.
+   * Whether a thread was read up to a post.
    * @param {string} channel
    * @param {number} root
    * @param {number} seq
    */
   covers(channel, root, seq) {
-    return seq <= this.position(channel, root) || (seq === root && seq <= this.position(channel, LIST));
-  }
-
-  /**
-   * Returns the lowest of the board's positions in a channel, from where the user has taken part in it, or Infinity.
-   * @param {string} channel
-   */
-  earliest(channel) {
-    return Math.min(...[...this.saved, ...this.following].filter(([key, seq]) => seq && threadOf(key).channel === channel).map(([, seq]) => seq));
+    return seq <= this.position(channel, root);
   }
 
   /**

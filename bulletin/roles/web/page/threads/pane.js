@@ -89,7 +89,8 @@ export class ThreadPane {
     const { list, board } = this;
     if (!list) return;
     if (board.ready) this.#listedBefore ??= board.threadReadTo(list.channel, LIST);
-    const cards = [...this.#waiting(list), ...list.threads.map((thread) => this.#card(list.channel, thread))];
+    const forUser = board.addressed(`#${list.channel}`) ? board.mentions.rootsAfter(list.channel, board.read[`#${list.channel}`] ?? 0) : [];
+    const cards = [...this.#waiting(list), ...list.threads.map((thread) => this.#card(list.channel, thread, forUser))];
     this.#keepPlace(() => arrange(this.#items, cards, newCard, (/** @type {HTMLElement} */ item, /** @type {import('./card.js').Card} */ card) => {
       updateCard(item, card, board.user);
       item.firstElementChild?.setAttribute('aria-current', `${card.thread.post.seq === current}`);
@@ -147,22 +148,24 @@ export class ThreadPane {
     return entries.reverse().map(({ id, text, time }) => {
       /** @type {Post} */
       const post = { type: 'channel', id, seq: -1, clock: 0, user: this.board.user, message: text, recebido: time / 1000, timestamp: time / 1000 };
-      return { key: `waiting ${id}`, thread: { post, replies: 0, last: 0, participants: [], answered: false }, news: '' };
+      return { key: `waiting ${id}`, thread: { post, replies: 0, last: 0, participants: [], answered: false }, news: '', calls: 0 };
     });
   }
 
   /**
    * @param {string} channel
    * @param {import('./list.js').Thread} thread
+   * @param {(number | undefined)[]} forUser The root of each unread post for the user.
    * @returns {import('./card.js').Card}
    */
-  #card(channel, thread) {
+  #card(channel, thread, forUser) {
     const { board } = this;
     const { seq, user } = thread.post;
     const readTo = board.ready ? board.threadReadTo(channel, seq) : Infinity;
     const isNew = user !== board.user && seq > Math.max(readTo, this.#listedBefore ?? 0);
     const href = postAddress({ name: `#${channel}`, post: seq, chain: true }, (name) => board.exists(name));
-    return { key: `thread ${seq}`, thread, href, news: isNew ? 'newThread' : thread.last > readTo ? 'newReplies' : '' };
+    const calls = forUser.filter((root) => root === seq).length;
+    return { key: `thread ${seq}`, thread, href, calls, news: isNew ? 'newThread' : thread.last > readTo ? 'newReplies' : '' };
   }
 
   /**
