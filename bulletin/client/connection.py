@@ -14,7 +14,7 @@ from twisted.internet.task import LoopingCall, deferLater
 from bulletin.client.broker_pool import BrokerPool
 from bulletin.client.config import state_folder
 from bulletin.client.known_machines import KnownMachinesFile
-from bulletin.client.upload_window import UploadWindow
+from bulletin.client.request_window import RequestWindow
 from bulletin.core.client.caller import TICK_SECONDS, Caller, FinishedCall, Unreachable
 from bulletin.core.client.reader import Event, Reader
 from bulletin.core.client.streams import Stream
@@ -142,7 +142,7 @@ class BoardConnection:
         """The function that makes a Deferred awaitable by the application, e.g. as an asyncio future."""
         self._role = role
         self._label = "broker"
-        self._upload_window = UploadWindow()
+        self._upload_window = RequestWindow(settings.timeout)
         self._on_presence: Callable[[str], object] | None = None
         self._pool: BrokerPool | None = None
         self._topics: dict[bytes, None] = {}
@@ -215,10 +215,9 @@ class BoardConnection:
         """
         if refusal := oversized_text_refusal(request):
             raise Refused(refusal, refusal.sentence(ENGLISH))
-        if isinstance(request, Upload):
-            finished = await self._call_in_window(request, id, token)
-        else:
-            finished = await self._call(request, id, token, retries_overload=retries_overload)
+        call = partial(self._call, request, id, token, retries_overload=retries_overload)
+        window = self._window_for(request)
+        finished = await (call() if window is None else self._call_in_window(window, token, call))
         outcome = finished.outcome
         write = isinstance(request, Write)
         if isinstance(outcome, Unreachable):
@@ -237,20 +236,23 @@ class BoardConnection:
         finished: FinishedCall = await self.wait(answered)
         return finished
 
+    def _window_for(self, request: Write | Query) -> RequestWindow | None:
+        return self._upload_window if isinstance(request, Upload) else None
+
     async def _call_in_window(
-        self, request: Write | Query, id_: str | None, token: str | None
+        self, window: RequestWindow, token: str | None, call: Callable[[], Awaitable[FinishedCall]]
     ) -> FinishedCall:
-        turn = self._upload_window.acquire()
+        turn = window.acquire(token)
         if not turn.called:
             try:
-                await self.wait(turn.addTimeout(self.settings.timeout, self._role.reactor))
+                await self.wait(turn.addTimeout(window.wait_seconds, self._role.reactor))
             except WaitTimeout:
                 return FinishedCall(Refusal(Code.OVERLOADED))
         started = self._role.now().monotonic
         try:
-            return await self._call(request, id_, token)
+            return await call()
         finally:
-            self._upload_window.release(self._role.now().monotonic - started)
+            window.release(self._role.now().monotonic - started)
 
     async def send_best_effort(
         self, requests: Sequence[Write], seconds: float, *, token: str | None = None

@@ -20,6 +20,8 @@ OPTION_BYTES_MAX: Final = 256
 VOTERS_WITHOUT_PASSWORD_MAX: Final = 5000
 """Names without a password can't join a poll that has this many voters."""
 
+FEW_VOTERS_MAX: Final = 30
+
 LISTED_BYTES_MAX: Final = 96 * KIB
 """The voters of a poll are listed up to this size, so that two posts always fit into a page. The counts stay exact."""
 
@@ -44,11 +46,14 @@ def count_votes(stored: StoredPoll, votes: Mapping[str, list[int]]) -> tuple[int
     return tuple(counts[number] for number in range(1, stored.options + 1))
 
 
-def read_poll(text: str, stored: StoredPoll, votes: Mapping[str, list[int]]) -> Poll:
-    """Return the poll of a post with the result of :func:`poll_text`. Voters are sorted by name."""
+def read_poll(text: str, stored: StoredPoll, votes: Mapping[str, list[int]], voter: str = "") -> Poll:
+    """Return the poll of a post with the result of :func:`poll_text`. Voters are sorted by name.
+
+    :param voter: the only one to list if there are more than :data:`FEW_VOTERS_MAX`.
+    """
     question, *lines = text.split("\n")
     listed, room = [], LISTED_BYTES_MAX
-    for user in sorted(votes):
+    for user in sorted(votes.keys() & {voter} if voter and len(votes) > FEW_VOTERS_MAX else votes):
         room -= _vote_bytes(user, votes[user])
         if room < 0:
             break

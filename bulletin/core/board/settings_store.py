@@ -371,8 +371,8 @@ class SettingsStore:
         value = self.get(FILE, id_)
         return None if value is None else StoredFile(*value)
 
-    def complete_post(self, post: Post) -> Post:
-        """Return a post with the fields filled in that are stored as settings."""
+    def complete_post(self, post: Post, voter: str = "") -> Post:
+        """Return a post with the fields filled in that are stored as settings. For ``voter``, see `read_poll`."""
         key = post_key(post.stream, post.seq)
         ids, reactions = self.files.of_post(post.stream, post.seq), self.get_all(REACTION, key)
         poll, resolved = self.get(POLL, key), self.is_resolved(post.stream, post.seq)
@@ -387,7 +387,7 @@ class SettingsStore:
             post,
             files=tuple(files),
             reactions=group_reactions(reactions),
-            poll=poll and read_poll(post.message, StoredPoll(*poll), self.get_all(VOTE, key)),
+            poll=poll and read_poll(post.message, StoredPoll(*poll), self.get_all(VOTE, key), voter),
             resolved=resolved,
         )
 

@@ -215,11 +215,9 @@ class Reads:
         elif isinstance(page, PostCounts):
             self._finish(reading, count_reply(self._board, reading.request, page))
         elif isinstance(page, ThreadPage):
-            self._finish(
-                reading, thread_list(self._board.settings, page, self._decorate(page, reading.table_query))
-            )
+            self._finish(reading, thread_list(self._board.settings, page, self._decorate(page, reading)))
         else:
-            self._finish(reading, self._decorate(self._readable(page, reading), reading.table_query))
+            self._finish(reading, self._decorate(self._readable(page, reading), reading))
 
     def _readable(self, page: HistoryPage, reading: PendingRead) -> HistoryPage:
         """Drop the posts that the user may not read, in case a resolver has selected them."""
@@ -241,15 +239,15 @@ class Reads:
         """
         return any(post.seq <= self._board.settings.purged_seq(post.stream) for post in page.posts)
 
-    def _decorate(self, page: HistoryPage, table_query: TableQuery) -> HistoryPage:
+    def _decorate(self, page: HistoryPage, reading: PendingRead) -> HistoryPage:
         """Add attachments and reactions to a page's posts, and shorten the page if it becomes too large.
 
         Posts are dropped from the far end, in the direction of paging.
         """
+        table_query = reading.table_query
+        complete = partial(self._board.settings.complete_post, voter=getattr(reading.query, "voter", ""))
         step = -1 if isinstance(table_query, PageQuery) and not table_query.forward else 1
-        posts, ended = take_within_size(
-            map(self._board.settings.complete_post, page.posts[::step]), post_bytes, PAGE_BYTES_MAX
-        )
+        posts, ended = take_within_size(map(complete, page.posts[::step]), post_bytes, PAGE_BYTES_MAX)
         return HistoryPage(
             tuple(posts[::step]),
             page.more or ended,

@@ -540,6 +540,9 @@ class Download(Query):
     )
 
 
+VOTER: Final = Field("votante voter", validation.name, "")
+"""The only user whose vote is listed in a poll with many voters."""
+
 _PAGE: Final = (("partner", _PARTNER), ("since", SINCE), ("before", BEFORE), ("limit", LIMIT))
 
 
@@ -554,7 +557,9 @@ def _read_history(fields: Fields) -> "History":
         kind, stream = StreamKind.INBOX, OPTIONAL_USER.read(fields) or CHANNEL.refuse_missing(fields)
         partner = _PARTNER.read(fields)
     since, before, limit = (field.read(fields) for _, field in _PAGE[1:])
-    return History(_LEVEL.read(fields), PageQuery(kind, stream, partner, since, before, limit))
+    return History(
+        _LEVEL.read(fields), PageQuery(kind, stream, partner, since, before, limit), VOTER.read(fields)
+    )
 
 
 @operation(
@@ -571,6 +576,7 @@ class History(Query):
     """A request for one page of a channel, an inbox or a private conversation."""
 
     query: PageQuery
+    voter: Annotated[str, VOTER] = ""
 
 
 @operation("buscar", "search", result=PublishedPage)

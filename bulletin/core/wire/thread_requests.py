@@ -11,7 +11,7 @@ from bulletin.core.wire.group_replies import objects_field
 from bulletin.core.wire.group_requests import ChannelQuery, PostMark
 from bulletin.core.wire.replies import Amended, Noted, PublishedPage
 from bulletin.core.wire.request_fields import BEFORE, LIMIT, ONLY_HIGHER, OPTIONAL_USER, is_true, number_field
-from bulletin.core.wire.requests import Write, operation
+from bulletin.core.wire.requests import VOTER, Write, operation
 
 _COUNT: Final = Integer(0, CLOCK_MAX)
 
@@ -50,6 +50,7 @@ class ListThreads(ChannelQuery):
     only_open: Annotated[bool, Field("abertos open", is_true, default=False)] = False
     before: Annotated[int | None, BEFORE] = None
     limit: Annotated[int, LIMIT] = PAGE_POSTS_DEFAULT
+    voter: Annotated[str, VOTER] = ""
 
 
 @operation("resolver", "resolve", result=Amended)

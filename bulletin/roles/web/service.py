@@ -20,6 +20,7 @@ from bulletin.roles.web.readers import Readers
 from bulletin.roles.web.routes import RootResource, Route
 from bulletin.roles.web.stream_routes import StreamRoutes
 from bulletin.roles.web.twisted_check import check_twisted
+from bulletin.roles.web.visitor_connection import VisitorConnection
 from bulletin.runtime.option_types import HostPort
 from bulletin.runtime.service import Role
 
@@ -76,7 +77,7 @@ class Web(Role):
         super().__init__(**arguments)
         self._listen, self._origin_check, self._tls, self._reference = listen, origin_check, tls, reference
         self._port: Any = None
-        self.link = BoardConnection(self, reach)
+        self.link = VisitorConnection(self, reach)
         self._poll_link = BoardConnection(self, reach)
         self.streams = StreamRoutes(
             self.link, self._poll_link, lambda: self.now().monotonic, self._call_later

@@ -18,6 +18,17 @@ class PollTests(GroupTestCase):
         poll = self.page()[0]["enquete"]
         return poll["contagens"], poll["votantes"], poll["votos"]
 
+    def test_reader_can_leave_out_the_other_voters_of_a_large_poll(self):
+        self.patch(polls, "FEW_VOTERS_MAX", 1)
+        self.poll()
+        for who, listed in ((self.ana, {"ana": [1]}), (self.bia, {"bia": [1]})):
+            self.vote(who, 1)
+            for operation in ("history", "threads"):
+                (post,) = self.done(operation, channel="geral", voter="bia")["messages"]
+                self.assertEqual(post["enquete"]["votos"], listed)
+        self.assertEqual(post["enquete"]["contagens"], [2, 0, 0])
+        self.assertEqual(len(self.result()[2]), 2)
+
     def test_old_clients_and_search_see_an_ordinary_post(self):
         self.poll(["1. de\r\nmaio ", "sábado"], question=" Quando,\n@bia?")
         (post,) = self.page()

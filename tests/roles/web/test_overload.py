@@ -3,6 +3,7 @@
 from bulletin.core.client.caller import CALLS_MAX
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.wire import requests
+from bulletin.roles.web.visitor_connection import READS_MIN
 from tests.roles.web.test_feed import FeedTestCase
 from tests.support.fake_browser import WebTestCase
 
@@ -15,6 +16,22 @@ class RefusalTests(WebTestCase):
         self.board.refusal = None
         self.pass_time(1.6)
         self.assertEqual(write.status, 200)
+
+    def test_reads_beyond_the_window_are_never_sent_and_hold_up_nothing_else(self):
+        answer, sent = self.board.answer, set()
+
+        def ignore_lists_of_users(body):
+            if not isinstance(requests.read(body).request, requests.ListUsers):
+                return answer(body)
+            sent.add(body)
+            return b""
+
+        self.board.answer = ignore_lists_of_users
+        reads = [self.request("/api/users") for _ in range(50)]
+        others = self.request("/api/channels"), self.request("/api/login", body={"user": "ana"})
+        self.assertEqual([response.status for response in others], [200, 200])
+        self.pass_time(3)
+        self.assertEqual((len(sent), reads[-1].status), (READS_MIN, 503))
 
 
 class PollTests(FeedTestCase):

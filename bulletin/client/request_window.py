@@ -1,0 +1,66 @@
+"""Limits how many requests of one kind a connection has in flight.
+
+The web role asks for many users at once. If their chunks queue up on a slow link, or their large replies in the web role
+itself, they are resent and time out, and all the work goes into requests that nobody waits for any more.
+"""
+
+from collections import OrderedDict
+from functools import partial
+from typing import Final
+
+from twisted.internet.defer import Deferred
+
+from bulletin.core.wire.pacing import CLIENT_CHUNK_SECONDS_MAX
+
+CHUNKS_MIN: Final = 3
+CHUNKS_MAX: Final = 12
+
+
+class RequestWindow:
+    """A semaphore that widens while requests are answered quickly, and narrows when they are not.
+
+    :param wait_seconds: how long a request may wait for a place.
+    """
+
+    def __init__(self, wait_seconds: float, least: int = CHUNKS_MIN, most: int = CHUNKS_MAX) -> None:
+        self.wait_seconds: Final = wait_seconds
+        self._least: Final = least
+        self._most: Final = most
+        self._size = float(least)
+        self._in_flight = 0
+        self._is_admitting = False
+        self._waiting: Final[OrderedDict[str | None, list[Deferred[None]]]] = OrderedDict()
+
+    def acquire(self, client: str | None = None) -> Deferred[None]:
+        """Wait for a place. Clients take turns. The wait can be cancelled."""
+        turn: Deferred[None] = Deferred(partial(self._dequeue, client))
+        self._waiting.setdefault(client, []).append(turn)
+        self._admit()
+        return turn
+
+    def release(self, seconds: float) -> None:
+        """Free the place of a request that took this long."""
+        self._in_flight -= 1
+        if seconds > CLIENT_CHUNK_SECONDS_MAX:
+            self._size = max(self._least, self._size / 2)
+        elif self._waiting:
+            self._size = min(self._most, self._size + 1 / self._size)
+        self._admit()
+
+    def _dequeue(self, client: str | None, turn: Deferred[None]) -> None:
+        self._waiting[client].remove(turn)
+        if not self._waiting[client]:
+            del self._waiting[client]
+
+    def _admit(self) -> None:
+        if self._is_admitting:  # A request that is refused locally releases its place within its callback.
+            return
+        self._is_admitting = True
+        while self._waiting and self._in_flight < int(self._size):
+            client = next(iter(self._waiting))
+            turn = self._waiting[client][0]
+            self._waiting.move_to_end(client)
+            self._dequeue(client, turn)
+            self._in_flight += 1
+            turn.callback(None)
+        self._is_admitting = False

@@ -1,0 +1,35 @@
+"""The connection that carries the requests of all the web role's visitors."""
+
+from typing import Final
+
+from bulletin.client.connection import BoardConnection, ConnectionSettings
+from bulletin.client.request_window import RequestWindow
+from bulletin.core.wire.requests import Download, Query, ReadLevel, Write
+from bulletin.runtime.service import Role
+
+READS_MIN: Final = 6
+READS_MAX: Final = 32
+READ_WAIT_SECONDS: Final = 2.5
+
+DOWNLOAD_WAIT_SECONDS: Final = 45.0
+"""Browsers don't retry a picture, so it waits for almost as long as an idle connection stays open."""
+
+
+class VisitorConnection(BoardConnection):
+    """Has a window for each kind of read, so that large or slow ones hold up neither writes nor other reads."""
+
+    def __init__(self, role: Role, settings: ConnectionSettings) -> None:
+        super().__init__(role, settings)
+        self._read_windows: Final[dict[tuple[type[Query], ReadLevel], RequestWindow]] = {}
+
+    def _window_for(self, request: Write | Query) -> RequestWindow | None:
+        if not isinstance(request, Query):
+            return super()._window_for(request)
+        kind = type(request), request.level  # local reads work without a quorum
+        if kind not in self._read_windows:
+            self._read_windows[kind] = (
+                RequestWindow(DOWNLOAD_WAIT_SECONDS, READS_MIN)
+                if isinstance(request, Download)
+                else RequestWindow(READ_WAIT_SECONDS, READS_MIN, READS_MAX)
+            )
+        return self._read_windows[kind]
