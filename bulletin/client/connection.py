@@ -142,7 +142,7 @@ class BoardConnection:
         """The function that makes a Deferred awaitable by the application, e.g. as an asyncio future."""
         self._role = role
         self._label = "broker"
-        self._upload_window = RequestWindow(settings.timeout)
+        self._upload_window = RequestWindow(lambda: role.now().monotonic, settings.timeout)
         self._on_presence: Callable[[str], object] | None = None
         self._pool: BrokerPool | None = None
         self._topics: dict[bytes, None] = {}
@@ -248,11 +248,11 @@ class BoardConnection:
                 await self.wait(turn.addTimeout(window.wait_seconds, self._role.reactor))
             except WaitTimeout:
                 return FinishedCall(Refusal(Code.OVERLOADED))
-        started = self._role.now().monotonic
+        started = window.clock()
         try:
             return await call()
         finally:
-            window.release(self._role.now().monotonic - started)
+            window.release(window.clock() - started)
 
     async def send_best_effort(
         self, requests: Sequence[Write], seconds: float, *, token: str | None = None

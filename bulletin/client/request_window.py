@@ -5,6 +5,7 @@ itself, they are resent and time out, and all the work goes into requests that n
 """
 
 from collections import OrderedDict
+from collections.abc import Callable
 from functools import partial
 from typing import Final
 
@@ -19,14 +20,23 @@ CHUNKS_MAX: Final = 12
 class RequestWindow:
     """A semaphore that widens while requests are answered quickly, and narrows when they are not.
 
+    :param clock: measures how long a request takes, in seconds.
     :param wait_seconds: how long a request may wait for a place.
     """
 
-    def __init__(self, wait_seconds: float, least: int = CHUNKS_MIN, most: int = CHUNKS_MAX) -> None:
+    def __init__(
+        self,
+        clock: Callable[[], float],
+        wait_seconds: float,
+        least: int = CHUNKS_MIN,
+        first: int = CHUNKS_MIN,
+        most: int = CHUNKS_MAX,
+    ) -> None:
+        self.clock: Final = clock
         self.wait_seconds: Final = wait_seconds
         self._least: Final = least
         self._most: Final = most
-        self._size = float(least)
+        self._size = float(first)
         self._in_flight = 0
         self._is_admitting = False
         self._waiting: Final[OrderedDict[str | None, list[Deferred[None]]]] = OrderedDict()

@@ -114,7 +114,9 @@ async def download(link: BoardConnection, request: StreamingRequest) -> HttpResp
     for name, text in {**response.headers, "Content-Type": response.type, "Content-Length": length}.items():
         request.setHeader(name, text)
     request.setResponseCode(response.status)
-    if request.method == b"HEAD" or await _send_range(request, pieces_of(file), span, read):
+    pieces = pieces_of(file)
+    del file  # A thousand downloads may be waiting for their next pieces, and must not hold their first ones.
+    if request.method == b"HEAD" or await _send_range(request, pieces, span, read):
         request.finish()
     return None
 
@@ -127,16 +129,16 @@ async def _send_range(
 ) -> bool:
     """Write a byte range of a file at the client's pace, and return whether all of it was sent.
 
-    :param pieces: the pieces already fetched, starting with the one that contains the first byte.
+    :param pieces: the pieces already fetched, starting with the one that contains the first byte. The list is consumed.
     :param read: fetches further pieces, starting at the given index.
     """
     first, end = span
     index = first // PIECE_BYTES
     flow = _FlowControl(request)
     while request.channel is not None:
-        for piece in pieces:
+        while pieces:
             offset = index * PIECE_BYTES
-            request.write(piece[max(0, first - offset) : max(0, end - offset)])
+            request.write(pieces.pop(0)[max(0, first - offset) : max(0, end - offset)])
             index += 1
             await flow.wait_until_writable()
         if request.channel is not None and index * PIECE_BYTES >= end:

@@ -1,5 +1,6 @@
 """The connection that carries the requests of all the web role's visitors."""
 
+from time import process_time
 from typing import Final
 
 from bulletin.client.connection import BoardConnection, ConnectionSettings
@@ -7,7 +8,8 @@ from bulletin.client.request_window import RequestWindow
 from bulletin.core.wire.requests import Download, Query, ReadLevel, Write
 from bulletin.runtime.service import Role
 
-READS_MIN: Final = 6
+READS_MIN: Final = 2
+READS_FIRST: Final = 16
 READS_MAX: Final = 32
 READ_WAIT_SECONDS: Final = 2.5
 
@@ -27,9 +29,7 @@ class VisitorConnection(BoardConnection):
             return super()._window_for(request)
         kind = type(request), request.level  # local reads work without a quorum
         if kind not in self._read_windows:
-            self._read_windows[kind] = (
-                RequestWindow(DOWNLOAD_WAIT_SECONDS, READS_MIN)
-                if isinstance(request, Download)
-                else RequestWindow(READ_WAIT_SECONDS, READS_MIN, READS_MAX)
-            )
+            wait = DOWNLOAD_WAIT_SECONDS if isinstance(request, Download) else READ_WAIT_SECONDS
+            # Only this process's own backlog narrows the window. Servers shed load themselves, or may just be distant.
+            self._read_windows[kind] = RequestWindow(process_time, wait, READS_MIN, READS_FIRST, READS_MAX)
         return self._read_windows[kind]

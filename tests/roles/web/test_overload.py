@@ -3,7 +3,7 @@
 from bulletin.core.client.caller import CALLS_MAX
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.wire import requests
-from bulletin.roles.web.visitor_connection import READS_MIN
+from bulletin.roles.web.visitor_connection import READS_FIRST
 from tests.roles.web.test_feed import FeedTestCase
 from tests.support.fake_browser import WebTestCase
 
@@ -31,7 +31,7 @@ class RefusalTests(WebTestCase):
         others = self.request("/api/channels"), self.request("/api/login", body={"user": "ana"})
         self.assertEqual([response.status for response in others], [200, 200])
         self.pass_time(3)
-        self.assertEqual((len(sent), reads[-1].status), (READS_MIN, 503))
+        self.assertEqual((len(sent), reads[-1].status), (READS_FIRST, 503))
 
 
 class PollTests(FeedTestCase):
