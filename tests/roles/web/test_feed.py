@@ -233,6 +233,21 @@ class CursorTests(FeedTestCase):
         answers = [self.done("changes", **who, cursor=cursor) for who in (self.ana, self.bia)]
         self.assertEqual([answer["complete"] for answer in answers], [False, True])
 
+    def test_large_private_posts_do_not_crowd_out_a_public_channel(self):
+        self.private_channel("segredo")
+        seq = self.say(self.ana, "a")
+        cursor = self.done("changes", **self.bia)["cursor"]
+        for _ in range(5):
+            self.say(self.ana, "x" * 60_000, "segredo")
+        self.say(self.ana, "b", reply=seq)
+        self.done("edit", **self.ana, channel="geral", seq=seq, message="c")
+        answer = self.done("changes", **self.ana, cursor=cursor)
+        events = [event for delivery in answer["deliveries"] for event in delivery["events"]]
+        public = [event for event in events if event.get("post", {}).get("channel") == "geral"]
+        self.assertEqual(
+            [(one["event"], "quoted" in one) for one in public], [("post", True), ("edit", False)]
+        )
+
     def test_sender_learns_of_a_reaction_to_a_private_message_that_does_not_fit_the_reply(self):
         self.patch(query, "READS_MAX", 0)
         seq = self.done("message", **self.bia, to="ana", message="oi")["seq"]

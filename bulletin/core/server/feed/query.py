@@ -6,6 +6,7 @@ in its audience, whatever the listeners' web role has heard or missed.
 
 from collections import Counter
 from collections.abc import Callable, Iterable, Iterator
+from functools import partial
 from itertools import groupby
 from operator import itemgetter
 from typing import Any, Final
@@ -132,20 +133,41 @@ class _ChangedPosts:
         """Read the posts, and return whether that took any time."""
         board = self._board
         # The heads must be those at the cursor, and they can move during a read.
-        ranges = [(name, board.last_seq(name) - count, count) for name, count in new_counts.items()]
-        for channel, after, count in ranges:
-            if board.has_channel(channel) and listeners.of_channel(channel) != ():
-                found = await self._read_range(channel, after, count) if count < COUNTED_POSTS_MAX else []
-                self.new.extend(found)
-                if len(found) < count:
-                    self.stale_channels[channel] = None
-        edits = [change for change in changes if change.kind in (Kind.MESSAGE, Kind.EDIT)]
-        # A stale channel costs a request from each of its pages, and a stale inbox only one.
-        for change in sorted(edits, key=lambda change: board.has_user(change.name)):
-            await self._read_change(change, listeners)
-        await self._read_parents()
+        ranges = [
+            (name, board.last_seq(name) - count, count)
+            for name, count in new_counts.items()
+            if board.has_channel(name) and listeners.of_channel(name) != ()
+        ]
+        steps = [
+            (channel, partial(self._read_new, channel, after, count)) for channel, after, count in ranges
+        ]
+        steps += [
+            (change.name, partial(self._read_change, change, listeners))
+            for change in changes
+            if change.kind in (Kind.MESSAGE, Kind.EDIT)
+        ]
+        # What is left out costs a request from each page that may see it, so the largest audience comes first.
+        ranked = [(self._rank(stream, listeners), step) for stream, step in steps]
+        for _, group in groupby(sorted(ranked, key=itemgetter(0), reverse=True), itemgetter(0)):
+            new, edited = len(self.new), len(self.edited)
+            for _, step in group:
+                await step()
+            await self._read_parents(self.new[new:] + self.edited[edited:])
         await self._read_summaries()
         return self._reads > 0
+
+    def _rank(self, stream: str, listeners: Listeners) -> int:
+        """Rank public channels highest, then private ones by their audience, then inboxes."""
+        if self._board.has_user(stream):
+            return 0
+        audience = listeners.of_channel(stream)
+        return len(listeners.users) + 1 if audience is None else len(audience)
+
+    async def _read_new(self, channel: str, after: int, count: int) -> None:
+        found = await self._read_range(channel, after, count) if count < COUNTED_POSTS_MAX else []
+        self.new.extend(found)
+        if len(found) < count and self._board.has_channel(channel):
+            self.stale_channels[channel] = None
 
     async def _read_change(self, change: Change, listeners: Listeners) -> None:
         name = change.name
@@ -158,9 +180,9 @@ class _ChangedPosts:
         elif not found:
             self.stale_channels[name] = None
 
-    async def _read_parents(self) -> None:
+    async def _read_parents(self, posts: list[Post]) -> None:
         """Read the posts that replies quote, so that no page has to."""
-        in_channels = [post for post in (*self.new, *self.edited) if post.kind is StreamKind.CHANNEL]
+        in_channels = [post for post in posts if post.kind is StreamKind.CHANNEL]
         known = {(post.stream, post.seq): post for post in in_channels}
         replies = Counter((post.stream, post.reply) for post in in_channels if post.reply)
         for (channel, seq), count in replies.items():
