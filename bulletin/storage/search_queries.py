@@ -40,6 +40,7 @@ from bulletin.storage.history import unread_by_sender
 from bulletin.storage.legacy_mentions import LegacyMentions
 from bulletin.storage.search_index import IndexEntry, SearchIndex
 from bulletin.storage.tables import read_posts, read_searchable_text, read_stream
+from bulletin.storage.uncounted import uncounted_posts
 
 _ROOTS_PER_READ: Final = 200
 
@@ -80,19 +81,15 @@ def run_query(
     """
     selection = query.selection
     match selection:
-        case Thread(stream, seq, since):
+        case Thread(stream, seq, since, before, backwards):
+            bounds = _bound(stream, since), _bound(stream, before)
             keys = index.query(
-                thread_index.thread,
-                post_key(stream, seq),
-                post_key(stream, min(since, SEQ_MAX)),
-                query.limit + 1,
+                thread_index.thread, post_key(stream, seq), *bounds, backwards, query.limit + 1
             )
             return build_search_page((post for _, post in read_posts(tables, keys)), query)
-        case ThreadSizes(stream, since, before):
-            end = post_key(stream, SEQ_MAX if before is None else min(before, SEQ_MAX))
-            sizes = index.query(
-                thread_index.thread_sizes, post_key(stream, min(since, SEQ_MAX)), end, query.limit
-            )
+        case ThreadSizes(stream, since, before, up_to):
+            bounds = _bound(stream, since), _bound(stream, before)
+            sizes = index.query(thread_index.thread_sizes, *bounds, _bound(stream, up_to), query.limit)
             return PostCounts(
                 (), False, counts=tuple((query.channel or "", key & SEQ_MAX, size) for key, size in sizes)
             )
@@ -111,7 +108,9 @@ def run_query(
             )
             return build_search_page(_meant_for(selection, index, tables, candidates, legacy), query)
         case ForUser():
-            return _counts(tables, index.query(recipient_index.unread, selection, hidden, query.limit))
+            unread = index.query(recipient_index.unread, selection, hidden, query.limit)
+            uncounted = uncounted_posts(index, selection.user, dict(selection.uncounted_after))
+            return _counts(tables, dict.fromkeys(uncounted, 0) | dict.fromkeys(unread, 1))
         case Listed() | UnreadMessages():
             return run_without_index(tables, query)
         case WithFiles() | None:
@@ -137,6 +136,11 @@ def run_without_index(tables: apsw.Connection, query: SearchQuery) -> HistoryPag
     return HistoryPage((), more=False)
 
 
+def _bound(stream: int, seq: int | None) -> int:
+    """Return the key for one end of a range. None is the end of the stream."""
+    return post_key(stream, SEQ_MAX if seq is None else min(seq, SEQ_MAX))
+
+
 def _matching_posts(
     index: SearchIndex, tables: apsw.Connection, query: SearchQuery, hidden: frozenset[int]
 ) -> Iterator[Post]:
@@ -157,9 +161,7 @@ def _threads(
 ) -> Iterator[tuple[Post, ThreadReplies]]:
     """Yield the selected threads. One whose first post is deleted is not open, and is listed only while it has replies."""
     after = post_key(selection.stream, selection.since)
-    before = post_key(
-        selection.stream, SEQ_MAX if selection.before is None else min(selection.before, SEQ_MAX)
-    )
+    before = _bound(selection.stream, selection.before)
     while roots := index.query(thread_index.roots, after, before, _ROOTS_PER_READ):
         for root in roots:
             if str(root & SEQ_MAX) in (selection.resolved or ()):
@@ -187,11 +189,13 @@ def _meant_for(
                 yield post
 
 
-def _counts(tables: apsw.Connection, keys: list[int]) -> PostCounts:
-    """Return a count of 1 for each of these posts."""
+def _counts(tables: apsw.Connection, keys: dict[int, int]) -> PostCounts:
+    """Return these counts by channel and ``seq``, instead of by key."""
     streams = {number: read_stream(tables, number) for number in {key >> SEQ_BITS for key in keys}}
     counts = (
-        (stream.name, key & SEQ_MAX, 1) for key in keys if (stream := streams[key >> SEQ_BITS]) is not None
+        (stream.name, key & SEQ_MAX, count)
+        for key, count in keys.items()
+        if (stream := streams[key >> SEQ_BITS]) is not None
     )
     return PostCounts((), False, counts=tuple(counts))
 

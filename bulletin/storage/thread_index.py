@@ -67,19 +67,24 @@ def root_of(connection: apsw.Connection, key: int) -> int:
     return int(root or key)
 
 
-def thread(connection: apsw.Connection, key: int, after: int, limit: int) -> list[int]:
-    """Return the keys above ``after`` of the posts in a post's thread, oldest first."""
+def thread(
+    connection: apsw.Connection, key: int, after: int, before: int, backwards: bool, limit: int
+) -> list[int]:
+    """Return the keys in a range of the posts in a post's thread, oldest first unless ``backwards``."""
     root = root_of(connection, key)
-    statement = "SELECT key FROM replies WHERE root = ? AND key > ? ORDER BY key LIMIT ?"
-    rows: Any = connection.execute(statement, (root, after, limit)).fetchall()
-    return [root] * (root > after) + [reply for (reply,) in rows]
+    statement = "SELECT key FROM replies WHERE root = ? AND key > ? AND key < ? ORDER BY key"
+    statement += " DESC LIMIT ?" if backwards else " LIMIT ?"
+    rows: Any = connection.execute(statement, (root, after, before, limit)).fetchall()
+    return sorted([root] * (after < root < before) + [reply for (reply,) in rows], reverse=backwards)[:limit]
 
 
-def thread_sizes(connection: apsw.Connection, after: int, before: int, limit: int) -> list[tuple[int, int]]:
-    """Return the root and the number of undeleted replies for the newest threads in a range of keys."""
-    statement = """SELECT root, count(*) FROM replies WHERE root > ? AND root < ? AND NOT deleted
-        GROUP BY root ORDER BY root DESC LIMIT ?"""
-    rows: Any = connection.execute(statement, (after, before, limit))
+def thread_sizes(
+    connection: apsw.Connection, after: int, before: int, up_to: int, limit: int
+) -> list[tuple[int, int]]:
+    """Return the root and the number of undeleted replies up to a key, for the newest threads in a range of keys."""
+    statement = """SELECT root, count(*) FROM replies INDEXED BY threads
+        WHERE root > ? AND root < ? AND key <= ? AND NOT deleted GROUP BY root ORDER BY root DESC LIMIT ?"""
+    rows: Any = connection.execute(statement, (after, before, up_to, limit))
     return list(rows)
 
 

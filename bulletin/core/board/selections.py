@@ -25,23 +25,31 @@ class Listed:
 
 @value
 class Thread:
-    """Selects the posts above ``since`` in the thread of post ``seq``.
+    """Selects the posts between ``since`` and ``before`` in the thread of post ``seq``.
 
     A thread is a post that is not a reply, with all direct and indirect replies to it.
+
+    :param backwards: whether the newest post comes first.
     """
 
     stream: int
     seq: int
     since: int
+    before: int | None = None
+    backwards: bool = False
 
 
 @value
 class ThreadSizes:
-    """Counts the undeleted replies in each thread that begins between ``since`` and ``before``, both exclusive."""
+    """Counts the undeleted replies in each thread that begins between ``since`` and ``before``, both exclusive.
+
+    :param up_to: the last ``seq`` that is counted, or None for all.
+    """
 
     stream: int
     since: int
     before: int | None
+    up_to: int | None = None
 
 
 @value
@@ -76,6 +84,8 @@ class ForUser:
     :param markers: pairs of a channel's number and the user's read marker in it. If given, the posts above the
         markers are counted instead of returned.
     :param thread_markers: the read positions in threads, which count like ``markers``.
+    :param uncounted_after: pairs of a channel's number and a ``seq``. The user's own posts and the deleted ones
+        above it are added to the counts, each with 0.
     """
 
     user: str
@@ -83,6 +93,7 @@ class ForUser:
     markers: frozenset[tuple[int, int]] | None = None
     following: ThreadValues = attrs.field(default=frozenset(), eq=False)
     thread_markers: ThreadValues = attrs.field(default=frozenset(), eq=False)
+    uncounted_after: tuple[tuple[int, int], ...] = attrs.field(default=(), eq=False)
 
 
 @value

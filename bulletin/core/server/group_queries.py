@@ -77,6 +77,10 @@ PEOPLE_PER_PAGE: Final = 1000
 COUNTED_MAX: Final = 1000
 """The maximum number of threads, of unread mentions, and of channels with unread posts in one reply."""
 
+UNCOUNTED_CHANNELS_MAX: Final = 100
+UNCOUNTED_DEPTH: Final = 1000
+"""Own and deleted posts are looked for in this many unread channels, among this many of the last posts of each."""
+
 
 @resolves(ShowAbout, Askers.ANYBODY)
 def _about(board: StateMachine, _request: Request, _query: ShowAbout) -> About:
@@ -91,24 +95,26 @@ def count_reply(board: StateMachine, request: Request, page: PostCounts) -> Repl
         return ReplyCounts({seq: count for _, seq, count in page.counts})
     assert isinstance(query, CountUnread)
     settings, user = board.settings, query.user or request.user
-    mentions = defaultdict(list)
-    for channel, seq, _ in sorted(page.counts):
-        mentions[channel].append(seq)
+    mentions: defaultdict[str, list[int]] = defaultdict(list)
+    uncounted: defaultdict[str, list[int]] = defaultdict(list)
+    for channel, seq, count in sorted(page.counts):
+        (mentions if count else uncounted)[channel].append(seq)
     if query.private:
         return UnreadChannels(tuple(Unread(name, len(seqs), tuple(seqs)) for name, seqs in mentions.items()))
     hidden, channels = hidden_channels(board, request), []
     for head in board.heads():
         name = head.name
-        if name in hidden:
+        if name in hidden or notification_level(settings, user, name) == NOTIFY_NONE:
             continue
-        read = max(settings.get(READ_MARKER, user, name) or 0, settings.purged_seq(name))
-        read = max(read, last_imported_seq(settings, name))
-        if head.seq > read and notification_level(settings, user, name) != NOTIFY_NONE:
-            seqs = tuple(seq for seq in mentions[name] if seq > read)
-            if settings.get(THREADED, name):
-                read = max(read, thread_value(settings, THREAD_READ, user, post_key(name, THREAD_LIST)) or 0)
-            if count := max(head.seq - read, len(seqs)):
-                channels.append(Unread(name, count, seqs))
+        marker, gone = settings.get(READ_MARKER, user, name) or 0, settings.purged_seq(name)
+        read = max(marker, gone, last_imported_seq(settings, name))
+        seqs = tuple(seq for seq in mentions[name] if seq > read)
+        if settings.get(THREADED, name):
+            read = max(read, thread_value(settings, THREAD_READ, user, post_key(name, THREAD_LIST)) or 0)
+        count = max(head.seq - read, len(seqs))
+        purged = gone if query.uncounted and gone > marker else 0
+        if count or purged:
+            channels.append(Unread(name, count, seqs, tuple(uncounted[name]), purged))
     channels.sort(key=lambda channel: not channel.mentions)
     return UnreadChannels(tuple(channels[:COUNTED_MAX]))
 
@@ -176,7 +182,8 @@ def _list_files(_board: StateMachine, _request: Request, query: ListFiles) -> Se
 @resolves(CountReplies, Askers.CHANNEL_READERS)
 def _count_replies(board: StateMachine, _request: Request, query: CountReplies) -> SearchQuery:
     head, gone = board.streams.by_name[query.channel], board.settings.purged_seq(query.channel)
-    return _select(query, ThreadSizes(head.number, max(gone, query.since or 0), query.before), COUNTED_MAX)
+    selection = ThreadSizes(head.number, max(gone, query.since or 0), query.before, query.up_to)
+    return _select(query, selection, COUNTED_MAX)
 
 
 @resolves(ShowThread, Askers.CHANNEL_READERS)
@@ -184,7 +191,9 @@ def _show_thread(board: StateMachine, _request: Request, query: ShowThread) -> S
     head, gone = board.streams.by_name[query.channel], board.settings.purged_seq(query.channel)
     if not gone < query.seq <= head.seq:
         raise Refusal(Code.NO_SUCH_POST, "seq")
-    return _select(query, Thread(head.number, query.seq, max(gone, query.since or 0)), query.limit)
+    backwards = query.since is None and query.before is not None
+    selection = Thread(head.number, query.seq, max(gone, query.since or 0), query.before, backwards)
+    return _select(query, selection, query.limit)
 
 
 def _select(query: ChannelQuery, selection: Selection, limit: int, before: int | None = None) -> SearchQuery:
@@ -242,8 +251,20 @@ def _for_user(board: StateMachine, request: Request, query: ListMentions | Count
         if (head := board.head(StreamKind.CHANNEL, channel)) is not None
     )
     muted = {channel for channel, level in settings.get_all(NOTIFY, user).items() if level == NOTIFY_NONE}
-    selection = ForUser(user, joined, markers, following, _thread_values(board, THREAD_READ, user))
+    ranges = _uncounted_ranges(board, user, hidden | muted) if query.uncounted else ()
+    selection = ForUser(user, joined, markers, following, _thread_values(board, THREAD_READ, user), ranges)
     return SearchQuery("", None, hidden | muted, "", None, COUNTED_MAX, selection=selection)
+
+
+def _uncounted_ranges(board: StateMachine, user: str, skipped: frozenset[str]) -> tuple[tuple[int, int], ...]:
+    """Return `ForUser.uncounted_after`. The fewer unread posts a channel has, the more each one matters."""
+    markers = board.settings.get_all(READ_MARKER, user)
+    unread = sorted(
+        (head.seq - read, head.number, max(read, head.seq - UNCOUNTED_DEPTH))
+        for head in board.heads()
+        if head.name not in skipped and head.seq > (read := markers.get(head.name, 0))
+    )
+    return tuple((number, after) for _, number, after in unread[:UNCOUNTED_CHANNELS_MAX])
 
 
 def _thread_values(board: StateMachine, setting: str, user: str) -> ThreadValues:

@@ -153,11 +153,15 @@ class Unread:
 
     :param unread: the number of posts after the user's read marker.
     :param mentions: the ``seq`` of the unread posts that `ListMentions` would list, in ascending order.
+    :param uncounted: on request, the ``seq`` of recent posts that are the user's own or deleted.
+    :param purged: on the same request, the ``seq`` up to which the posts have expired, if any of them was unread.
     """
 
     channel: Annotated[str, Field("canal channel", validation.name)]
     unread: Annotated[int, Field("nao_lidas unread", _COUNT)]
     mentions: Annotated[tuple[int, ...], Field("mencoes mentions", list_of(_COUNT))]
+    uncounted: Annotated[tuple[int, ...], Field("descontadas uncounted", list_of(_COUNT), ())] = ()
+    purged: Annotated[int, Field("apagado_ate", _COUNT, 0)] = 0
 
 
 @value

@@ -13,7 +13,7 @@ from bulletin.core.board.links import DEFAULT_DAYS, LinkKind
 from bulletin.core.board.outcome import Answer
 from bulletin.core.board.settings import BOARD_NAME, CHANNEL_POLICY, POLICY, RULES
 from bulletin.core.errors import Code, Reason, Refusal
-from bulletin.core.limits import KIB, PAGE_POSTS_DEFAULT
+from bulletin.core.limits import CLOCK_MAX, KIB, PAGE_POSTS_DEFAULT
 from bulletin.core.value_class import value
 from bulletin.core.wire.fields import Field, Fields, OneOf, from_fields, list_of, of_type, string
 from bulletin.core.wire.group_replies import (
@@ -268,20 +268,28 @@ class ListFiles(ChannelQuery):
 @operation("contar respostas", "reply_counts", result=ReplyCounts)
 @value
 class CountReplies(ChannelQuery):
-    """A request for the sizes of the threads that begin with a post between ``since`` and ``before``."""
+    """A request for the sizes of the threads that begin with a post between ``since`` and ``before``.
+
+    :param up_to: the last ``seq`` to count, for a client that counts later replies from their events.
+    """
 
     since: Annotated[int | None, SINCE] = None
     before: Annotated[int | None, BEFORE] = None
+    up_to: Annotated[int | None, number_field("ate_seq up_to", 0, CLOCK_MAX)] = None
 
 
 @operation("listar respostas", "thread", result=PublishedPage)
 @value
 class ShowThread(ChannelQuery):
-    """A request for the thread that contains post ``seq``: its first post and all replies, oldest first."""
+    """A request for the thread that contains post ``seq``: its first post and all replies, oldest first.
+
+    With ``before`` and without ``since``, the newest come first.
+    """
 
     seq: Annotated[int, SEQ]
     since: Annotated[int | None, SINCE] = None
     limit: Annotated[int, LIMIT] = PAGE_POSTS_DEFAULT
+    before: Annotated[int | None, BEFORE] = None
 
 
 # Mentions and notifications.
@@ -304,6 +312,7 @@ class CountUnread(Query):
 
     user: Annotated[str, OPTIONAL_USER]
     private: Annotated[bool, Field("privadas private", is_true, default=False)] = False
+    uncounted: Annotated[bool, Field("descontadas uncounted", is_true, default=False)] = False
 
 
 @operation("conferir mencoes", "check_mentions", result=MentionReport, safe=False)

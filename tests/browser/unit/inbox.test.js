@@ -21,7 +21,7 @@ const post = (seq, message, more = {}) => ({ type: 'channel', channel: 'geral', 
 function watch(t, level, onBoard = []) {
   t.mock.timers.enable({ apis: ['setTimeout'] });
   const { mock } = t.mock.method(globalThis, 'fetch', async () => ({ ok: true, json: async () => ({ channels: [{ channel: 'geral', mentions: onBoard }] }) }));
-  const board = { user: 'ana', channels: new Map([['geral', 1]]), threaded: new Set(), mayHaveUnread: () => true, level: () => level, mentions: new MentionTally('ana', PEOPLE) };
+  const board = { user: 'ana', channels: new Map([['geral', 1]]), threaded: new Set(), setUncounted() {}, mayHaveUnread: () => true, level: () => level, mentions: new MentionTally('ana', PEOPLE) };
   const notified = [];
   const watcher = new MentionWatcher(board, { repliedTo() {}, notify: ({ seq }) => notified.push(seq), changed() {} });
   const requestsAfter = async (duration) => {

@@ -60,8 +60,33 @@ class FindingTests(GroupTestCase):
             )
         page = self.done("thread", channel="geral", seq=1, since=1, limit=2)
         self.assertEqual(([post["seq"] for post in page["messages"]], page["more"]), ([3, 5], True))
+        for bounds, expected in (
+            ({"before": 2**53}, ([6, 5], True)),
+            ({"before": 5}, ([3, 1], False)),
+            ({"before": 1}, ([], False)),
+            ({"since": 1, "before": 6}, ([3, 5], False)),
+        ):
+            page = self.done("thread", channel="geral", seq=3, limit=2, **bounds)
+            self.assertEqual(([post["seq"] for post in page["messages"]], page["more"]), expected)
+        self.assertEqual(self.done("reply_counts", channel="geral", up_to=3)["replies"], {"1": 1})
         self.done("delete", **self.bia, channel="geral", seq=3)
         self.assertEqual(self.done("reply_counts", channel="geral")["replies"], {"1": 2, "2": 1})
+
+    def test_unread_lists_own_and_deleted_posts_of_readable_channels_on_request(self):
+        self.private_channel("notas")
+        self.done("delete", **self.ana, channel="notas", seq=self.say(self.ana, "a", "notas"))
+        for who in (self.bia, self.ana, self.bia, self.ana, self.caio):
+            self.say(who, "@bia")
+        self.done("delete", **self.ana, channel="geral", seq=4)
+        self.change(self.bia, "lido", 1, which="geral")
+
+        def unread(who, **fields):
+            channels = self.done("unread", **who, **fields)["channels"]
+            return [(one["channel"], one["mentions"], one.get("uncounted")) for one in channels]
+
+        self.assertEqual(unread(self.bia), [("geral", [2, 5], None)])
+        self.assertEqual(unread(self.bia, uncounted=True), [("geral", [2, 5], [3, 4])])
+        self.assertEqual(unread(self.caio, uncounted=True), [("geral", [], [4, 5])])
 
     def test_filters_work_as_people_type_them_or_report_their_problem(self):
         self.private_channel("notas")

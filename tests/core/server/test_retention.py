@@ -42,6 +42,9 @@ class RetentionTests(AccountsTestCase):
         self.cluster.until(lambda: self.texts(channel="geral") == ["12"])
         self.cluster.until(lambda: self.texts(channel="geral") == [], 60)
         self.assertEqual(self.done("history", channel="geral")["apagado_ate"], 13)
+        self.assertEqual(self.done("unread", user="caio")["channels"], [])
+        [expired] = self.done("unread", user="caio", uncounted=True)["channels"]
+        self.assertEqual((expired["unread"], expired["apagado_ate"]), (0, 13))
         self.assertEqual(self.done("publish", user="caio", channel="geral", message="13")["seq"], 14)
         self.assertEqual(self.texts(channel="geral"), ["13"])
         self.cluster.settle()

@@ -29,7 +29,8 @@ export class Conversation {
     this.open = true; // false after the reader went elsewhere: answers that come later are dropped
     this.posts = new Posts();
     this.chain = chain ? new Chain(name.slice(1), chain, root) : null;
-    this.counts = name[0] === '#' && !chain ? new ReplyCounts(name.slice(1), this.posts, { wanted: () => this.open, changed: () => this.#drawSoon() }) : null;
+    const hooks = { wanted: () => this.open, changed: () => this.#drawSoon(), head: () => board.channels.get(name.slice(1)) };
+    this.counts = name[0] === '#' && !chain ? new ReplyCounts(name.slice(1), this.posts, hooks) : null;
     this.others = new Map(); // posts by their numbers that are answered here, but not loaded
     this.sent = []; // entries of the outbox that are confirmed, while the post itself has not come yet
     this.readTo = null; // the line "new posts" is after this number
@@ -86,6 +87,7 @@ export class Conversation {
   answered(number) {
     const here = this.posts.items.find((post) => place(post) === number);
     if (here || this.others.has(number)) return here ?? this.others.get(number);
+    if (!this.board.ready) return undefined; // it would have to be read again after the load
     this.others.set(number, undefined);
     this.#read({ since: number - 1, limit: 1 }).then((page) => this.others.get(number) ?? this.#quoted(number, page), ignoreRefusal);
     return undefined;
@@ -179,7 +181,9 @@ export class Conversation {
     else if (event === 'unread' && change.name === this.name) this.#keepUnread();
     else if (event === 'loading') this.isOlderThanLoad = true;
     else if (event === 'loaded' ? this.isOlderThanLoad : change.streams?.includes(channel)) this.#refresh().catch(ignoreRefusal);
-    if (post?.responde) this.counts?.expire();
+    if (event === 'loading' || change.streams?.includes(channel)) this.others.clear(); // their events are lost
+    if (event === 'loaded' && this.posts.items.length) this.#drawSoon(); // asks for the quoted posts
+    if (post?.responde) this.counts?.follow(post, event === 'edit');
     if (change.channel === channel && change.importado_ate > this.posts.last) this.catchUp(true);
   }
 
@@ -196,14 +200,15 @@ export class Conversation {
     this.guessedStart = null;
   }
 
-  #live(post) {
+  #live(post, isLoading = this.loading > 0) {
     const { posts, chain } = this;
     if (chain?.root && post.thread && post.thread !== chain.first) return;
     const isInChain = () => post.thread === chain.first || posts.items.some(({ seq }) => seq === post.responde);
-    if (chain && !(post.responde && (this.loading || !posts.atStart || isInChain()))) return;
+    if (chain && !(post.responde && (isLoading || !posts.atStart || isInChain()))) return;
     if (isCovered()) this.#noteAbsence();
     if (this.log.following) this.inOrder = false; // many at once may push each other out of view
-    if (!this.loading && (!chain || isInChain()) && posts.live(post, this.log.following, Boolean(chain))) this.#drawSoon();
+    if (isLoading) this.queue.then(() => this.open && place(post) > posts.last && this.#live(post, false));
+    else if ((!chain || isInChain()) && posts.live(post, this.log.following, Boolean(chain))) this.#drawSoon();
     else this.catchUp();
   }
 
@@ -251,7 +256,6 @@ export class Conversation {
     this.catchUp(true);
     await this.queue;
     this.counts?.expire();
-    this.others.clear();
     if (!this.posts.items.length) return;
     if (this.chain) await insist(() => this.chain.loadRoot(), () => this.open);
     await this.#reread(this.posts.first, this.posts.last);

@@ -44,7 +44,7 @@ export class Topic {
   }
 
   /** Takes in a change of the store. Events have the settings that are the same for everybody, but not what this person may do. */
-  follow({ event, channel, settings, post }) {
+  follow({ event, channel, settings, post, streams }) {
     if (event === 'channel' && channel === this.channel && settings) {
       const permissions = () => String([this.settings.privado, this.settings.anuncios, this.settings.arquivado, this.settings.mencao_todos, this.hasOwner, this.settings.silenciado?.[this.user]]);
       const before = permissions();
@@ -55,8 +55,8 @@ export class Topic {
     if (event === 'edit') this.pins.revised(post);
     if (event === 'loading') this.isOlderThanLoad = Boolean(this.channel);
     if (event === 'account' || (event === 'loaded' && this.isOlderThanLoad)) this.load();
-    if (event === 'reloaded' || (event === 'loaded' && this.isOlderThanLoad)) this.pins.reload();
-    if (['settings', 'people', 'loaded'].includes(event) || (event === 'channel' && channel === this.channel)) this.show();
+    if (streams?.includes(this.channel) || (event === 'loaded' && this.isOlderThanLoad)) this.pins.reload();
+    if (['settings', 'people', 'loaded'].includes(event) || (event === 'channel' && channel === this.channel)) this.show(event === 'channel');
   }
 
   /** Nobody manages a group conversation, not even an administrator. */
@@ -93,14 +93,14 @@ export class Topic {
     return this.moderates || !(this.settings.privado || this.settings.arquivado || this.settings.anuncios || this.hasOwner);
   }
 
-  show() {
+  show(isEvent = false) {
     const { papel: roles, privado: secret, topico: topic } = this.settings;
     find('private').hidden = !secret || this.#isGroup;
     find('topic').textContent = withoutMarks(topic ?? '') || (roles && this.describes ? say('addTopic') : '');
     find('topic').hidden = !find('topic').textContent;
     find('topic').classList.toggle('missing', !topic);
     find('settings-open').hidden = !roles || this.#isGroup;
-    this.pins.follow(this.channel, this.settings);
+    this.pins.follow(this.channel, this.settings, isEvent);
     this.dialog.show();
     this.changed();
   }

@@ -87,11 +87,17 @@ export class MentionWatcher {
     clearTimeout(this.#timer);
     this.#deadline = Infinity;
     if ([...board.channels.keys()].some((channel) => board.mayHaveUnread(channel))) {
-      await board.mentions.load(async () => (await insist(() => read('unread'))).channels).catch(ignoreRefusal);
+      await board.mentions.load(() => this.#readUnread()).catch(ignoreRefusal);
       await this.#placeInThreads();
     }
     for (const post of undecided) if (notifies(board.level(post.channel), board.mentions.has(post))) this.hooks.notify(post);
     this.hooks.changed();
+  }
+
+  async #readUnread() {
+    const { channels } = await insist(() => read('unread', { uncounted: true }));
+    this.board.setUncounted(channels);
+    return channels;
   }
 
   /** The board's tally has no threads, which are needed to leave out what was read in them here, and to mark them in the list. */

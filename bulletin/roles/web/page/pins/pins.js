@@ -11,6 +11,7 @@ import { displayName } from '../names/directory.js';
 import { preview, previewKey } from '../preview/preview.js';
 import { reason } from '../question.js';
 import { coalesced } from '../sync/coalesced.js';
+import { spread } from '../sync/spread.js';
 import { say } from './sentences.js';
 
 export class Pins {
@@ -22,6 +23,7 @@ export class Pins {
   /** @type {(() => void)[]} */
   #lists = [];
   #isLoading = false;
+  #reloadSoon = spread(() => this.reload());
   mayPin = false;
 
   /**
@@ -47,8 +49,9 @@ export class Pins {
    * Follows the open channel and its settings.
    * @param {string} channel Empty in a private conversation.
    * @param {ChannelSettings} settings
+   * @param {boolean} isEvent Whether all the channel's pages get these settings now.
    */
-  follow(channel, { fixados: numbers = [], pode_fixar: mayPin = false }) {
+  follow(channel, { fixados: numbers = [], pode_fixar: mayPin = false }, isEvent = false) {
     const same = channel === this.#channel && numbers.join() === this.#numbers.join();
     if (channel !== this.#channel) {
       this.#posts = [];
@@ -60,7 +63,9 @@ export class Pins {
     const known = new Map([...this.#posts, ...this.loaded()].filter((post) => this.has(post)).map((post) => [post.seq, post]));
     if (!same) this.#posts = numbers.flatMap((seq) => known.get(seq) ?? []);
     this.show();
-    if (!same && known.size < numbers.length) this.reload();
+    if (same || known.size === numbers.length) return;
+    if (isEvent) this.#reloadSoon();
+    else this.reload();
   }
 
   /** @param {Post} post It was edited or deleted. */

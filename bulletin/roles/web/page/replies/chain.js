@@ -3,8 +3,6 @@
 
 import { read } from '../ask.js';
 
-const PAGE_MAX = 500;
-
 export class Chain {
   /** @type {Post | undefined} The post with which the chain begins, once it is loaded. */
   root;
@@ -30,22 +28,15 @@ export class Chain {
   }
 
   /**
-   * The board reads a chain only forwards, so its last posts are found by reading all of it.
    * @param {{since?: number, before?: number, limit: number}} range As for the history.
    * @returns {Promise<PostPage>}
    */
-  async read({ since, before = Infinity, limit }) {
-    const { channel, seq } = this;
-    if (since !== undefined) return read('thread', { channel, seq, since, limit });
-    /** @type {Post[]} */
-    const all = [];
-    for (let more = true; more; ) {
-      const page = await read('thread', { channel, seq, since: all.at(-1)?.seq ?? 0, limit: PAGE_MAX });
-      all.push(...page.messages);
-      more = page.more;
-    }
-    [this.root] = all;
-    const earlier = all.filter((post) => post.seq < before);
-    return { messages: earlier.slice(-limit), more: earlier.length > limit };
+  async read(range) {
+    /** @type {PostPage} */
+    const page = await read('thread', { channel: this.channel, seq: this.seq, before: Number.MAX_SAFE_INTEGER, ...range });
+    page.messages.sort((a, b) => a.seq - b.seq); // without `since`, the newest come first
+    if (range.since === undefined && !page.more) this.root = page.messages[0] ?? this.root;
+    if (!this.root) await this.loadRoot();
+    return page;
   }
 }

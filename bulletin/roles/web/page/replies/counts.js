@@ -3,6 +3,7 @@
 
 import { ignoreRefusal, insist, read } from '../ask.js';
 import { coalesced } from '../sync/coalesced.js';
+import { spread } from '../sync/spread.js';
 
 /** @typedef {{items: Post[], first: number, last: number, atEnd: boolean}} LoadedPosts */
 
@@ -10,6 +11,11 @@ export class ReplyCounts {
   /** @type {Record<number, number>} */
   #counts = {};
   #askedFor = '';
+  /** The last post that the board was asked to count, or that was counted from its event. */
+  #countedTo = 0;
+  /** @type {Record<number, number>} The replies that have come since the last request. */
+  #added = {};
+  #expireSoon = spread(() => this.expire());
 
   /**
    * @param {string} channel
@@ -17,13 +23,19 @@ export class ReplyCounts {
    * @param {object} hooks
    * @param {() => boolean} hooks.wanted False once the conversation is closed.
    * @param {() => void} hooks.changed
+   * @param {() => number | undefined} hooks.head The channel's last post, as far as the page knows.
    */
-  constructor(channel, posts, { wanted, changed }) {
+  constructor(channel, posts, { wanted, changed, head }) {
     this.posts = posts;
+    this.changed = changed;
     this.load = coalesced(async () => {
-      const answer = await insist(() => read('reply_counts', { channel, since: posts.first - 1, before: posts.last + 1 }), wanted).catch(ignoreRefusal);
+      this.#countedTo = head() ?? 0;
+      this.#added = {};
+      const range = { since: posts.first - 1, before: posts.last + 1, ...(this.#countedTo && { up_to: this.#countedTo }) };
+      const answer = await insist(() => read('reply_counts', { channel, ...range }), wanted).catch(ignoreRefusal);
       if (!answer || posts.atEnd) return;
       this.#counts = answer.replies;
+      for (const [root, added] of Object.entries(this.#added)) this.#counts[Number(root)] = (answer.replies[root] ?? 0) + added;
       changed();
     });
   }
@@ -48,6 +60,21 @@ export class ReplyCounts {
       if (root) roots.set(seq, root);
       if (root && responde && !deleted) this.#counts[root] = (this.#counts[root] ?? 0) + 1;
     }
+  }
+
+  /**
+   * @param {Post} reply
+   * @param {boolean} isEdit
+   */
+  follow({ seq, thread, deleted }, isEdit) {
+    const { first, last, atEnd } = this.posts;
+    if (atEnd || (isEdit && !deleted) || (thread && (thread < first || thread > last))) return;
+    // The board's count may already leave a deleted reply out, and only the board knows the thread of an old chain.
+    if (deleted || !thread) return this.#expireSoon();
+    if (seq <= this.#countedTo) return;
+    this.#countedTo = seq;
+    for (const counts of [this.#counts, this.#added]) counts[thread] = (counts[thread] ?? 0) + 1;
+    this.changed();
   }
 
   /** A reply beyond the loaded posts may have been added or deleted. */

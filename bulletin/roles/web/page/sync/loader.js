@@ -6,7 +6,7 @@ import { hasGroupName } from '../groups/title.js';
 import { coalesced } from './coalesced.js';
 import { Follower } from './follower.js';
 
-const COUNTED_CHANNELS = 50; // channels whose unread posts are read, to leave own and deleted ones out of their counts
+const COUNTED_CHANNELS = 2; // whose posts are fetched, to leave those that were read in their threads out of the counts
 const INBOX_POSTS = 500;
 const STALE_MS_MIN = 500;
 const STALE_MS_MAX = 8000;
@@ -99,12 +99,16 @@ export class Loader {
     this.store.setInbox(page?.messages ?? [], unread?.channels);
   }
 
-  /** @param {string[]} channels */
+  /**
+   * Only this browser may know what was read in threads. Own and deleted posts come with the mentions; see inbox/watcher.js.
+   * @param {string[]} channels
+   */
   async #discount(channels) {
     const { store } = this;
-    for (const channel of channels.filter((name) => store.unread(`#${name}`)).slice(0, COUNTED_CHANNELS)) {
-      const page = await ask('history', { channel, since: store.countedFrom(channel), limit: 100 }).catch(ignoreRefusal);
-      if (page?.apagado_ate) store.see(`#${channel}`, page.apagado_ate);
+    const partlyRead = channels.filter((name) => store.unread(`#${name}`) && store.threads.furthest(name) > store.countedFrom(name));
+    for (const channel of partlyRead.slice(0, COUNTED_CHANNELS)) {
+      const range = { since: store.countedFrom(channel), before: store.threads.furthest(channel) + 1, limit: 100 };
+      const page = await ask('history', { channel, ...range }).catch(ignoreRefusal);
       store.discount(page?.messages ?? []);
       store.signal({ event: 'counts' });
     }

@@ -155,9 +155,26 @@ export class Store {
     this.#noteActivity(posts);
     for (const post of posts) {
       const { channel, seq, user, deleted } = post;
-      // The numbers that were read are dropped, since the page may be open for weeks.
-      if (channel && (deleted || user === this.user || this.#isReadInThread(post))) this.#uncounted.set(channel, new Set([...this.#unreadUncounted(channel), seq]));
+      if (channel && (deleted || user === this.user || this.#isReadInThread(post))) this.#leaveOut(channel, [seq]);
     }
+  }
+
+  /** @param {{channel: string, uncounted?: number[], apagado_ate?: number}[]} unread The own, deleted and expired posts that the board has found. */
+  setUncounted(unread) {
+    for (const { channel, uncounted, apagado_ate: gone } of unread.filter((each) => this.channels.has(each.channel))) {
+      if (gone) this.#readElsewhere({ [`#${channel}`]: gone });
+      if (uncounted) this.#leaveOut(channel, uncounted);
+    }
+    this.signal({ event: 'counts' });
+  }
+
+  /**
+   * The numbers that were read are dropped, since the page may be open for weeks.
+   * @param {string} channel
+   * @param {number[]} numbers
+   */
+  #leaveOut(channel, numbers) {
+    this.#uncounted.set(channel, new Set([...this.#unreadUncounted(channel), ...numbers]));
   }
 
   /** @param {Post[]} posts */

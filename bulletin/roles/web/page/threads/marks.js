@@ -84,6 +84,14 @@ export class ThreadMarks {
   }
 
   /**
+   * Returns the highest read position in a channel's threads.
+   * @param {string} channel
+   */
+  furthest(channel) {
+    return Math.max(0, ...[...this.saved, ...this.#local].filter(([key]) => threadOf(key).channel === channel).map(([, seq]) => seq));
+  }
+
+  /**
    * Whether a thread was read up to a post.
    * @param {string} channel
    * @param {number} root

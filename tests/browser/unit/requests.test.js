@@ -1,0 +1,105 @@
+// Every request that one page makes is made by a whole hall.
+
+import assert from 'node:assert/strict';
+import test from 'node:test';
+import { setImmediate as settled } from 'node:timers/promises';
+
+import './navigator.js';
+
+Object.assign(globalThis, { window: {}, location: new URL('http://board/'), document: { cookie: '', hidden: true }, addEventListener() {} });
+const page = '../../../bulletin/roles/web/page/';
+const [{ Store }, { Loader }, { MentionWatcher }, { Conversation }] = await Promise.all(
+  ['sync/store.js', 'sync/loader.js', 'inbox/watcher.js', 'conversation.js'].map((name) => import(page + name)));
+
+const post = (seq, thread) => ({ type: 'channel', channel: 'geral', user: 'bia', seq, message: 'text', recebido: 1, responde: thread, thread });
+
+/** Mocks a board, and returns the names of the operations that it was asked. */
+function mockBoard(t, answers) {
+  t.mock.timers.enable({ apis: ['setTimeout'] });
+  const asked = [];
+  t.mock.method(globalThis, 'fetch', async (url) => {
+    const { pathname, searchParams } = new URL(url, 'http://board/');
+    const operation = pathname.replace('/api/', '');
+    asked.push(operation);
+    return { ok: true, json: async () => answers[operation](Object.fromEntries(searchParams)) };
+  });
+  return asked;
+}
+
+function open(t, last, more = {}) {
+  const board = new Store(t.name);
+  if (last) board.setChannels({ channels: ['geral'], seqs: [last] });
+  const log = { following: true, inView: () => [], height: () => 0, above: () => 0, below: () => 0, show() {}, start() {}, toPost() {} };
+  const conversation = new Conversation('#geral', { board, log, outbox: { entries: () => [] }, changed() {}, ...more });
+  board.onChange((change) => conversation.follow(change));
+  return { board, conversation };
+}
+
+test('one request corrects the counts of all unread channels', async (t) => {
+  const channels = Array.from({ length: 30 }, (_, number) => `c${number}`);
+  const found = [{ uncounted: [1, 2, 3] }, { apagado_ate: 3 }, { apagado_ate: 1, uncounted: [1, 3] }];
+  const asked = mockBoard(t, {
+    settings: () => ({ settings: { novos: channels } }),
+    channels: () => ({ channels, seqs: channels.map(() => 3) }),
+    people: () => ({ people: [] }),
+    history: () => ({ messages: [] }),
+    unread: () => ({ channels: channels.map((channel, index) => ({ channel, mentions: [], ...found[index] })) }),
+  });
+  const store = new Store('ana');
+  await new Loader(store, assert.fail).follower.receive({ since: 'a:1', cursor: 'a:1', events: [] });
+  await new MentionWatcher(store, { changed() {} }).reload();
+  await settled();
+  assert.equal(asked.length, 5);
+  assert.deepEqual(channels.slice(0, 4).map((channel) => store.unread(`#${channel}`)), [0, 0, 1, 3]);
+});
+
+test('a page that is behind counts each new reply once, without a request', async (t) => {
+  const asked = mockBoard(t, {
+    history: () => ({ messages: [post(1)], more: true }),
+    reply_counts: ({ up_to: upTo }) => {
+      board.apply({ event: 'post', post: post(10, 1) });
+      return { replies: { 1: upTo === '9' ? 2 : 3 } };
+    },
+  });
+  const { board, conversation } = open(t, 9);
+  await conversation.start(1);
+  await settled();
+  for (const reply of [post(10, 1), post(11, 1), post(12, 5)]) board.apply({ event: 'post', post: reply });
+  t.mock.timers.tick(10000);
+  await settled();
+  assert.deepEqual([asked, conversation.counts.of(post(1))], [['history', 'reply_counts'], 4]);
+});
+
+test('posts that arrive during a load need no other', async (t) => {
+  const asked = mockBoard(t, { history: () => ({ messages: [post(1), post(2)] }) });
+  const { board, conversation } = open(t, 1);
+  conversation.start();
+  for (const seq of [2, 3, 4]) board.apply({ event: 'post', post: post(seq) });
+  await settled();
+  assert.deepEqual([asked.length, conversation.posts.items.map(({ seq }) => seq)], [1, [1, 2, 3, 4]]);
+});
+
+test('a long thread opens with its last page and its first post', async (t) => {
+  const asked = mockBoard(t, { thread: ({ before }) => ({ messages: before ? [post(999, 1), post(998, 1)] : [post(1)], more: true }) });
+  const { conversation } = open(t, 999, { chain: 5 });
+  await conversation.start();
+  assert.deepEqual([asked.length, conversation.chain.first, conversation.posts.first], [2, 1, 998]);
+});
+
+test('a quoted post is read once while the page loads', async (t) => {
+  let reads = 0;
+  mockBoard(t, { history: ({ limit }) => ({ messages: [limit === '1' ? post(++reads) : post(9, 1)] }) });
+  const { board, conversation } = open(t, 0);
+  const steps = [
+    () => conversation.start(),
+    () => board.signal({ event: 'loading' }),
+    () => board.setChannels({ channels: ['geral'], seqs: [9] }),
+    () => board.signal({ event: 'loaded' }),
+  ];
+  for (const step of steps) {
+    step();
+    await settled();
+    conversation.answered(1);
+  }
+  assert.deepEqual([reads, conversation.answered(1)?.seq], [1, 1]);
+});
