@@ -32,6 +32,12 @@ def retry_delay(seconds, failures):
     return max(seconds, min(seconds * 2**failures, 8)) * (0.5 + random.random())
 
 
+async def read_chunk(reader):
+    """Return the data of the next HTTP chunk, which is empty at the end of the body."""
+    size = int(await reader.readuntil(b"\r\n"), 16)
+    return (await reader.readexactly(size + 2))[:-2]
+
+
 class Page:
     """A page with the announcement channel open.
 
@@ -47,6 +53,8 @@ class Page:
         self.voters = 0
         self.replies = set()
         self.is_current = asyncio.Event()
+        self.has_saved_starts = asyncio.Event()
+        self._starts = {}
         self._idle, self._slots = [], asyncio.Semaphore(CONNECTIONS_MAX)
 
     def _head(self, method, path):
@@ -93,6 +101,20 @@ class Page:
         self.token = (await self.ask("login", write=True, conferir=True, **secrets)).get("token", "")
 
     async def run(self):
+        await asyncio.gather(self._follow(), self._save_starts())
+
+    async def _save_starts(self):
+        """As in ``sync/read-positions.js``."""
+        await self.is_current.wait()
+        pause = 1
+        for channel, seq in self._starts.items():
+            await asyncio.sleep(pause * (0.5 + random.random()))
+            began = time.monotonic()
+            await self._save_position(channel, seq)
+            pause = min(30, max(1, 50 * (time.monotonic() - began)))
+        self.has_saved_starts.set()
+
+    async def _follow(self):
         failures = 0
         while True:
             with contextlib.suppress(OSError):  # the web role is down
@@ -108,14 +130,16 @@ class Page:
         writer.write(f"{self._head('GET', 'feed?' + urlencode({'user': self.user}))}\r\n".encode())
         rest, lasted = b"", False
         try:
-            if not (await reader.readline()).startswith(b"HTTP/1.1 200"):
+            if not (await reader.readuntil(b"\r\n\r\n")).startswith(b"HTTP/1.1 200"):
                 self.requests["failed"] += 1
                 return False
-            while data := await reader.read(1 << 20):
+            while data := await read_chunk(reader):
                 lasted = lasted or b"event: alive" in data
                 complete, separator, rest = (rest + data).rpartition(b"\n\n")
                 for since, cursor, events in BATCH.findall(complete + separator):
                     await self._receive(since.decode(), cursor.decode(), events)
+        except asyncio.IncompleteReadError:  # the web role has died
+            return lasted
         finally:
             writer.close()
         return lasted
@@ -150,15 +174,25 @@ class Page:
 
     async def _load(self):
         ask = self.ask
-        *_, people = await asyncio.gather(
+        account, channels, _, people = await asyncio.gather(
             ask("settings"), ask("channels"), ask("history", limit=500), ask("people")
         )
+        if self.token and not self.cursor:  # a new device
+            await ask("unread")
+            saved = {*account["settings"].get("lido", ()), *account["settings"].get("novos", ())}
+            heads = zip(channels["channels"], channels["seqs"], strict=True)
+            self._starts = {name: seq for name, seq in heads if seq is not None and name not in saved}
         while people["more"]:
             people = await ask("people", since=people["people"][-1]["name"])
         page, *_ = await asyncio.gather(
-            ask("history", channel=CHANNEL, limit=80), ask("settings", channel=CHANNEL), ask("unread")
+            ask("history", channel=CHANNEL, limit=80),
+            ask("settings", channel=CHANNEL),
+            ask("unread", uncounted="true"),
         )
         self.arrivals |= {post["seq"]: time.monotonic() for post in page["messages"]}
 
     async def save_read_position(self):
-        await self.ask("set", write=True, setting="lido", which=CHANNEL, value=max(self.arrivals))
+        await self._save_position(CHANNEL, max(self.arrivals))
+
+    async def _save_position(self, channel, seq):
+        await self.ask("set", write=True, setting="lido", which=channel, value=seq, only_higher=True)
