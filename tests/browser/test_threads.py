@@ -2,6 +2,7 @@
 
 from selenium.webdriver.common.keys import Keys
 
+from bulletin.core.board.polls import FEW_VOTERS_MAX
 from tests.browser.base import MANUAL_TIMER, BrowserCase
 from tests.browser.test_channel import DROP_FILE, post, texts, wait_for_texts
 from tests.support.optional import AXE_CORE
@@ -254,6 +255,16 @@ class ThreadTests(BrowserCase):
         pupil.find("#poll-votes header button").click()
         pupil.find(".poll [aria-pressed=true]").click()
         wait_for_texts(teacher, ".poll .count", ["1", "0", "2"])
+        self.check_large_poll_lists_its_voters_on_demand()
+
+    def check_large_poll_lists_its_voters_on_demand(self):
+        pupil, guests = self.pupil, [f"guest{number:02}" for number in range(FEW_VOTERS_MAX)]
+        for user in guests:
+            self.page.write("vote", user=user, channel="avisos", seq=1, options=[2])
+        pupil.driver.refresh()
+        pupil.find(".poll footer button").click()
+        wait_for_texts(pupil, ".poll-voters li", ["caio", *guests, "bia", "davi"])
+        pupil.find("#poll-votes header button").click()
 
     def choose_several_topics(self):
         self.create_poll("What shall we revise?", "Raft", "Clocks", multiple=True)

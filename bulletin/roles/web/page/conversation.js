@@ -49,7 +49,7 @@ export class Conversation {
 
   #read(range) {
     const name = this.name.slice(1);
-    const where = this.name[0] === '#' ? { channel: name } : { user: this.board.user, with: name };
+    const where = this.name[0] === '#' ? { channel: name, voter: this.board.user } : { user: this.board.user, with: name };
     return insist(() => read('history', { ...where, ...range }), () => this.open);
   }
 

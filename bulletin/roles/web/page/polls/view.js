@@ -1,6 +1,7 @@
 // @ts-check
 // A poll's options and result. Its elements are kept while votes arrive, so that no click or focus is lost.
 
+import { ignoreRefusal, insist, read } from '../ask.js';
 import { element, icon } from '../dom.js';
 import { panel } from '../feedback/panel.js';
 import { withoutMarks } from '../formatting/plain.js';
@@ -36,6 +37,8 @@ export function pollOf(post, context, shown) {
 const votesLabel = (count) => say(count === 1 ? 'oneVote' : 'votes', { count });
 
 class PollView {
+  /** @type {Poll['votos']} The history lists only the user's own vote in a large poll. */
+  #fetchedVotes = {};
   #total = element('span');
   #showVotes = element('button', { type: 'button', className: 'plain', 'aria-haspopup': 'dialog', onclick: () => this.#openVoters() }, say('showVotes'));
   #voters = element('div', { className: 'poll-voters', tabIndex: 0, role: 'group', 'aria-label': say('votesTitle') });
@@ -90,15 +93,22 @@ class PollView {
     this.context.vote(this.post, chosen.includes(number) ? others : [...others, number]);
   }
 
-  #openVoters() {
+  async #openVoters() {
     const dialog = panel('poll-votes', say('votesTitle'), this.#voters);
     dialog.addEventListener('close', () => dialog.remove());
+    this.#fetchedVotes = {};
     this.#listVoters();
     dialog.showModal();
+    const { channel, seq, enquete } = this.post;
+    if (Object.keys(enquete.votos).length >= enquete.votantes) return;
+    const page = await insist(() => read('history', { channel, since: seq - 1, before: seq + 1 }), () => dialog.open).catch(ignoreRefusal);
+    this.#fetchedVotes = page?.messages[0]?.enquete?.votos ?? {};
+    this.#listVoters();
   }
 
   #listVoters() {
-    const { pergunta, opcoes, contagens, votos } = this.post.enquete;
+    const { pergunta, opcoes, contagens } = this.post.enquete;
+    const votos = { ...this.#fetchedVotes, ...this.post.enquete.votos };
     const sections = opcoes.flatMap((text, index) => {
       const names = Object.keys(votos).filter((user) => votos[user].includes(index + 1)).map(displayName).sort(new Intl.Collator().compare);
       const unlisted = contagens[index] - names.length;
