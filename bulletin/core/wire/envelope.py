@@ -119,17 +119,18 @@ def decode_envelope(
     bytes_max: int = REQUEST_BYTES_MAX,
     nesting_max: int = NESTING_MAX,
     items_max: int = ITEMS_MAX,
+    lenient: bool = True,
 ) -> Envelope:
     """Decode a body within the given limits, and detect its dialect and encoding.
 
-    Invalid Unicode is passed on as lone surrogates, so that the refusal can name the field. The caller must
+    If ``lenient``, invalid Unicode is passed on as lone surrogates, so that the refusal can name the field. The caller must
     validate a string before storing or echoing it. MessagePack timestamps are converted to floats of seconds.
 
     :raises Refusal: the body is undecodable, exceeds a limit, or is not a map.
     """
     encoding = detect_encoding(body)
     decode = unpack if encoding is _MSGPACK else unpack_json
-    outer = decode(body, bytes_max=bytes_max, nesting_max=nesting_max, items_max=items_max, lenient=True)
+    outer = decode(body, bytes_max=bytes_max, nesting_max=nesting_max, items_max=items_max, lenient=lenient)
     if type(outer) is not dict:
         raise Refusal(Code.MALFORMED, reason=Reason.NOT_A_MAP)
     dialect = _detect_dialect(outer)

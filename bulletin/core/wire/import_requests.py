@@ -42,11 +42,17 @@ def _reactions(raw: object, field: str) -> Reactions:
 
 
 def _sources(raw: object, field: str) -> dict[str, str]:
-    return {name: string(source, field) for name, source in of_type(dict, raw, field).items()}
+    return {
+        validation.name(name, field): string(source, field)
+        for name, source in of_type(dict, raw, field).items()
+    }
 
 
 def _counts(raw: object, field: str) -> dict[str, int]:
-    return {name: Integer(0, CLOCK_MAX)(count, field) for name, count in of_type(dict, raw, field).items()}
+    return {
+        validation.name(name, field): Integer(0, CLOCK_MAX)(count, field)
+        for name, count in of_type(dict, raw, field).items()
+    }
 
 
 @operation("importar usuario", "import_user", result=Noted)

@@ -78,7 +78,9 @@ def _file(raw: object, field: str) -> File:
 
 def _reactions(raw: object, field: str) -> Reactions:
     read = list_of(validation.name)
-    return tuple((emoji, read(users, field)) for emoji, users in of_type(dict, raw, field).items())
+    return tuple(
+        (string(emoji, field), read(users, field)) for emoji, users in of_type(dict, raw, field).items()
+    )
 
 
 def _poll(raw: object, field: str) -> Poll:

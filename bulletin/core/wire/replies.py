@@ -487,7 +487,11 @@ def read(body: bytes) -> DecodedReply:
     :raises Refusal: the body is not a valid reply. No other exception is raised.
     """
     envelope = decode_envelope(
-        body, bytes_max=FRAME_BYTES_MAX, nesting_max=NESTING_INTERNAL_MAX, items_max=ITEMS_INTERNAL_MAX
+        body,
+        bytes_max=FRAME_BYTES_MAX,
+        nesting_max=NESTING_INTERNAL_MAX,
+        items_max=ITEMS_INTERNAL_MAX,
+        lenient=False,
     )
     fields = of_type(dict, envelope.inner, envelope.inner_key)
     id_ = fields.get("id")

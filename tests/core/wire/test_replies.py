@@ -2,6 +2,7 @@
 
 import itertools
 import json
+import re
 
 import msgpack
 from attrs import evolve
@@ -388,6 +389,13 @@ class DecodingTests(SynchronousTestCase):
             }
             received = read(msgpack.packb({"opcao": "login", "dados": inner}))
             self.assertEqual((received.message, received.result), ("", Refusal(Code.FULL)))
+
+    def test_reply_with_invalid_utf8_anywhere_is_refused(self):
+        for name, result in RESULTS.items():
+            header = Header(Dialect.NATIVE, Encoding.MSGPACK, name)
+            body = write(header, result, 9, 1.5)
+            for word in re.finditer(rb"[a-z]{4,}", body):
+                self.assertRaises(Refusal, read, body[: word.end() - 1] + b"\xff" + body[word.end() :])
 
     def test_malformed_reply_is_refused(self):
         good = decode(write(Header(Dialect.NATIVE, Encoding.MSGPACK, "publish"), RESULTS["publish"], 9, 1.5))
