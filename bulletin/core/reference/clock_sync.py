@@ -6,7 +6,8 @@ offset from the board's time.
 """
 
 from collections.abc import Callable, Iterable
-from statistics import median
+from math import inf
+from statistics import median, median_high, median_low
 from typing import TYPE_CHECKING, Final
 
 import attrs
@@ -39,6 +40,12 @@ FIRST_ROUND_WAIT_SECONDS: Final = 3.0
 """How long the first round waits for all servers to appear.
 
 A restarted reference must adopt the time of the running cluster, and some servers may not know that time.
+"""
+
+FIRST_TIME_ERROR_SECONDS_MAX: Final = 600.0
+"""The board's time stays unset while the median of the machines' clocks is less certain than this.
+
+A guess would pass for synchronized time: retention would delete posts by it, and clocks never step back from it.
 """
 
 ROUNDING_ERROR_SECONDS: Final = 2e-6
@@ -111,7 +118,7 @@ class Reading:
 
 @attrs.frozen
 class Round:
-    """The readings of the cluster's members in one round, and what the reference derived from them.
+    """The readings of the voters in one round, and what the reference derived from them.
 
     :param median: how far the clocks that the board's time follows are ahead of it. None if too few agree.
     :param change: the seconds that were added to the board's time.
@@ -265,6 +272,13 @@ class ClockRounds:
         is_first = self.clock.state(now) is SyncState.NEVER
         votes = {name: trip for name, trip in trips.items() if self._servers[name].votes}
         agreed = self._agreed_offset([*votes.values()], is_first=is_first)
+        for name, trip in trips.items():
+            self._servers[name].trip = trip
+        if agreed is None and is_first:
+            self._log(
+                "no board time", "The board's time is not set yet: too few servers' machines agree on it."
+            )
+            return
         change = agreed or 0.0
         if abs(change) > STEP_THRESHOLD_SECONDS and not is_first:
             self._log(
@@ -285,7 +299,6 @@ class ClockRounds:
         self._steered_at = now.monotonic
         self._source += is_first or abs(change) > STEP_THRESHOLD_SECONDS
         for name, trip in trips.items():
-            self._servers[name].trip = trip
             ahead = trip.offset - change
             adjustment = Adjustment(trip.answer.time, -ahead, trip.error, self._source)
             self._outbox.append((self._routes[name], adjustment))
@@ -307,7 +320,15 @@ class ClockRounds:
         agreed = largest_agreeing_group(machines)
         if 2 * len(agreed) > self._expected:
             return median(agreed)
-        return median(largest_agreeing_group([0.0, *machines])) if is_first else None
+        if not is_first:
+            return None
+        # The median of all machines lies between these, whatever the clocks of the missing ones show.
+        missing = self._expected - len(machines)
+        low, high = median_low(machines + missing * [-inf]), median_high(machines + missing * [inf])
+        if high - low > FIRST_TIME_ERROR_SECONDS_MAX:
+            return None
+        own = median(largest_agreeing_group([0.0, *machines]))
+        return own if abs(own - low) <= FIRST_TIME_ERROR_SECONDS_MAX else low
 
     def _record_result(self, name: str, standing: RoundResult, offset: float = 0.0) -> None:
         """Record this round's verdict on a server's clock, such as "outlier", and log a change of verdict."""
@@ -365,4 +386,5 @@ def _row(name: str, server: _ServerClock, now: Instant) -> ClockRow:
         if answer.state is SyncState.IN_STEP and age >= FREE_RUNNING_AFTER_SECONDS
         else answer.state,
         standing=server.standing,
+        machine=trip.machine_offset,
     )

@@ -150,15 +150,15 @@ class Coordinator:
                 self._log_messages.append(f"The server {name} is back." if alive else silent)
         self._try_bootstrap()
         is_bootstrapping = self._document is None
+        # Dead learners must not keep a quorum from setting the time. With etcd, there are only learners.
+        voters = {(each.name, each.id) for each in self._membership.voters or self._membership.learners}
         clocks = [
-            Participant(name, self._ranks[name], is_bootstrapping or self._is_member(name, server.member))
+            Participant(name, self._ranks[name], is_bootstrapping or (name, server.member) in voters)
             for name, server in self._live_servers().items()
             if server.member is not None and server.heartbeats
         ]
         expected = [server.request.expect or 1 for server in self._live_servers().values()]
-        self.rounds.tick(
-            clocks, max(expected, default=1) if is_bootstrapping else len(self._membership.members), now
-        )
+        self.rounds.tick(clocks, max(expected, default=1) if is_bootstrapping else len(voters), now)
 
     def ready(self, now: Instant) -> Ready:
         """Return the output that has accumulated since the last call."""

@@ -61,9 +61,8 @@ class Retention:
 
     async def _scan(self, request: Request, board: StateMachine) -> Result:
         try:
-            now = self._start_step(request)
-            if self._is_time_trusted(now):
-                begun_before = self._time.read(now) - DAY
+            if (time := self._trusted_time(self._start_step(request))) is not None:
+                begun_before = time - DAY
                 waiting = board.settings.files.unattached
                 for file in [file for file, begun in waiting.items() if begun < begun_before]:
                     await self._set(request, draft_change(FILE, file, "", None))
@@ -86,8 +85,12 @@ class Retention:
         now = self._start_step(request)
         await self._requests.command(request, now, change, deduplicate=False)
 
-    def _is_time_trusted(self, now: Instant) -> bool:
-        return now.monotonic - self._time.jumped_at >= CLOCK_STABLE_SECONDS
+    def _trusted_time(self, now: Instant) -> float | None:
+        """Return a lower bound of the board's time, or None if this machine's clock may be wrong."""
+        bound = self._time.error_bound(now)
+        if bound is None or now.monotonic - self._time.jumped_at < CLOCK_STABLE_SECONDS:
+            return None
+        return self._time.read(now) - bound
 
     async def _last_expired_seq(self, request: Request, board: StateMachine, channel: str) -> int:
         """Return the ``seq`` of the last post to remove from a channel now, or 0 if there is none."""
@@ -99,13 +102,10 @@ class Retention:
         days: int | None = board.settings.get(KEEP_DAYS, channel)
         if posts_max is not None and head.seq - posts_max > gone:
             return min(head.seq - posts_max, gone + REMOVAL_BATCH_POSTS)
-        now = self._start_step(request)
-        # Removal is irreversible and this machine's clock may be wrong, so require a synchronized clock.
-        bound = self._time.error_bound(now)
-        if days is None or head.seq == gone or bound is None or not self._is_time_trusted(now):
+        time = self._trusted_time(self._start_step(request))
+        if days is None or head.seq == gone or time is None:
             return 0
         limit = days * DAY
-        time = self._time.read(now) - bound
         if self._oldest.get(channel, 0.0) > time - 1.01 * limit:
             return 0  # Wait a little longer, so that a busy channel's posts are removed in batches.
         query = PageQuery(StreamKind.CHANNEL, channel, None, gone, None, PAGE_POSTS_MAX)

@@ -350,6 +350,7 @@ class ClockRow:
     :param bound: the error bound that the server reports for its own clock.
     :param trip: the shortest round-trip time.
     :param age: the seconds since the measurement.
+    :param machine: how far the wall clock of the server's machine was ahead of the board's time.
     """
 
     name: Annotated[str, Field("name", _NAME)]
@@ -363,6 +364,7 @@ class ClockRow:
     age: Annotated[float | None, Field("idade", _DURATION, None, always=True)] = None
     state: Annotated[SyncState, _STATE] = SyncState.NEVER
     standing: Annotated[RoundResult | None, Field("rodada", OneOf(RoundResult), None, always=True)] = None
+    machine: Annotated[float | None, Field("maquina", _SECONDS, None)] = None
 
 
 @value

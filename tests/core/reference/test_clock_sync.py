@@ -160,7 +160,7 @@ class RoundTests(RoundsCase):
         self.assertAlmostEqual(self.board_offset(), 9.0, 4)
 
     def test_restarted_server_adopts_the_time_of_the_reference(self):
-        self.add_servers(a=9.0)
+        self.add_servers(a=9.0, b=0.0)
         self.states["a"] = SyncState.NEVER
         self.round(FIRST_ROUND_WAIT_SECONDS)
         self.assertAlmostEqual(self.board_offset(), 0.0, 4)
@@ -177,7 +177,7 @@ class RoundTests(RoundsCase):
         self.assertEqual(len([line for line in self.log_messages if "c is 3600.000 s ahead" in line]), 1)
 
     def test_non_members_are_corrected_but_do_not_affect_the_board_time(self):
-        self.add_servers(new1=0.09, new2=0.09, a=0.0)
+        self.add_servers(new1=0.09, new2=0.09, new3=0.09, a=0.0, b=0.0)
         adjustments = self.round(FIRST_ROUND_WAIT_SECONDS)
         self.assertAlmostEqual(self.board_offset(), 0.0, 5)
         self.assertAlmostEqual(adjustments["new1"].difference, -0.09, 4)
@@ -191,14 +191,14 @@ class RoundTests(RoundsCase):
 
 class UnresponsiveServerTests(RoundsCase):
     def test_server_that_does_not_answer_is_marked_slow_and_not_adjusted(self):
-        self.add_servers(a=0.0, b=1.0)
+        self.add_servers(a=0.0, b=1.0, c=0.0)
         self.delays["b"] = None
         adjustments = self.round(FIRST_ROUND_WAIT_SECONDS)
-        self.assertEqual(set(adjustments), {"a"})
+        self.assertEqual(set(adjustments), {"a", "c"})
         self.assertEqual(self.standing("b"), RoundResult.SLOW)
         self.assertIn(" b ", self.log_messages[0])
         del self.delays["b"]
-        self.assertEqual(set(self.round()), {"a", "b"})
+        self.assertEqual(set(self.round()), {"a", "b", "c"})
 
     def test_server_that_answers_slowly_gets_a_clock_correction_with_a_wide_error_bound(self):
         self.add_servers(a=0.0, b=5.0)

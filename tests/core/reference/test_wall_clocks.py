@@ -206,6 +206,27 @@ class ThreeMachinesTests(MachinesCase):
         self.advance(10.0)
         self.assert_offsets(0.0, 0.0, 0.0)
 
+    def test_wrong_machine_that_boots_first_does_not_set_the_board_time(self):
+        for ahead in (MONTH, -MONTH):
+            self.machines[0].ahead = ahead
+            self.machines[2].ahead = 5.0  # without NTP, no two clocks agree closely
+            self.run_on(*self.machines)
+            for running in (1, 2):
+                self.away = set(self.servers[running:])
+                self.advance(20 * MINUTE)
+                self.assertEqual({each.clock.error_bound(each.machine.now) for each in self.servers}, {None})
+            self.assertAlmostEqual(self.rounds.rows(self.machines[0].now)[1].machine, -ahead, delta=1.0)
+            self.away = set()
+            self.advance(10.0)
+            self.assert_offsets(0.0, 0.0, 0.0, delta=5.1)
+
+    def test_two_machines_that_roughly_agree_set_the_board_time(self):
+        self.machines[1].ahead = MINUTE
+        self.run_on(*self.machines)
+        self.away = {self.servers[2]}
+        self.advance(10.0)
+        self.assert_offsets(0.0, 0.0, 0.0)
+
     def test_restarted_reference_adopts_the_board_time(self):
         self.machines[0].ahead = MONTH
         self.advance(MINUTE)
