@@ -215,7 +215,7 @@ class ThreeMachinesTests(MachinesCase):
                 self.away = set(self.servers[running:])
                 self.advance(20 * MINUTE)
                 self.assertEqual({each.clock.error_bound(each.machine.now) for each in self.servers}, {None})
-            self.assertAlmostEqual(self.rounds.rows(self.machines[0].now)[1].machine, -ahead, delta=1.0)
+            self.assertLess(abs(self.rounds.rows(self.machines[0].now)[1].machine + ahead), 1.0)
             self.away = set()
             self.advance(10.0)
             self.assert_offsets(0.0, 0.0, 0.0, delta=5.1)
