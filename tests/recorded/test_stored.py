@@ -22,6 +22,7 @@ VERSIONS = (
     "format-13",
     "format-14",
     "format-15",
+    "format-16",
 )
 """``deec4b4c`` has format 8, with attachments."""
 

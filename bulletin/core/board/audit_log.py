@@ -12,12 +12,16 @@ from bulletin.core.board.settings_store import SettingsStore
 AUDIT_LOG_ENTRIES_MAX: Final = 1000
 """Maximum number of entries in the audit log."""
 
+_BY_ADMINISTRATOR: Final = "+"
+"""The suffix of an entry's key if its user was an administrator at the time."""
+
 
 def audit(settings: SettingsStore, actor: Actor, *entry: Any) -> None:
     """Add an entry to the audit log.
 
     If the log is full, the oldest entry of the user with the most entries is evicted. Otherwise one busy
-    user could push out everybody else's entries.
+    user could push out everybody else's entries. What a user did as an administrator is counted separately, so that
+    they can't push it out after a demotion.
 
     :param entry: the values of the last four :data:`~bulletin.core.board.settings.AUDIT_ENTRY_FIELDS`.
     """
@@ -25,10 +29,12 @@ def audit(settings: SettingsStore, actor: Actor, *entry: Any) -> None:
     if len(entries) >= AUDIT_LOG_ENTRIES_MAX:
         settings.set(AUDIT_LOG, "", _audit_entry_to_evict(entries), None)
     by = "" if actor.auth is AuthMethod.ADMINISTRATOR else actor.user
-    settings.set(AUDIT_LOG, "", f"{actor.clock:014x}", [actor.time, by, *entry])
+    suffix = _BY_ADMINISTRATOR if actor.revision >= 5 and settings.is_administrator(by) else ""
+    settings.set(AUDIT_LOG, "", f"{actor.clock:014x}{suffix}", [actor.time, by, *entry])
 
 
 def _audit_entry_to_evict(entries: Mapping[str, Any]) -> str:
-    counts = Counter(by for _, by, *_ in entries.values())
-    busiest = max(counts, key=lambda by: (counts[by], by))
-    return min(clock for clock, (_, by, *_) in entries.items() if by == busiest)
+    holders = {key: (by, key.endswith(_BY_ADMINISTRATOR)) for key, (_, by, *_) in entries.items()}
+    counts = Counter(holders.values())
+    busiest = max(counts, key=lambda holder: (counts[holder], holder))
+    return min(key for key, holder in holders.items() if holder == busiest)

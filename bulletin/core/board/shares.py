@@ -74,6 +74,8 @@ def count_items(settings: SettingsStore, actor: Actor) -> None:
         rule = RULES[row.setting]
         if rule.scope is Scope.BOARD or row.setting in (PASSWORD, TOKEN):
             continue  # these are bounded otherwise
+        if actor.revision >= 5 and rule.scope is Scope.CHANNEL and not row.which:
+            continue  # a full share doesn't refuse these, so their removal would refund another user without end
         user = _user_of(row)
         if user or _is_counted(settings, actor):
             holder = (user if settings.has_password(user) else "") if user else actor.owner

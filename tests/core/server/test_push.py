@@ -267,6 +267,15 @@ class AnswerTests(PushCase):
         self.assertEqual(self.bodies(seconds=6), ["@ana"])
         self.assertEqual(len(self.gateway.sent["other"]), 1)
 
+    def test_one_users_devices_cannot_take_all_connections(self):
+        for number in range(2 * IN_FLIGHT_PER_SERVICE_MAX):
+            self.subscribe("caio", f"d{number}")
+            self.gateway.hanging.add(f"d{number}")
+        self.post("@caio")
+        self.cluster.run(6)
+        self.post("@ana")
+        self.assertEqual(self.bodies(seconds=6), ["@ana"])
+
     def test_one_device_cannot_fill_the_outbox(self):
         self.patch(outbox, "PUSHES_MAX", 4)
         self.patch(outbox, "PUSHES_PER_DEVICE_MAX", 3)
@@ -282,9 +291,10 @@ class AnswerTests(PushCase):
     def test_dead_service_delays_only_its_own_devices(self):
         devices = [f"d{number}" for number in range(IN_FLIGHT_PER_SERVICE_MAX + 2)]
         for device in devices:
-            self.subscribe("adão", device, DEAD_SERVICE)
-        self.post("@adão @ana")
-        self.assertEqual(self.bodies(seconds=6), ["@adão @ana"])
+            self.subscribe(device, device, DEAD_SERVICE)
+        text = " ".join(f"@{user}" for user in (*devices, "ana"))
+        self.post(text)
+        self.assertEqual(self.bodies(seconds=6), [text])
         self.assertEqual(sum(len(self.gateway.sent[device]) for device in devices), IN_FLIGHT_PER_SERVICE_MAX)
         self.cluster.run(15)
         self.assertTrue(all(self.gateway.sent[device] for device in devices))

@@ -3,7 +3,7 @@
 import attrs
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.core.board import marks
+from bulletin.core.board import audit_log, marks
 from bulletin.core.board.commands import REVISION, AuthMethod
 from bulletin.core.board.reactions import EMOJIS_MAX, EMOJIS_PER_USER_MAX, StoredReaction
 from bulletin.core.board.setting_changes import SET, SettingChange
@@ -53,6 +53,33 @@ class ChannelShareTests(GroupTestCase):
             server.kill()
         self.cluster.form()
         self.refused("cota_esgotada", "channel", **self.bia, channel="tres")
+
+
+class ShareEvasionTests(GroupTestCase):
+    def setUp(self):
+        super().setUp()
+        self.done("channel", **self.bia, channel="sala")
+
+    def test_removing_another_users_topic_makes_no_room(self):
+        davi = {"user": "davi", "token": self.token("davi")}
+        self.change(self.bia, "papel", "dono", channel="sala", which="davi")
+        self.done("publish", **davi, channel="sala", message="oi")
+        self.change(self.ana, "cota_itens", 1)
+        self.done("react", **davi, channel="sala", seq=1, emoji=EMOJIS[0])
+        self.change(self.bia, "topico", "x", channel="sala")
+        self.change(davi, "topico", None, channel="sala")
+        self.refused("cota_esgotada", "react", **davi, channel="sala", seq=1, emoji=EMOJIS[1])
+
+    def test_demoted_administrator_cannot_push_their_actions_out_of_the_audit_log(self):
+        self.patch(audit_log, "AUDIT_LOG_ENTRIES_MAX", 12)
+        self.change(self.ana, "administrador", True, which="bia")
+        self.change(self.bia, "papel", "membro", channel="geral", which="bia")
+        self.change(self.ana, "administrador", None, which="bia")
+        for number in range(15):
+            self.change(self.bia, "topico", str(number), channel="sala")
+        entries = self.done("settings", **self.ana, log=True)["settings"]["registro"]
+        self.assertEqual(len(entries), 12)
+        self.assertIn(("bia", "papel"), [(entry["user"], entry["ajuste"]) for entry in entries])
 
 
 class BoardWithoutAccountsTests(AccountsTestCase):

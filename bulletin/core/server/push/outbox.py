@@ -4,7 +4,7 @@ A slow service delays only its own devices. A service's devices take turns, with
 device can't take all connections, and the retry of an older push can't overtake a newer one.
 """
 
-from collections import defaultdict
+from collections import Counter, defaultdict
 from collections.abc import Callable, Iterator
 from math import inf
 from typing import Final
@@ -18,6 +18,9 @@ from bulletin.core.server.push.payload import conversation_of
 from bulletin.core.server.push.services import Endpoint
 
 IN_FLIGHT_PER_SERVICE_MAX: Final = 8
+IN_FLIGHT_PER_USER_MAX: Final = 4
+"""The maximum number of unanswered pushes at one service, in all and for one user."""
+
 PUSHES_MAX: Final = 50_000
 PUSHES_PER_DEVICE_MAX: Final = 100
 """The maximum number of waiting pushes, in all and for one device. Further ones are dropped."""
@@ -156,8 +159,9 @@ class Outbox:
         """Yield the oldest push of each device that could have a connection now."""
         in_flight = self._in_flight[service]
         if len(in_flight) < IN_FLIGHT_PER_SERVICE_MAX:
+            by_user = Counter(user for user, _ in in_flight)
             for device, pushes in self._ready[service].items():
-                if device not in in_flight:
+                if device not in in_flight and by_user[device[0]] < IN_FLIGHT_PER_USER_MAX:
                     yield next(iter(pushes.values()))
 
     def _ready_for(self, push: Push) -> dict[str, Push]:
