@@ -388,23 +388,25 @@ class EtcdNode:
         if BootstrapDocument.decode(log_start.document).cluster != self._document.cluster:
             raise LogMismatch(OTHER_BOARD_MESSAGE)
         self._raft_voters, base, has_more, limit = (), log_start.base, True, PAGE_BATCHES_MIN
+        skipped = 0  # the revision of the late batch with which the previous page ended, if any
         while has_more:
-            # A page starts with the batch of the last entry, if that entry came from etcd.
-            last = max(0, self._last_term - base)
+            # A page starts with the batch of the last entry, if that entry came from etcd. After late batches
+            # it starts with the last of those instead, or else they could fill every page.
+            last = skipped or max(0, self._last_term - base)
             response = await scheduler.request(TXN_PATH, keys.page(self.commit, last, limit))
             log_start = log_start_of(response, 0)
-            if log_start is None or revision_of(response) < self._barrier_revision:
+            if log_start is None or revision_of(response) < max(self._barrier_revision, skipped):
                 return  # the read may be stale: see `Keys.barrier`
             if self.commit < log_start.index:
                 self._needs_snapshot, self.snapshot_index = True, log_start.index
                 return
             batches = list(batches_of(kvs_of(response, 1)))
-            if (last or self.commit > log_start.index) and [batch.revision for batch in batches[:1]] != [
-                last
-            ]:
+            starts_with_entry = not skipped and (last or self.commit > log_start.index)
+            if starts_with_entry and [batch.revision for batch in batches[:1]] != [last]:
                 raise LogMismatch(outdated_etcd_message(self._admin_command))
             self._revision = last
             self._add(batches, base)
+            skipped = self._revision if base + self._revision > self._last_term else 0
             has_more = response["responses"][1]["response_range"].get("more", False)
             limit = next_page_limit(batches)
         self._revision = revision_of(response)

@@ -288,6 +288,24 @@ class ReadingTests(LogCase):
         self.publish(cluster, 1, "y")
         self.assert_converged(cluster, 11)
 
+    def test_server_catches_up_past_pages_that_have_only_late_batches(self) -> None:
+        self.patch(keys, "LATE_AFTER_ENTRIES", 4)
+        self.patch(keys, "PAGE_BATCHES", 3)
+        cluster = self.cluster()
+        self.publish(cluster, 10, "x")
+        cluster.settle()
+        victim = next(server for server in cluster.servers if not server.is_leader)
+        victim.kill()
+        seen, body = cluster.leader.replica.log.commit - 4, encode_batch([b"anything"])
+        for number in range(8):
+            cluster.etcd.ask(
+                TXN_PATH, EtcdKeys("board").write(seen, f"s{number}", EntryKind.OPERATIONS, body)
+            )
+        self.publish(cluster, 2, "y")
+        victim.start()
+        self.assert_converged(cluster, 12)
+        self.assertEqual(victim.installs, 0)
+
     def test_restarted_server_catches_up_on_a_backlog_of_several_pages(self) -> None:
         """Meanwhile, more posts are written and etcd is compacted."""
         self.patch(keys, "PAGE_BATCHES", 7)
