@@ -49,7 +49,7 @@ from bulletin.core.server.requests import Requests
 from bulletin.core.server.retention import Retention
 from bulletin.core.server.router import RequestRouter
 from bulletin.core.server.settings import JOIN_ONLY, ServerSettings
-from bulletin.core.server.status import CATCHING_UP, STALE_DATA_DIRECTORY, ServerStatus
+from bulletin.core.server.status import STALE_DATA_DIRECTORY, ServerStatus
 from bulletin.core.store.errors import StoreError
 from bulletin.core.store.interface import OpenedStore, Store
 from bulletin.core.wire import broker as broker_wire, peers as peer_wire, reference as reference_wire
@@ -183,7 +183,7 @@ class ServerCore:
         self._reference: Final = ReferenceClient(
             self._context, self.bootstrap, self.clock_sync, self.time, uses_etcd=etcd is not None
         )
-        self._status: Final = ServerStatus(self._context, self.bootstrap, self.clock_sync)
+        self._status: Final = ServerStatus(self._context, self.bootstrap, self.clock_sync, etcd)
         self.replica: Replica | None = None
         """This server's copy of the board.
 
@@ -576,10 +576,7 @@ class ServerCore:
 
     def unavailable_reason(self) -> str | None:
         """Return why this server accepts no requests, or None if it does."""
-        reason = self._status.unavailable_reason(self.replica)
-        if reason is None and self._etcd is not None and self._etcd.needs_snapshot:
-            return self._status.etcd_problem or CATCHING_UP  # no running server can send one
-        return reason
+        return self._status.unavailable_reason(self.replica)
 
     def not_ready_reason(self) -> str | None:
         """Return why this server is not fully operational, or None if it is. ``/readyz`` shows the result."""

@@ -1,6 +1,6 @@
 """Explains to the operator why a server is not ready, for ``/readyz`` and the log."""
 
-from typing import Final
+from typing import TYPE_CHECKING, Final
 
 from bulletin.core.board.settings import POLICY
 from bulletin.core.clocks import Instant
@@ -13,6 +13,9 @@ from bulletin.core.server.snapshot_transfer import (
     INSTALLING,
 )
 from bulletin.core.wire import reference as reference_wire
+
+if TYPE_CHECKING:
+    from bulletin.core.etcd.backend import EtcdBackend
 
 CATCHING_UP: Final = N_("The server is catching up with the others.")
 
@@ -32,10 +35,13 @@ STALE_DATA_DIRECTORY: Final = N_(
 class ServerStatus:
     """Decides whether a server accepts requests and is ready, and gives the reason if not."""
 
-    def __init__(self, context: ServerContext, bootstrap: Bootstrap, clock_sync: ClockSync) -> None:
+    def __init__(
+        self, context: ServerContext, bootstrap: Bootstrap, clock_sync: ClockSync, etcd: "EtcdBackend | None"
+    ) -> None:
         self._context: Final = context
         self._bootstrap: Final = bootstrap
         self._clock_sync: Final = clock_sync
+        self._etcd: Final = etcd
         self.etcd_problem: str | None = None
         """A message that says why the log in etcd is unusable and what to do, or None."""
         self.is_installing_snapshot = False
@@ -51,11 +57,12 @@ class ServerStatus:
                 "The server has no data yet, and is waiting for the board to be created."
             )
         log = replica.log
+        needs_snapshot = self._etcd is not None and self._etcd.needs_snapshot  # even if nobody can send one
         for applies, reason in (
             (self.draining_since is not None, N_("The server is stopping.")),
             (log.has_lost_entries, STALE_DATA_DIRECTORY),
             (log.snapshot_source is not None, self.etcd_problem or replica.snapshot_receiver.progress()),
-            (not replica.is_caught_up, self.etcd_problem or CATCHING_UP),
+            (needs_snapshot or not replica.is_caught_up, self.etcd_problem or CATCHING_UP),
             (
                 not self._clock_sync.is_settled,
                 N_("The server is waiting for the reference service to synchronize its clock."),
