@@ -74,6 +74,8 @@ class Reference(Role):
             _log, lambda: self.now().monotonic, burst=LOG_LINES_PER_MINUTE, period=60.0
         )
         self._router: Router | None = None
+        self._problem: str | None = None
+        """Why the latest record is not on disk, or None if it is."""
 
     def open(self) -> None:
         try:
@@ -113,6 +115,8 @@ class Reference(Role):
     def health(self) -> Health:
         if self._router is None:
             return Health(ready=False, reason="The reference service is not running.")
+        if self._problem is not None:
+            return Health(ready=False, reason=self._problem)
         if self._relay.active is not None:
             return Health(ready=True, reason=f"Ready. On standby for {self._relay.active}.")
         status = self._coordinator.status()
@@ -161,6 +165,8 @@ class Reference(Role):
             self._coordinator.receive(envelope, body, self.now())
 
     def _tick(self) -> None:
+        if self._problem is not None:
+            self._save()
         self._relay.tick()
         self._coordinator.tick(self.now())
         self._flush()
@@ -177,13 +183,28 @@ class Reference(Role):
             self._event_log.info("told", "{what}", what=escape_controls(message))
         if ready.record is not None:
             self._record = ready.record
-            try:
-                self._store.write(ready.record)
-            except StoreError as error:
-                shutdown.fail(self.reactor, f"reference service: {error}")
+            if not self._save():
                 return
         for route, frame in ready.replies:
             self._router.send_to(route, frame)
+
+    def _save(self) -> bool:
+        """Store the record, and return whether the reference may go on.
+
+        With a roster it creates no cluster, and the servers supply its record again, as after a failover. So it
+        goes on from memory: if it exited, it would be restarted too soon for another machine to take over.
+        """
+        try:
+            self._store.write(self._record)
+        except StoreError as error:
+            if self._roster_file is None:
+                shutdown.fail(self.reactor, f"reference service: {error}")
+                return False
+            self._problem = f"Cannot save the state ({error.__cause__}). Check the disk and its free space."
+            self.rate_limited_log.warn("record", "{problem}", problem=self._problem)
+        else:
+            self._problem = None
+        return True
 
 
 def makeService(options: Options) -> Process:

@@ -19,6 +19,8 @@ from bulletin.core.wire.reference import (
     decode_reply,
     encode,
 )
+from bulletin.roles.machine.roster import Machine, Roster
+from bulletin.roles.machine.roster_file import ROSTER_FILE, save_roster
 from bulletin.roles.reference import LOG_LINES_PER_MINUTE, Options, Reference
 from bulletin.runtime import shutdown
 from bulletin.runtime.service import StartError
@@ -135,6 +137,23 @@ class ReferenceTests(SynchronousTestCase):
         self.deliver((b"1", rank_request("a")))
         self.assertEqual(failures, ["reference service: the disk is full."])
         self.assertEqual(self.sent(), [])
+
+    def test_reference_of_a_machine_answers_on_a_full_disk_and_saves_once_there_is_room(self):
+        self.stop(self.service)
+        self.directory.mkdir(exist_ok=True)
+        save_roster(self.directory, Roster("board", "1", (Machine("1", 1, "127.0.0.1", 5555, (1,)),)))
+        self.options["machines"] = self.directory / ROSTER_FILE
+        service = self.start_reference()
+        with mock.patch.object(ReferenceStore, "write", side_effect=StoreError("the disk is full.")):
+            self.deliver((b"1", rank_request("a")))
+            self.reactor.advance(1)
+        self.assertEqual((self.sent(), service.health().ready), ([(b"1", RankReply(1, None))], False))
+        self.reactor.advance(1)
+        self.assertTrue(service.health().ready)
+        self.stop(service)
+        self.start_reference()
+        self.deliver((b"2", rank_request("b")))
+        self.assertEqual(self.sent(), [(b"2", RankReply(2, None))])
 
     def test_malformed_requests_are_refused(self):
         self.deliver((b"1",), (b"2", b"\xc1"), (b"3", b"", b"x"))

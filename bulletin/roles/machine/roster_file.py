@@ -3,7 +3,7 @@
 import json
 import os
 from collections.abc import Callable, Iterator, Mapping
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from pathlib import Path
 from typing import TYPE_CHECKING, Final
 
@@ -17,6 +17,9 @@ if TYPE_CHECKING:
     from bulletin.runtime.service import Role
 
 ROSTER_FILE: Final = "machines.json"
+
+_REMOVED_FILE: Final = "machines.removed"
+"""Says that this machine was removed, if the roster could not be saved. An empty file fits on a full disk."""
 
 SHARED_OPTIONS_FILE: Final = "options.json"
 """The file with the options of ``bulletin-board`` that a board on several machines remembers and passes on."""
@@ -63,7 +66,8 @@ def load_roster(directory: Path) -> Roster | None:
     """
     path = directory / ROSTER_FILE
     try:
-        return Roster.decode(path.read_bytes())
+        roster = Roster.decode(path.read_bytes())
+        return roster.without([roster.own_id]) if (directory / _REMOVED_FILE).exists() else roster
     except FileNotFoundError:
         return None
     except (OSError, Refusal):
@@ -75,7 +79,14 @@ def load_roster(directory: Path) -> Roster | None:
 
 
 def save_roster(directory: Path, roster: Roster) -> None:
-    write_private(directory / ROSTER_FILE, roster.encode())
+    try:
+        write_private(directory / ROSTER_FILE, roster.encode())
+    except UserError:
+        if roster.own_id in roster.removed:
+            with suppress(OSError):  # the first error is the one to report
+                (directory / _REMOVED_FILE).touch(0o600)
+        raise
+    (directory / _REMOVED_FILE).unlink(missing_ok=True)
 
 
 def update_roster(directory: Path, change: Callable[[Roster], Roster]) -> Roster:
