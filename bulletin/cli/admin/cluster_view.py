@@ -93,6 +93,18 @@ class ClusterView:
         """The leader's name, or None if there is no leader."""
         return next((server.name for server in self.servers if server.leads), None)
 
+    @property
+    def is_membership_outdated(self) -> bool:
+        """Whether ``servers`` comes from a server that has yet to join, and may know only the founding members."""
+        names = {server.name for server in self.servers}
+        retired = frozenset() if self.roster is None else self.roster.retired_servers
+        return bool(self.local_servers) and all(
+            (state["name"] not in names or not names.isdisjoint(retired))
+            and not state["ready"]
+            and not any(row["leads"] for row in state["servers"])
+            for state in self.local_servers
+        )
+
 
 def host_name(endpoint: str) -> str:
     """Return an endpoint's host, with one spelling for all that are on this machine's loopback interface."""

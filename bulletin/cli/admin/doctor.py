@@ -136,6 +136,8 @@ class Finding:
 
 def diagnose(cluster: ClusterView, reports: Sequence[HealthReport]) -> list[Finding]:
     """Return all findings, most severe first."""
+    if cluster.is_membership_outdated:
+        cluster = attrs.evolve(cluster, servers=[])
     findings = [
         *_check_address(cluster),
         *_check_other_boards(cluster),

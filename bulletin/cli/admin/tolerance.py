@@ -26,7 +26,7 @@ def describe_tolerance(cluster: ClusterView, language: Language) -> str | None:
     voters = [server for server in cluster.servers if server.votes]
     # Either end of a link reports it, through the reference.
     unreported = sum(_is_healthy(server) and server.unreachable is None for server in voters)
-    if not voters or cluster.leader is None or unreported > 1:
+    if not voters or cluster.leader is None or unreported > 1 or cluster.is_membership_outdated:
         return None
     servers = _tolerated_losses(voters, lambda server: server.member)
     machines = _tolerated_losses(voters, cluster.machine_name)

@@ -78,6 +78,12 @@ class FindingTests(SynchronousTestCase):
             local = state() | {"files_locations": {"a": "s3://one", "b": place}}
             self.assertEqual(self.findings(local=[local]), expected)
 
+    def test_server_that_has_yet_to_join_says_nothing_about_the_founding_members(self):
+        founders = [attrs.evolve(server, leads=False, answers=False) for server in SERVERS]
+        local = state() | {"ready": False, "reason": "It waits.", "servers": [*map(attrs.asdict, founders)]}
+        self.assertIn(("no_leader", "board"), self.findings(founders, local=[local]))
+        self.assertEqual(self.findings(founders, local=[local | {"name": "d"}]), [("server_not_ready", "d")])
+
     def test_claim_of_another_copy_is_reported(self):
         local = state() | {"foreign_claim": "s3://one/ab/claim"}
         self.assertEqual(self.findings(local=[local]), [("files_claimed", "board")])
