@@ -21,7 +21,7 @@ from bulletin.core.store.records import RowDamaged
 from bulletin.i18n import UserError
 from bulletin.storage import database
 from bulletin.storage.backup_blobs import FETCH_WAIT_SECONDS, Batch, BlobAppender, copy_blobs
-from bulletin.storage.backup_file import set_incomplete
+from bulletin.storage.backup_file import set_committed, set_incomplete
 from bulletin.storage.blob_directory import BlobDirectory
 from bulletin.storage.blob_sources import hold_blob_sources
 from bulletin.storage.directory_lock import (
@@ -125,6 +125,7 @@ def copy_server(
                 raise RowDamaged("invalid end of the log")
             connection, contents = copy_and_verify(offline_data, draft, progress, blob_bytes)
         with closing(connection):
+            set_committed(connection, offline_data.last[0])
             has_started = freshness is Freshness.STOPPED and offline_data.is_running
             if has_started or freshness is Freshness.UNCONFIRMED:
                 set_incomplete(connection, is_incomplete=True)

@@ -13,7 +13,7 @@ names it is durably gone. So every file is restorable at every moment.
 import os
 import re
 from collections.abc import Iterable, Iterator, Sequence
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from datetime import UTC, datetime
 from operator import itemgetter
 from pathlib import Path
@@ -36,10 +36,10 @@ from bulletin.storage.backup_file import (
     open_backup,
     set_incomplete,
 )
+from bulletin.storage.backup_history import is_behind, lacks_committed
 from bulletin.storage.blob_directory import BlobDirectory
 from bulletin.storage.directory_lock import lock_file, make_directory, sync
 from bulletin.storage.log_replay import PostSummary
-from bulletin.storage.migrations import last_entry
 from bulletin.storage.offline_copy import ProgressCallback
 from bulletin.storage.offline_errors import (
     DAMAGED_BACKUP_MESSAGE,
@@ -47,8 +47,8 @@ from bulletin.storage.offline_errors import (
     report_damage,
     report_io_errors,
 )
+from bulletin.storage.offline_reader import OfflineData
 from bulletin.storage.server_directory import BLOBS_DIRECTORY, LOST_AND_FOUND
-from bulletin.storage.tables import read_bootstrap_document
 
 MARKER_FILE: Final = "bulletin-backups"
 
@@ -63,7 +63,7 @@ class IncrementalBackup:
 
     :param dropped: the older backups that were deleted.
     :param cleanup_error: why old backups or their blobs could not be deleted, if so.
-    :param behind: an earlier backup that has a later state of the same board, if any.
+    :param behind: an earlier backup of the same board that has changes which this one lacks, if any.
     """
 
     file: Path
@@ -71,25 +71,6 @@ class IncrementalBackup:
     dropped: Sequence[Path] = ()
     cleanup_error: UserError | None = None
     behind: Path | None = None
-
-
-@attrs.frozen
-class _Position:
-    """How far a backup reaches in its board's log."""
-
-    board: bytes
-    index: int
-    term: int
-
-    @classmethod
-    def of(cls, tables: apsw.Connection) -> "_Position":
-        document = read_bootstrap_document(tables)
-        assert document is not None
-        return cls(document.cluster, *last_entry(tables))
-
-    def is_behind(self, other: "_Position") -> bool:
-        # A longer log of an earlier term ends with entries that were never committed.
-        return self.board == other.board and self.index < other.index and self.term <= other.term
 
 
 def list_backups(target: Path) -> list[Path]:
@@ -109,7 +90,7 @@ def most_complete(backups: Sequence[Path]) -> Path:
     candidates: list[tuple[bytes, int, bool, Path]] = []
     for file in reversed(backups):
         try:
-            with open_backup(file) as backup, report_damage(file, DAMAGED_BACKUP_MESSAGE):
+            with _reading(file) as backup:
                 if backup.connection.execute("SELECT 1 FROM streams LIMIT 1").get is None:
                     continue
                 is_complete = not may_be_incomplete(backup.connection)
@@ -122,8 +103,12 @@ def most_complete(backups: Sequence[Path]) -> Path:
             break
     if not candidates:
         return backups[-1]
-    board = candidates[-1 if candidates[-1][2] else 0][0]
-    return max((each for each in candidates if each[0] == board), key=itemgetter(1, 2))[3]
+    board, _, _, base = candidates[-1 if candidates[-1][2] else 0]
+    for cluster, _, _, file in sorted(candidates, key=itemgetter(1, 2), reverse=True):
+        with _reading(base) as known, _reading(file) as backup:
+            if cluster == board and not lacks_committed(backup.connection, known.connection):
+                return file
+    return base
 
 
 def compare_renamed(best: Path) -> tuple[Path, list[Path]]:
@@ -131,16 +116,19 @@ def compare_renamed(best: Path) -> tuple[Path, list[Path]]:
 
     :returns: the one that reaches furthest, and those that can't be compared: unreadable, or of another board.
     """
-    with open_backup(best) as backup:
-        reached = _Position.of(backup.connection)
-    skipped = []
-    for file, position in _read_positions(best.parent):
-        if _NAME.fullmatch(file.name):
-            continue
-        if position is None or position.board != reached.board:
+    board, skipped = _board_of(best), []
+    for file in sorted(best.parent.iterdir(), reverse=True):
+        try:
+            with report_io_errors(file):
+                if _NAME.fullmatch(file.name) or not _may_be_backup(file):
+                    continue
+            with _reading(best) as reached, _reading(file) as renamed:
+                if renamed.document.cluster != board:
+                    skipped.append(file)
+                elif is_behind(reached.connection, renamed.connection):
+                    best = file
+        except UserError:
             skipped.append(file)
-        elif reached.is_behind(position):
-            best, reached = file, position
     return best, skipped
 
 
@@ -171,7 +159,7 @@ def back_up_to(
             copy_server(directory, others, draft, progress, blob_bytes=0, freshness=freshness) as copy,
         ):
             copy.tables.pragma("application_id", INCREMENTAL_APPLICATION_ID)
-            behind = _find_ahead(target, _Position.of(copy.tables))
+            behind = _find_ahead(target, copy.tables)
             is_incomplete = copy.contents.may_be_incomplete or behind is not None
             set_incomplete(copy.tables, is_incomplete=is_incomplete)
             keep = None if is_incomplete else keep
@@ -228,23 +216,21 @@ def _expired(target: Path, board: bytes, keep: int) -> list[Path]:
     return backups
 
 
-def _find_ahead(target: Path, own: _Position) -> Path | None:
-    """Return a backup that has a later state of the same board, if there is one."""
-    return next((file for file, other in _read_positions(target) if other and own.is_behind(other)), None)
-
-
-def _read_positions(target: Path) -> Iterator[tuple[Path, _Position | None]]:
-    """Yield every backup in a directory, whatever its name, with its position, or None if it is unreadable."""
+def _find_ahead(target: Path, own: apsw.Connection) -> Path | None:
+    """Return a backup of the same board, whatever its name, that has changes which these tables lack."""
     for file in sorted(target.iterdir(), reverse=True):
-        try:
-            with report_io_errors(file):
-                if not _may_be_backup(file):
-                    continue
-                with open_backup(file) as backup:
-                    position = _Position.of(backup.connection)
-        except UserError:
-            position = None
-        yield file, position
+        with suppress(UserError), report_io_errors(file):  # `_remove_unused` reports unreadable backups
+            if _may_be_backup(file):
+                with _reading(file) as backup:
+                    if is_behind(own, backup.connection):
+                        return file
+    return None
+
+
+@contextmanager
+def _reading(file: Path) -> Iterator[OfflineData]:
+    with open_backup(file) as backup, report_io_errors(file), report_damage(file, DAMAGED_BACKUP_MESSAGE):
+        yield backup
 
 
 def _remove_unused(
@@ -260,7 +246,7 @@ def _remove_unused(
     try:
         for file in target.iterdir():
             if _may_be_backup(file):
-                with open_backup(file) as backup, report_damage(file, DAMAGED_BACKUP_MESSAGE):
+                with _reading(file) as backup:
                     if backup.connection.pragma("application_id") != database.BACKUP_APPLICATION_ID:
                         unused.difference_update(*named_blobs(backup.connection))
         blobs.remove(sorted(unused))

@@ -57,6 +57,19 @@ def may_be_incomplete(tables: apsw.Connection) -> bool:
     return bool(tables.execute("SELECT value FROM meta WHERE key = 'incomplete'").get)
 
 
+def set_committed(tables: apsw.Connection, index: int | None) -> None:
+    """Record in a backup's tables up to which index its entries are known to be committed, or remove that record."""
+    tables.execute("DELETE FROM meta WHERE key = 'committed'")
+    if index is not None:
+        tables.execute("INSERT INTO meta VALUES ('committed', ?)", (index,))
+
+
+def read_committed(tables: apsw.Connection) -> int | None:
+    """Return the index that `set_committed` has recorded. Backups of earlier versions have none."""
+    index = tables.execute("SELECT value FROM meta WHERE key = 'committed'").get
+    return index if isinstance(index, int) else None
+
+
 def _check_header(file: Path) -> None:
     with file.open("rb") as opened_file:
         head = opened_file.read(_HEADER.size)

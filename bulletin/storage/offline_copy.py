@@ -10,6 +10,7 @@ import apsw
 from bulletin.core.errors import N_
 from bulletin.core.limits import DEDUP_WINDOW_OPERATIONS
 from bulletin.storage import database
+from bulletin.storage.backup_file import set_committed
 from bulletin.storage.filesystem import SYSTEM_FILES
 from bulletin.storage.log_replay import PostSummary, replay, summarise_posts
 from bulletin.storage.migrations import upgrade
@@ -47,6 +48,7 @@ def copy_and_verify(
         connection.pragma("synchronous", "off")  # the caller syncs the finished file
         connection.pragma("secure_delete", True)
         upgrade(connection)
+        set_committed(connection, None)  # it describes only the backup that is being restored
         contents = summarise_posts(replay(connection, offline_data.entries))
         progress(CHECKING_STEP, 0, contents.posts)
         verify_tables(
