@@ -192,7 +192,8 @@ class Options(ProgramOptions):
         Option(
             "expect",
             integer(1, MEMBERS_MAX),
-            "the number of servers that bootstrap a new board; must be the same on all servers",
+            "the number of servers that bootstrap a new board; must be the same on all servers. "
+            f"With {JOIN_ONLY}, an empty server creates no board, and waits to join an existing one",
             "3",
         ),
         Option(
