@@ -7,16 +7,17 @@ from pathlib import Path
 from typing import Final
 
 from bulletin.storage.directory_lock import LOCK_FILE, sync
-from bulletin.storage.offline_reader import RESCUED_SUFFIX, RETIRED_SUFFIX
-from bulletin.storage.server_directory import DATABASE_FILE, LOST_AND_FOUND
+from bulletin.storage.offline_reader import RESCUED_SUFFIX
+from bulletin.storage.server_directory import DATABASE_FILE, LOST_AND_FOUND, RETIRED_SUFFIX
 
 _MOUNT_TABLE: Final = Path("/proc/self/mounts")
 
 
 def is_mount_point(path: Path) -> bool:
-    if os.path.ismount(path):
+    """Return whether a directory may be on another disk than its parent. A symbolic link to one counts too."""
+    if os.path.ismount(path) or (path.is_symlink() and path.is_dir()):
         return True
-    if path.is_symlink() or not _MOUNT_TABLE.exists():
+    if not _MOUNT_TABLE.exists():
         return False
     # Only the table shows a bind mount within one file system.
     escaped = re.sub(rb"[ \t\n\\]", lambda match: b"\\%03o" % ord(match[0]), os.fsencode(path.resolve()))

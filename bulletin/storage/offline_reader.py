@@ -36,12 +36,14 @@ from bulletin.storage.offline_errors import (
     report_damage,
     report_io_errors,
 )
-from bulletin.storage.server_directory import DATABASE_FILE, QUARANTINE_DIRECTORY, ServerDirectory
+from bulletin.storage.server_directory import (
+    DATABASE_FILE,
+    QUARANTINE_DIRECTORY,
+    RETIRED_SUFFIX,
+    ServerDirectory,
+)
 from bulletin.storage.snapshots import STAGED_FILE
 from bulletin.storage.tables import log_continues_from, read_bootstrap_document
-
-RETIRED_SUFFIX: Final = ".old"
-"""Directories that no longer belong to a board are renamed with this suffix."""
 
 RESCUING_SUFFIX: Final = ".rescuing"
 RESCUED_SUFFIX: Final = ".rescued"

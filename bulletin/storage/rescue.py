@@ -26,7 +26,6 @@ from bulletin.storage.offline_moves import destination_of, link_contents, move_a
 from bulletin.storage.offline_reader import (
     RESCUED_SUFFIX,
     RESCUING_SUFFIX,
-    RETIRED_SUFFIX,
     find_server_directories,
     is_in_use,
     open_offline_data,
@@ -36,7 +35,7 @@ from bulletin.storage.offline_reader import (
 from bulletin.storage.reference_state import FILE_NAME as REFERENCE_FILE, ReferenceStore
 from bulletin.storage.restore import bootstrap_from, change_owner
 from bulletin.storage.s3_bucket import Bucket
-from bulletin.storage.server_directory import BLOBS_DIRECTORY, DATABASE_FILE
+from bulletin.storage.server_directory import BLOBS_DIRECTORY, DATABASE_FILE, RETIRED_SUFFIX
 
 REFERENCE_DIRECTORY: Final = "reference"
 """The reference keeps its data in a directory of this name, next to the servers' directories."""

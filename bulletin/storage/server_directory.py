@@ -38,7 +38,9 @@ _QUARANTINE_IN_PROGRESS: Final = "damaged.new"
 """The quarantine directory has this name until all files have been moved into it."""
 LOST_AND_FOUND: Final = "lost+found"
 """A directory that is a mount point may have this entry, which only root can read or move."""
-IGNORED_SUFFIXES: Final = (LOST_AND_FOUND, ".old")
+RETIRED_SUFFIX: Final = ".old"
+"""Directories that no longer belong to a board are renamed with this suffix."""
+IGNORED_SUFFIXES: Final = (LOST_AND_FOUND, RETIRED_SUFFIX)
 """Entries whose names end like this are no part of the running board, and may belong to root."""
 WAL_SUFFIX: Final = "-wal"
 SHM_SUFFIX: Final = "-shm"

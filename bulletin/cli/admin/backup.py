@@ -59,19 +59,7 @@ async def backup(
         update_status(admin, due=admin.now().wall)  # so that doctor also notices if the first run fails
     next_run = {"due": admin.now().wall + INTERVAL_SECONDS} if scheduled else {}
     path = parse_path(str(to) if file is None else file)
-    others, unreadable = rank_servers(admin.options["data"])
-    for error in unreadable.values():
-        admin.show.notice(skip_template(error), **error.values)
-    server, freshness = await _choose_server(admin, others)
-    if freshness is Freshness.STOPPED and (unreadable or _may_be_removed(admin, server.parent)):
-        freshness = Freshness.UNCONFIRMED
-    if to is None:
-        contents = await admin.run_in_thread(
-            partial(back_up, server, path, others=others, freshness=freshness)
-        )
-        status = _report_backup(admin, path, contents)
-    else:
-        path, status = await _back_up_incrementally(admin, server, others, freshness, path, keep)
+    path, status = await _back_up_best_server(admin, path, keep, is_incremental=to is not None)
     if status == EXIT_OK:
         update_status(admin, succeeded=admin.now().wall, file=str(path), **next_run)
     return status
@@ -87,6 +75,30 @@ def _unschedule(admin: Admin, *, has_other_arguments: bool) -> int:
         return EXIT_REFUSED
     admin.show.say(N_("'doctor' no longer expects scheduled backups."))
     return EXIT_OK
+
+
+async def _back_up_best_server(
+    admin: Admin, path: Path, keep: int | None, *, is_incremental: bool
+) -> tuple[Path, int]:
+    """Back up the best server whose data is intact, and return the backup's file and the exit status."""
+    servers, unreadable = rank_servers(admin.options["data"])
+    for why in unreadable.values():
+        admin.show.notice(skip_template(why), **why.values)
+    while True:
+        usable = [server for server in servers if server not in unreadable]
+        server, freshness = await _choose_server(admin, usable)
+        if freshness is Freshness.STOPPED and (unreadable or _may_be_removed(admin, server.parent)):
+            freshness = Freshness.UNCONFIRMED
+        try:
+            if is_incremental:
+                return await _back_up_incrementally(admin, server, servers, freshness, path, keep)
+            work = partial(back_up, server, path, others=servers, freshness=freshness)
+            return path, _report_backup(admin, path, await admin.run_in_thread(work))
+        except DataDamaged as error:  # only the copy verifies every post
+            if error.values["place"] != server or usable == [server]:
+                raise
+            admin.show.notice(skip_template(error), **error.values)
+            unreadable[server] = error
 
 
 async def _back_up_incrementally(
@@ -139,6 +151,7 @@ async def _choose_server(admin: Admin, servers: Sequence[Path]) -> tuple[Path, F
             if await has_current_tables(admin, server):
                 return server, Freshness.CURRENT
         if admin.now().monotonic >= deadline:
+            admin.show.notice(N_("No quorum confirmed that this server has the latest posts."))
             return newest, Freshness.UNCONFIRMED
         await deferLater(admin.reactor, POLL_INTERVAL_SECONDS)
     return newest, Freshness.STOPPED
@@ -154,14 +167,14 @@ def _report_backup(
     admin.show.record(file=str(path), **json_fields(contents), missing=contents.missing_files, **fields)
     if behind is not None:
         template = N_(
-            "The backup is incomplete: {file} has a later state of this board. No older backup was deleted. Back up "
+            "The backup is incomplete: {file} has changes that this board lacks. No older backup was deleted. Back up "
             "a machine that is up to date. If you set the board back on purpose, use a new directory for its backups."
         )
         admin.show.notice(template, file=behind)
     elif contents.may_be_incomplete:
         template = N_(
-            "The backup may be incomplete: no quorum confirmed that this server has the latest posts. No older "
-            "backup was deleted. Run 'doctor', and make another backup, if possible on another machine."
+            "The backup may be incomplete, so no older backup was deleted. Run 'doctor', and make another backup, "
+            "if possible on another machine."
         )
         admin.show.notice(template)
     template = N_(

@@ -2,7 +2,6 @@
 
 import json
 from collections.abc import AsyncIterator, Mapping, Sequence
-from contextlib import suppress
 from functools import cache
 from http import HTTPStatus
 from pathlib import Path
@@ -27,9 +26,9 @@ from bulletin.i18n import UserError
 from bulletin.monitoring import http_client
 from bulletin.monitoring.control_socket import CONTROL_SOCKET_NAME
 from bulletin.roles.supervisor.layout import LAYOUT_FILE
-from bulletin.storage.offline_errors import DAMAGED_SERVER_MESSAGE, report_damage, report_io_errors
-from bulletin.storage.offline_reader import read_board_id, require_one_board
+from bulletin.storage.offline_reader import require_one_board
 from bulletin.storage.server_directory import IGNORED_SUFFIXES
+from bulletin.storage.siblings import find_board_id
 
 ServerState = Mapping[str, Any]
 """The reply of a local server to ``GET /state``; see :mod:`bulletin.roles.server.control`."""
@@ -89,12 +88,7 @@ async def _local_replies(admin: Admin, request: str, body: bytes = b"") -> Async
 
 @cache  # a command may send thousands of requests
 def _refuse_several_boards(*servers: Path) -> None:
-    boards = {}
-    for server in servers:
-        # An empty server has no board yet, and a damaged one reports that itself.
-        with suppress(UserError), report_io_errors(server), report_damage(server, DAMAGED_SERVER_MESSAGE):
-            boards[server] = read_board_id(server)
-    require_one_board(boards)
+    require_one_board({server: board for server in servers if (board := find_board_id([server]))})
 
 
 def _socket_directories(data: Path) -> list[Path]:

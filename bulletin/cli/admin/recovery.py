@@ -2,7 +2,7 @@
 
 import re
 import shlex
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from functools import partial
 from pathlib import Path
 from typing import Final
@@ -149,12 +149,7 @@ async def rescue(
         admin.print_item(N_("An interrupted rescue has now been finished."))
         _report_rescue(admin, disk.directory, disk.name, old_directories, files, missing=())
         return EXIT_OK
-    directories = [admin.options["data"], *map(parse_path, others)]
-    servers = dict.fromkeys(
-        server for directory in directories for server in find_server_directories(directory)
-    )
-    if not servers:
-        raise no_data_error(*directories)
+    servers = _find_surviving_servers(admin.options["data"], [*map(parse_path, others)])
     disks: list[SurvivingData] = []
     for server in servers:
         try:
@@ -163,16 +158,15 @@ async def rescue(
             raise
         except UserError as error:
             admin.print_item(skip_template(error), **error.values)
-    local = [disk for disk in disks if disk.directory in find_server_directories(data)]
+    names = {disk.directory: disk.name for disk in disks}
+    local = {server: names.get(server) for server in servers if server in find_server_directories(data)}
     while disks:
         best = most_up_to_date(disks)
         await _confirm_rescue(admin, disks, best, yes=yes)
         target, server_name = _prepare_target(data, name, best, local)
         try:
             aside, missing = await admin.run_in_thread(
-                partial(
-                    rescue_disk, best, target, server_name, data, others=list(servers), bucket=_bucket(files)
-                )
+                partial(rescue_disk, best, target, server_name, data, others=servers, bucket=_bucket(files))
             )
         except DataDamaged as error:  # only the copy verifies every post
             admin.print_item(skip_template(error), **error.values)
@@ -183,6 +177,23 @@ async def rescue(
             )
             return report_missing_files(admin, _NEW_BOARD_LACKS_FILES, missing)
     raise UserError(N_("No server has intact data. Restore a backup."))
+
+
+def _find_surviving_servers(data: Path, others: Sequence[Path]) -> list[Path]:
+    """Return each server's directory once. ``data`` may have none, but each of the others must have one."""
+    servers = {server.resolve(): server for server in find_server_directories(data)}
+    for directory in others:
+        if not (found := find_server_directories(directory)):
+            template = N_(
+                "No server data was found in {directory}, so nothing was changed. Specify the data directory of a "
+                "server or a board, and check that its disk is mounted and that you may read it."
+            )
+            raise UserError(template, directory=directory)
+        for server in found:
+            servers.setdefault(server.resolve(), server)
+    if not servers:
+        raise no_data_error(data)
+    return [*servers.values()]
 
 
 def _machine_directory(data: Path) -> Path:
@@ -205,17 +216,25 @@ async def _confirm_rescue(
 
 
 def _prepare_target(
-    data: Path, name: str | None, best: SurvivingData, local: Sequence[SurvivingData]
+    data: Path, name: str | None, best: SurvivingData, local: Mapping[Path, str | None]
 ) -> tuple[Path, str]:
-    """Return the directory and the name of the rescued server: those of a server in ``data``, if there is one."""
+    """Return the directory and the name of the rescued server: those of a server in ``data``, if there is one.
+
+    :param local: the names of the servers in ``data`` by directory, with None for those that are unreadable.
+    """
     if not local:
         return _first_server(data, name)
-    disk = best if best in local else local[0]
-    target = disk.directory
+    target = max(local, key=lambda server: (server == best.directory, local[server] is not None))
+    # A board's directory has one subdirectory for each server, named after it.
+    name = local[target] or name or (None if target == data else target.name)
+    if name is None:
+        raise UserError(
+            N_("The name of the server in {directory} cannot be read. Add --name."), directory=data
+        )
     if (roster := load_roster(target.parent)) is not None and not roster.cluster:
         # The next start must see that the cluster has changed, and a roster of format 11 doesn't name the old one.
         update_roster(target.parent, lambda latest: attrs.evolve(latest, cluster=best.document.cluster))
-    return target, disk.name
+    return target, name
 
 
 def _report_rescue(
@@ -261,9 +280,8 @@ def _print_comparison(admin: Admin, disks: list[SurvivingData], best: SurvivingD
         fields = json_fields(contents)
         admin.show.record(directory=directory, best=disk is best, lacks_entries=lost_entries, **fields)
     members = len(best.membership.voters)
-    available = sum(
-        best.membership.is_voter(disk.member) for disk in disks if disk.directory.name != QUARANTINE_DIRECTORY
-    )
+    startable = {disk.member for disk in disks if disk.directory.name != QUARANTINE_DIRECTORY}
+    available = sum(map(best.membership.is_voter, startable))
     template = N_(
         "Found the data of {here} of {members} voters. The most recent posts may be lost if only the "
         "missing servers had them."

@@ -19,7 +19,7 @@ from bulletin.roles.machine.roster import Port, Roster
 from bulletin.roles.machine.roster_file import ROSTER_FILE, update_roster, write_private
 from bulletin.runtime import shutdown
 from bulletin.runtime.errors import UsageError
-from bulletin.storage.offline_reader import RETIRED_SUFFIX
+from bulletin.storage.server_directory import RETIRED_SUFFIX
 from bulletin.storage.siblings import find_board_id
 from bulletin.transport.curve import CurveKeys
 

@@ -18,6 +18,7 @@ from bulletin.cli.admin.backup_status import STATUS_FILE, read_status
 from bulletin.cli.admin.command_runner import Admin
 from bulletin.cli.admin.doctor import check_backups
 from bulletin.cli.output import Console, Printer
+from bulletin.core.log.membership import Membership
 from bulletin.i18n import Language
 from bulletin.monitoring.control_socket import CONTROL_SOCKET_NAME
 from bulletin.roles.machine.roster import Machine, Roster
@@ -232,6 +233,49 @@ class BackupCommandTests(TestCase):
         status, (first, *_, result) = await self.run_command("--data", self.data, "rescue", "--yes")
         self.assertEqual((Path(first["directory"]).name, first["best"]), ("server1", True))
         self.assertEqual((status, Path(result["directory"]).name, len(result["aside"])), (0, "server2", 2))
+
+    async def test_backup_turns_to_the_next_server_if_a_post_of_the_best_is_damaged(self):
+        damaged = shutil.copytree(self.data / "server2", self.data / "server3")
+        with closing(apsw.Connection(str(damaged / "board.sqlite"))) as tables:
+            tables.execute("UPDATE posts SET body = zeroblob(length(body))")
+        for words in ((self.file,), ("--to", self.data / "backups")):
+            self.assertEqual(await self.run_command("--data", damaged, "backup", *words), (1, []))
+            status, (result,) = await self.run_command("--data", self.data, "backup", *words)
+            self.assertEqual((status, result["posts"], result["may_be_incomplete"]), (1, 1, True))
+            self.assertIn(b"server3", self.err.getvalue())
+
+    async def test_rescue_refuses_a_named_directory_without_a_server(self):
+        (self.data / "empty").mkdir()
+        for name in ("empty", "typo"):
+            result = await self.run_command("--data", self.data, "rescue", "--yes", self.data / name)
+            self.assertEqual(result, (1, []))
+
+    async def test_rescue_counts_each_directory_and_each_voter_once(self):
+        copy, counts = shutil.copytree(self.data / "server2", Path(self.mktemp())), []
+        self.patch(Membership, "is_voter", lambda *_: True)
+        self.patch(Admin, "print_item", lambda *_, **values: counts.append(values.get("here")))
+        _, disks = await self.run_command("--data", self.data, "rescue", copy, self.data / "server2" / "..")
+        self.assertEqual((len(disks), counts[-1]), (2, 1))
+
+    async def test_rescue_replaces_an_unreadable_server_from_another_disk(self):
+        server = self.data / "server2"
+        disk = shutil.copytree(server, Path(self.mktemp()))
+        (server / "board.sqlite").write_bytes(b"gone")
+        status, _ = await self.run_command("--data", server, "rescue", "--yes", disk)
+        self.assertEqual(status, 1, "the name is unknown")
+        status, (_, result) = await self.run_command("--data", self.data, "rescue", "--yes", disk)
+        self.assertEqual(
+            (status, result["directory"], result["name"]), (0, str(server.absolute()), "server2")
+        )
+
+    async def test_rescue_keeps_a_linked_server_on_its_disk(self):
+        link = self.data / "server2"
+        disk = link.rename(self.mktemp()).resolve()
+        link.symlink_to(disk)
+        status, (_, result) = await self.run_command("--data", self.data, "rescue", "--yes")
+        self.assertEqual((status, link.resolve(), len(result["aside"])), (0, disk, 1))
+        self.assertTrue((disk / "data.old" / "board.sqlite").exists())
+        self.assertTrue((disk / "board.sqlite").exists())
 
     async def test_rescue_from_one_server_of_a_supervisor_moves_the_others_aside(self):
         shutil.copytree(self.data / "server2", self.data / "server1")
