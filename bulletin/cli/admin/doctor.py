@@ -37,6 +37,9 @@ from bulletin.transport.endpoints import parse_host_port
 CLOCK_ERROR_SECONDS_MAX: Final = 0.5
 """The tolerated clock error. The alert ``BulletinClockUncertain`` uses the same threshold."""
 
+MACHINE_CLOCK_ERROR_SECONDS_MAX: Final = 60.0
+"""The tolerated error of a machine's own clock. The board corrects it, but only while most machines are right."""
+
 _CODES_BY_SEVERITY: Final = (
     "wrong_key",
     "address_changed",
@@ -390,6 +393,12 @@ def _check_clocks(cluster: ClusterView) -> Iterator[Finding]:
                 "correct it immediately, restart the server. Also check the system clock of its machine."
             )
             yield Finding("clock", clock.name, template, {"seconds": abs(clock.left)})
+        elif clock.machine is not None and abs(clock.machine) > MACHINE_CLOCK_ERROR_SECONDS_MAX:
+            template = N_(
+                "The machines' clocks disagree: that of {server} differs from the reference service's time by "
+                "{minutes:.0f} min. Check the date on every machine, and run an NTP client on each."
+            )
+            yield Finding("clock", clock.name, template, {"minutes": abs(clock.machine) / 60})
         elif clock.state is not SyncState.IN_STEP and not is_new:
             template = N_(
                 "The clock of {server} is not being synchronized. Check the network between its machine "

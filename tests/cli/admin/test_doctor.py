@@ -176,6 +176,8 @@ class FindingTests(SynchronousTestCase):
         for row in (
             ClockRow("b", 1, state=SyncState.FREE),
             ClockRow("b", 1, left=-3.0, state=SyncState.IN_STEP),
+            ClockRow("b", 1, machine=-3600.0, state=SyncState.IN_STEP),
+            ClockRow("b", 1, machine=3600.0),
         ):
             self.assertEqual(self.findings(clocks=ClocksReply(1.7e9, 9, (row,))), [("clock", "b")])
             silent = servers_with("b", answers=False)  # the clock finding would be redundant
