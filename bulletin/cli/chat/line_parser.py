@@ -1,6 +1,8 @@
 """Parses the input lines of a chat session, and provides their tab completions."""
 
+import os
 import re
+import shlex
 import unicodedata
 from collections.abc import Callable, Iterator
 from typing import Any, Final, NamedTuple
@@ -8,7 +10,7 @@ from typing import Any, Final, NamedTuple
 import attrs
 
 from bulletin.cli import parser
-from bulletin.cli.commands import CHANNEL, COMMANDS as SHELL_COMMANDS, POST_TEXT, USER
+from bulletin.cli.commands import CHANNEL, COMMANDS as SHELL_COMMANDS, FILE, POST_TEXT, USER
 from bulletin.cli.parser import Argument, Command, CommandFunction
 from bulletin.client.options import TEXT as ANY_TEXT
 from bulletin.client.suggestions import NameCache, closest_match
@@ -23,6 +25,7 @@ OPTIONAL_USER: Final = attrs.evolve(USER, optional=True)
 USERS: Final = attrs.evolve(USER, many=True)
 TEXT: Final = POST_TEXT
 OPTIONAL_TEXT: Final = attrs.evolve(TEXT, optional=True)
+PATH: Final = Argument(N_("FILE"), "paths", FILE.kind)
 POST: Final = Argument(N_("#NUMBER"), "seq", OptionType(int), optional=True)
 COUNT: Final = Argument(N_("NUMBER"), "number", OptionType(int), optional=True)
 """An optional count, which is parsed from the end of the line before any other argument."""
@@ -171,6 +174,8 @@ def _split_first_word(text: str) -> tuple[str, str]:
 
 
 _QUOTED: Final = re.compile(r"""(["'])((?:(?!\1)[^\\]|\\.)*)\1(?:\s+|$)""", re.DOTALL)
+_SHELL_WORD: Final = re.compile(r"""((?:'[^']*'|\\.)++|(?:[^ \t\r\n\\'"]|\\.)++)(?:\s+|$)""")
+"""Matches a word in single quotes or with backslash escapes. An apostrophe within a plain word quotes nothing."""
 
 
 def _split_name(text: str, *, is_last: bool) -> tuple[str, str]:
@@ -182,6 +187,16 @@ def _split_name(text: str, *, is_last: bool) -> tuple[str, str]:
     if match:
         return re.sub(r"\\(.)", r"\1", match[2], flags=re.DOTALL), text[match.end() :]
     return (text.strip(), "") if is_last else _split_first_word(text)
+
+
+def _split_path(text: str) -> tuple[str, str]:
+    """Split a text into its leading path, written as a terminal pastes a dropped file, and the rest."""
+    if os.sep == "\\":  # a backslash escapes nothing there
+        match = re.match(r"""(["'])(.*?)\1(?:\s+|$)""", text)
+        return (match[2], text[match.end() :]) if match else _split_first_word(text)
+    if match := _SHELL_WORD.match(text):
+        return shlex.split(match[1])[0], text[match.end() :]
+    return _split_name(text, is_last=False)
 
 
 def split_words(text: str) -> list[str]:
@@ -209,6 +224,8 @@ def _parse_arguments(command: Command, rest: str, language: Language) -> dict[st
         is_last = argument is arguments[-1]
         if argument.is_text or argument.many:
             value, rest = rest, ""
+        elif argument is PATH:
+            value, rest = _split_path(rest)
         elif argument is POST:
             mark = "#?" if is_last else "#"  # a text may begin with a number
             match = re.match(mark + r"([0-9]{1,9})(?:\s+|$)", rest)

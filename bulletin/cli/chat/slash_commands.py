@@ -17,6 +17,7 @@ from bulletin.cli.chat.line_parser import (
     OPTIONAL_CHANNEL,
     OPTIONAL_TEXT,
     OPTIONAL_USER,
+    PATH,
     POST,
     TEXT,
     USERS,
@@ -32,7 +33,7 @@ from bulletin.cli.chat.line_parser import (
 )
 from bulletin.cli.chat.renderer import one_line
 from bulletin.cli.chat.session import Session
-from bulletin.cli.commands import CHANNEL, DISPLAY_NAME, EMOJI, FILE, LEVEL, NUMBER, USER
+from bulletin.cli.commands import CHANNEL, DISPLAY_NAME, EMOJI, LEVEL, NUMBER, USER
 from bulletin.cli.moderation import CHANNEL_SUBCOMMANDS, describe_channel
 from bulletin.cli.outage_notice import OutageKind
 from bulletin.cli.parser import Argument
@@ -57,7 +58,6 @@ DEFAULT_PAGE_POSTS: Final = 20
 LISTED_NAMES_MAX: Final = 500
 """The maximum number of names shown in a list."""
 
-PATH: Final = Argument(N_("FILE"), "paths", FILE.kind)
 
 LAST_POST_SEQ: Final = 0
 """The post number that refers to the user's last message, in whichever stream it is."""
@@ -95,6 +95,7 @@ async def enter(session: Session, channel: str) -> None:
     is_new = channel not in session.subscriptions.followed and not session.outbox.is_creating(channel)
     if is_new:
         await session.subscriptions.follow(channel)
+    session.subscriptions.resume_reading(channel)
     session.outbox.set_channel(channel)
     session.outbox.announce_channel()
     if is_new:
@@ -503,6 +504,7 @@ async def unread(session: Session, seq: int | None) -> None:
     await session.subscriptions.save_markers()
     await mark_unread(session, channel, NUMBER.kind.parse(str(seq)))
     session.subscriptions.keep_unread(channel)
+    await session.subscriptions.load_markers()
 
 
 @command(

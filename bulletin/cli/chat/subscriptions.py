@@ -8,19 +8,20 @@ import attrs
 from twisted.internet.defer import Deferred
 
 from bulletin.cli.chat.local_state import Landmark, LocalState, ReadState
+from bulletin.cli.chat.marker_sync import MarkerSync
 from bulletin.cli.chat.people import People
 from bulletin.cli.chat.retrying_client import RetryingClient
+from bulletin.cli.outage_notice import is_transient
 from bulletin.cli.output import BOARD_RESET_NOTICE
 from bulletin.client.connection import NoAnswer, Refused, as_definite
-from bulletin.core.board.model import StreamKind
-from bulletin.core.board.settings import ANNOUNCEMENTS, NOTIFY_NONE, READ_MARKER
+from bulletin.core.board.model import StreamKind, post_key
+from bulletin.core.board.settings import ANNOUNCEMENTS, NOTIFY_NONE, READ_MARKER, THREAD_READ, THREADED
+from bulletin.core.board.threads import THREAD_LIST
 from bulletin.core.client.reader import Caught, Delivered, Failed, Revised, WasReset
 from bulletin.core.client.streams import Stream
 from bulletin.core.errors import N_, Code, Refusal
 from bulletin.core.limits import PAGE_POSTS_MAX
 from bulletin.core.wire.publications import Published
-from bulletin.core.wire.replies import Noted
-from bulletin.core.wire.requests import SetSetting
 from bulletin.i18n import UserError
 
 INITIAL_POSTS: Final = 10
@@ -80,11 +81,16 @@ class Subscriptions:
 
         The board stores these read markers only for users with a password.
         """
-        self._unconfirmed: dict[str, int] = {}
-        """The number of the last post shown but not yet marked as read, by channel or conversation partner.
+        self._shown: dict[str, int] = {}
+        """The number of the last post shown, short of any skipped ones, by channel or conversation partner.
 
         The user's next input marks these posts as read.
         """
+        self._kept_unread: set[str] = set()
+        """The conversations in which the user has left shown posts unread. Input doesn't mark these as read."""
+        self._list_positions: dict[str, int] = {}
+        """How far the user has read the list of threads, by threaded channel."""
+        self._sync = MarkerSync(board)
         self._unsaved: dict[str, int] = {}
         self._unsaved_starts: dict[str, int] = {}
         """The starting positions of channels that had no marker. Unless they are saved, the next session starts later."""
@@ -194,12 +200,10 @@ class Subscriptions:
             self._board.start(self._people.check_privacy(post.user))
         name = stream.name if channel else post.user
         gap = self._gaps.get(channel)
-        (gap.shown_after if gap else self._unconfirmed)[name] = post.seq
-        if post.user == self._board.user and (
-            channel or not gap
-        ):  # writing implies having read the earlier posts
-            self._close_gap(channel)
-            self.mark_read(name)
+        (gap.shown_after if gap else self._shown)[name] = post.seq
+        # An own post may come from another device, so it says nothing about the posts before it.
+        if post.user == self._board.user and post.seq == self._markers.get(name, 0) + 1:
+            self._advance_marker(name, post.seq)
         if (stream, post.seq) in self._awaited:
             self._awaited.pop((stream, post.seq)).callback(None)
 
@@ -250,7 +254,7 @@ class Subscriptions:
         posts = [post for post in page.posts if post.seq <= gap.end]
         for post in posts:
             self._renderer.post(post)
-            self._unconfirmed[channel or post.user] = gap.since = post.seq
+            self._shown[channel or post.user] = gap.since = post.seq
             gap.last_shown = post.seq, post.id
         if posts and gap.since < gap.end:
             self._announce_gap(channel)
@@ -260,6 +264,7 @@ class Subscriptions:
     def dismiss_skipped(self, current: str | None) -> None:
         """Mark the current channel as read in spite of its skipped posts, or else another stream that has some."""
         channel = self._stream_with_gap(current)
+        self._kept_unread -= self._gaps[channel].shown_after.keys()
         self._close_gap(channel)
         self.mark_read()
         self._renderer.notice(N_("{stream} is marked as read."), stream=self._stream(channel).name)
@@ -288,7 +293,7 @@ class Subscriptions:
 
     def _close_gap(self, channel: str | None) -> None:
         if channel in self._gaps:
-            self._unconfirmed |= self._gaps.pop(channel).shown_after
+            self._shown |= self._gaps.pop(channel).shown_after
 
     def _stream(self, channel: str | None) -> Stream:
         if channel is None:
@@ -331,7 +336,8 @@ class Subscriptions:
             self._reset_channels.clear()
             for markers in (
                 self._markers,
-                self._unconfirmed,
+                self._shown,
+                self._kept_unread,
                 self._unsaved,
                 self._unsaved_starts,
                 self._gaps,
@@ -353,6 +359,7 @@ class Subscriptions:
         """
         if not (self._board.is_interactive and (self._renderer.is_authenticated or is_newcomer)):
             return
+        await self._adopt_markers()
         heads = await self._board.channels()  # first, so that the settings know all of them
         try:
             settings = await self._board.settings()
@@ -363,6 +370,11 @@ class Subscriptions:
         read = dict.fromkeys(settings.get("novos", ()), 0) | (settings.get(READ_MARKER) or {})
         read |= {name: max(seq, read.get(name, 0)) for name, seq in settings.get("importados", {}).items()}
         self._markers |= {name: max(seq, self._markers.get(name, 0)) for name, seq in read.items()}
+        self._list_positions = {
+            name: seq
+            for name in settings.get(THREADED, ())
+            if (seq := settings.get(THREAD_READ, {}).get(post_key(name, THREAD_LIST)))
+        }
         unmarked = {
             name: head for name, head in heads.items() if head is not None and name not in self._markers
         }
@@ -377,61 +389,91 @@ class Subscriptions:
         if self._renderer.is_authenticated:
             mentions = {each.channel: each.mentions for each in await self._board.unread()}
             for name, head in heads.items():
-                if name in self._last_shown:
+                if name in self._gaps:
+                    starts[name] = self._gaps[name].since
+                elif name in self._last_shown:
                     starts[name] = min(head, self._last_shown[name][0])
                 else:
                     starts[name] = min([starts.get(name, head), *(seq - 1 for seq in mentions.get(name, ()))])
         self._unsaved_starts |= starts
         self._markers = starts | self._markers
 
-    def _set_marker(self, name: str, seq: int) -> None:
+    async def _adopt_markers(self) -> None:
+        """Let the markers that other devices have set override what this session has shown."""
+        if not (self._board.is_interactive and self._renderer.is_authenticated):
+            return
+        for name, seq in (await self._sync.set_elsewhere()).items():
+            self.keep_unread(name)
+            self._markers[name] = seq
+            if seq >= self._shown.get(name, 0):
+                self.resume_reading(name)
+
+    def _advance_marker(self, name: str, seq: int) -> None:
+        if name in self._kept_unread or seq <= self._markers.get(name, 0):
+            return
         if self._renderer.is_authenticated:
             self._unsaved[name] = seq
+            self._unsaved_starts.pop(name, None)
         elif name in self._unsaved_starts:
             self._unsaved_starts[name] = seq  # saved if the user sets a password
+        elif name not in self._markers:
+            return
         self._markers[name] = seq
 
-    def mark_read(self, *names: str) -> None:
-        """Mark the posts shown so far as read, in the named conversations or in all."""
-        for name in names or tuple(self._unconfirmed):
-            seq = self._unconfirmed.pop(name)
-            if (self._renderer.is_authenticated or name in self._markers) and seq > self._markers.get(
-                name, 0
-            ):
-                self._set_marker(name, seq)
+    def mark_read(self) -> None:
+        """Mark the posts shown so far as read. Only input at this terminal proves that the user has seen them."""
+        for name, seq in self._shown.items():
+            self._advance_marker(name, seq)
 
-    def keep_unread(self, channel: str) -> None:
-        """Forget what was read in a channel, so that the session doesn't undo a mark as unread."""
-        for markers in (self._markers, self._unconfirmed, self._unsaved, self._unsaved_starts):
-            markers.pop(channel, None)
+    def keep_unread(self, name: str) -> None:
+        """Stop marking a conversation as read, so that the session doesn't undo a mark as unread."""
+        self._kept_unread.add(name)
+        for markers in (self._markers, self._unsaved, self._unsaved_starts):
+            markers.pop(name, None)
+
+    def resume_reading(self, name: str) -> None:
+        """End `keep_unread`, because the user has returned to the conversation."""
+        self._kept_unread.discard(name)
 
     async def save_markers(self) -> None:
-        """Send changed read markers to the board. Failures are ignored: the next post read updates the marker."""
-        unsaved, self._unsaved = self._unsaved, {}
+        """Exchange changed read markers with the board. After a failure, the next call sends the rest."""
+        if not self._renderer.is_authenticated:
+            return
         with suppress(NoAnswer, Refused):
-            for name, seq in unsaved.items():
-                await self._save_marker(name, seq)
-            for name in tuple(self._unsaved_starts)[:STARTS_PER_SAVE]:
-                if self._renderer.is_authenticated and name in self._unsaved_starts:
-                    await self._save_marker(name, self._unsaved_starts[name])
+            await self._adopt_markers()
+            if self._unsaved or self._unsaved_starts:
+                await self._save(self._unsaved)
+                await self._save(self._unsaved_starts, STARTS_PER_SAVE)
+                await self._adopt_markers()  # or these writes could hide a later one with the same number
 
-    async def _save_marker(self, name: str, seq: int) -> None:
-        self._unsaved_starts.pop(name, None)
-        await self._board.ask(
-            SetSetting(self._board.user, READ_MARKER, "", name, seq, only_higher=True), Noted
-        )
+    async def _save(self, unsaved: dict[str, int], limit: int | None = None) -> None:
+        """Send markers, and remove each one that the board has stored or will never accept."""
+        for name in filter(unsaved.__contains__, tuple(unsaved)[:limit]):
+            seq = unsaved[name]
+            try:
+                await self._sync.save(name, seq)
+            except Refused as refused:
+                if is_transient(refused.refusal):
+                    raise
+            if unsaved.get(name) == seq:
+                del unsaved[name]
 
     async def unread_counts(self) -> dict[str, int]:
         """Return the number of unread posts in each channel that has any and is not muted."""
         await self.load_markers()
         heads = await self._board.channels()
-        new = {name: (heads.get(name) or 0) - read for name, read in self._markers.items()}
+        read = {name: max(seq, self._list_positions.get(name, 0)) for name, seq in self._markers.items()}
+        new = {name: (heads.get(name) or 0) - seq for name, seq in read.items()}
         levels = self._renderer.notification_levels
         new = {name: number for name, number in new.items() if number > 0 and levels.get(name) != NOTIFY_NONE}
         for name in tuple(new)[:SCANNED_CHANNELS_MAX]:
-            page = await self._board.history(name, since=self._markers[name])
-            new[name] -= max(0, page.gone - self._markers[name])
+            page = await self._board.history(name, since=read[name])
+            new[name] -= max(0, page.gone - read[name])
             new[name] -= sum(post.deleted or post.user == self._board.user for post in page.posts)
+        if self._list_positions and self._renderer.is_authenticated:
+            for each in await self._board.unread():  # a list of threads leaves its mentions unread
+                mentions = sum(seq > self._markers.get(each.channel, 0) for seq in each.mentions)
+                new[each.channel] = max(new.get(each.channel, 0), mentions)
         return {name: number for name, number in new.items() if number > 0}
 
     def save_state(self, current: str | None) -> None:

@@ -264,6 +264,16 @@ class ReplyReactionAndFileTests(AuthenticatedTestCase):
         self.type("/download 1", seconds=1)  # a post without files
         self.assertEqual(len(self.errors), 2)
 
+    def test_path_may_be_written_as_terminals_paste_a_dropped_file(self):
+        for name, typed in (
+            ("a b (1)\u202fPM", "{}/a\\ b\\ \\(1\\)\u202fPM"),
+            ("d'a b", r"'{}/d'\''a b'"),
+            ("d'a", "{}/d'a"),
+        ):
+            (self.folder / name).write_text("Plano")
+            self.type(f"/file {typed.format(self.folder)} it's a\\b", seconds=1)
+            self.assertEqual(self.board.posts[GERAL][-1].message, f"it's a\\b\n{name}")
+
 
 class RecipientTests(AuthenticatedTestCase):
     def test_ambiguous_recipient_sends_nothing_and_shows_a_command_for_each_user(self):

@@ -1,6 +1,8 @@
 """The terminal chat marks nothing as read that it has not shown."""
 
 from bulletin.cli.chat.subscriptions import BACKLOG_POSTS_MAX, INITIAL_POSTS
+from bulletin.core.errors import Code, Refusal
+from bulletin.core.wire.requests import SetSetting
 from tests.support.core_backed_board import CoreBoard
 from tests.support.fake_terminal import SessionTestCase
 
@@ -74,6 +76,46 @@ class SkippedPostsTests(UnreadTestCase):
         self.assertEqual(self.texts(), TEXTS[:30])
 
 
+class OtherDeviceTests(UnreadTestCase):
+    def setUp(self):
+        super().setUp()
+        self.ana = {"user": "ana", "token": self.board.account("ana")}
+        self.board.do("channel", **self.bia, channel="prova")
+        self.begin()
+        self.answer("a password")
+
+    def test_own_post_from_elsewhere_marks_nothing_as_read(self):
+        for texts in (TEXTS[:3], TEXTS):
+            channel = f"c{len(texts)}"
+            self.board.do("channel", **self.bia, channel=channel)
+            self.write(channel, texts)
+            self.board.do("publish", **self.ana, channel=channel, message="do celular")
+            self.type(f"/join {channel}", seconds=11)
+            self.assertEqual((self.texts()[-1], self.marker(channel)), ("do celular", None))
+
+    def test_mark_as_unread_holds_until_the_user_returns_to_the_channel(self):
+        self.write("prova", "a")
+        self.type("/join prova", seconds=1)
+        self.type("/leave", seconds=11)
+        self.write("prova", "b")
+        self.type("/join prova", seconds=1)
+        for seq in (2, 1):  # the marker ends where this session has left it
+            self.board.do("set", **self.ana, setting="lido", which="prova", value=seq)
+        for _ in range(2):
+            self.type("/status", seconds=11)
+            self.assertEqual(self.marker("prova"), 1)
+        self.type("/join prova", seconds=1)
+        self.type("/status", seconds=11)
+        self.assertEqual(self.marker("prova"), 2)
+
+    def test_only_mentions_stay_unread_in_a_list_of_threads_that_was_read(self):
+        self.board.do("channel", **self.bia, channel="duvidas", threads=True)
+        self.write("duvidas", ["a", "@ana b", "c"])
+        self.board.do("mark_thread", **self.ana, channel="duvidas", thread=0, seq=3)
+        self.type("/channels", seconds=1)
+        self.assertIn("duvidas (1)", self.lines[-1])
+
+
 class NewcomerTests(UnreadTestCase):
     def setUp(self):
         super().setUp()
@@ -112,6 +154,15 @@ class NewcomerTests(UnreadTestCase):
             self.write(channel, TEXTS[8:10])
         self.begin()
         self.assert_greeted_with("avisos (7), geral (2)")
+
+    def test_starting_positions_are_saved_after_an_outage(self):
+        self.board.refuses = lambda request: isinstance(request, SetSetting) and Refusal(Code.NO_LEADER)
+        self.begin()
+        self.set_password()
+        self.pass_time(60)
+        self.board.refuses = lambda _request: None
+        self.pass_time(11)
+        self.assertEqual((self.marker("avisos"), self.marker("geral")), (3, 8))
 
     def test_mention_before_the_first_session_stays_unread(self):
         self.board.do("login", user="ana", password="segredos")
