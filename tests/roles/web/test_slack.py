@@ -125,6 +125,7 @@ class TextTests(SynchronousTestCase):
             ("&amp;lt; &gt; &quot;", "&lt; > &quot;"),
             ("<https://a.example> <mailto:a@b.c|Ana>", "https://a.example Ana (mailto:a@b.c)"),
             ("<https://evil.example|https://bank.example>", "https://bank.example (https://evil.example)"),
+            ("<!everyone> <!everyone|everyone> <!group>", "@all @all @all"),
             ("<@U1> <@U1|ana> <#C1|geral> <!here> <!subteam^S1|@ops>", "@U1 @ana #geral @here @ops"),
             ("<!date^0^{date}|1 Jan> <!date^60^{time}^http://a>", "1 Jan 1970-01-01 00:01:00 UTC (http://a)"),
             (":fire::x: *:warning:* :+1::skin-tone-2: <http://a|:bug:>", "🔥❌ *⚠️* 👍🏻 🐛 (http://a)"),
@@ -212,11 +213,20 @@ class EncodingTests(SynchronousTestCase):
             body = '{"text": "Диск"}'.encode(encoding)
             self.assertEqual(parse_payload(body, "application/json; charset=Windows-1251"), {"text": "Диск"})
 
+    def test_multipart_form_is_read(self):
+        for name, encoding in (('"payload"', "utf-8"), ("payload", "windows-1251")):
+            body = (
+                '--x\r\nContent-Disposition: form-data; name="a"; filename="payload"\r\n\r\n{}\r\n'
+                f"--x\r\nContent-Disposition: form-data; name={name}\r\nContent-Type: text/plain; charset={encoding}\r\n"
+                '\r\n{"text":\r\n\r\n"Диск 1+1 %20"}\r\n--x--\r\n'
+            )
+            self.assertEqual(parse_payload(body.encode(encoding)), {"text": "Диск 1+1 %20"})
+
     def test_stray_byte_does_not_garble_the_surrounding_utf_8(self):
         self.assertEqual(parse_payload('{"text": "é 🔥 '.encode() + b'\x80"}'), {"text": "é 🔥 €"})
 
     def test_body_that_is_not_a_message_is_refused(self):
-        for body in (b"", b"{", b"[]", b"payload=[]", b"text=oi", b"\xff\xfe\0", b'{"a":' * 5000):
+        for body in (b"", b"{", b"[]", b"payload=[]", b"text=oi", b"--x\r\n", b"\xff\xfe\0", b'{"a":' * 5000):
             self.assertRaises(Refusal, parse_payload, body)
 
 

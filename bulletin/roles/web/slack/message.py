@@ -10,7 +10,14 @@ from typing import Any, Final
 
 from bulletin.roles.web.slack.colors import with_color
 from bulletin.roles.web.slack.emoji import emoji
-from bulletin.roles.web.slack.mrkdwn import date, from_mrkdwn, from_plain_text, link, with_link_targets
+from bulletin.roles.web.slack.mrkdwn import (
+    broadcast,
+    date,
+    from_mrkdwn,
+    from_plain_text,
+    link,
+    with_link_targets,
+)
 
 Node = dict[str, Any]
 
@@ -31,7 +38,6 @@ _MENTIONS: Final = {
     "user": ("@", "user_id"),
     "usergroup": ("@", "usergroup_id"),
     "team": ("@", "team_id"),
-    "broadcast": ("@", "range"),
     "channel": ("#", "channel_id"),
     "color": ("", "value"),
 }
@@ -199,6 +205,8 @@ def _inline(element: Node, *, styled: bool) -> str:
     kind = _string(element, "type")
     if kind == "emoji":
         return _code_points(_string(element, "unicode")) or emoji(_string(element, "name"))
+    if kind == "broadcast":
+        return broadcast(_string(element, "range"))
     if kind in _MENTIONS:
         prefix, field = _MENTIONS[kind]
         return prefix + _string(element, field)

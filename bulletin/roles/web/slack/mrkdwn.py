@@ -21,7 +21,8 @@ _CONTROL_SEQUENCE: Final = re.compile(
     r"""<(?:
         (?P<url>(?:[a-z][a-z\d+.-]*+://|mailto:|tel:|sms:|www\.)[^<>|\n]*+)
       | (?P<mention>[@\#][\w.-]++)
-      | !(?P<group>here|channel|everyone|group|subteam\^\w++)
+      | !(?P<audience>here|channel|everyone|group)
+      | !subteam\^(?P<group>\w++)
       | !date\^(?P<seconds>\d++)\^[^<>|^]*+(?:\^(?P<date_url>[^<>|]*+))?
     )(?:\|(?P<label>[^<>]*+))?>""",
     re.VERBOSE | re.IGNORECASE,
@@ -96,6 +97,11 @@ def link(label: str, url: str) -> str:
     return f"{label} ({url})" if url else label
 
 
+def broadcast(audience: str) -> str:
+    """Return the mention for one of Slack's words for everybody. The board knows only two of them."""
+    return f"@{audience}" if audience in {"here", "channel"} else "@all"
+
+
 def date(seconds: str) -> str:
     """Format a Unix time as a date and time, or return ``seconds`` unchanged if it is not a valid time.
 
@@ -132,5 +138,7 @@ def _expand(match: re.Match[str]) -> str:
         return link(label, match["url"])
     if match["seconds"]:
         return link(label or date(match["seconds"]), match["date_url"] or "")
-    name = match["mention"] or "@" + match["group"].rpartition("^")[2]
+    if match["audience"]:
+        return broadcast(match["audience"])
+    name = match["mention"] or "@" + match["group"]
     return name[0] + label.removeprefix(name[0]) if label else name

@@ -20,6 +20,7 @@ ITEMS_MAX: Final = 40_000
 """
 
 _FORM_FIELD: Final = re.compile(rb"(?:^|&)payload=([^&]*)")
+_PART_NAME: Final = re.compile(rb';[ \t]*name=(?:"payload"|payload(?![^;\s]))', re.IGNORECASE)
 
 _CHARSET: Final = re.compile(
     r'charset="?(iso-8859-(?!1\b)\d+|windows-125\d|koi8-[ru]|shift_jis|euc-jp|euc-kr|gb\w+|big5)',
@@ -42,6 +43,8 @@ def parse_payload(body: bytes, content_type: str = "") -> dict[str, Any]:
     :param content_type: only its charset is used, since many senders declare the wrong media type.
     :raises Refusal: the body is not a message.
     """
+    if body.lstrip().startswith(b"--"):
+        body, content_type = _payload_part(body.lstrip(), content_type)
     text = _decode(body, content_type).strip()
     if not text.startswith("{"):
         field = _FORM_FIELD.search(text.encode())
@@ -55,6 +58,16 @@ def parse_payload(body: bytes, content_type: str = "") -> dict[str, Any]:
     if not isinstance(message, dict):
         raise Refusal(Code.MALFORMED, reason=Reason.NOT_A_MAP)
     return message
+
+
+def _payload_part(body: bytes, content_type: str) -> tuple[bytes, str]:
+    """Return the ``payload`` field of a multipart form, and the headers that may declare its charset."""
+    delimiter, _, parts = body.partition(b"\r\n")
+    for part in parts.split(b"\r\n" + delimiter):
+        headers, _, content = part.partition(b"\r\n\r\n")
+        if _PART_NAME.search(headers):
+            return content, f"{headers.decode('latin-1')}; {content_type}"
+    raise Refusal(Code.MALFORMED, reason=Reason.NOT_DECODABLE)
 
 
 def _decode(data: bytes, content_type: str) -> str:
