@@ -9,7 +9,7 @@ from typing import Any, Final
 
 import attrs
 
-from bulletin.core.errors import Refusal
+from bulletin.core.errors import Code, Refusal
 from bulletin.core.reference.clock_sync import Round
 from bulletin.core.wire import replies, requests
 from bulletin.core.wire.machines import MACHINES_REQUEST
@@ -212,16 +212,28 @@ class ReferenceProbe(HubProbe):
         )
 
 
+@attrs.define
+class _Request:
+    """A request that awaits its reply.
+
+    :param identity: a hash of its user, token and id, or None if a reply would prove nothing about its user.
+    """
+
+    id: str | None
+    key: str
+    identity: str | None
+
+
 @attrs.frozen
 class _Client:
     """A client's connection to the broker.
 
-    :param pending: the id and the key of each unanswered request, oldest first.
+    :param pending: the unanswered requests, oldest first.
     """
 
     number: int
     check: ClientCheck
-    pending: deque[tuple[str | None, str]] = attrs.Factory(lambda: deque(maxlen=REMEMBERED_MAX))
+    pending: deque[_Request] = attrs.Factory(lambda: deque(maxlen=REMEMBERED_MAX))
 
 
 class BrokerProbe(HubProbe):
@@ -231,6 +243,8 @@ class BrokerProbe(HubProbe):
         super().__init__(name, session)
         self._clients: dict[bytes, _Client] = {}
         self._numbers = count(1)
+        self._accepted: dict[str, None] = {}
+        """The identities of the latest requests that succeeded."""
 
     def tap_for(self, name: str, connection: Connection) -> SocketTap | None:
         if name == "clients":
@@ -245,20 +259,38 @@ class BrokerProbe(HubProbe):
         if client is None or is_restart:
             client = _Client(next(self._numbers), ClientCheck(awaits_replies=is_from_req_socket(connection)))
         remember(self._clients, parts[0], client, CONNECTIONS_MAX)
-        client.pending.append((request.header.id, self.describer.key(parts[-1])))
+        event, id_ = self.describer.request(request), request.header.id
+        user = event.get("claim", {}).get("user")
+        identity = user and self.describer.key(ascii((user, request.token, id_)).encode())
+        client.pending.append(_Request(id_, self.describer.key(parts[-1]), identity))
+        alike = [each for each in client.pending if each.id == id_]
+        if alike[0].identity != identity:  # replies may come in any order, and only their ids tell them apart
+            for each in alike:
+                each.identity = None
         self._report_finding(client, client.check.request(request, self.session.now()))
-        return self.describer.request(request) | {"connection": client.number}
+        return event | {"connection": client.number}
 
     def _reply(self, parts: Sequence[bytes]) -> Event | None:
         client, reply = self._clients.get(parts[0]), replies.read(parts[-1])
         if client is None:
             return None
-        request = next((each for each in client.pending if each[0] == reply.header.id), None)
+        ids = reply.header.id, None  # the board makes up an id for a post that has none
+        request = next((each for id_ in ids for each in client.pending if each.id == id_), None)
         if request is not None:
             client.pending.remove(request)
         self._report_finding(client, client.check.reply(reply, self.session.now()))
-        link = {"connection": client.number, "answers": request and request[1]}
-        return self.describer.reply(reply) | link
+        link = {"connection": client.number, "answers": request and request.key}
+        return self.describer.reply(reply) | link | {"confirms": self._confirms_user(request, reply)}
+
+    def _confirms_user(self, request: _Request | None, reply: replies.DecodedReply) -> bool:
+        """Return whether a reply shows that the client may use the name in its request."""
+        if request is None or request.identity is None:
+            return False
+        if isinstance(reply.result, Refusal):
+            # The board checks the id before the password, and also remembers the ids of refused requests.
+            return reply.result.code is Code.ID_REUSED and request.identity in self._accepted
+        remember(self._accepted, request.identity, None, RING_EVENTS)
+        return True
 
     def _report_finding(self, client: _Client, finding: Event | None) -> None:
         if finding is not None:

@@ -2,6 +2,7 @@
 
 A request is drawn on its client's own line only if it is public: a login, a list of names, or a post in
 a public channel. All other requests share the line ``others``, without the clocks that would identify them.
+Anybody can claim any name, so a name is shown only once the board has accepted it.
 """
 
 import json
@@ -12,6 +13,8 @@ from itertools import count, islice, takewhile
 from math import inf
 from operator import itemgetter
 from typing import Final
+
+import attrs
 
 from bulletin.roles.laboratory.descriptions import ELECTIONS, GROUPS, Describer, Event
 from bulletin.roles.laboratory.lamport import LamportClocks
@@ -31,6 +34,20 @@ CLIENTS_SHOWN: Final = 100
 CLIENT_LATENCY_SECONDS: Final = 0.0001
 """The assumed time of a message between the broker and a client. Clients have no probe that could measure it."""
 
+REPLY_WAIT_SECONDS: Final = 0.25
+"""How long events are held back for the reply that confirms a request's user."""
+
+UNCONFIRMED_USER: Final = "?"
+
+
+@attrs.define
+class _PublicRequest:
+    """The user that a request claims, and what its reply has said about that."""
+
+    user: str | None
+    is_confirmed: bool
+    is_answered: bool = False
+
 
 class Timeline:
     """The latest events of all processes, and the verdicts on the clients."""
@@ -48,8 +65,8 @@ class Timeline:
         self._client_numbers = count(1)
         self._channels: dict[str, str] = {}
         self._web_requests: dict[str, None] = {}
-        self._senders: dict[str, str] = {}
-        """The process of each recent request that was public, by the request's key."""
+        self._requests: dict[str, _PublicRequest] = {}
+        """The recent requests that were public, by key."""
         self._clients: dict[int, Event] = {}
         """Each connection's ``process`` and ``name``, its number of public ``requests``, and its ``findings``."""
 
@@ -87,12 +104,27 @@ class Timeline:
                 self._add_request(event, client, self._public(claim))
             else:
                 self._add_reply(event, client, claim)
-        pending, self._pending = sorted(self._pending, key=itemgetter("time")), []
-        for event in pending:
-            if event["time"] < polled_at - CLIENT_LATENCY_SECONDS:
-                self.append(event)
-            else:
-                self._pending.append(event)
+        pending = sorted(self._pending, key=itemgetter("time"))
+        ready = [*takewhile(lambda event: self._is_ready(event, polled_at), pending)]
+        self._pending = pending[len(ready) :]
+        for event in ready:
+            self.append(self._with_names(event))
+
+    def _is_ready(self, event: Event, polled_at: float) -> bool:
+        request = self._requests.get(event.get("message", ""))
+        awaits_reply = event.get("user") and not (request and (request.is_confirmed or request.is_answered))
+        return bool(
+            event["time"] < polled_at - (REPLY_WAIT_SECONDS if awaits_reply else CLIENT_LATENCY_SECONDS)
+        )
+
+    def _with_names(self, event: Event) -> Event:
+        """Give an event the names that are confirmed by now, and no others."""
+        if client := event.pop("client", None):
+            event["name"] = client["name"]
+        request = self._requests.get(event.get("message", ""))
+        if event.get("user") and not (request and request.is_confirmed):
+            event["user"] = UNCONFIRMED_USER
+        return event
 
     def _public(self, claim: Event | None) -> Event | None:
         """Return the fields that a probe has held back, or None if they are not known to be public."""
@@ -106,21 +138,26 @@ class Timeline:
             client |= {"process": WEB, "name": None}
         if public is not None:
             event |= public
-            remember(self._senders, event["message"], client["process"], RING_EVENTS)
+            request = _PublicRequest(public["user"], is_confirmed=public["user"] == client["name"])
+            remember(self._requests, event["message"], request, RING_EVENTS)
         if client["process"] != WEB:
             if public is None:
                 event["carried"] = None
             else:
-                client["name"] = client["name"] or public["user"]
                 client["requests"] += 1
             sent = {"type": "send", "to": event["process"], "time": event["time"] - CLIENT_LATENCY_SECONDS}
             self._pending.append(event | sent | _client_end(client if public else None))
         self._pending.append(event)
 
     def _add_reply(self, event: Event, client: Event, claim: Event | None) -> None:
-        is_public = event["answers"] in self._senders
-        if is_public:
+        request, confirms = self._requests.get(event["answers"]), event.pop("confirms")
+        is_public = request is not None
+        if request is not None:
             event |= claim or {}
+            request.is_answered = True
+            request.is_confirmed |= confirms
+            if confirms and client["process"] != WEB:
+                client["name"] = client["name"] or request.user
         if client["process"] == WEB:
             self._pending.append(event | {"to": WEB})
             return
@@ -162,5 +199,5 @@ class Timeline:
 
 def _client_end(client: Event | None) -> Event:
     """Return the fields of an event on a client's line, or on the shared line if ``client`` is None."""
-    line = {"process": OTHERS} if client is None else {"process": client["process"], "name": client["name"]}
+    line = {"process": OTHERS} if client is None else {"process": client["process"], "client": client}
     return line | {"inferred": True}

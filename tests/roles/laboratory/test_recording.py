@@ -1,6 +1,7 @@
 """What the broker's probe and the timeline make of clients' messages, without sockets."""
 
 import json
+from math import inf
 from types import SimpleNamespace
 
 import msgpack
@@ -36,12 +37,17 @@ class BrokerCase(SynchronousTestCase):
         self.socket.messageReceived([client, b"", body])
         return requests.read(body).header
 
-    def reply(self, header, clock, refusal=Code.NO_LEADER, client=b"\x001"):
+    def reply(self, header, clock, refusal=None, client=b"\x001"):
         self.time += 0.01
-        self.socket._send(client, b"", replies.refuse(header, Refusal(refusal), clock, self.time))
+        if refusal is None:
+            posted = replies.Posted(header.id or "a", 1, replies.Receipt(7, 2, bytes(32)))
+            body = replies.write(header, posted, clock, self.time)
+        else:
+            body = replies.refuse(header, Refusal(refusal), clock, self.time)
+        self.socket._send(client, b"", body)
 
-    def events(self):
-        self.timeline.add(json.loads(self.probe.answer(b'{"secret": "the-secret"}'))["events"])
+    def events(self, polled_at=inf):
+        self.timeline.add(json.loads(self.probe.answer(b'{"secret": "the-secret"}'))["events"], polled_at)
         return json.loads(self.timeline.since(0, GROUPS, GROUP_EVENTS)[0])
 
     def rules(self):
@@ -73,7 +79,7 @@ class PrivacyTests(BrokerCase):
         names = "channel dst with message password new_password invite token segredo id text value setting"
         fields = {name: f"hidden-{name}" for name in names.split()}
         for name in (*requests.OPERATIONS_BY_NAME, "hidden-operation"):
-            self.reply(self.request(name, clock=1, **fields), 2)
+            self.reply(self.request(name, clock=1, **fields), 2, Code.NO_LEADER)
         events = self.events()
         self.assertEqual(len(events), 4 * (len(requests.OPERATIONS_BY_NAME) + 1))
         self.assertNotIn("hidden", json.dumps(events))
@@ -90,7 +96,7 @@ class PrivacyTests(BrokerCase):
             ("history", {"channel": "private"}),
             ("history", {"channel": None}),
         ):
-            self.reply(self.request(service, clock=777, **fields), 778)
+            self.reply(self.request(service, clock=777, **fields), 778, Code.NO_LEADER)
         events = self.events()[known:]
         self.assertEqual({event["process"] for event in events}, {"others", "broker"})
         for event in events:
@@ -98,7 +104,7 @@ class PrivacyTests(BrokerCase):
         self.assertEqual([event["clock"] for event in events if event["process"] == "others"][:3], [1, 3, 4])
 
     def test_a_wrong_password_is_not_shown_with_its_user(self):
-        self.reply(self.request("login", clock=1, password="a-wrong-password"), 2)
+        self.reply(self.request("login", clock=1, password="a-wrong-password"), 2, Code.NO_LEADER)
         self.assertNotIn('"ana"', json.dumps(self.events()))
 
     def test_a_message_between_servers_without_a_description_reveals_nothing(self):
@@ -109,6 +115,29 @@ class PrivacyTests(BrokerCase):
     def test_events_need_the_secret(self):
         for body in (b"", b"[]", b"{}", b'{"secret": "wrong"}', '{"secret": "é"}'.encode(), b"[" * 100_000):
             self.assertIsNone(self.probe.answer(body))
+
+
+class NameTests(BrokerCase):
+    def test_refused_requests_show_no_name_and_replace_no_verdict(self):
+        self.reply(self.request(clock=1, id="a", token="bib_" + "a" * 32), 2)
+        known, verdicts = len(self.events()), self.timeline.verdicts()
+        for code in (Code.NOT_AUTHORIZED, Code.ID_REUSED, Code.NO_LEADER):
+            self.reply(self.request(client=b"\x002", id="a"), 2, code, client=b"\x002")
+        self.assertNotIn('"ana"', json.dumps(self.events()[known:]))
+        self.assertEqual((len(verdicts), self.timeline.verdicts()), (1, verdicts))
+
+    def test_the_reply_to_another_request_confirms_no_name(self):
+        self.socket_type = "DEALER"
+        self.request(user="prof")
+        self.reply(self.request(), 2)
+        self.assertNotIn("prof", json.dumps([self.events(), self.timeline.verdicts()]))
+
+    def test_a_first_request_gets_its_name_from_a_reply_in_the_next_poll(self):
+        header = self.request(clock=1)
+        self.events(self.time + 0.005)
+        self.reply(header, 2)
+        first = self.events(self.time + 0.005)[0]
+        self.assertEqual((first["name"], first["user"]), ("ana", "ana"))
 
 
 class TimelineTests(BrokerCase):
@@ -174,6 +203,9 @@ class ClientCheckTests(BrokerCase):
             self.assertEqual(self.rules(), rules, second)
 
     def test_a_reused_id_is_reported_when_the_board_refuses_it(self):
+        self.reply(
+            self.request(client=b"\x000", clock=1, id="a", message="an earlier run"), 9, client=b"\x000"
+        )
         self.reply(self.request(clock=1, id="a"), 50, Code.ID_REUSED)
         self.assertEqual(self.rules(), ["idReused"])
 
@@ -193,7 +225,7 @@ class ClientCheckTests(BrokerCase):
 
     def test_a_pipelining_client_is_blamed_only_for_a_repeated_clock(self):
         self.socket_type = "DEALER"
-        self.request(clock=5, id="b")
+        self.reply(self.request(clock=5, id="b"), 50)
         self.request(clock=4, id="a")  # a retry of a request that was sent on an earlier connection
         self.assertEqual(self.rules(), [])
         self.request(clock=5, id="c")
