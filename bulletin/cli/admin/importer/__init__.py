@@ -4,6 +4,7 @@
 
     archive                     the files of an export: a ZIP, a folder or one text file
     slack, whatsapp             the readers, which yield the channels and messages of ``model``
+    slack_coverage              finds content of a message that its post lacks
     whatsapp_dates              the many spellings of a message's date and time
     names                       the names that authors and channels get on the board
     plan, target, preview       what the import will write; what is on the board already; how both are shown

@@ -22,6 +22,10 @@ class Omission(StrEnum):
     REACTIONS = auto()
     THREAD_LINKS = auto()
     DAMAGED_CHARACTERS = auto()
+    LINK_PREVIEWS = auto()
+    PINS = auto()
+    DESCRIPTIONS = auto()
+    UNKNOWN_CONTENT = auto()
 
 
 Omissions = Counter[Omission]

@@ -27,6 +27,10 @@ _OMISSIONS: Final = {
     Omission.REACTIONS: N_("reactions with a custom emoji, or beyond a post's limit: {number}"),
     Omission.THREAD_LINKS: N_("links from a reply to a missing post (the reply is kept): {number}"),
     Omission.DAMAGED_CHARACTERS: N_("characters that are not valid UTF-8: {number}"),
+    Omission.LINK_PREVIEWS: N_("link previews: {number}"),
+    Omission.PINS: N_("pins (their posts are kept): {number}"),
+    Omission.DESCRIPTIONS: N_("descriptions of channels that also have a topic: {number}"),
+    Omission.UNKNOWN_CONTENT: N_("parts of messages in a format that the import does not know: {number}"),
 }
 
 _READERS: Final = {

@@ -14,6 +14,7 @@ from typing import Any, Final
 from bulletin.cli.admin.importer.archive import Archive
 from bulletin.cli.admin.importer.model import Channel, Message, Omission, Omissions, Person
 from bulletin.cli.admin.importer.names import Namer
+from bulletin.cli.admin.importer.slack_coverage import loses_content
 from bulletin.core.errors import N_
 from bulletin.i18n import UserError
 from bulletin.roles.web.slack.emoji import emoji
@@ -98,6 +99,12 @@ def _person(id_: str, user: Node, profile: Node) -> Person:
     return Person(id_, _text(user, "name") or real_name or id_, real_name)
 
 
+def _is_link_preview(attachment: Node) -> bool:
+    return not attachment.get("is_share") and bool(
+        _text(attachment, "from_url", "original_url", "app_unfurl_url")
+    )
+
+
 class SlackExport:
     """The public channels of a workspace.
 
@@ -125,10 +132,15 @@ class SlackExport:
         self._uploads: Final[dict[str, str]] = {}
         for relative, path in sorted(paths.items()):
             if match := _UPLOAD.fullmatch(relative):
+                omissions[Omission.UNNAMED_FILES] += match[1].lower() in self._uploads
                 self._uploads[match[1].lower()] = path
             elif match := _DAY.fullmatch(relative):
                 archive.check_size(path, JSON_BYTES_MAX)
                 self._days[_folded(match[1])].append(path)
+            elif relative.lower() not in {_CHANNELS, "users.json", *_PRIVATE_LISTS}:
+                omissions[Omission.UNNAMED_FILES] += 1
+        self._unnamed_uploads: Final = set(self._uploads.values())
+        omissions[Omission.UNNAMED_FILES] += len(self._unnamed_uploads)
         self._read_bytes = 0
         self._total_bytes: Final = sum(archive.sizes[path] for days in self._days.values() for path in days)
         self._people: Final = {
@@ -156,13 +168,16 @@ class SlackExport:
             Channel(
                 entry["name"],
                 self._messages(self._days.get(folder, [])),
-                self._convert(
-                    _text(_node(entry.get("topic")), "value") or _text(_node(entry.get("purpose")), "value")
-                ),
+                self._topic(entry),
                 entry.get("is_archived") is True,
             )
             for folder, entry in public.items()
         ]
+
+    def _topic(self, channel: Node) -> str:
+        topic, purpose = (_text(_node(channel.get(field)), "value") for field in ("topic", "purpose"))
+        self._omissions[Omission.DESCRIPTIONS] += bool(topic) and purpose not in topic
+        return self._convert(topic or purpose)
 
     def _index(self, name: str) -> list[Node]:
         return self._load(self._indexes[name]) if name in self._indexes else []
@@ -196,7 +211,10 @@ class SlackExport:
 
     def _message(self, key: int, entry: Node) -> Message:
         author, parent = self._author(entry), _microseconds(entry.get("thread_ts"))
+        entry = self._without_link_previews(entry)
         lines, files = [self._body(entry)], []
+        self._omissions[Omission.UNKNOWN_CONTENT] += loses_content(entry, lines[0], self._convert)
+        self._omissions[Omission.PINS] += bool(entry.get("pinned_to"))
         shared = [entry["file"]] if "file" in entry and entry.get("subtype") != "file_comment" else []
         for file in map(_node, _list(entry.get("files")) or shared):
             name = _without_addresses(_text(file, "name", "title"))
@@ -205,6 +223,8 @@ class SlackExport:
                 self._omissions[Omission.MISSING_FILES] += 1
                 lines += [] if name in lines[0] else [name]
             else:
+                self._omissions[Omission.UNNAMED_FILES] -= path in self._unnamed_uploads
+                self._unnamed_uploads.discard(path)
                 files.append((path, name or path.rpartition("/")[2]))
         text = "\n".join(filter(None, lines))
         reactions = tuple(self._reactions(entry))
@@ -226,24 +246,36 @@ class SlackExport:
     def _user(self, id_: str) -> Person:
         return self._people.get(id_) or Person(id_, "Slackbot" if id_ == "USLACKBOT" else id_)
 
+    def _without_link_previews(self, entry: Node) -> Node:
+        attachments = _list(entry.get("attachments"))
+        if not (attachments and _text(entry, "text")):
+            return entry  # without a text, a preview may be all that remains of the link
+        kept = [each for each in attachments if not _is_link_preview(_node(each))]
+        self._omissions[Omission.LINK_PREVIEWS] += len(attachments) - len(kept)
+        return entry | {"attachments": kept}
+
     def _body(self, entry: Node) -> str:
-        text = _text(entry, "text")
-        if "bot_id" in entry or entry.get("subtype") == "bot_message":
-            has_rich_text = any(
-                _node(block).get("type") == "rich_text" for block in _list(entry.get("blocks"))
-            )
-            return self._render(entry | ({"blocks": []} if text and has_rich_text else {}))
-        # A person's blocks repeat the text. The attachments preview its links, unless they are forwarded messages.
+        text, blocks = _text(entry, "text"), _list(entry.get("blocks"))
+        if text:  # it repeats the rich text, but no other block
+            blocks = [block for block in blocks if _node(block).get("type") != "rich_text"]
         attachments = list(map(_node, _list(entry.get("attachments"))))
-        previews = [each for each in attachments if not each.get("is_share")]
-        own = self._convert(text) if text else self._render(entry | {"attachments": previews})
+        own = {"blocks": blocks, "attachments": [each for each in attachments if not each.get("is_share")]}
         quotes = [self._quote(each) for each in attachments if each.get("is_share")]
-        return "\n".join(filter(None, (own, *quotes)))
+        return "\n".join(filter(None, (self._render(entry | own), *quotes)))
 
     def _quote(self, forwarded: Node) -> str:
-        names = (_text(_node(file), "name", "title") for file in _list(forwarded.get("files")))
-        parts = _text(forwarded, "author_name"), _text(forwarded, "text"), *names
-        return "\n".join(f"> {line}" for line in self._convert("\n".join(filter(None, parts))).splitlines())
+        names = [_text(_node(file), "name", "title") for file in _list(forwarded.get("files"))]
+        self._omissions[Omission.MISSING_FILES] += len(names)
+        originals = (_node(_node(each).get("message")) for each in _list(forwarded.get("message_blocks")))
+        blocks = forwarded.get("blocks") or [
+            block for each in originals for block in _list(each.get("blocks"))
+        ]
+        author, body = (
+            self._convert(_text(forwarded, "author_name")),
+            self._body(forwarded | {"blocks": blocks}),
+        )
+        parts = author, body, *map(self._convert, names)
+        return "\n".join(f"> {line}" for part in parts for line in part.splitlines())
 
     def _render(self, entry: Node) -> str:
         """Return all that a message shows: its text, blocks and attachments."""
@@ -267,6 +299,8 @@ class SlackExport:
             users = tuple(
                 self._user(id_) for id_ in _list(reaction.get("users")) if isinstance(id_, str) and id_
             )
+            if isinstance(total := reaction.get("count"), int):  # Slack may list only some of the people
+                self._omissions[Omission.REACTIONS] += max(0, total - len(users))
             symbol = emoji(_text(reaction, "name").partition("::")[0])  # without the skin tone
             if symbol.startswith(":"):
                 self._omissions[Omission.REACTIONS] += len(users)

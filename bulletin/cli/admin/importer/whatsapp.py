@@ -48,7 +48,10 @@ _HEADER: Final = re.compile(
 _EARLY_IPHONE_HEADER: Final = re.compile(rf"[{MARKS}]*(?P<early_iphone>.{{9,40}}?):\s")
 _AUTHOR: Final = re.compile(rf"(.{{1,{_AUTHOR_LENGTH_MAX}}}?):(?:[ \xa0]|$)")
 _QUOTATION_MARK: Final = re.compile('["“”„«»]')
-_ANY_MARK: Final = re.compile("[\u200e\u200f]")
+_IPHONE_OMITTED: Final = re.compile(
+    "(?:• [\u200e\u200f][^\u200e\u200f]*+)?[\u200e\u200f][^\u200e\u200f]++[\u200e\u200f]*+$"
+)
+"""Matches an iPhone's placeholder for a file, with a document's number of pages. A caption may have marks too."""
 
 _IPHONE_FILE: Final = re.compile(rf"<[^<>:：]{{1,40}}[:：]\s*(?P<name>[^<>]{{1,300}}?)\s*>[\s{MARKS}]*$")
 _ANDROID_FILE: Final = re.compile(r"(?P<name>.{1,300}?)\s?[(<（](?P<words>[^()<>]{2,40})[)>）]")
@@ -183,12 +186,13 @@ class WhatsAppChat:
             name = _author_name(match[1] or match[2])
             return "@" + (renames.find(name) or without_tilde(name))
 
-        unnamed = set(self._files.values())
+        unnamed = self._archive.sizes.keys() - {self._path}
         for key, entry in enumerate(self._entries(progress)):
             if key == 0:
                 omissions[Omission.LEADING_LINES] += entry.line - 1
             if _is_notice(entry):
                 omissions[Omission.NOTICES] += 1
+                omissions[Omission.UNKNOWN_CONTENT] += len(entry.lines) > 1
                 continue
             lines, name = self._split_file(entry)
             path = None if name is None else self._find(name)
@@ -235,8 +239,8 @@ class WhatsAppChat:
                 return [line for line in rest if line != name], name
         if _OMITTED.fullmatch(without_marks(first).strip()):
             return rest, ""
-        if entry.is_marked and entry.marks and _ANY_MARK.search(lines[-1]):
-            return [*lines[:-1], _ANY_MARK.split(lines[-1])[0].rstrip(" •")], ""
+        if entry.is_marked and entry.marks and (match := _IPHONE_OMITTED.search(lines[-1])):
+            return [*lines[:-1], lines[-1][: match.start()].rstrip(MARKS + " •")], ""
         return list(lines), None
 
     def _entries(self, progress: Callable[[int, int], object]) -> Iterator[_Entry]:

@@ -15,7 +15,12 @@ class SlackTests(ImportCase):
         mention = rich_text({"type": "user", "user_id": "U2"}, {"type": "text", "text": " oi"})
         alert = {"subtype": "bot_message", "username": "CI", "attachments": [{"text": "falhou <@U1>"}]}
         files = workspace(
-            said(0, "<@U2> oi", blocks=mention, attachments=[{"text": "a preview"}]),
+            said(
+                0,
+                "<@U2> oi",
+                blocks=mention,
+                attachments=[{"text": "a preview", "from_url": "https://a.org"}],
+            ),
             said(1, "", blocks=mention),
             said(2, "<#C1> &lt;3 ~não~ :heart_eyes: <https://example.org|aqui>\x1b"),
             said(3, "build", None, **alert),
@@ -33,6 +38,33 @@ class SlackTests(ImportCase):
                 "U8: oi",
             ],
         )
+        self.assertEqual(self.omitted(), {"link_previews": 1})
+
+    def test_tables_are_kept_wherever_they_are(self):
+        table = {"type": "table", "rows": [[{"type": "raw_text", "text": text} for text in ("Item A", "12")]]}
+        blocks = [*rich_text({"type": "text", "text": "oi"}), table]
+        forwarded = {"is_share": True, "text": "oi"}
+        files = workspace(
+            said(0, "oi", attachments=[{"fallback": "[no preview available]", "blocks": [table]}]),
+            said(1, "oi", blocks=blocks),
+            said(2, "oi", blocks=blocks, bot_id="B1"),
+            said(3, "", attachments=[forwarded | {"blocks": blocks}]),
+            said(4, "", attachments=[forwarded | {"message_blocks": [{"message": {"blocks": blocks}}]}]),
+        )
+        self.imports(self.zip(files))
+        self.assertEqual(self.texts(channel="turma"), ["oi\nItem A | 12"] * 3 + ["> oi\n> Item A | 12"] * 2)
+        self.assertEqual(self.omitted(), {})
+
+    def test_content_that_is_not_imported_is_counted(self):
+        files = workspace(
+            said(0, "oi", blocks=[{"type": "call", "call_id": "R1"}]),
+            said(1, "oi", blocks=rich_text({"type": "text", "text": "oi pessoal"})),
+            said(2, "oi", attachments=[{"title": "Notas", "future": ["a prova mudou"]}]),
+            said(3, "oi", future={"text": "prova"}),
+            said(4, "oi", pinned_to=["C1"], blocks=[{"type": "divider"}], client_msg_id="a-1"),
+        )
+        self.imports(self.zip(files | {"canvases.json": [{"title": "Plano"}], "__uploads/F9/a.pdf": b"pdf"}))
+        self.assertEqual(self.omitted(), {"unknown_content": 4, "pins": 1, "unnamed_files": 2})
 
     def test_texts_name_a_renamed_channel_by_its_new_name(self):
         export = self.zip(workspace(said(0, "<#C1|turma>")))

@@ -94,6 +94,18 @@ class ChatTests(ImportCase):
             )
             self.assertEqual(self.omitted(), {"notices": 2, "missing_files": 2})
 
+    def test_content_is_either_imported_or_counted(self):
+        chat = (
+            "\u200e[25/12/2023, 19:02:00] Edu: sala \u200e12 \u200eimage omitted\n"
+            "\u200e[25/12/2023, 19:03:00] Edu: a.pdf • \u200e2 pages \u200edocument omitted\n"
+            "[25/12/2023, 19:04:00] prova\ntragam lápis\n"
+        )
+        self.imports(self.zip({"_chat.txt": chat.encode(), "media/a.jpg": b"jpg"}), "--channel", "turma")
+        self.assertEqual(self.lines(), ["Edu: sala \u200e12", "Edu: a.pdf"])
+        self.assertEqual(
+            self.omitted(), {"notices": 1, "unknown_content": 1, "missing_files": 2, "unnamed_files": 1}
+        )
+
     def test_messages_that_resemble_notices_or_files_stay_whole(self):
         lines = ['Edu "Dudu: oi', "Dora: Mandei o trabalho.pdf (segue em anexo, atrasado)"]
         self.imports(self.write("turma.txt", "".join(f"25/12/2023 19:02 - {line}\n" for line in lines)))
