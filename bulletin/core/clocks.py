@@ -105,6 +105,12 @@ SLEW_RATE: Final = 0.9
 STEP_THRESHOLD_SECONDS: Final = 1.0
 """A clock that is behind by more than this is stepped forward instead of slewed."""
 
+FIRST_SLEW_SECONDS_MAX: Final = 7200.0
+"""A clock that is further ahead at its first measurement is stepped back, even if it is in use.
+
+Its machine has booted with a wrong date. Slewing could take months, and misdate every post meanwhile.
+"""
+
 STEER_RATE_MAX: Final = 200e-6
 """Maximum rate, in seconds per second, at which the reference service gradually adjusts the board's time.
 
@@ -153,7 +159,7 @@ class Measurement:
 
 
 class CorrectedClock:
-    """A clock that follows the board's time. Once it is in use, it never goes back.
+    """A clock that follows the board's time. Once in use, it never goes back, except for :data:`FIRST_SLEW_SECONDS_MAX`.
 
     :param offset: an artificial error in seconds, for experiments with the synchronization.
     :param drift_ppm: an artificial drift in microseconds per second, for the same purpose.
@@ -244,6 +250,8 @@ class CorrectedClock:
             )
             if old <= new and abs(difference - self.remaining_correction(now)) <= old + new:
                 return False
+        if previous is None and difference < -FIRST_SLEW_SECONDS_MAX:
+            self._in_use = False
         self._measurement = measurement
         self._correct(difference, now)
         return True

@@ -5,6 +5,7 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.clocks import (
     DRIFT_RATE_MAX,
+    FIRST_SLEW_SECONDS_MAX,
     FREE_RUNNING_AFTER_SECONDS,
     SECONDS_MAX,
     SLEW_RATE,
@@ -158,14 +159,14 @@ class PropertyTests(SynchronousTestCase):
         ),
     )
     def test_clock_never_runs_backwards_whatever_the_measurements(self, drift, steps):
-        """The measurements may be contradictory, old or absurd."""
+        """The measurements may be contradictory, old or absurd. Only the first may correct a wrong date."""
         clock = CorrectedClock(at(1000.0), offset=3.0, drift_ppm=drift)
         clock.mark_in_use()
         seconds, before = 1000.0, clock.read(at(1000.0))
         for wait, difference, age, error, source in steps:
             seconds += wait
             now = at(seconds)
-            jumps = clock.steps
+            jumps, is_unset = clock.steps, clock.error_bound(now) is None
             time = clock.read(now)
             self.assertLessEqual(before, time)
             if difference is not None:
@@ -175,7 +176,9 @@ class PropertyTests(SynchronousTestCase):
                     self.assertFalse(abs(time + difference) <= SECONDS_MAX and error >= 0.0)
             before, bound = clock.read(now), clock.error_bound(now)
             self.assertTrue(
-                before == time or (clock.steps > jumps and before > time + STEP_THRESHOLD_SECONDS / 2)
+                before == time
+                or (clock.steps > jumps and before > time + STEP_THRESHOLD_SECONDS / 2)
+                or (is_unset and before < time - FIRST_SLEW_SECONDS_MAX)
             )
             self.assertTrue(bound is None or bound >= 0.0)
             self.assertTrue(isfinite(before) and isfinite(clock.remaining_correction(now)))

@@ -216,6 +216,7 @@ class ThreeMachinesTests(MachinesCase):
                 self.advance(20 * MINUTE)
                 self.assertEqual({each.clock.error_bound(each.machine.now) for each in self.servers}, {None})
             self.assertLess(abs(self.rounds.rows(self.machines[0].now)[1].machine + ahead), 1.0)
+            self.servers[0].clock.mark_in_use()  # the server has given up waiting
             self.away = set()
             self.advance(10.0)
             self.assert_offsets(0.0, 0.0, 0.0, delta=5.1)
