@@ -50,7 +50,7 @@ _FENCE: Final = "```"
 
 async def handle_webhook(link: BoardConnection, request: StreamingRequest) -> HttpResponse:
     """Convert a webhook request to one or more posts and publish them."""
-    parts = [unquote(part) for part in request.path.decode("latin-1").split("/")[2:]]
+    parts = [unquote(part) for part in request.path.decode("latin-1").removesuffix("/").split("/")[2:]]
     if len(parts) > 3 and parts[-1].startswith(TOKEN_PREFIX):
         parts[:-2] = ["/".join(parts[:-2])]  # nginx decodes the slashes in a channel's name
     if len(parts) != 3:  # the URL was not copied correctly
@@ -64,7 +64,7 @@ async def handle_webhook(link: BoardConnection, request: StreamingRequest) -> Ht
         return _slack_error_response(refusal)
     if is_blank(text):
         return _text_response(400, "no_text")
-    # Gitea and GitHub send a delivery id, which makes redeliveries idempotent.
+    # A retry with the same delivery id is idempotent.
     delivery = header(request, "x-github-delivery") or header(request, "x-gitea-delivery")
     try:
         for number, post in enumerate(split_into_posts(text)):

@@ -71,6 +71,9 @@ class WebhookTests(WebTestCase):
         self.board.do("create_webhook", **owner, name="alertas", key=f"{KEY}0")
         self.assertEqual(self.post_webhook(path=f"/hooks/2026/1/alertas/{KEY}0"), (200, b"ok"))
 
+    def test_url_may_end_with_a_slash(self):
+        self.assertEqual(self.post_webhook(path=f"/hooks/geral/alertas/{KEY}/"), (200, b"ok"))
+
     def test_url_with_the_wrong_number_of_segments_returns_404(self):
         for path in ("/hooks/geral", "/hooks/geral/alertas", f"{PATH}/x"):
             self.assertEqual(self.post_webhook(path=path), (404, b"no_service"))
