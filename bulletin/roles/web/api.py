@@ -100,7 +100,7 @@ def _has_binary_body(request: StreamingRequest) -> bool:
     return request.content_type.partition(";")[0].strip().lower() == "application/octet-stream"
 
 
-def _request_fields(request: StreamingRequest, name: str) -> dict[str, Any]:
+def request_fields(request: StreamingRequest, name: str) -> dict[str, Any]:
     """Return an operation's fields, from the body of a POST or else from the query string.
 
     A binary chunk of an upload has its data in the body, and the other fields in the query string. It needs
@@ -134,7 +134,7 @@ async def call_operation(
 
     :param fields: used instead of the fields in the HTTP request.
     """
-    fields = _request_fields(request, name) if fields is None else fields
+    fields = request_fields(request, name) if fields is None else fields
     incoming = requests.read_envelope(Envelope(Dialect.SERVICE, Encoding.JSON, name, fields, {}))
     board_request, header = incoming.request, incoming.header
     if isinstance(board_request, Refusal):

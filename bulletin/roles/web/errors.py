@@ -125,6 +125,9 @@ FILE_ORIGIN: Final = HttpError(
         "start the board with this option: --origins http://localhost:8000"
     ),
 )
+OTHER_BOARD: Final = HttpError(
+    412, Code.FORBIDDEN, N_("The board was restored or replaced. Reload the page, and try again.")
+)
 INTERNAL_ERROR: Final = HttpError(
     500,
     Code.UNSPECIFIED,

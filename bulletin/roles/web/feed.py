@@ -35,6 +35,11 @@ CURSOR_SECONDS: Final = 10.0
 """A page that gets no events is told the cursor this often, so that it has little to ask for after a reconnect."""
 
 
+def board_of(cursor: str) -> str:
+    """Return the id of the board that issued a cursor."""
+    return cursor.partition(":")[0]
+
+
 @attrs.define(eq=False)
 class Subscription:
     """A stream whose credential is checked at every poll. It is closed when the board refuses that.
@@ -67,7 +72,7 @@ class ChangeFeed:
         self._cursor = ""
         self._heads: Final[dict[str, int]] = {}
         """The last post of each stream that a publication has announced. Beacons repeat them."""
-        self._polled_at = float("-inf")
+        self._polled_at = self._answered_at = float("-inf")
         self._merged_at = float("-inf")
         """When the latest poll for changes other than new posts is or was due."""
         self._due_at = float("inf")
@@ -85,6 +90,10 @@ class ChangeFeed:
         self._admissions.append((credential, admitted))
         self._poll_at(self._seconds())
         return await admitted
+
+    def confirms_board(self, board_id: str) -> bool:
+        """Return whether this board has answered a poll just now."""
+        return board_of(self._cursor) == board_id and self._seconds() - self._answered_at <= IDLE_POLL_SECONDS
 
     def add(self, subscription: Subscription) -> None:
         self._subscriptions[subscription] = None
@@ -169,6 +178,7 @@ class ChangeFeed:
             )
             return
         self._poll_at(min(due_at, self._polled_at + IDLE_POLL_SECONDS))
+        self._answered_at = self._seconds()
         self._deliver(changes, subscriptions)
         for admitted, user in zip(admissions, changes.users[len(subscriptions) :], strict=True):
             admitted.callback(user)

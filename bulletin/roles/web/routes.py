@@ -18,7 +18,7 @@ from bulletin.core.codec import pack_json
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.limits import REQUEST_BYTES_MAX
 from bulletin.core.wire.requests import OPERATIONS_BY_NAME, PublishByWebhook
-from bulletin.roles.web.api import call_operation
+from bulletin.roles.web.board_check import call_on_expected_board
 from bulletin.roles.web.body import Disconnected
 from bulletin.roles.web.cookies import set_read_positions_cookie
 from bulletin.roles.web.downloads import download
@@ -133,7 +133,7 @@ class RootResource(Resource):
                 continue  # a webhook's token works at /hooks/ only
             methods = READ_METHODS + WRITE_METHODS if row.safe else WRITE_METHODS
             text_field = "message" if row in _TEXT_OPERATIONS else None
-            handler = partial(call_operation, link, name)
+            handler = partial(call_on_expected_board, link, streams.feed, name)
             self._routes[f"/api/{name}"] = Route(methods, handler, text_field=text_field)
         self._routes["/api/people"] = Route(READ_METHODS + WRITE_METHODS, PeopleList(link).serve)
         self._prefix_routes = {

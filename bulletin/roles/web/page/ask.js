@@ -19,6 +19,7 @@ export class Refused extends Error {
     this.code = answer.erro;
     this.similar = answer.parecido;
     this.doubtsLogin = false;
+    this.isOtherBoard = false;
   }
 }
 
@@ -50,6 +51,13 @@ export function askAs(user, doubt) {
   addEventListener('unhandledrejection', (event) => event.reason?.doubtsLogin && event.preventDefault());
 }
 
+let expectedBoard = '';
+
+/** From now on, writes take effect only on the board with this id. */
+export function expectBoard(id) {
+  expectedBoard = id;
+}
+
 /** A signal that ends a request after some milliseconds. Safari 15 has no AbortSignal.timeout. */
 export function timeout(duration) {
   const controller = new AbortController();
@@ -69,18 +77,19 @@ async function ask(name, request) {
   const doubtsLogin = (response.status === 401 || removed) && name !== 'login';
   if (doubtsLogin) doubted();
   if (('tente_em' in answer && response.status !== 429) || [502, 503, 504].includes(response.status)) throw new Unavailable(answer.tente_em || 1, answer.erro);
-  throw Object.assign(new Refused(answer), { doubtsLogin });
+  throw Object.assign(new Refused(answer), { doubtsLogin, isOtherBoard: response.status === 412 });
 }
 
 export const read = (name, fields = {}) => ask(`${name}?${new URLSearchParams({ ...(me && { user: me }), ...fields })}`, {});
 
 const REQUEST_MAX = 1024 * 1024; // bytes
 
-export async function write(name, fields, options = {}) {
+export async function write(name, fields, { board = expectedBoard, keepalive = false } = {}) {
   const body = JSON.stringify(fields);
   // A server may close the connection while such a body is being sent, which looks like an outage: the outbox would retry for ever.
   if (fields.message && new Blob([body]).size > REQUEST_MAX) throw new Refused({ erro: 'grande_demais', description: say('textTooLong') });
-  return ask(name, { method: 'POST', headers: { 'Content-Type': 'application/json' }, body, ...options });
+  const headers = { 'Content-Type': 'application/json', ...(board && name !== 'login' && { 'Bulletin-Board': board }) }; // a new board needs a login first
+  return ask(name, { method: 'POST', headers, body, keepalive });
 }
 
 export const writeBytes = (name, fields, body, options) =>

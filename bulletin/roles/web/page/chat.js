@@ -37,7 +37,7 @@ import { say } from './sentences.js';
 import { moment } from './settings.js';
 import { openSheet } from './sheet/sheet.js';
 import { Sidebar, createChannel } from './sidebar.js';
-import { local, onChange } from './storage.js';
+import { joined, local, onChange } from './storage.js';
 import { retryNow } from './sync/backoff.js';
 import { Loader } from './sync/loader.js';
 import { markUnread, saveReadPositions } from './sync/read-positions.js';
@@ -48,11 +48,13 @@ import { Overview } from './threads/overview.js';
 import { ThreadPane } from './threads/pane.js';
 import { say as sayOfThreads } from './threads/sentences.js';
 import { Topic } from './topic.js';
+import { Unsent } from './unsent/unsent.js';
 
 const PATIENCE = 2500; // ms without a connection before the page mentions it
 const RETRY_FILES = 30000; // ms
 const OWNED = 590; // seconds in which a post can be changed without a password; the board's clock may be a little ahead
 const NEED_SECRET = ['edit', 'delete']; // without a password, it proves who wrote the post
+const NO_ACCESS = ['sem_permissao', 'canal_inexistente', 'usuario_inexistente', 'usuario_removido'];
 const HAS_SYMBOL = /[\u2000-\uffff]/; // as every emoji has
 
 export class Chat {
@@ -62,8 +64,9 @@ export class Chat {
     this.outbox = new Outbox(user, {
       send: (entry) => (entry.operation ? this.#sendChange(entry) : this.#send(entry)),
       sent: (entry, answer) => (entry.operation ? this.#changeSent(entry, answer) : this.#sent(entry)),
-      refused: (entry, error) => (entry.operation ? this.#changeRefused(entry, error) : this.#refused(entry, error)),
+      refused: (entry, error) => this.#refused(entry, error),
     });
+    this.unsent = new Unsent(user, find('unsent'), () => this.composer.focus());
     this.loader = new Loader(this.board, () => this.#startAnew());
     this.account = new Account(this.board, () => {
       this.stream.open();
@@ -234,6 +237,8 @@ export class Chat {
 
   /** The board was set up anew: what this page knows of the old one is worth nothing. */
   #startAnew() {
+    const edits = this.composer.forgetPosts().map((edit) => ({ id: this.outbox.newId(), time: Date.now(), name: this.#conversationOf(edit.target), edit }));
+    for (const entry of [...this.outbox.withdraw(this.loader.boardId), ...edits]) this.#keepUnsent(entry, say('boardReplaced'));
     this.board.marks.clear();
     location.reload();
   }
@@ -257,7 +262,7 @@ export class Chat {
   // Writing
 
   #enqueue(entry) {
-    this.outbox.add(entry);
+    this.outbox.add({ ...entry, board: this.loader.boardId || undefined });
     setTimeout(() => this.show(), PATIENCE + 100);
   }
 
@@ -370,15 +375,20 @@ export class Chat {
     });
   }
 
-  /** Queues a change of a post in the open conversation. `edit` goes back to the composer if the board refuses. */
-  #change(operation, post, fields, edit) {
-    this.#enqueue({ operation, target: targetOf(post), fields, name: this.conversation.name, edit });
-    this.problem = '';
-    this.conversation.show();
+  /** `post` may be just the target of an edit, which is the user's own. */
+  #conversationOf({ channel, src = this.user, dst }) {
+    return channel ? `#${channel}` : `@${src === this.user ? dst : src}`;
   }
 
-  #sendChange({ id, operation, target, fields }) {
-    return write(operation, { user: this.user, ...target, ...fields, ...(NEED_SECRET.includes(operation) && { secret: this.outbox.secret }), id });
+  /** Queues a change of a post. `edit` goes back to the composer if the board refuses. */
+  #change(operation, post, fields, edit) {
+    this.#enqueue({ operation, target: targetOf(post), fields, name: this.#conversationOf(post), edit });
+    this.problem = '';
+    this.conversation?.show();
+  }
+
+  #sendChange({ id, board, operation, target, fields }) {
+    return write(operation, { user: this.user, ...target, ...fields, ...(NEED_SECRET.includes(operation) && { secret: this.outbox.secret }), id }, { board });
   }
 
   /** The change has left the outbox, but its event may take a second. */
@@ -397,20 +407,11 @@ export class Chat {
     if (edit) this.hint.check(name, edit.text);
   }
 
-  #changeRefused({ operation, target, name, edit }, error) {
-    const isSuperseded = this.outbox.changes().some((later) => later.edit && isSamePost(later.target, target));
-    if (edit && !isSuperseded) this.composer.giveBackEdit(edit);
-    const isLate = NEED_SECRET.includes(operation) && error.code === 'sem_permissao' && !this.account.proven;
-    this.problem = say('changeRefused', { name: this.board.shown(name), reason: isLate ? say('tooLate') : error.message });
-    this.conversation?.show();
-    this.show();
-  }
-
-  #send({ id, to, text, files = [], reply }) {
+  #send({ id, board, to, text, files = [], reply }) {
     const name = to.slice(1);
     const post = { user: this.user, message: withLines(text, files), ...(files.length && { files }), reply, secret: this.outbox.secret, id };
-    if (to[0] === '@') return write('message', { ...post, dst: name });
-    return write('publish', { ...post, channel: name });
+    if (to[0] === '@') return write('message', { ...post, dst: name }, { board });
+    return write('publish', { ...post, channel: name }, { board });
   }
 
   #sent(entry) {
@@ -422,15 +423,50 @@ export class Chat {
     this.#checkMentions(entry);
   }
 
-  #refused({ to, chain, text, files = [], reply }, error) {
+  #refused(entry, error) {
+    const why = this.#explain(entry, error);
+    if (error.isOtherBoard || this.#mayLackComposer(entry, error)) this.#keepUnsent(entry, why);
+    else {
+      if (entry.operation) this.#giveBackEdit(entry);
+      else this.#giveBack(entry, error);
+      this.problem = this.#refusal(entry, why);
+      if (entry.to && error.code === 'silenciado') this.#sayUntil(this.problem);
+    }
+    this.conversation?.show();
+    this.show();
+  }
+
+  #explain({ operation, to, name = to }, { code, message, isOtherBoard }) {
+    if (isOtherBoard) return say('boardReplaced');
+    if (code !== 'sem_permissao') return message;
+    if (this.#isArchived(name)) return say('isArchived');
+    return NEED_SECRET.includes(operation) && !this.account.proven ? say('tooLate') : message;
+  }
+
+  #refusal = ({ to, name = to }, why) => say(to ? 'refused' : 'changeRefused', { name: this.board.shown(name), reason: why });
+
+  /** Whether the field in which a text was written may be gone. The refusal can arrive before the event that says so. */
+  #mayLackComposer({ to, name = to, chain, edit }, { code }) {
+    if (!to && !edit) return false;
+    return NO_ACCESS.includes(code) || (chain && code === 'mensagem_inexistente') || this.#isArchived(name) || (this.isLoaded && !this.board.exists(name));
+  }
+
+  #keepUnsent(entry, why) {
+    const { id, time, name, edit, files = [] } = entry;
+    const text = joined((edit ?? entry).text, ...files.map(({ nome }) => nome));
+    this.composer.attachments.forget(files);
+    this.unsent.add({ key: text ? id : name, time, reason: this.#refusal(entry, why), text });
+  }
+
+  #giveBack({ to, chain, text, files = [], reply }, error) {
     const answered = reply && this.conversation?.name === to && this.conversation.answered(reply);
     const expired = error.code === 'arquivo_inexistente'; // after a day, or when the board needed the space
     this.composer.giveBack(to, chain, splitMention(text, to[0] === '#' ? answered?.user : undefined)[1], files, answered, expired);
-    const archived = error.code === 'sem_permissao' && this.#isArchived(to);
-    this.problem = say('refused', { name: this.board.shown(to), reason: archived ? say('isArchived') : error.message });
-    this.conversation?.show();
-    this.show();
-    if (error.code === 'silenciado') this.#sayUntil(this.problem);
+  }
+
+  #giveBackEdit({ target, edit }) {
+    const isSuperseded = this.outbox.changes().some((later) => later.edit && isSamePost(later.target, target));
+    if (edit && !isSuperseded) this.composer.giveBackEdit(edit);
   }
 
   /** Adds to the refusal when this person, who is muted, may write again; not if that is never. */

@@ -14,6 +14,7 @@ import { place } from './posts.js';
 import { Answers } from './replies/answers.js';
 import { withMention } from './replies/mention.js';
 import { say } from './sentences.js';
+import { session } from './storage.js';
 
 /** Names a draft. A reply chain has its own, by the number of its first post. A conversation's name never begins with a digit. */
 const draftOf = (name, chain) => `${chain ?? ''}${name}`;
@@ -99,6 +100,14 @@ export class Composer {
       this.drafts.giveBack(draft, text);
       this.attachments.draftChanged(draft, this.drafts.get(draft));
     }
+  }
+
+  /** Ends all replies and edits, whose post numbers are no longer valid. Returns the edits that have a new text. */
+  forgetPosts() {
+    const edits = this.edits.all();
+    for (const key of [this.edits, this.answers].flatMap(({ prefix }) => session.keys(prefix))) session.remove(key);
+    if (this.draft) this.#showDraft();
+    return edits.filter(({ text, original }) => text !== original);
   }
 
   /** Has a post answered, or none any more. */

@@ -3,15 +3,15 @@
 // Each entry has its own key in the browser's storage, so several tabs can add and remove at the same time.
 // Each tab sends all entries, oldest first. The board runs a request with the same id once, so sending one twice does no harm.
 
-import { Unavailable, random } from './ask.js';
+import { Unavailable, ignoreRefusal, insist, random, write } from './ask.js';
 import { local, secretOf } from './storage.js';
 import { backOff } from './sync/backoff.js';
 
 export class Outbox {
   /** send(entry) is a promise of the board's answer. `sent` and `refused` are called in one tab for each entry. */
   constructor(user, { send, sent, refused }) {
-    Object.assign(this, { send, sent, refused });
-    this.prefix = `waiting/${encodeURIComponent(user)}/`;
+    Object.assign(this, { user, send, sent, refused });
+    this.prefix = `outbox/${encodeURIComponent(user)}/`;
     const kept = local.get(secretOf(user)) ?? random(24);
     local.set(secretOf(user), kept);
     this.mark = kept.slice(0, 8); // the ids of this browser's posts begin with it, so that it knows them again
@@ -19,6 +19,16 @@ export class Outbox {
     this.session = this.mark + random(8);
     this.count = 0;
     this.sending = null;
+    this.#adopt(`waiting/${encodeURIComponent(user)}/`);
+  }
+
+  /** An earlier version kept its posts under another prefix. Its open tabs must not see our entries, which they would mishandle. */
+  #adopt(prefix) {
+    for (const key of local.keys(prefix)) {
+      const entry = local.get(key);
+      local.remove(key);
+      if (entry) local.set(this.prefix + key.slice(prefix.length), entry);
+    }
   }
 
   /** An id for a request that takes effect once, however often it is sent. */
@@ -51,7 +61,17 @@ export class Outbox {
     return there;
   }
 
-  /** Sends all entries. The promise is kept when none is left. */
+  /** Removes and returns the entries that may have been made for a board that is gone. */
+  withdraw(boardId) {
+    return this.entries().filter((entry) => (entry.board ?? boardId) === boardId && this.#remove(entry));
+  }
+
+  /** A 401 can also mean that only this request needs a password. It must not hold up the others then. */
+  async #hasLoginEnded(error) {
+    return error.doubtsLogin && !(await insist(() => write('login', { user: this.user })).catch(ignoreRefusal));
+  }
+
+  /** Sends all entries. The promise is kept when none is left, or when they have to wait for the next login. */
   flush() {
     this.sending ??= this.#flush().finally(() => (this.sending = null));
     return this.sending;
@@ -65,6 +85,7 @@ export class Outbox {
         if (this.#remove(entry)) this.sent(entry, answer);
       } catch (error) {
         if (error instanceof Unavailable) await backOff(error.after, failures++);
+        else if (await this.#hasLoginEnded(error)) return;
         else if (this.#remove(entry)) this.refused(entry, error);
       }
     }

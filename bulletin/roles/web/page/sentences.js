@@ -212,6 +212,8 @@ const ENGLISH = {
   offline: 'The board doesn’t answer. Your messages and changes are saved and will be sent when it is back.',
   changeRefused: 'Your change in {name} was not saved: {reason}',
   refused: 'Not sent to {name}: {reason}',
+  boardReplaced: 'The board was restored or replaced. Check the conversation before you try again.',
+  discard: 'Discard',
   mutedUntil: 'You can write there again after {time}.',
   // keyboard
   keySend: 'Send',
@@ -432,6 +434,8 @@ const PORTUGUESE = {
   offline: 'O mural não responde. O que você escrever ou alterar fica guardado e será enviado quando ele voltar.',
   changeRefused: 'Sua alteração em {name} não foi salva: {reason}',
   refused: 'Não enviada para {name}: {reason}',
+  boardReplaced: 'O mural foi restaurado ou substituído. Confira a conversa antes de tentar de novo.',
+  discard: 'Descartar',
   mutedUntil: 'Você pode escrever lá de novo depois de {time}.',
   keySend: 'Enviar',
   keyLine: 'Nova linha',

@@ -107,7 +107,7 @@ async function start() {
   onChange(leaveWithOthers);
   addEventListener('pageshow', leaveWithOthers); // the browser may show a page again as it was before
   addEventListener('beforeunload', (event) => {
-    if (local.risks('waiting/') || session.risks('draft/')) event.preventDefault();
+    if (local.risks('outbox/') || local.risks('unsent/') || session.risks('draft/')) event.preventDefault();
   });
   if (!isChecked) await check(); // the board may be a new one
 }

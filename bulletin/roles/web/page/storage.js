@@ -107,7 +107,7 @@ export const secretOf = (user) => `secret/${user}`;
 /** Removes all that this browser keeps of a person. The page must be loaded again after this. */
 export function forget(user) {
   const person = encodeURIComponent(user);
-  const keys = [`last/${user}`, ...local.keys(`draft/${person}/`), ...local.keys(`waiting/${person}/`), `read/${user}`, `board-of-read/${user}`, secretOf(user)];
+  const keys = [`last/${user}`, ...['draft', 'waiting', 'outbox', 'unsent'].flatMap((kind) => local.keys(`${kind}/${person}/`)), `read/${user}`, `board-of-read/${user}`, secretOf(user)];
   keys.push(`saved-read/${user}`, `lowered-read/${user}`, `threads-read/${user}`, `active/${user}`);
   if (local.get('name') === user) keys.push('name');
   for (const key of keys) local.remove(key);

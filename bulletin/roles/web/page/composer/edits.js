@@ -27,6 +27,11 @@ export class Edits {
     return JSON.parse(session.get(this.prefix + draft));
   }
 
+  /** @returns {Edit[]} */
+  all() {
+    return session.keys(this.prefix).map((key) => JSON.parse(session.get(key)));
+  }
+
   /** @param {Edit} edit */
   set(edit) {
     session.set(this.prefix + edit.draft, JSON.stringify(edit));

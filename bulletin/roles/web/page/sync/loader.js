@@ -1,7 +1,7 @@
 // @ts-check
 // The requests that fill the store: all of them at the start, and later only those that an event calls for.
 
-import { ignoreRefusal, insist, read } from '../ask.js';
+import { expectBoard, ignoreRefusal, insist, read } from '../ask.js';
 import { hasGroupName } from '../groups/title.js';
 import { coalesced } from './coalesced.js';
 import { Follower } from './follower.js';
@@ -17,8 +17,6 @@ const ask = (operation, fields) => insist(() => read(operation, fields));
 export class Loader {
   /** @type {Set<string>} The channels with unknown posts; an empty name stands for the private messages. */
   #stale = new Set();
-  /** The id of the board that this tab has loaded. */
-  #board = '';
   #staleDelay = STALE_MS_MIN;
   #staleAt = -Infinity;
 
@@ -29,6 +27,9 @@ export class Loader {
   constructor(store, replaced) {
     this.store = store;
     this.replaced = replaced;
+    /** The id of the board that this page shows. It stays when the board is replaced, so that late writes are refused. */
+    this.boardId = store.marks.board();
+    expectBoard(this.boardId);
     this.follower = new Follower(store, (board, hasGoneBack) => this.#loadAll(board, hasGoneBack));
     /** Reads the user's settings and the channels again. */
     this.reloadLists = coalesced(() => this.follower.inTurn(() => this.#loadLists()).catch(ignoreRefusal));
@@ -41,13 +42,14 @@ export class Loader {
    * @param {boolean} hasGoneBack
    */
   async #loadAll(board, hasGoneBack) {
-    const known = this.#board || this.store.marks.board();
-    this.store.marks.setBoard((this.#board = board));
-    if (hasGoneBack || (known && known !== board)) {
+    this.store.marks.setBoard(board);
+    if (hasGoneBack || (this.boardId && this.boardId !== board)) {
       this.store.seen.clear(); // saving these would mark the board's next posts as read
       this.store.threads.clear();
       return this.replaced();
     }
+    this.boardId = board;
+    expectBoard(board);
     this.store.signal({ event: 'loading' });
     await Promise.all([this.#loadLists(), this.#loadPeople(), this.#loadInbox()]);
     this.store.signal({ event: 'loaded' });

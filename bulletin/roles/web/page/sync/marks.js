@@ -1,7 +1,7 @@
 // @ts-check
 // The read positions that this browser keeps for all tabs of a user. They exist, perhaps empty, until the user leaves this browser.
 
-import { local } from '../storage.js';
+import { local, session } from '../storage.js';
 
 export class Marks {
   /** @param {string} user */
@@ -19,14 +19,14 @@ export class Marks {
     return JSON.parse(local.get(this.key)) === null;
   }
 
-  /** @returns {string | null} The id of the board that the positions belong to. */
+  /** @returns {string} The id of the board that the positions, and this tab's edits and replies, belong to. Empty if it is unknown. */
   board() {
-    return local.get(`board-of-${this.key}`);
+    return session.get(`board-of-${this.key}`) ?? local.get(`board-of-${this.key}`) ?? '';
   }
 
   /** @param {string} id */
   setBoard(id) {
-    local.set(`board-of-${this.key}`, id);
+    for (const storage of [local, session]) storage.set(`board-of-${this.key}`, id);
   }
 
   clear() {
