@@ -3,6 +3,7 @@
 import { pause } from './ask.js';
 import { speak } from './attention.js';
 import { CLOSE, FILE, arrange, element, find, icon } from './dom.js';
+import { toast } from './feedback/toast.js';
 import { size } from './files.js';
 import { prepare } from './media/prepare.js';
 import { reason } from './question.js';
@@ -24,9 +25,13 @@ export class Attachments {
     this.queue = Promise.resolve();
     this.cancelling = Promise.resolve();
     const chooser = find('files');
-    find('attach').onclick = () => chooser.click();
+    let chosenFor; // the page may go elsewhere while the file chooser is open
+    find('attach').onclick = () => {
+      chosenFor = here();
+      chooser.click();
+    };
     chooser.onchange = () => {
-      this.add([...chooser.files]);
+      this.add([...chooser.files], chosenFor);
       chooser.value = ''; // the same one may be chosen again
     };
     find('whole').onchange = () => this.#startAgain();
@@ -63,8 +68,11 @@ export class Attachments {
 
   #item = (place, file, isPhoto = false) => ({ key: `${++this.count}`, place, file, isPhoto, whole: find('whole').checked, share: 0 });
 
-  add(files) {
-    const place = this.here();
+  add(files, place = this.here()) {
+    if (place === this.here() && !find('editing').hidden) {
+      toast(say('noFilesInEdit'));
+      return;
+    }
     this.waiting.delete(place); // these files were not there when the person pressed Send
     const room = MOST - this.#of(place).length;
     this.all.push(...files.slice(0, room).map((file) => this.#item(place, file)));

@@ -164,8 +164,9 @@ export class Chat {
     const { key } = event;
     const pages = { PageUp: -1, PageDown: 1 }[key];
     const steps = event.altKey && { ArrowUp: -1, ArrowDown: 1 }[key];
+    const isK = /^[ -~]$/.test(key) ? key.toLowerCase() === 'k' : event.code === 'KeyK' && !event.altKey; // by position, if the layout isn't Latin; AltGr types a letter
     if (document.querySelector('dialog[open]')) return;
-    if ((event.ctrlKey || event.metaKey) && key.toLowerCase() === 'k') this.sidebar.search();
+    if ((event.ctrlKey || event.metaKey) && isK) this.sidebar.search();
     else if (steps) {
       const names = this.sidebar.names();
       const next = names[names.indexOf(this.conversation?.name) + steps];
@@ -339,8 +340,8 @@ export class Chat {
 
   #createPoll() {
     const { conversation, outbox, user } = this;
-    const fields = { user, channel: conversation.name.slice(1), reply: conversation.chain?.root?.seq, secret: outbox.secret };
-    createPoll(fields, () => outbox.newId(), () => (conversation instanceof Overview ? this.threads : conversation).toNewest());
+    const fields = { user, channel: conversation.name.slice(1), reply: conversation.chain?.root?.seq ?? conversation.chain?.seq, secret: outbox.secret };
+    createPoll(fields, () => outbox.newId(), () => conversation.open && (conversation instanceof Overview ? this.threads : conversation).toNewest());
   }
 
   #edit(post) {
@@ -499,6 +500,7 @@ export class Chat {
     if (this.conversation) this.conversation.open = false;
     this.conversation = null;
     this.hint.clear();
+    for (const menu of document.querySelectorAll('dialog.sheet, dialog.emojis')) menu.close(); // a reply would go into the next conversation
     find('list').replaceChildren();
   }
 

@@ -70,6 +70,7 @@ export class Composer {
   #showDraft() {
     this.editing = this.edits.get(this.draft);
     find('editing').hidden = !this.editing;
+    this.text.value += ' '; // browsers drop the undo history only if the value changes
     this.text.value = this.editing?.text ?? this.drafts.get(this.draft);
     this.attachments.show();
     this.showAnswered();
@@ -200,7 +201,7 @@ export class Composer {
       this.attachments.draftChanged(this.draft, text.value);
     }
     text.style.height = 'auto';
-    text.style.height = `${text.scrollHeight + 2}px`;
+    if (text.value) text.style.height = `${text.scrollHeight + 2}px`; // else it would measure a placeholder that is about to change
     this.completion.update();
     this.typed();
   }

@@ -214,6 +214,7 @@ const ENGLISH = {
   refused: 'Not sent to {name}: {reason}',
   boardReplaced: 'The board was restored or replaced. Check the conversation before you try again.',
   discard: 'Discard',
+  noFilesInEdit: 'An edit can’t add files. Send them in a new post.',
   mutedUntil: 'You can write there again after {time}.',
   // keyboard
   keySend: 'Send',
@@ -436,6 +437,7 @@ const PORTUGUESE = {
   refused: 'Não enviada para {name}: {reason}',
   boardReplaced: 'O mural foi restaurado ou substituído. Confira a conversa antes de tentar de novo.',
   discard: 'Descartar',
+  noFilesInEdit: 'Uma edição não aceita arquivos. Envie-os em outra mensagem.',
   mutedUntil: 'Você pode escrever lá de novo depois de {time}.',
   keySend: 'Enviar',
   keyLine: 'Nova linha',

@@ -3,6 +3,7 @@
 import { About } from './about/about.js';
 import { write } from './ask.js';
 import { arrange, element, find } from './dom.js';
+import { toast } from './feedback/toast.js';
 import { MUTE_SECONDS, isPermanent } from './mutes/durations.js';
 import { deleteRecentPosts, deletionOffer } from './mutes/recent-posts.js';
 import { displayName } from './names/directory.js';
@@ -43,9 +44,9 @@ export class Settings {
     this.pickers.muted.element.after(this.deletion.label);
     find('muted').append(this.deleted);
     find('settings-delete').onclick = () => this.#delete();
-    this.#onSubmit('settings-form', () => this.#save());
-    this.#onSubmit('members', () => this.#setForEach(this.pickers.members, { setting: 'papel', value: 'membro' }));
-    this.#onSubmit('muted', () => this.#mute());
+    this.#onSubmit('settings-form', (channel) => this.#save(channel));
+    this.#onSubmit('members', (channel) => this.#setForEach(channel, this.pickers.members, { setting: 'papel', value: 'membro' }));
+    this.#onSubmit('muted', (channel) => this.#mute(channel));
   }
 
   #open() {
@@ -62,6 +63,8 @@ export class Settings {
   close() {
     this.dialog.close();
   }
+
+  #shows = (channel) => this.dialog.open && channel === this.topic.channel;
 
   /** A field that this person has changed stays as it is. */
   #fill() {
@@ -106,7 +109,7 @@ export class Settings {
   #member(name, role, may) {
     if (name === this.board.user) return personRow(name, say(ROLES[role]), this.#button('leaveChannel', 'leaveChannel', name, () => this.#leave()));
     if (!may) return personRow(name, say(ROLES[role]));
-    const set = (value) => this.#do(find('members'), () => this.#set({ setting: 'papel', which: name, value }));
+    const set = (value) => this.#do(find('members'), (channel) => this.#set(channel, { setting: 'papel', which: name, value }));
     const roles = Object.entries(ROLES).map(([value, label]) => element('option', { value, selected: value === role }, say(label)));
     const select = element('select', { 'aria-label': say('roleOf', { name: displayName(name) }), onchange: () => set(select.value) }, ...roles);
     return personRow(name, '', select, this.#button('remove', 'removeWho', name, () => set(null)));
@@ -114,7 +117,7 @@ export class Settings {
 
   #muted(name, until, may) {
     const time = isPermanent(until) ? say('forGood') : say('until', { time: moment.format(until * 1000) });
-    const end = () => this.#do(find('muted'), () => this.#set({ setting: 'silenciado', which: name, value: null }));
+    const end = () => this.#do(find('muted'), (channel) => this.#set(channel, { setting: 'silenciado', which: name, value: null }));
     return personRow(name, time, ...(may ? [this.#button('unmute', 'unmuteWho', name, end)] : []));
   }
 
@@ -128,19 +131,20 @@ export class Settings {
       title: say('leaveQuestion', { name: `#${channel}` }),
       help: say('leaveHelp'),
       button: say('leaveChannel'),
-      send: () => this.#set({ setting: 'papel', which: this.board.user, value: null }),
+      send: () => this.#set(channel, { setting: 'papel', which: this.board.user, value: null }),
     });
   }
 
   #delete() {
-    const name = this.board.shown(`#${this.topic.channel}`);
+    const { channel } = this.topic;
+    const name = this.board.shown(`#${channel}`);
     question({
       title: say('deleteChannelQuestion', { name }),
       help: say('deleteChannelHelp'),
       button: say('delete'),
       send: async () => {
-        await write('set', { user: this.board.user, channel: this.topic.channel, setting: 'removido', value: true });
-        this.close();
+        await write('set', { user: this.board.user, channel, setting: 'removido', value: true });
+        if (this.#shows(channel)) this.close();
       },
     });
   }
@@ -152,44 +156,51 @@ export class Settings {
   }
 
   /** Sets something for each chosen person, and returns who that was. After a refusal, the remaining people stay in the picker. */
-  async #setForEach(picker, fields) {
+  async #setForEach(channel, picker, fields) {
     if (!picker.commit()) return [];
-    const { channel } = this.topic;
     const users = picker.users();
     for (const which of users) {
       await write('set', { user: this.board.user, channel, which, ...fields });
-      picker.remove(which);
+      if (this.#shows(channel)) picker.remove(which);
     }
     await this.topic.load();
     return users;
   }
 
-  async #mute() {
-    const users = await this.#setForEach(this.pickers.muted, { setting: 'silenciado', value: Number(find('muted').querySelector('select').value) });
-    if (!users.length || !this.deletion.box.checked) return;
+  async #mute(channel) {
+    const deletes = this.deletion.box.checked;
+    const users = await this.#setForEach(channel, this.pickers.muted, { setting: 'silenciado', value: Number(find('muted').querySelector('select').value) });
+    if (!users.length || !deletes) return;
     this.deletion.box.checked = false;
     await deleteRecentPosts(this.board.user, users, (sentence) => (this.deleted.textContent = sentence));
   }
 
   /** Only what was changed here: somebody else may have changed the rest meanwhile. */
-  async #save() {
+  #changes(channel) {
     const [title, topic, secret, mentionAll, archived, days] = ['name', 'topic', 'private', 'mention-all', 'archived', 'days'].map((name) => find(`settings-${name}`));
     const kind = this.kind.change();
     const named = title.value.trim();
-    if (title.value !== title.defaultValue) await this.#set({ setting: 'titulo', value: named === this.topic.channel ? null : named || null });
-    if (topic.value !== topic.defaultValue) await this.#set({ setting: 'topico', value: topic.value.trim() });
-    if (days.value !== days.defaultValue) await this.#set({ setting: 'guardar_dias', value: Number(days.value) || null });
-    if (mentionAll.checked !== mentionAll.defaultChecked) await this.#set({ setting: 'mencao_todos', value: mentionAll.checked || null });
-    // The channel is private during the change, if it is before or after: the board may refuse a public kind that is only a step on the way.
-    if (secret.checked && !secret.defaultChecked) await this.#set({ setting: 'privado', value: true });
-    if (kind) await this.#set(kind);
-    if (!secret.checked && secret.defaultChecked) await this.#set({ setting: 'privado', value: false });
-    if (archived.checked !== archived.defaultChecked) await this.#set({ setting: 'arquivado', value: archived.checked || null });
-    this.close();
+    return [
+      title.value !== title.defaultValue && { setting: 'titulo', value: named === channel ? null : named || null },
+      topic.value !== topic.defaultValue && { setting: 'topico', value: topic.value.trim() },
+      days.value !== days.defaultValue && { setting: 'guardar_dias', value: Number(days.value) || null },
+      mentionAll.checked !== mentionAll.defaultChecked && { setting: 'mencao_todos', value: mentionAll.checked || null },
+      // The channel is private during the change, if it is before or after: the board may refuse a public kind that is only a step on the way.
+      secret.checked && !secret.defaultChecked && { setting: 'privado', value: true },
+      kind,
+      !secret.checked && secret.defaultChecked && { setting: 'privado', value: false },
+      archived.checked !== archived.defaultChecked && { setting: 'arquivado', value: archived.checked || null },
+    ].filter(Boolean);
   }
 
-  async #set(fields) {
-    await write('set', { user: this.board.user, channel: this.topic.channel, ...fields });
+  /** The form is read before the first request: afterwards it may show another channel. */
+  async #save(channel) {
+    for (const change of this.#changes(channel)) await this.#set(channel, change);
+    if (this.#shows(channel)) this.close();
+  }
+
+  async #set(channel, fields) {
+    await write('set', { user: this.board.user, channel, ...fields });
     await this.topic.load();
   }
 
@@ -203,17 +214,20 @@ export class Settings {
 
   /** Changes something. If the board refuses, the form says why. */
   async #do(form, change) {
+    const { channel } = this.topic;
     const problem = form.querySelector('.error');
     const used = document.activeElement;
     const label = used.getAttribute('aria-label');
     problem.textContent = '';
     form.inert = true; // one change after the other
     try {
-      await change();
+      await change(channel);
     } catch (error) {
-      problem.textContent = reason(error);
+      if (this.#shows(channel)) problem.textContent = reason(error);
+      else toast(say('changeRefused', { name: this.board.shown(`#${channel}`), reason: reason(error) }));
     }
     form.inert = false;
+    if (!this.#shows(channel)) return;
     if (document.activeElement !== used && document.activeElement.form) return; // the person has gone on to another form
     // The list may have a new row for this person, or none any more.
     const same = used.isConnected ? used : [...form.querySelectorAll('[aria-label]')].find((each) => each.getAttribute('aria-label') === label);

@@ -54,7 +54,7 @@ export class ChannelFiles {
       this.#older.hidden = !more;
       this.#older.onclick = () => this.#load({ ...query, limit: PAGE, before: messages.at(-1)?.clock });
     } catch (error) {
-      this.#state.textContent = reason(error);
+      if (asked === this.#asked) this.#state.textContent = reason(error);
     }
   }
 

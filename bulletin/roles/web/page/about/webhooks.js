@@ -67,8 +67,10 @@ export class Webhooks {
 
   /** @param {Webhook} webhook */
   #row({ id, name, creator, created }) {
+    const channel = this.#channel;
     const revoke = async () => {
-      await write('revoke_webhook', { user: this.board.user, channel: this.#channel, webhook: id });
+      await write('revoke_webhook', { user: this.board.user, channel, webhook: id });
+      if (channel !== this.#channel) return;
       this.#secret.replaceChildren();
       await this.#load();
     };

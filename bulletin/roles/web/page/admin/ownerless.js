@@ -34,8 +34,9 @@ export function ownerlessChannels(admin) {
     const onsubmit = (/** @type {Event} */ event) => {
       event.preventDefault();
       admin.attempt(async () => {
-        await write('set', { user: admin.user, channel, setting: 'papel', which: select.value, value: 'dono' });
-        done.textContent = say('madeOwner', { name: label(select.value), channel: shown });
+        const which = select.value;
+        await write('set', { user: admin.user, channel, setting: 'papel', which, value: 'dono' });
+        done.textContent = say('madeOwner', { name: label(which), channel: shown });
         admin.refresh();
       });
     };

@@ -69,8 +69,9 @@ export function personView(admin, person, back) {
     show();
   });
   const mute = actionRow('mute', say('posting'), () => (isMuted(person) ? set('silenciado', null) : admin.attempt(async () => {
+    const deletes = deletion.box.checked;
     await admin.set('silenciado', Number(duration.value), name);
-    if (deletion.box.checked) await deletePosts();
+    if (deletes) await deletePosts();
     deletion.box.checked = false;
   })), duration);
   deletion.label.classList.add('wide');

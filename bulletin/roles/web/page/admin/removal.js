@@ -31,9 +31,10 @@ export async function askForRemoval(admin, person, deletePosts) {
     details: [...(created.length ? [details] : []), deletion.label],
     button: say('remove'),
     async send() {
+      const deletes = deletion.box.checked;
       await write('set', { user: admin.user, setting: 'banido', which: person.name, value: true, keep_webhooks: keep.checked });
       admin.refresh();
-      if (deletion.box.checked) await deletePosts();
+      if (deletes) await deletePosts();
       await admin.reload();
     },
   });

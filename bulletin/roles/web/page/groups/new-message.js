@@ -66,7 +66,7 @@ export class NewMessage {
     this.#submit.disabled = true;
     try {
       const name = users.length > 1 ? await this.#group(users) : `@${users[0]}`;
-      if (!this.dialog.open) return;
+      if (!this.dialog.open || `${this.picker.users()}` !== `${users}`) return; // it may be open for other people by now
       this.dialog.close();
       this.hooks.go(name);
     } catch (error) {
