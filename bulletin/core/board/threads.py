@@ -20,7 +20,7 @@ from bulletin.core.board.commands import AuthMethod, Command, Payload
 from bulletin.core.board.mentions import is_meant_for
 from bulletin.core.board.model import Post, StreamHead, post_key, split_post_key
 from bulletin.core.board.permissions import is_moderator, may_read
-from bulletin.core.board.settings import FOLLOWING, READ_MARKER, RESOLVED, THREAD_READ
+from bulletin.core.board.settings import FOLLOWING, READ_MARKER, RESOLVED, THREAD_READ, THREADED
 from bulletin.core.board.settings_store import SettingsStore
 from bulletin.core.board.shares import check_room, has_room_for
 from bulletin.core.board.state import BoardState
@@ -63,7 +63,7 @@ def is_read_in_thread(settings: SettingsStore, user: str, post: Post) -> bool:
     if post.reply and not post.thread:
         return False
     roots = [post.thread if post.reply else post.seq]
-    if not (post.reply or is_meant_for(user, post, "", None)):
+    if settings.get(THREADED, post.stream) and not (post.reply or is_meant_for(user, post, "", None)):
         roots.append(THREAD_LIST)
     keys = (post_key(post.stream, root) for root in roots)
     return any((thread_value(settings, THREAD_READ, user, key) or 0) >= post.seq for key in keys)

@@ -47,16 +47,21 @@ from bulletin.core.server.read_queue import ReadQueue, WorkerSlots
 from bulletin.core.server.request_steps import Read, Request
 from bulletin.core.server.thread_queries import thread_list
 from bulletin.core.wire.feed import ListChanges
-from bulletin.core.wire.group_requests import ListPeople
+from bulletin.core.wire.group_requests import ListMentions, ListPeople, ListPins, ShowThread
 from bulletin.core.wire.replies import (
     FileRead,
     Result,
 )
 from bulletin.core.wire.requests import (
     Download,
+    History,
     Query,
     ReadLevel,
+    Search,
 )
+from bulletin.core.wire.thread_requests import ListThreads
+
+_QUERIES_WITH_POLLS: Final = (History, ListMentions, ListPins, ListThreads, Search, ShowThread)
 
 READS_MAX: Final = 4096
 """The maximum number of reads in progress. Further reads are refused with ``sobrecarregado``."""
@@ -245,7 +250,8 @@ class Reads:
         Posts are dropped from the far end, in the direction of paging.
         """
         table_query = reading.table_query
-        complete = partial(self._board.settings.complete_post, voter=getattr(reading.query, "voter", ""))
+        voter = reading.query.voter if isinstance(reading.query, _QUERIES_WITH_POLLS) else ""
+        complete = partial(self._board.settings.complete_post, voter=voter)
         step = -1 if isinstance(table_query, PageQuery) and not table_query.forward else 1
         posts, ended = take_within_size(map(complete, page.posts[::step]), post_bytes, PAGE_BYTES_MAX)
         return HistoryPage(

@@ -42,7 +42,7 @@ from bulletin.core.wire.request_fields import (
     multiline,
     number_field,
 )
-from bulletin.core.wire.requests import Query, Write, operation
+from bulletin.core.wire.requests import VOTER, Query, Write, operation
 
 FIRST_CHANNEL: Final = "geral"
 """The channel that the founder gets if the setup names none."""
@@ -255,6 +255,8 @@ class ChannelQuery(Query):
 class ListPins(ChannelQuery):
     """A request for a channel's pinned posts, the latest pin first."""
 
+    voter: Annotated[str, VOTER] = ""
+
 
 @operation("listar arquivos", "files", result=PublishedPage)
 @value
@@ -290,6 +292,7 @@ class ShowThread(ChannelQuery):
     since: Annotated[int | None, SINCE] = None
     limit: Annotated[int, LIMIT] = PAGE_POSTS_DEFAULT
     before: Annotated[int | None, BEFORE] = None
+    voter: Annotated[str, VOTER] = ""
 
 
 # Mentions and notifications.
@@ -303,6 +306,7 @@ class ListMentions(Query):
     user: Annotated[str, OPTIONAL_USER]
     before: Annotated[int | None, BEFORE] = None
     limit: Annotated[int, LIMIT] = PAGE_POSTS_DEFAULT
+    voter: Annotated[str, VOTER] = ""
 
 
 @operation("nao lidas", "unread", result=UnreadChannels)

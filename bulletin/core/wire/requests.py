@@ -594,6 +594,7 @@ class Search(Query):
     channel: Annotated[str | None, Field("canal channel name", validation.name, None)]
     before: Annotated[int | None, BEFORE]
     limit: Annotated[int, LIMIT]
+    voter: Annotated[str, VOTER] = ""
 
 
 def _read_edit(message: Field | None, fields: Fields) -> "EditPost":

@@ -36,7 +36,7 @@ function startWorker({ answer = () => Promise.reject(new TypeError('offline')), 
 
 const refusal = (erro, status) => async () => Response.json({ erro }, { status });
 const posts = (...messages) => async () => Response.json({ messages });
-const settings = (values, history = posts({ seq: 5 })) => async (url) => (url.includes('/history?') ? history() : Response.json({ settings: { lido: {}, canais: {}, ...values } }));
+const settings = (values, history = posts({ seq: 5 })) => async (url) => (url.includes('/history?') ? history() : Response.json({ settings: { lido: {}, canais: {}, fios: ['geral'], ...values } }));
 
 test('a push that comes twice at once alerts once', async () => {
   const { shown, push } = startWorker();
@@ -50,6 +50,7 @@ test('a late push shows its post only if that is unread and still readable, and 
     [settings({ lido: { geral: 4 } }), 1],
     [settings({ lido: { geral: 5 } }), 0],
     [settings({ lido_fios: { 'geral 0': 5 } }), 0],
+    [settings({ lido_fios: { 'geral 0': 5 }, fios: [] }), 1],
     [settings({ lido_fios: { 'geral 0': 5 } }, posts({ seq: 5, todos: true })), 1],
     [settings({ lido_fios: { 'geral 0': 5 } }, posts({ seq: 5, responde: 3, thread: 2 })), 1],
     [settings({ lido_fios: { 'geral 2': 5 } }, posts({ seq: 5, responde: 3, thread: 2 })), 0],

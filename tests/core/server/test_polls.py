@@ -20,11 +20,13 @@ class PollTests(GroupTestCase):
 
     def test_reader_can_leave_out_the_other_voters_of_a_large_poll(self):
         self.patch(polls, "FEW_VOTERS_MAX", 1)
-        self.poll()
+        self.poll(question="Quando, @bia?")
+        self.done("pin", **self.ana, channel="geral", seq=1)
+        fields = self.bia | {"channel": "geral", "seq": 1, "text": "Quando", "voter": "bia"}
         for who, listed in ((self.ana, {"ana": [1]}), (self.bia, {"bia": [1]})):
             self.vote(who, 1)
-            for operation in ("history", "threads"):
-                (post,) = self.done(operation, channel="geral", voter="bia")["messages"]
+            for operation in ("history", "threads", "thread", "pins", "search", "mentions"):
+                (post,) = self.done(operation, **fields)["messages"]
                 self.assertEqual(post["enquete"]["votos"], listed)
         self.assertEqual(post["enquete"]["contagens"], [2, 0, 0])
         self.assertEqual(len(self.result()[2]), 2)

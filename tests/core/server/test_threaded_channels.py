@@ -275,10 +275,14 @@ class PositionTests(ThreadCase):
 
 class PushTests(PushCase):
     def test_list_stops_the_push_of_a_first_post_unless_that_mentions_the_user(self):
-        self.done("set", **self.ana, setting="avisos", which="geral", value="tudo")
-        self.post("@ana oi")
-        self.done("mark_thread", **self.ana, channel="geral", thread=0, seq=self.post("outra"))
-        self.assertEqual(self.bodies(), ["@ana oi"])
+        self.done("channel", **self.ana, channel="duvidas", threads=True)
+        self.done("set", **self.ana, setting="avisos", which="duvidas", value="tudo")
+        self.post("@ana oi", channel="duvidas")
+        for is_threaded, pushed in ((True, ["@ana oi"]), (False, ["@ana oi", "outra"])):
+            self.done("set", **self.ana, channel="duvidas", setting="fios", value=is_threaded)
+            seq = self.post("outra", channel="duvidas")
+            self.done("mark_thread", **self.ana, channel="duvidas", thread=0, seq=seq)
+            self.assertEqual(self.bodies(), pushed)
 
     def test_reply_is_pushed_to_followers_who_have_not_read_it_in_its_thread(self):
         root = self.post("pergunta")

@@ -80,7 +80,13 @@ async function ask(name, request) {
   throw Object.assign(new Refused(answer), { doubtsLogin, isOtherBoard: response.status === 412 });
 }
 
-export const read = (name, fields = {}) => ask(`${name}?${new URLSearchParams({ ...(me && { user: me }), ...fields })}`, {});
+const WITH_POLLS = ['history', 'mentions', 'pins', 'search', 'thread', 'threads'];
+
+/** A large poll lists only the user's own vote, unless `allVotes` is set. */
+export function read(name, fields = {}, { allVotes = false } = {}) {
+  const reader = me && { user: me, ...(WITH_POLLS.includes(name) && !allVotes && { voter: me }) };
+  return ask(`${name}?${new URLSearchParams({ ...reader, ...fields })}`, {});
+}
 
 const REQUEST_MAX = 1024 * 1024; // bytes
 

@@ -6,6 +6,7 @@ import { element, icon } from '../dom.js';
 import { panel } from '../feedback/panel.js';
 import { withoutMarks } from '../formatting/plain.js';
 import { displayName } from '../names/directory.js';
+import { coalesced } from '../sync/coalesced.js';
 import { say } from './sentences.js';
 import { choicesOf } from './votes.js';
 
@@ -39,6 +40,7 @@ const votesLabel = (count) => say(count === 1 ? 'oneVote' : 'votes', { count });
 class PollView {
   /** @type {Poll['votos']} The history lists only the user's own vote in a large poll. */
   #fetchedVotes = {};
+  #reloadVotes = coalesced(() => this.#fetchVotes());
   #total = element('span');
   #showVotes = element('button', { type: 'button', className: 'plain', 'aria-haspopup': 'dialog', onclick: () => this.#openVoters() }, say('showVotes'));
   #voters = element('div', { className: 'poll-voters', tabIndex: 0, role: 'group', 'aria-label': say('votesTitle') });
@@ -79,7 +81,9 @@ class PollView {
     });
     this.#total.textContent = say(votantes > 1 ? 'voters' : votantes ? 'oneVoter' : 'noVoters', { count: votantes });
     this.#showVotes.hidden = !votantes;
-    if (this.#voters.isConnected) this.#listVoters();
+    if (!this.#voters.isConnected) return;
+    this.#listVoters();
+    if (Object.keys(this.#votes()).length > votantes) this.#reloadVotes(); // the post doesn't tell whose vote was withdrawn
   }
 
   #chosen() {
@@ -93,22 +97,32 @@ class PollView {
     this.context.vote(this.post, chosen.includes(number) ? others : [...others, number]);
   }
 
-  async #openVoters() {
+  #openVoters() {
     const dialog = panel('poll-votes', say('votesTitle'), this.#voters);
     dialog.addEventListener('close', () => dialog.remove());
     this.#fetchedVotes = {};
     this.#listVoters();
     dialog.showModal();
-    const { channel, seq, enquete } = this.post;
-    if (Object.keys(enquete.votos).length >= enquete.votantes) return;
-    const page = await insist(() => read('history', { channel, since: seq - 1, before: seq + 1 }), () => dialog.open).catch(ignoreRefusal);
+    const { votos, votantes } = this.post.enquete;
+    if (Object.keys(votos).length < votantes) this.#reloadVotes();
+  }
+
+  async #fetchVotes() {
+    const { channel, seq } = this.post;
+    const request = () => read('history', { channel, since: seq - 1, before: seq + 1 }, { allVotes: true });
+    const page = await insist(request, () => this.#voters.isConnected).catch(ignoreRefusal);
     this.#fetchedVotes = page?.messages[0]?.enquete?.votos ?? {};
+    delete this.#fetchedVotes[this.context.me]; // the post has it, with any change in the outbox
     this.#listVoters();
+  }
+
+  #votes() {
+    return { ...this.#fetchedVotes, ...this.post.enquete.votos };
   }
 
   #listVoters() {
     const { pergunta, opcoes, contagens } = this.post.enquete;
-    const votos = { ...this.#fetchedVotes, ...this.post.enquete.votos };
+    const votos = this.#votes();
     const sections = opcoes.flatMap((text, index) => {
       const names = Object.keys(votos).filter((user) => votos[user].includes(index + 1)).map(displayName).sort(new Intl.Collator().compare);
       const unlisted = contagens[index] - names.length;

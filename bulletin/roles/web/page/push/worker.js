@@ -72,7 +72,7 @@ async function isOutdated(conversation, { user, seq, time }) {
   const isLoggedIn = Boolean(settings?.canais);
   if (!isLoggedIn || settings.lido[name] >= seq || messages?.[0]?.seq !== seq || messages[0].deleted) return true;
   const { responde, thread, todos, mencoes } = messages[0];
-  const roots = responde ? [thread] : todos || mencoes?.includes(user) ? [seq] : [seq, 0]; // 0 is the list of threads
+  const roots = responde ? [thread] : todos || mencoes?.includes(user) || !settings.fios?.includes(name) ? [seq] : [seq, 0]; // 0 is the list of threads
   return roots.some((root) => settings.lido_fios?.[`${name} ${root}`] >= seq);
 }
 

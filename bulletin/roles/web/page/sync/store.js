@@ -414,7 +414,7 @@ export class Store {
   #isReadInThread(post) {
     const root = rootOf(post) ?? this.mentions.rootOf(post);
     if (!post.channel || !root) return false;
-    const isListed = root === post.seq && !this.mentions.has(post) && this.threads.covers(post.channel, LIST, post.seq);
+    const isListed = root === post.seq && this.isThreaded(`#${post.channel}`) && !this.mentions.has(post) && this.threads.covers(post.channel, LIST, post.seq);
     return isListed || this.threads.covers(post.channel, root, post.seq);
   }
 

@@ -107,7 +107,7 @@ export class ThreadList {
     while (more && threads.length < count) {
       const before = threads.at(-1)?.post.seq ?? below;
       /** @type {PostPage & {threads: Summary[]} | null} */
-      const page = await this.#ask('threads', { limit: Math.min(count - threads.length, PAGE_MAX), open: this.onlyOpen, voter: this.board.user, ...(before && { before }) });
+      const page = await this.#ask('threads', { limit: Math.min(count - threads.length, PAGE_MAX), open: this.onlyOpen, ...(before && { before }) });
       if (!page) return null;
       threads.push(...page.messages.map((post, index) => ({ ...page.threads[index], post })));
       more = page.more && page.messages.length > 0;
