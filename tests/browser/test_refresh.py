@@ -7,6 +7,18 @@ from selenium.webdriver.common.keys import Keys
 from tests.browser.base import BrowserCase
 from tests.browser.driver import Person
 from tests.browser.relay import Relay
+from tests.browser.test_channel import DROP_FILE
+
+HOLD_WRITES = """
+    const [send, held] = [fetch, new Promise((resolve) => (window.releaseWrites = resolve))];
+    window.fetch = (url, request) => (request?.method === 'POST' ? held.then(() => send(url, request)) : send(url, request));
+"""
+
+RENAME_STORED_BOARD = """
+    for (const storage of [localStorage, sessionStorage]) {
+      for (const [key, value] of Object.entries(storage)) storage[key] = value.replace(arguments[0], 'earlier');
+    }
+"""
 
 
 class RefreshTests(BrowserCase):
@@ -31,6 +43,8 @@ class RefreshTests(BrowserCase):
         self.ana.find("#login-password").send_keys("segredos", Keys.ENTER)
         self.ana.find("#text")
         self.check_older_pages()
+        self.check_late_actions_keep_their_channel()
+        self.check_unsent_texts()
         for name, outage in (("offline", self.lost_connection), ("silent", self.lost_publications)):
             self.check_posts_quotes_and_reactions(name, outage)
             self.check_search_results_and_channels(name, outage)
@@ -83,6 +97,67 @@ class RefreshTests(BrowserCase):
         ana.wait_until(
             lambda: ana.post_numbers() == list(range(101, 201)), "only the posts that the channel keeps"
         )
+
+    def check_late_actions_keep_their_channel(self):
+        ana = self.ana
+        for channel in ("grades", "party"):
+            self.write("channel", user="ana", channel=channel, private=True)
+        self.open_channel("party")
+        ana.find("#text").send_keys("erased", Keys.CONTROL, "a", Keys.NULL, Keys.BACKSPACE)
+        self.open_channel("grades")
+        ana.find("#text").send_keys(Keys.CONTROL, "z")
+        self.assertEqual(ana.find("#text").get_property("value"), "")
+
+        self.open_channel("party")
+        ana.find("#settings-open").click()
+        ana.find("#settings-topic").send_keys("For all")
+        ana.find("#settings-private").click()
+        ana.run(HOLD_WRITES)
+        ana.find("#settings-form footer button").click()
+        ana.driver.back()
+        self.wait_for_texts("#title", ["#grades"])
+        ana.run("releaseWrites()")
+        ana.wait_until(lambda: self.write("settings")["settings"]["privados"] == ["grades"], "a public party")
+
+        self.open_channel("party")
+        ana.find("#settings-open").click()
+        ana.find("#settings-delete").click()
+        ana.driver.back()
+        self.wait_for_texts("#title", ["#grades"])
+        ana.find("#question footer button:last-child").click()
+        ana.wait_until_gone("#question")
+        self.assertEqual(self.write("channels", user="ana")["channels"], ["geral", "grades"])
+
+    def check_unsent_texts(self):
+        """What was meant for an earlier board, or for a channel that is gone, stays on the screen."""
+        ana = self.ana
+        ana.send_posts("one", "two")
+        ana.wait_for_posts(["one", "two"])
+        ana.run(HOLD_WRITES)
+        ana.press_action(ana.find("[data-key='post 1']"), "delete")
+        ana.find("#question footer button:last-child").click()
+        ana.send_posts("queued")
+        ana.press_action(ana.find("[data-key='post 2']"), "edit")
+        ana.find("#text").send_keys(" edited")
+        ana.run(DROP_FILE)
+        self.assertEqual(ana.find_all("#attached li"), [])
+        ana.run(RENAME_STORED_BOARD, self.write("changes")["cursor"].partition(":")[0])
+        ana.driver.refresh()
+        ana.wait_until(lambda: ana.run("return document.querySelector('#channels a')"), "the channels")
+        self.wait_for_texts("#unsent blockquote", ["", "queued", "two edited"])
+        ana.wait_for_posts(["one", "two"])
+
+        ana.run(HOLD_WRITES)
+        ana.send_posts("too late")
+        self.assertEqual(len(self.write("history", user="ana", channel="grades")["messages"]), 2)
+        self.write("set", user="ana", channel="grades", setting="removido", value=True)
+        ana.run("releaseWrites()")
+        ana.wait_until(
+            lambda: "too late" in ana.page_text() and not ana.find_all(".post"), "the refused text"
+        )
+        for _ in range(4):
+            ana.find("#unsent button:last-child").click()
+        ana.wait_until_gone("#unsent")
 
     def check_posts_quotes_and_reactions(self, channel, outage):
         ana = self.ana

@@ -54,7 +54,7 @@ const PATIENCE = 2500; // ms without a connection before the page mentions it
 const RETRY_FILES = 30000; // ms
 const OWNED = 590; // seconds in which a post can be changed without a password; the board's clock may be a little ahead
 const NEED_SECRET = ['edit', 'delete']; // without a password, it proves who wrote the post
-const NO_ACCESS = ['sem_permissao', 'canal_inexistente', 'usuario_inexistente', 'usuario_removido'];
+const NO_ACCESS = ['sem_permissao', 'nao_autorizado', 'canal_inexistente', 'usuario_inexistente', 'usuario_removido'];
 const HAS_SYMBOL = /[\u2000-\uffff]/; // as every emoji has
 
 export class Chat {

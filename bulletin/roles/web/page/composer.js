@@ -53,6 +53,7 @@ export class Composer {
 
   /** Another conversation or reply chain, with its own draft. `chain`: the number of any post of the chain. */
   open(name, chain) {
+    if (this.name && name !== this.name) this.#dropUndoHistory();
     Object.assign(this, { name, chain, draft: draftOf(name, chain) });
     this.#showDraft();
   }
@@ -67,10 +68,18 @@ export class Composer {
     this.open(this.name, root);
   }
 
+  /** There is no API for it. Some browsers drop it when the value changes, others when the field leaves the document. */
+  #dropUndoHistory() {
+    const { text } = this;
+    const hadFocus = document.activeElement === text;
+    text.value += ' ';
+    text.nextSibling.before(text);
+    if (hadFocus) text.focus();
+  }
+
   #showDraft() {
     this.editing = this.edits.get(this.draft);
     find('editing').hidden = !this.editing;
-    this.text.value += ' '; // browsers drop the undo history only if the value changes
     this.text.value = this.editing?.text ?? this.drafts.get(this.draft);
     this.attachments.show();
     this.showAnswered();
@@ -200,8 +209,11 @@ export class Composer {
       this.drafts.set(this.draft, text.value);
       this.attachments.draftChanged(this.draft, text.value);
     }
+    const { placeholder } = text;
+    if (!text.value) text.placeholder = ''; // one that wraps would be measured
     text.style.height = 'auto';
-    if (text.value) text.style.height = `${text.scrollHeight + 2}px`; // else it would measure a placeholder that is about to change
+    text.style.height = `${text.scrollHeight + 2}px`;
+    if (!text.value) text.placeholder = placeholder;
     this.completion.update();
     this.typed();
   }

@@ -31,6 +31,7 @@ export class Unsent {
   add(item) {
     local.set(this.prefix + item.key, JSON.stringify(item));
     this.#show();
+    this.list.scrollTop = this.list.scrollHeight;
   }
 
   #show() {

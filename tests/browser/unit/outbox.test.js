@@ -1,0 +1,54 @@
+import assert from 'node:assert/strict';
+import test from 'node:test';
+
+import './navigator.js';
+
+Object.assign(globalThis, { window: {}, location: new URL('http://board/'), document: { cookie: '' } });
+const page = '../../../bulletin/roles/web/page/';
+const [{ Outbox }, { write }, { local }, { Store }, { Loader }] = await Promise.all(
+  ['outbox.js', 'ask.js', 'storage.js', 'sync/store.js', 'sync/loader.js'].map((name) => import(page + name)));
+
+/** Returns an outbox on a board that answers some operations with 401, and the texts that it has sent and given up. */
+function open(t, user, ...unauthorized) {
+  t.mock.method(globalThis, 'setTimeout', () => 0);
+  t.mock.method(globalThis, 'fetch', async (url) =>
+    (unauthorized.includes(url.replace('api/', '')) ? Response.json({ erro: 'nao_autorizado' }, { status: 401 }) : Response.json({})));
+  const [sent, refused] = [[], []];
+  const outbox = new Outbox(user, { send: () => write('publish', {}), sent: ({ text }) => sent.push(text), refused: ({ text }) => refused.push(text) });
+  return { outbox, sent, refused };
+}
+
+test('entries wait for the next login', async (t) => {
+  const before = open(t, 'ana', 'publish', 'login');
+  for (const text of ['one', 'two']) before.outbox.add({ text });
+  await before.outbox.flush();
+  const after = open(t, 'ana');
+  await after.outbox.flush();
+  assert.deepEqual([before.refused, after.sent], [[], ['one', 'two']]);
+});
+
+test('a 401 is final while the login is valid', async (t) => {
+  const { outbox, refused } = open(t, 'bia', 'publish');
+  outbox.add({ text: 'one' });
+  await outbox.flush();
+  assert.deepEqual(refused, ['one']);
+});
+
+test('the posts of an earlier version are sent, and its tabs see no entries', async (t) => {
+  local.set('waiting/caio/1:1', JSON.stringify({ id: '1:1', time: 1, text: 'old' }));
+  const { outbox, sent } = open(t, 'caio');
+  outbox.add({ text: 'new' });
+  assert.deepEqual(local.keys('waiting/'), []);
+  await outbox.flush();
+  assert.deepEqual(sent, ['old', 'new']);
+});
+
+test('a page keeps naming its own board after that was replaced, except for a login', async (t) => {
+  open(t, 'dora');
+  const [store, replaced] = [new Store('dora'), t.mock.fn()];
+  store.marks.setBoard('a');
+  await new Loader(store, replaced).follower.receive({ since: 'b:1', cursor: 'b:1', events: [] });
+  for (const operation of ['set', 'login']) await write(operation, {});
+  assert.equal(replaced.mock.callCount(), 1);
+  assert.deepEqual(fetch.mock.calls.map((call) => call.arguments[1].headers['Bulletin-Board']), ['a', undefined]);
+});

@@ -1,0 +1,29 @@
+"""Tests of the header with which a page names the board that a write is meant for."""
+
+from bulletin.core.wire.feed import ListChanges
+from bulletin.roles.web.feed import board_of
+from tests.roles.web.test_feed import FeedTestCase
+
+
+class BoardCheckTests(FeedTestCase):
+    def setUp(self):
+        super().setUp()
+        self.change(self.ana, "politica", "convite")
+        self.board_id = board_of(self.done("changes", **self.ana)["cursor"])
+
+    def publish_on(self, board_id, who):
+        body = who | {"channel": "geral", "message": board_id}
+        return self.request("/api/publish", body=body, Bulletin_Board=board_id).status
+
+    def test_write_takes_effect_only_on_the_board_that_it_names(self):
+        self.assertEqual([self.publish_on(each, self.ana) for each in ("old", self.board_id)], [412, 200])
+        self.assertEqual(self.publish_on("old", {"user": "ana"}), 401)
+        (post,) = self.done("history", **self.ana, channel="geral")["messages"]
+        self.assertEqual(post["message"], self.board_id)
+
+    def test_check_costs_no_request_while_a_page_is_open(self):
+        self.open(self.bia)
+        self.board.operations.clear()
+        self.assertEqual(self.publish_on(self.board_id, self.ana), 200)
+        self.assertNotIn(ListChanges, self.board.operations)
+        self.assertEqual(self.publish_on("old", self.ana), 412)
