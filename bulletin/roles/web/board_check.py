@@ -4,7 +4,7 @@ import json
 from typing import Final
 
 from bulletin.client.connection import BoardConnection
-from bulletin.roles.web.api import call_operation, request_fields
+from bulletin.roles.web.api import SECRET_FIELDS, call_operation, request_fields
 from bulletin.roles.web.errors import OTHER_BOARD, HttpResponse, error_response, header
 from bulletin.roles.web.feed import ChangeFeed, board_of
 from bulletin.roles.web.http_channel import StreamingRequest
@@ -18,7 +18,7 @@ async def call_on_expected_board(
     """Call an operation, unless the request's header names another board."""
     fields, expected = request_fields(request, name), header(request, BOARD_HEADER)
     if expected and not feed.confirms_board(expected):
-        credentials = {key: fields[key] for key in ("user", "token", "ficha") if key in fields}
+        credentials = {key: fields[key] for key in fields.keys() & {"user", *SECRET_FIELDS}}
         response = await call_operation(link, "changes", request, credentials)
         if response.status != 200:
             return response
