@@ -66,10 +66,13 @@ def check_requirements(environment: Mapping[str, str]) -> None:
 def _create_client(address: S3Address, environment: Mapping[str, str], *, is_patient: bool) -> Any:
     """Create a client that takes nothing from profiles or from a cloud's metadata service."""
     from botocore.config import Config  # noqa: PLC0415 - optional dependency
+    from botocore.handlers import add_expect_header  # noqa: PLC0415 - optional dependency
     from botocore.session import Session  # noqa: PLC0415 - optional dependency
 
     no_file = (None, None, os.devnull, None)
     session = Session({"profile": (None,) * 4, "config_file": no_file, "credentials_file": no_file})
+    # Waiting for "100 Continue" would cost each write a second round trip.
+    session.unregister("before-call.s3", add_expect_header)
     key, secret = (environment[name].strip() for name in _KEY_VARIABLES)
     timeout, attempts = (PATIENT_TIMEOUT_SECONDS, PATIENT_ATTEMPTS) if is_patient else (TIMEOUT_SECONDS, 1)
     return session.create_client(

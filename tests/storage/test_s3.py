@@ -84,6 +84,9 @@ class S3BlobsTests(SynchronousTestCase):
         del self.s3.objects[self.blobs.claim_url.removeprefix(f"{self.s3.address.location}/")]
         self.assertIsNone(self.blobs.read_claim())
 
+    def test_write_takes_one_round_trip(self):
+        self.assertEqual((len(self.s3.objects), self.s3.continues), (len(BLOBS), 0))
+
     def test_blobs_count_as_recent_for_a_week(self):
         old = min(self.s3.modified)
         self.s3.modified[old] -= RECENT_SECONDS + 2

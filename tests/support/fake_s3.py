@@ -41,6 +41,8 @@ class FakeS3(ThreadingHTTPServer):
         self.modified = {}
         self.reads = Counter()
         """The number of times that each object was fetched."""
+        self.continues = 0
+        """The number of requests that waited for ``100 Continue``."""
         self.delay = 0.0
         """The seconds for which each request waits, as in a distant store."""
         self.error = None
@@ -66,6 +68,7 @@ class _Handler(BaseHTTPRequestHandler):
         store, url = self.server, urlsplit(self.path)
         body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
         bucket, _, key = url.path[1:].partition("/")
+        store.continues += "Expect" in self.headers
         store.answers.wait()
         time.sleep(store.delay)
         if store.error or bucket != BUCKET:
