@@ -33,6 +33,12 @@ It retries even if the server is alive, because that server may have forwarded t
 That doesn't repeat a write's work, since the leader recognizes a request that it is working on.
 """
 
+TRANSFER_RETRY_AFTER_SECONDS: Final = 3.5
+"""A slow transfer usually waits for a shared store or for the leader's link, where a retry would double the load.
+
+So it stays with a live server until that server's own timeout has passed.
+"""
+
 OVERLOAD_SECONDS: Final = 2.0
 """After a retried read has found its next server busy too, reads stay with their first server for this long."""
 
@@ -71,6 +77,9 @@ REFUSED_BY_SERVER: Final = "servidor"
 
 They all share this label, whatever their error code.
 """
+
+_OPERATION_BYTES: Final = 28
+"""The start of a body that holds the operation's name, but no text of the user's."""
 
 Envelope = tuple[bytes, ...]
 """The routing frames that lead back to a client. The first one identifies its connection."""
@@ -469,7 +478,8 @@ class Dispatcher:
             self._waiting = [request for request in self._waiting if request.id in self.pending]
 
     def _is_retry_due(self, request: PendingRequest, now: float) -> bool:
-        if now - request.dispatched_at < RETRY_AFTER_SECONDS:
+        patience = TRANSFER_RETRY_AFTER_SECONDS if _is_transfer(request) else RETRY_AFTER_SECONDS
+        if now - request.dispatched_at < patience:
             return False
         # The extra time lets a refused read find out first whether the overload is over.
         return now >= self._overloaded_until + RETRY_AFTER_SECONDS or not requests.may_be_query(request.body)
@@ -525,6 +535,19 @@ class Dispatcher:
 
     def _count_refusal(self, code: str) -> None:
         self.counters.refused[code] = self.counters.refused.get(code, 0) + 1
+
+
+def _is_transfer(request: PendingRequest) -> bool:
+    """Return whether a request is a download, or an upload that has gone straight to the leader."""
+    if request.size >= LARGE_REQUEST_BYTES:
+        return request.server is not None and request.server.term > 0
+    return _is_download(request.body)
+
+
+def _is_download(body: bytes) -> bool:
+    """Guess from the operation's name at the start of a body, since decoding it at every tick would be too slow."""
+    names = requests.Download.operation.names
+    return requests.may_be_query(body) and any(name.encode() in body[:_OPERATION_BYTES] for name in names)
 
 
 def _error_code_of(refusal: bytes) -> str:

@@ -17,6 +17,7 @@ from zope.interface import implementer
 
 from bulletin.client.attachments import FileReader, pieces_of
 from bulletin.client.connection import BoardConnection, NoAnswer, Refused
+from bulletin.core.errors import Code
 from bulletin.core.limits import PIECE_BYTES
 from bulletin.core.wire.replies import FileRead
 from bulletin.core.wire.requests import UNKNOWN_TYPE
@@ -33,6 +34,9 @@ INLINE_TYPES: Final = frozenset(
     )
 )
 """Media types that browsers may show inline. SVG is excluded because it can contain scripts."""
+
+READ_ATTEMPTS: Final = 5
+"""Browsers neither retry nor resume a picture, so a download outlasts a few timeouts of a slow store."""
 
 _POLICY: Final = "default-src 'none'; sandbox"
 _PLAYER_POLICY: Final = "default-src 'none'; media-src 'self'; sandbox allow-same-origin"
@@ -95,7 +99,8 @@ async def download(link: BoardConnection, request: StreamingRequest) -> HttpResp
     """Stream a file, or the requested range of it, a few pieces at a time to keep memory use constant."""
     user, token = user_and_token(request)
     id_ = request.path.decode("latin-1").split("/")[3]
-    read = FileReader(partial(link.ask, expected=FileRead, token=token), user, id_).read
+    reader = FileReader(partial(link.ask, expected=FileRead, token=token), user, id_)
+    read = partial(_read_with_retries, request, reader)
     try:
         file = await read(0)
         etag = f'"{id_}"'
@@ -119,6 +124,18 @@ async def download(link: BoardConnection, request: StreamingRequest) -> HttpResp
     if request.method == b"HEAD" or await _send_range(request, pieces, span, read):
         request.finish()
     return None
+
+
+async def _read_with_retries(request: StreamingRequest, reader: FileReader, since: int) -> FileRead:
+    """Read pieces, and retry after a timeout while the client is still connected."""
+    for _ in range(READ_ATTEMPTS - 1):
+        try:
+            return await reader.read(since)
+        except (Refused, NoAnswer) as error:
+            is_timeout = isinstance(error, NoAnswer) or error.refusal.code is Code.TIMED_OUT
+            if not is_timeout or request.channel is None:
+                raise
+    return await reader.read(since)
 
 
 async def _send_range(
@@ -149,6 +166,7 @@ async def _send_range(
         except (Refused, NoAnswer):  # abort, so that the client notices and can resume
             if request.channel is not None:
                 request.channel.transport.abortConnection()
+            break
     return False
 
 

@@ -4,15 +4,20 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.broker import (
     IN_FLIGHT_REQUESTS_MAX,
+    LARGE_REQUEST_BYTES,
     OVERLOAD_SECONDS,
     QUEUE_TIMEOUT_SECONDS,
     RETRY_AFTER_SECONDS,
+    TRANSFER_RETRY_AFTER_SECONDS,
 )
 from bulletin.core.wire import broker as wire, requests
 from tests.support.fake_broker_peers import WALL, DispatcherHarness, refusal_of
 
 SERVERS = b"A", b"B"
 READ = requests.write(requests.ListUsers(requests.ReadLevel.LINEARIZABLE), clock=1, timestamp=WALL, id="1")
+DOWNLOAD = requests.write(
+    requests.Download(requests.ReadLevel.LOCAL, "", "ab" * 16), clock=1, timestamp=WALL, id="3"
+)
 WRITE = requests.write(requests.Publish("ana", "geral", "oi"), clock=1, timestamp=WALL, id="2")
 
 
@@ -57,6 +62,32 @@ class OverloadTests(SynchronousTestCase):
         ((dead, _),) = self.dispatched()
         self.harness.advance(wire.HEARTBEAT_TIMEOUT_SECONDS + 0.05, alive={*SERVERS} - {dead})
         self.assertEqual([request.body for _, request in self.dispatched()], [READ])
+
+    def test_download_stays_with_a_live_server_longer_than_other_reads(self):
+        downloads = [DOWNLOAD, b'{"service": "ler arquivo", "data": {}}', b'{"opcao":"download"}']
+        for body in (READ, *downloads):
+            self.harness.send_request(content=body)
+        self.dispatched()
+        self.harness.advance(TRANSFER_RETRY_AFTER_SECONDS - 0.1, alive=SERVERS)
+        self.assertEqual({request.body for _, request in self.dispatched()}, {READ})
+        self.harness.advance(0.2, alive=SERVERS)
+        self.assertCountEqual([request.body for _, request in self.dispatched()], downloads)
+
+    def test_download_leaves_a_silent_server_as_soon_as_other_reads(self):
+        self.harness.send_request(content=DOWNLOAD)
+        ((silent, _),) = self.dispatched()
+        self.harness.advance(RETRY_AFTER_SECONDS + 0.05, alive={*SERVERS} - {silent})
+        self.assertEqual([request.body for _, request in self.dispatched()], [DOWNLOAD])
+
+    def test_upload_stays_with_its_server_while_that_leads(self):
+        self.harness.heartbeat(b"A", term=1)
+        self.harness.send_request(content=bytes(LARGE_REQUEST_BYTES))
+        self.dispatched()
+        for term in (1, 1, 1, 1, 0):
+            self.assertEqual(self.dispatched(), [])
+            self.harness.heartbeat(b"A", term=term)
+            self.harness.advance(0.5, alive=[b"B"])
+        self.assertEqual([server for server, _ in self.dispatched()], [b"B"])
 
     def fill_queue(self):
         for _ in range(IN_FLIGHT_REQUESTS_MAX + 100):

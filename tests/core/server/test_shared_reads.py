@@ -3,6 +3,8 @@
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.server.blobs.shared_reads import BATCH_BLOBS, CACHE_BLOBS_MAX, CACHE_SECONDS, SharedReads
+from bulletin.core.server.blobs.shared_writes import TOO_SLOW
+from bulletin.simulation.blobs import SimulatedBlobStore
 from tests.core.server.case import PHOTO
 from tests.core.server.test_blobs import DATA, HASHES
 from tests.core.server.test_claim import ClaimCase
@@ -79,3 +81,13 @@ class DownloadTests(ClaimCase):
         self.assertCountEqual(asked, [*HASHES] * len(self.cluster.servers))
         self.delete(self.seq)
         self.refused("arquivo_inexistente", "download", file=PHOTO)
+
+    def test_late_read_is_logged(self):
+        held = []
+        slowness = self.patch(SimulatedBlobStore, "run", lambda *operation: held.append(operation))
+        self.refused("tempo_esgotado", "download", file=PHOTO)
+        slowness.restore()
+        for store, *operation in held:
+            store.run(*operation)
+        self.wait(1)
+        self.assertIn(TOO_SLOW, [event for server in self.cluster.servers for event in server.events])

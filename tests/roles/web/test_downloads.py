@@ -2,6 +2,7 @@
 
 from urllib.parse import quote
 
+from bulletin.core.errors import Code, Refusal
 from bulletin.core.limits import PIECE_BYTES, REQUEST_BYTES_MAX
 from tests.support.core_backed_board import CoreBoard
 from tests.support.fake_browser import WebTestCase
@@ -83,6 +84,27 @@ class FileTests(WebTestCase):
         self.assertEqual(send(2, 3).json["parts"], 4)
         self.board.do("publish", user="ana", channel="geral", message="x", files=[{"id": file, "name": "x"}])
         self.assertEqual(self.request(f"/api/file/{file}/x").body, DATA)
+
+    def refuse_read(self, since, code):
+        self.board.refuses = lambda read: Refusal(code) if getattr(read, "since", None) == since else None
+
+    def test_download_outlasts_timeouts_of_its_first_and_later_reads(self):
+        path = f"/api/file/{self.put().json['id']}/x"
+        self.refuse_read(0, Code.TIMED_OUT)
+        response = self.request(path)
+        for since in (3, -1):
+            self.pass_time(10)
+            self.refuse_read(since, Code.TIMED_OUT)
+        self.pass_time(2)
+        self.assertEqual((response.status, response.body), (200, DATA))
+
+    def test_download_is_cut_off_by_a_refusal_or_by_lasting_timeouts(self):
+        path = f"/api/file/{self.put().json['id']}/x"
+        for code, seconds in ((Code.FORBIDDEN, 0.1), (Code.TIMED_OUT, 25)):
+            self.refuse_read(3, code)
+            response = self.request(path)
+            self.pass_time(seconds)
+            self.assertEqual((response.closed, len(response.body)), (True, 3 * PIECE_BYTES))
 
     def test_empty_file_can_be_uploaded_and_downloaded(self):
         sent = self.put(body=b"").json

@@ -18,6 +18,7 @@ from bulletin.core.server.blobs.inventory import Inventory
 from bulletin.core.server.blobs.local import LocalBlobs
 from bulletin.core.server.blobs.room import UploadRoom
 from bulletin.core.server.blobs.shared_reads import SharedReads
+from bulletin.core.server.blobs.shared_writes import TOO_SLOW
 from bulletin.core.server.blobs.uploads import IncomingUploads, OutgoingUploads
 from bulletin.core.server.context import ServerContext
 from bulletin.core.server.file_requests import LoadBlobs, ReplicateBlobs
@@ -123,9 +124,12 @@ class BlobService:
                 self._local.get(step.hashes, on_read)
 
     def _on_read(self, request: Request, hashes: list[bytes], own: dict[bytes, bytes]) -> None:
-        # Blobs that an overloaded store didn't get to are not suspect, and checking them would add to its load.
-        is_late = self._local.is_shared and request.deadline <= self._context.clock().monotonic
-        lacking = [] if is_late else [hash_ for hash_ in hashes if hash_ not in own]
+        now = self._context.clock()
+        lacking = [hash_ for hash_ in hashes if hash_ not in own]
+        if self._local.is_shared and request.deadline <= now.monotonic:
+            self._context.notices.add_rate_limited("blobs", TOO_SLOW, now, urgent=True)
+            # Blobs that an overloaded store didn't get to are not suspect, and checking them would add to its load.
+            lacking = []
 
         def finish(fetched: dict[bytes, bytes]) -> None:
             self._loading -= len(hashes)
