@@ -7,6 +7,7 @@ itself, they are resent and time out, and all the work goes into requests that n
 from collections import OrderedDict
 from collections.abc import Callable
 from functools import partial
+from math import inf
 from typing import Final
 
 from twisted.internet.defer import Deferred
@@ -15,6 +16,18 @@ from bulletin.core.wire.pacing import CLIENT_CHUNK_SECONDS_MAX
 
 CHUNKS_MIN: Final = 3
 CHUNKS_MAX: Final = 12
+
+CPU_SECONDS_MAX: Final = 0.5
+"""A read is slow if this process has used this much CPU time during it."""
+
+CHUNK_WAIT_SECONDS: Final = 30.0
+"""How long a chunk may wait for a place. A refusal would fail the whole file of a ``PUT``."""
+
+DISTANT_CHUNK_SECONDS_MAX: Final = 2.0
+"""A slower chunk is close to timing out, however distant the store is."""
+
+SLOWDOWN_MAX: Final = 1.25
+"""A full link exceeds this factor with one more chunk than `CHUNKS_MIN`."""
 
 
 class RequestWindow:
@@ -51,11 +64,14 @@ class RequestWindow:
     def release(self, seconds: float) -> None:
         """Free the place of a request that took this long."""
         self._in_flight -= 1
-        if seconds > CLIENT_CHUNK_SECONDS_MAX:
+        if self._is_slow(seconds):
             self._size = max(self._least, self._size / 2)
         elif self._waiting:
             self._size = min(self._most, self._size + 1 / self._size)
         self._admit()
+
+    def _is_slow(self, seconds: float) -> bool:
+        return seconds > CPU_SECONDS_MAX
 
     def _dequeue(self, client: str | None, turn: Deferred[None]) -> None:
         self._waiting[client].remove(turn)
@@ -74,3 +90,31 @@ class RequestWindow:
             self._in_flight += 1
             turn.callback(None)
         self._is_admitting = False
+
+
+class UploadWindow(RequestWindow):
+    """Also widens for slow chunks, as long as that doesn't make them slower.
+
+    That tells a distant store, which needs many chunks in flight, from a full link, where they would delay posts.
+    """
+
+    def __init__(self, clock: Callable[[], float]) -> None:
+        super().__init__(clock, CHUNK_WAIT_SECONDS)
+        self._baseline = 0.0
+        """The moving average of a chunk's seconds while the window is at its narrowest.
+
+        Faster chunks always count, so that an outage is soon forgotten.
+        """
+        self._wide_at = -inf
+
+    def release(self, seconds: float) -> None:
+        now = self.clock()
+        if self._in_flight > CHUNKS_MIN:
+            self._wide_at = now
+        if now - seconds >= self._wide_at or seconds < self._baseline:
+            self._baseline += (seconds - self._baseline) / 4
+        super().release(seconds)
+
+    def _is_slow(self, seconds: float) -> bool:
+        tolerated = min(DISTANT_CHUNK_SECONDS_MAX, SLOWDOWN_MAX * self._baseline)
+        return seconds > max(CLIENT_CHUNK_SECONDS_MAX, tolerated)
