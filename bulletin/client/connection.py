@@ -14,7 +14,7 @@ from twisted.internet.task import LoopingCall, deferLater
 from bulletin.client.broker_pool import BrokerPool
 from bulletin.client.config import state_folder
 from bulletin.client.known_machines import KnownMachinesFile
-from bulletin.client.request_window import RequestWindow
+from bulletin.client.request_window import RequestWindow, UploadWindow
 from bulletin.core.client.caller import TICK_SECONDS, Caller, FinishedCall, Unreachable
 from bulletin.core.client.reader import Event, Reader
 from bulletin.core.client.streams import Stream
@@ -142,7 +142,7 @@ class BoardConnection:
         """The function that makes a Deferred awaitable by the application, e.g. as an asyncio future."""
         self._role = role
         self._label = "broker"
-        self._upload_window = RequestWindow(lambda: role.now().monotonic, settings.timeout)
+        self._upload_window = UploadWindow(lambda: role.now().monotonic)
         self._on_presence: Callable[[str], object] | None = None
         self._pool: BrokerPool | None = None
         self._topics: dict[bytes, None] = {}
