@@ -50,7 +50,9 @@ _FENCE: Final = "```"
 
 async def handle_webhook(link: BoardConnection, request: StreamingRequest) -> HttpResponse:
     """Convert a webhook request to one or more posts and publish them."""
-    parts = [unquote(part) for part in request.path.decode("latin-1").removesuffix("/").split("/")[2:]]
+    parts = [unquote(part) for part in request.path.decode("latin-1").split("/")[2:]]
+    if len(parts) > 3 and not parts[-1]:
+        parts.pop()  # some senders add a slash after the token
     if len(parts) > 3 and parts[-1].startswith(TOKEN_PREFIX):
         parts[:-2] = ["/".join(parts[:-2])]  # nginx decodes the slashes in a channel's name
     if len(parts) != 3:  # the URL was not copied correctly
