@@ -88,6 +88,8 @@ const SUGGESTERS = {
 
 // A colon needs two characters after it, so that :D and :p stay what they are.
 const TYPED = /(?:^|[^\p{L}\p{N}])(@[^\s@]{0,64})$|(?:^|[\s(])(#[^\s#]{1,64}|:[\p{L}\d_+-]{2,40})$/u;
+// A name may have spaces. Nothing is offered right after one, so that Enter sends a completed mention.
+const SPACED_NAME = /(?:^|[^\p{L}\p{N}])(@[^\s@]+(?: [^\s@]+)+)$/u;
 const NUMBER = /^[#:]\d+$/; // as in 'exercise #1'
 
 /**
@@ -97,7 +99,8 @@ const NUMBER = /^[#:]\d+$/; // as in 'exercise #1'
  * @returns {{typed: string, suggestions: Suggestion[]}}
  */
 export function suggest(before, sources) {
-  const [, mention, other] = before.slice(-100).match(TYPED) ?? [];
+  const end = before.slice(-100);
+  const [, mention, other] = end.match(TYPED) ?? end.match(SPACED_NAME) ?? [];
   const typed = mention ?? other;
   if (!typed || NUMBER.test(typed) || endsInCode(before)) return { typed: '', suggestions: [] };
   return { typed, suggestions: SUGGESTERS[typed[0]](typed.slice(1), sources).slice(0, MOST) };
