@@ -22,8 +22,12 @@ from bulletin.core.board.validation import compose_start
 from bulletin.core.limits import MENTIONS_MAX, NAME_BYTES_MAX
 from bulletin.core.value_class import value
 
+UNSPACED: Final = re.compile(r"[\u0e01-\u0eff\u3041-\u30fa\u30fc\u3400-\u9fff\uac00-\ud7a3]")
+"""Matches Thai, Lao, Japanese, Chinese and Korean, which put no spaces around a name, code or emphasis."""
+
 _CODE_OR_LINK: Final = re.compile(
-    r"```.+?```|(?<![^\W_])(?<!`)`[^`\s](?:[^`\n]*[^`\s])?`(?!`)|(?:https?://|(?<![a-z0-9_])www\.)[^\s<>\"]+",
+    rf"```.+?```|`(?<!(?!{UNSPACED.pattern})[^\W_]`)(?<!``)[^`\s](?:[^`\n]*[^`\s])?`(?!`)"
+    r"|(?:https?://|(?<![a-z0-9_])www\.)[^\s<>\"]+",
     re.DOTALL | re.IGNORECASE,
 )
 _LEGACY_CODE_OR_LINK: Final = re.compile(
@@ -36,10 +40,7 @@ _QUOTE_OR_BARE_LINK: Final = re.compile(
 )
 """Matches a quoted line, or a link without a scheme, such as ``youtube.com/@channel``."""
 
-_UNSPACED: Final = re.compile(r"[\u0e01-\u0eff\u3041-\u30fa\u30fc\u3400-\u9fff\uac00-\ud7a3]")
-"""Matches Thai, Lao, Japanese, Chinese and Korean, which put no spaces around a name."""
-
-_AT_SIGN: Final = re.compile(rf"@(?:(?<![^\W_]@)|(?<={_UNSPACED.pattern}@))")
+_AT_SIGN: Final = re.compile(rf"@(?:(?<![^\W_]@)|(?<={UNSPACED.pattern}@))")
 _NAME_END: Final = re.compile(r"(?!(?:[.-]|_*+|@[\w-]++\.)[^\W_])")
 """Matches where a word ends. It goes on in ``bia.doces``, ``all-hands``, ``todos_nos`` and ``bia@example.org``."""
 
@@ -90,8 +91,8 @@ def find_legacy_mentions(text: str, names: NameIndex) -> Mentions:
 
 def _is_name_end(text: str, end: int) -> bool:
     following = text[end : end + 1]
-    if _UNSPACED.match(following):
-        return not _UNSPACED.match(text, end - 1)
+    if UNSPACED.match(following):
+        return not UNSPACED.match(text, end - 1)
     # A vowel sign or a combining accent continues the word. A variation selector doesn't.
     is_mark = following and category(following)[0] == "M" and not "\ufe00" <= following <= "\ufe0f"
     return not is_mark and _NAME_END.match(text, end) is not None

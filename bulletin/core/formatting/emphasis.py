@@ -3,6 +3,8 @@
 import re
 from typing import Final
 
+from bulletin.core.board.mentions import UNSPACED
+
 STYLES: Final = {"*": "bold", "**": "bold", "_": "italic", "~~": "struck"}
 """The style that each mark stands for."""
 
@@ -34,6 +36,11 @@ def ends_in_italics(text: str, *, italic: bool) -> bool:
     return bool(edges[-1]) if edges else italic
 
 
+def _outside(character: str, mark: str) -> str:
+    # Scripts without spaces need none around a double mark, but 长*宽*高 is a product.
+    return " " if len(mark) > 1 and UNSPACED.match(character) else character
+
+
 def find_marks(text: str) -> list[tuple[int, str]]:
     """Return the offset and text of each mark, in order. Both marks of a pair are on one line, around a word."""
     marks: list[tuple[int, str]] = []
@@ -45,19 +52,19 @@ def find_marks(text: str) -> list[tuple[int, str]]:
         if run == "\n":
             unclosed = {mark: [] for mark in STYLES}
         elif run in STYLES:
-            neighbours, openings = padded[start] + padded[end + 1], unclosed[run]
+            before, after, openings = padded[start], padded[end + 1], unclosed[run]
             if (
                 openings
                 and openings[-1] < last_word
                 and last_opening_end != start
-                and _CLOSES.match(neighbours)
+                and _CLOSES.match(before + _outside(after, run))
             ):
                 opening = openings[-1]
                 marks += [(opening, run), (start, run)]
                 for offsets in unclosed.values():
                     while offsets and offsets[-1] >= opening:
                         offsets.pop()
-            elif _OPENS.match(neighbours):
+            elif _OPENS.match(_outside(before, run) + after):
                 openings.append(start)
                 last_opening_end = end
         elif run[0] not in "*_~":

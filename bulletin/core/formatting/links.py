@@ -34,7 +34,7 @@ _LIKE_HOST: Final = re.compile(r"[^\W_]\.[^\W\d_][^\W_]|\d\.\d{1,3}\.\d{1,3}\.\d
 def url_at(text: str, start: int, *, enclosed: bool = False, italic: bool = False) -> str:
     """Return the URL that begins at an offset.
 
-    :param enclosed: whether a bracket ends the URL, so that it keeps its final punctuation.
+    :param enclosed: whether a bracket ends the URL, so that it keeps its final punctuation and may mix scripts.
     :param italic: whether italics are open, so that a final underscore is their mark.
     """
     brackets: list[str] = []
@@ -49,7 +49,12 @@ def url_at(text: str, start: int, *, enclosed: bool = False, italic: bool = Fals
         ):
             break
         # Some languages have no spaces between words: …/abcを見て. But ª and º belong in …/5ª-aula.
-        if category == "Lo" and character not in "ªº" and text[end - 1] in ascii_letters + digits:
+        if (
+            not enclosed
+            and category == "Lo"
+            and character not in "ªº"
+            and text[end - 1] in ascii_letters + digits
+        ):
             break
         if character in "([{":
             brackets.append(character)

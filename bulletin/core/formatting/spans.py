@@ -7,6 +7,7 @@ from typing import Final
 
 import attrs
 
+from bulletin.core.board.mentions import UNSPACED
 from bulletin.core.formatting.blocks import FENCE, Block, Kind
 from bulletin.core.formatting.emphasis import STYLES, WORD, ends_in_italics, find_marks
 from bulletin.core.formatting.links import (
@@ -19,7 +20,9 @@ from bulletin.core.formatting.links import (
 )
 from bulletin.core.value_class import value
 
-_CODE: Final = re.compile(rf"```.+?```|(?<![{WORD}`])`[^`\s](?:[^`\n]*[^`\s])?`(?!`)", re.DOTALL)
+_CODE: Final = re.compile(
+    rf"```.+?```|(?<!(?!{UNSPACED.pattern})[{WORD}`])`[^`\s](?:[^`\n]*[^`\s])?`(?!`)", re.DOTALL
+)
 """Matches inline code. The accent in "a` noite" begins no code."""
 
 

@@ -18,6 +18,13 @@ test('a person is found by either name, and mentioned by the display name', () =
   assert.deepEqual(offered('mail@ana'), []);
 });
 
+test('a name is completed across its spaces, but not after its end', () => {
+  for (const typed of ['@joao p', '@ana e @João Ped']) assert.deepEqual(offered(typed), ['@João Pedro']);
+  assert.equal(suggest('oi @joao p', SOURCES).typed, '@joao p');
+  for (const text of ['@João ', '@João Pedro ', '@João Pedro vem', '@ Ped', '@João\nP']) assert.deepEqual(offered(text), [], text);
+  assert.deepEqual(offered('@ana see #tur'), ['#Turma A']);
+});
+
 test('channels and emoji are completed', () => {
   assert.deepEqual(offered('see #tur'), ['#Turma A']);
   assert.deepEqual(offered('done :tad'), ['🎉']);
@@ -58,7 +65,7 @@ test('the mention of a reply never merges with the typed text', (t) => {
   setDisplayNames({ ana: 'ana', maria: 'Ana Maria', todos: 'todos' }, new Set(['todos']));
   t.after(() => setDisplayNames({ jp: 'João Pedro' }));
   const post = { type: 'channel', user: 'ana' };
-  for (const text of ['Maria vem?', 'maria', '> @bia disse', '- um', '    @Test', '@ana maria, vem?', 'Marias', 'sim']) {
+  for (const text of ['Maria vem?', 'maria', '> @bia disse', '- um', '* um', '1) um', '• um', '/**\n * @bia', '    @Test', '@ana maria, vem?', 'Marias', 'sim']) {
     const sent = withMention(text, post, 'jp');
     assert.deepEqual(splitMention(sent, 'ana'), [/^(Marias|sim|@)/.test(text) ? '@ana ' : '@ana\n', text]);
   }

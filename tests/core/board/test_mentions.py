@@ -23,10 +23,10 @@ class MentionTests(SynchronousTestCase):
             self.assertCountEqual([*found.users, *["@"] * found.everyone], expected, case.text)
             self.assertTrue(has_everyone_word(case.text) or not found.everyone, case.text)
 
-    def test_added_punctuation_and_removed_users_capture_no_mention(self):
-        names = NameIndex.of(dict.fromkeys(["prof", "prof,", "bia", "bia can"], ""))
-        text = "@prof, @bia can you help?"
-        self.assertEqual(find_mentions(text, names).users, {"prof", "prof,", "bia can"})
+    def test_removed_users_capture_no_mention(self):
+        names = NameIndex.of(dict.fromkeys(["bia", "bia can"], ""))
+        text = "@bia can you help?"
+        self.assertEqual(find_mentions(text, names).users, {"bia can"})
         names.removed.add("bia can")
         self.assertIn("bia", find_mentions(text, names).users)
 

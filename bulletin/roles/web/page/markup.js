@@ -9,13 +9,15 @@ import { everyoneWords, namesOf } from './names/directory.js';
 
 /** Letters, digits and emoji, nearly. \p{L} would take some milliseconds before the first posts are on the screen. */
 const WORD = 'a-zA-Z\\d\\u00c0-\\u1fff\\u2070-\\u2fff\\u3040-\\ufeff';
+/** Thai, Lao, Japanese, Chinese and Korean, which put no spaces around a name, code or emphasis. */
+const UNSPACED = /[\u0e01-\u0eff\u3041-\u30fa\u30fc\u3400-\u9fff\uac00-\ud7a3]/;
 
 // Code
 
 /** A `word`, or what is between ```. */
 const CODE = /```[^]+?```|`[^`\s](?:[^`\n]*[^`\s])?`/g;
 
-const ATTACHED = new RegExp(`[${WORD}\`]`);
+const ATTACHED = new RegExp(`(?!${UNSPACED.source})[${WORD}\`]`);
 
 /** Pairs of place and text. An `@name` in code is no mention. The terminal has the same rule: see `core/board/mentions.py`. */
 function* code(text) {
@@ -46,7 +48,7 @@ const ITALICS_EDGE = new RegExp(`((?:^|[\\s([{"'“‘«*~])_+(?=[${WORD}*~@#(["
 /** Whether italics are open after a text, given whether they were before it. Only then is the final _ of an address a mark. */
 const endsInItalics = (text, italic) => [...text.matchAll(ITALICS_EDGE)].reduce((_, edge) => Boolean(edge[1]), italic);
 
-/** The address with which a text begins, without what belongs to the sentence around it. `trailing`: the characters it can't end with. */
+/** The address with which a text begins, without what belongs to the sentence around it. `trailing`: the characters it can't end with; none if a bracket ends it. */
 function address(text, trailing) {
   const open = [];
   let end = 0;
@@ -54,7 +56,7 @@ function address(text, trailing) {
   for (const character of text) {
     if (!INSIDE.test(character) || (character in BRACKETS && open.pop() !== BRACKETS[character])) break;
     // Some languages have no blanks between words: '…/abcを見て'. But 'ª' and 'º' are at home in '…/5ª-aula'.
-    if (/[a-z\d]/i.test(previous) && /(?![ªº])\p{Lo}/u.test(character)) break;
+    if (trailing && /[a-z\d]/i.test(previous) && /(?![ªº])\p{Lo}/u.test(character)) break;
     if ('([{'.includes(character)) open.push(character);
     end += character.length;
     previous = character;
@@ -121,8 +123,6 @@ const escaped = (name) => name.replace(/[\\^$.*+?()[\]{}|/]/g, '\\$&');
 
 /** Python has the same patterns, in core/board/mentions.py. A word goes on in '@bia.doces', '@all-hands' and '@bia@example.org'. */
 const NAME_END = '(?![^\\P{M}\\ufe00-\\ufe0f])(?!(?:[.-]|_*|@[\\p{L}\\p{N}_-]+\\.)[\\p{L}\\p{N}])';
-/** Thai, Lao, Japanese, Chinese and Korean, which put no spaces around a name. */
-const UNSPACED = /[\u0e01-\u0eff\u3041-\u30fa\u30fc\u3400-\u9fff\uac00-\ud7a3]/;
 const IN_WORD = `(?!${UNSPACED.source})[\\p{L}\\p{N}]$`;
 const QUOTED_LINE = /^> .*/gm;
 const BARE_LINK = '(?:^|[^\\p{L}\\p{N}_.@-])[\\p{L}\\p{N}_.-]+\\.[a-zA-Z]{2,}(?::\\d+)?/[^\\s<>"]*';
@@ -138,7 +138,9 @@ function mentions(text, me, people, withAll) {
   const called = [...(me ? namesOf(me) : []), ...(withAll ? everyoneWords(people) : [])];
   if (!called.length) return plainly(text);
   const mine = called.map(folded);
-  const longer = [...people].flatMap(namesOf).filter((name) => mine.some((own) => name.length > own.length && folded(name).startsWith(own)));
+  const continues = (name, own) => name.length > own.length && folded(name).startsWith(folded(own));
+  const addsOnlyPunctuation = (name) => me && namesOf(me).some((own) => continues(name, own) && !/[\p{L}\p{N}]/u.test(name.slice(own.length)));
+  const longer = [...people].flatMap(namesOf).filter((name) => mine.some((own) => continues(name, own)) && !addsOnlyPunctuation(name));
   const pattern = (name) => escaped(name) + (UNSPACED.test(name.at(-1)) ? `(?!${UNSPACED.source})` : '');
   const names = [...longer, ...called].sort((a, b) => b.length - a.length).map(pattern).join('|');
   const result = [];
@@ -196,6 +198,9 @@ const PUNCTUATION = '，。、：；！？．،؛؟۔।॥։።（「『【《�
 const OPENS = new RegExp(`^(?:[\\s([{<"'“‘«„¿¡*_~${PUNCTUATION}][${WORD}@#]|[\\s*_~${PUNCTUATION}][^\\s${WORD}.,;:)\\]}>/])`);
 const CLOSES = new RegExp(`^(?:[${WORD}][\\s.,;:!?…)\\]}>"'”’»*_~${PUNCTUATION}–—-]|[^\\s${WORD}([{</][\\s.,;:!?…*_~${PUNCTUATION}])`);
 
+/** The character outside a mark. Scripts without spaces need none around a double mark, but 长*宽*高 is a product. */
+const outside = (character, mark) => (mark.length > 1 && UNSPACED.test(character) ? ' ' : character);
+
 /** Pairs of place and mark: those that mean something. Both marks of a pair are in one line, with a word or an emoji between them. */
 function marks(text) {
   const result = [];
@@ -208,10 +213,11 @@ function marks(text) {
     if (token === '\n') for (const all of open.values()) all.length = 0;
     else if (places) {
       const begun = places.at(-1) ?? Infinity;
-      if (begun < word && opened !== index && CLOSES.test((text[index - 1] ?? '\n') + (text[end] ?? '\n'))) {
+      const [before, after] = [text[index - 1] ?? '\n', text[end] ?? '\n'];
+      if (begun < word && opened !== index && CLOSES.test(before + outside(after, token))) {
         result.push([begun, token], [index, token]);
         for (const all of open.values()) while (all.at(-1) >= begun) all.pop();
-      } else if (OPENS.test((text[index - 1] ?? '\n') + (text[end] ?? '\n'))) {
+      } else if (OPENS.test(outside(before, token) + after)) {
         places.push(index);
         opened = end;
       }

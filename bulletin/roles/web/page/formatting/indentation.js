@@ -7,14 +7,14 @@ export const LINE_BREAK = /\r\n?|[\u2028\u2029]/g;
 /** The pattern of a list item's bullet or number, with the spaces after it. Slack nests with ◦ and ▪. */
 export const LIST_MARK = '(?:[-*•◦]|▪\\ufe0e?|\\d{1,9}[.)]) +(?=\\S)';
 
-/** A list item with the lines that are indented further, or any other indented line. */
-const LIST_OR_CODE = new RegExp(`^([ \\t]*)${LIST_MARK}.*(?:\\n+\\1[ \\t].*)*|^((?:  |\\t).*)`, 'gm');
+/** A list item with the lines that are indented further; or code: a block comment, whose stars are no bullets, or any other indented line. */
+const LIST_OR_CODE = new RegExp(`^([ \\t]*)${LIST_MARK}.*(?:\\n+\\1[ \\t].*)*|^([ \\t]*/\\*.*(?:\\n[ \\t]+\\*.*)+|(?:  |\\t).*)`, 'gm');
 
 /**
- * Whether a text has an indented line that is under no list item.
+ * Whether a text has a block comment, or an indented line that is under no list item.
  * @param {string} text
  */
-export const isPreformatted = (text) => (text.match(LIST_OR_CODE) ?? []).some((lines) => /^(?: {2}|\t)/.test(lines));
+export const isPreformatted = (text) => (text.match(LIST_OR_CODE) ?? []).some((lines) => /^(?: {2}|\t|\s*\/\*)/.test(lines));
 
 /**
  * Replaces each at sign in the indented lines that are no part of a list. The text keeps its length.

@@ -1,8 +1,9 @@
 // @ts-check
 // Checks the label of a link written as [label](address). A label must never look like a different address.
 
-/** Characters that reorder text, so that a label would read differently from how it is checked. */
 const LABEL_CHARACTERS_MAX = 512; // normalization is quadratic in the marks on one letter
+
+/** Characters that reorder text, so that a label would read differently from how it is checked. */
 const BIDI_CONTROLS = /[\u202a-\u202e\u2066-\u2069]/;
 
 /** The full stop, and what looks like one after NFKC normalization. */

@@ -1,10 +1,11 @@
 // @ts-check
 // A reply begins with a mention of the post's author, for clients that don't show replies. The page adds it, and hides it again.
 
+import { LIST_MARK } from '../formatting/indentation.js';
 import { knownUsers, namesOf } from '../names/directory.js';
 
-/** What has a meaning only at the start of a line: a quote, a list item, or indentation. */
-const LINE_START = /^(?:\s|> |- |\d+\. )/;
+/** What has a meaning only at the start of a line: a quote, a block comment, a list item, or indentation. */
+const LINE_START = new RegExp(`^(?:\\s|> |/\\*|${LIST_MARK})`);
 
 /**
  * Returns whether a text begins with a mention of somebody else whose name is longer than `name`, as '@ana maria' does for 'ana'.
