@@ -15,6 +15,11 @@ SET_HIDDEN = """
     document.dispatchEvent(new Event('visibilitychange'));
 """
 
+SET_FOCUSED = """
+    document.hasFocus = () => arguments[0];
+    dispatchEvent(new Event(arguments[0] ? 'focus' : 'blur'));
+"""
+
 
 class UnreadTests(BrowserCase):
     def test_unseen_posts_stay_unread_and_drafts_stay_in_place(self):
@@ -35,6 +40,8 @@ class UnreadTests(BrowserCase):
         self.check_posts_that_came_to_a_hidden_tab()
         self.check_private_conversation_opens_at_its_first_unread_post()
         self.check_each_reply_chain_has_its_own_draft()
+        self.check_window_without_the_focus_reads_nothing()
+        self.check_rotating_keeps_the_place()
         self.assertEqual(self.ana.console_errors(), [])
 
     def publish(self, channel, numbers):
@@ -51,11 +58,23 @@ class UnreadTests(BrowserCase):
     def wait_for_view(self, text):
         self.ana.wait_until(lambda: text in self.ana.run(IN_VIEW), f"{text} in view")
 
+    def resize(self, width, height):
+        self.ana.set_viewport(width, height)
+        self.wait_for_frame()
+
+    def wait_for_frame(self):
+        self.ana.driver.execute_async_script(
+            "requestAnimationFrame(() => requestAnimationFrame(arguments[0]))"
+        )
+
     def go(self, address):
         self.ana.run("location.hash = arguments[0]", address)
 
     def check_newcomer_has_five_unread_announcements(self):
         self.wait_for_unread("#avisos", 5)
+        self.resize(390, 780)
+        self.ana.find("#menu .dot")
+        self.resize(1200, 800)
 
     def check_unopened_channel_opens_at_its_first_post(self):
         self.page.write("channel", **self.bia, channel="prova")
@@ -69,7 +88,8 @@ class UnreadTests(BrowserCase):
         ana, before = self.ana, self.unread("#prova")
         self.go("#prova/250")
         self.wait_for_view("n250")
-        ana.find("#newest.up")
+        button, posts = ana.find("#newest.up").rect, ana.find("#scroller").rect
+        self.assertGreaterEqual(button["y"] + 1, posts["y"] + posts["height"])
         self.assertEqual(self.unread("#prova"), before)
         ana.find("#newest").click()
         self.wait_for_view(f"n{261 - before}")
@@ -115,3 +135,27 @@ class UnreadTests(BrowserCase):
         ana.find("#text").send_keys(Keys.ENTER)
         ana.wait_until(lambda: ana.post_numbers() == [1, 3, 4], "the reply")
         enter("#geral", [1, 2, 3, 4], "no canal")
+
+    def check_window_without_the_focus_reads_nothing(self):
+        self.ana.run(SET_FOCUSED, False)
+        self.publish("geral", [5])
+        self.wait_for_view("n5")
+        self.publish("geral", [6])
+        self.wait_for_unread("#geral", 2)
+        self.ana.run(SET_FOCUSED, True)
+        self.wait_for_unread("#geral", 0)
+
+    def check_rotating_keeps_the_place(self):
+        self.publish("avisos", (f"{number} {'palavra ' * 40}" for number in range(9, 30)))
+        self.resize(390, 780)
+        self.go("#avisos")
+        self.wait_for_view("n4")
+        self.ana.run(
+            "document.querySelector(`[data-key='post 20']`).scrollIntoView(); scroller.scrollTop += 50"
+        )
+        self.wait_for_frame()
+        top = self.ana.run(IN_VIEW)[0]
+        for size in ((760, 390), (390, 780)):
+            self.resize(*size)
+            self.assertEqual(self.ana.run(IN_VIEW)[0], top)
+            self.assertGreater(self.unread("#avisos"), 0)

@@ -17,6 +17,7 @@ function call(message) {
 let timers = [];
 Object.assign(globalThis, {
   window: {},
+  isSecureContext: false,
   location: new URL('http://board/'),
   document: { cookie: '', hidden: true }, // a hidden page marks nothing as read
   addEventListener() {},

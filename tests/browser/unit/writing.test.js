@@ -79,6 +79,12 @@ test('an excerpt has no formatting marks', () => {
   assert.equal(excerpt({ message }, 100), 'Prova amanhã cap. 3 • lista x = 2*3*4');
 });
 
+test('a flood of combining marks is cut, but real accents and emoji stay', () => {
+  for (const marks of ['\u0301\u0316', '\u0301\u200c']) assert.equal(excerpt({ message: `z${marks.repeat(16000)} end` }, 100), `z${marks.repeat(15)} end`);
+  const message = 'Vie\u0323\u0302t 👩🏽‍❤️‍👨🏿 क्षत्रिय';
+  assert.equal(excerpt({ message }, 100), message);
+});
+
 test('the excerpt of a reply leaves out its leading mention', () => {
   assert.equal(excerpt({ type: 'channel', responde: 1, message: '@João Pedro sim, @jp' }, 100), 'sim, @jp');
   assert.equal(excerpt({ type: 'channel', message: '@jp sim' }, 100), '@jp sim');

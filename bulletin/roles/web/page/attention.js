@@ -4,6 +4,11 @@ import { element, find } from './dom.js';
 import { boardName } from './profile/board-name.js';
 import { beginning } from './text.js';
 
+const SPOKEN_MAX = 1000; // characters; the browser lays them out, although they are invisible
+
+/** Whether the user looks elsewhere. On a phone or a tablet, a visible page is being read even without the keyboard's focus. */
+export const isInBackground = () => document.hidden || !(document.hasFocus() || matchMedia('(pointer: coarse)').matches);
+
 // Browsers allow notifications with HTTPS and on the own machine only.
 const possible = isSecureContext && 'Notification' in window;
 
@@ -47,7 +52,7 @@ export function title(place, calls, unread) {
 
 export function speak(sentence) {
   if (find('spoken').childElementCount > 20) return; // nobody listens that fast
-  const line = element('p', {}, sentence);
+  const line = element('p', {}, beginning(sentence, SPOKEN_MAX));
   find('spoken').append(line);
   setTimeout(() => line.remove(), 10000);
 }

@@ -1,6 +1,7 @@
 // The open conversation: which posts are loaded, and when to load more.
 
 import { ignoreRefusal, insist, read } from './ask.js';
+import { isInBackground } from './attention.js';
 import { Hold } from './catch-up/hold.js';
 import { postAddress } from './links/address.js';
 import { withVotes } from './polls/votes.js';
@@ -13,8 +14,8 @@ import { withReactions } from './sync/reactions.js';
 const REREAD = 500; // posts in a page that is read again: the most that the board gives
 const DRAW = 100; // ms between two drawings of what others write: a busy channel must leave time for everything else
 
-/** Whether the reader can't see the posts: the tab is hidden, or a dialog or the sidebar lies over them. */
-export const isCovered = () => document.hidden || Boolean(document.querySelector('dialog[open], #conversation[inert]'));
+/** Whether the reader can't see the posts: the page is in the background, or a dialog or the sidebar lies over them. */
+export const isCovered = () => isInBackground() || Boolean(document.querySelector('dialog[open], #conversation[inert]'));
 
 export class Conversation {
   /**
@@ -39,7 +40,7 @@ export class Conversation {
     this.behind = false;
     this.guessedStart = null; // the read position at which it was opened before the board had told its own
     this.isOlderThanLoad = false; // it was read before the store's cursor was taken, so it may lack changes
-    this.away = false; // posts came while the window was hidden or disconnected
+    this.away = false; // posts came while the page was in the background or disconnected
     this.inOrder = false; // the reader got here without jumping over unread posts, or chose to skip them
     this.loading = 0;
     this.drawn = 0; // when

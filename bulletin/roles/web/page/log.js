@@ -17,27 +17,33 @@ import { displayName } from './names/directory.js';
 import { filesOf } from './pictures.js';
 import { pollOf } from './polls/view.js';
 import { splitMention } from './replies/mention.js';
+import { ScrollAnchor } from './scrolling/anchor.js';
 import { language, say, wanted } from './sentences.js';
 import { beginning, hue } from './text.js';
 
 const BLOCKS_MAX = 50; // shown before "Show all"; each costs several elements, however short it is
 const LONG = 3000; // characters after which a text is folded
+const AT_END = 40; // pixels that may be left below a reader who is at the end
 const EXCERPT = 150; // characters of a post above its answer
 const hour = new Intl.DateTimeFormat(wanted, { timeStyle: 'short' });
 const moment = new Intl.DateTimeFormat(language, { dateStyle: 'full', timeStyle: 'medium' });
 
 export class Log {
-  /** Calls moved() after the reader or the window has moved. pending() gives the reader's changes that wait in the outbox. */
+  /** Calls moved() after the reader or the window has moved, or the window got the focus. pending() gives the reader's changes that wait in the outbox. */
   constructor(scroller, list, moved, pending = () => []) {
     Object.assign(this, { scroller, list, pending });
     this.following = true; // the reader is at the end, and new posts move the list up
+    // A post, not a day's heading: that one moves up when older posts of its day come.
+    this.anchor = new ScrollAnchor(scroller, () => (this.following && this.below() < AT_END ? [] : this.#posts()));
+    addEventListener('focus', moved);
     let due = false;
     scroller.addEventListener('scroll', () => {
       if (due) return;
       due = true;
       requestAnimationFrame(() => {
         due = false;
-        this.following = this.below() < 40;
+        this.anchor.update(); // a wider list is shorter, which may have pushed the reader to its end
+        this.following = this.below() < AT_END;
         moved();
       });
     }, { passive: true });
@@ -98,9 +104,11 @@ export class Log {
 
   /** Shows these rows. What the reader looks at doesn't move. */
   show(rows, context) {
-    // A post, not a day's heading: that one moves up when older posts of its day come.
-    const anchor = this.following ? null : this.#posts().find((child) => this.#top(child) + child.offsetHeight > 0);
-    const before = anchor && this.#top(anchor);
+    this.anchor.keep(() => this.#draw(rows, context));
+    if (this.following) this.toEnd();
+  }
+
+  #draw(rows, context) {
     const changes = this.pending();
     const changed = rows.map((row) => (row.post ? { ...row, post: withChanges(row.post, changes, context.me) } : row));
     arrange(this.list, changed, (row) => create(row, context), (child, row) => {
@@ -116,8 +124,6 @@ export class Log {
     for (const post of this.list.querySelectorAll('.post[tabindex="0"]')) post.tabIndex = -1;
     const newest = this.#posts().at(-1);
     if (newest) newest.tabIndex = 0;
-    if (this.following) this.toEnd();
-    else if (anchor?.isConnected) this.scroller.scrollTop += this.#top(anchor) - before;
   }
 
   /** The first look at a conversation: the newest posts, or the first new one if not all new ones fit. */

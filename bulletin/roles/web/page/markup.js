@@ -3,6 +3,7 @@
 // Every step takes time in proportion to the text: one post with 64 KiB of stars must not hold up all who read it.
 // Exports and pushes follow the same rules, in core/formatting.
 
+import { limitCombining } from './formatting/combining.js';
 import { LINE_BREAK, LIST_MARK, isPreformatted, maskIndentedCode } from './formatting/indentation.js';
 import { isHonestLabel, labelStart } from './formatting/labels.js';
 import { everyoneWords, namesOf } from './names/directory.js';
@@ -301,7 +302,7 @@ function codeBlock(inside) {
  * and `typed`: lines of which some are indented, such as a pasted program or log. These stay as they are.
  */
 export function blocks(text) {
-  const whole = text.replace(LINE_BREAK, '\n');
+  const whole = limitCombining(text).replace(LINE_BREAK, '\n');
   if (!whole.includes('```')) return lines(whole);
   const result = [];
   let end = 0;

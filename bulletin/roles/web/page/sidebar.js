@@ -7,6 +7,7 @@ import { newCount, showCount } from './inbox/count.js';
 import { toast } from './feedback/toast.js';
 import { say as sayOfGroups } from './groups/sentences.js';
 import { GROUP_ICON } from './groups/title.js';
+import { EVERYTHING } from './inbox/levels.js';
 import { say as sayOfInbox } from './inbox/sentences.js';
 import { address } from './links/address.js';
 import { avatar, paintAvatar } from './names/avatar.js';
@@ -50,6 +51,8 @@ export class Sidebar {
       this.showsMuted = !this.showsMuted;
       this.show();
     };
+    this.dot = element('span', { className: 'dot', role: 'img', 'aria-label': sayOfInbox('isUnread'), hidden: true });
+    find('menu').append(this.dot);
     find('menu').onclick = () => this.drawer(true);
     find('curtain').onclick = () => this.drawer(false);
     this.narrow.onchange = () => this.drawer(false);
@@ -154,6 +157,8 @@ export class Sidebar {
       open.scrollIntoView({ block: 'nearest' });
     }
     showCount(find('elsewhere'), board.news().calls - (here && !board.isThreaded(here) ? board.calls(here) : 0), 'unreadForYou');
+    const hasNotified = (channel) => `#${channel}` !== here && board.level(channel) === EVERYTHING && board.unread(`#${channel}`) > 0;
+    this.dot.hidden = !find('elsewhere').hidden || !board.namedChannels().some(hasNotified);
     this.showAllRead();
     this.pointToUnread();
   }

@@ -1,8 +1,8 @@
 // @ts-check
-// Tells the user of a post that notifies: through a screen reader, or, in a hidden tab, with a notification and a sound.
+// Tells the user of a post that notifies: through a screen reader, or, in the background, with a notification and a sound.
 
 import { pause } from '../ask.js';
-import { notify, speak } from '../attention.js';
+import { isInBackground, notify, speak } from '../attention.js';
 import { plainText } from '../formatting/plain.js';
 import { spokenAuthor } from '../names/badge.js';
 import { displayName } from '../names/directory.js';
@@ -26,7 +26,7 @@ export async function alertTo(post, board, { isOpen, confirm, open }) {
   const author = displayName(post.src ?? post.user);
   if (!document.hidden && !isOpen) speak(`${spokenAuthor(post)} (${board.shown(name)}): ${plainText(post)}`);
   await pause(GRACE);
-  if (!document.hidden || isPushOn(board.user) || !(await confirm()) || board.hasRead(post, name)) return;
+  if (!isInBackground() || isPushOn(board.user) || !(await confirm()) || board.hasRead(post, name)) return;
   const others = board.groups.get(post.channel ?? '')?.filter((user) => user !== board.user && user !== post.user);
   const title = notificationTitle(author, Boolean(post.administrator), name[0] === '#' && !others ? board.shown(name).slice(1) : '');
   notify(others ? `${title} · ${groupLabel(others.map(displayName))}` : title, plainText(post), post.id, open);

@@ -5,6 +5,7 @@ import { isCovered } from '../conversation.js';
 import { arrange, element, find, icon } from '../dom.js';
 import { itemForKey } from '../keyboard/arrows.js';
 import { address, postAddress } from '../links/address.js';
+import { ScrollAnchor } from '../scrolling/anchor.js';
 import { newCard, updateCard } from './card.js';
 import { THREADS_SIGN } from './kind.js';
 import { ThreadList } from './list.js';
@@ -32,6 +33,8 @@ export class ThreadPane {
   #empty = element('div', { className: 'empty', hidden: true }, icon(THREADS_SIGN), element('h2'), element('p', { className: 'muted' }));
   #older = element('button', { type: 'button', id: 'threads-older', className: 'plain', hidden: true, onclick: () => this.#showOlder() }, say('older'));
   #scroller = element('div', { className: 'scroller' }, this.#empty, this.#items, this.#older);
+  /** New threads appear at the top. They must not move what the reader looks at further down. */
+  #anchor = new ScrollAnchor(this.#scroller, () => (this.#scroller.scrollTop > 0 ? [...this.#items.children] : []));
   #section = element('section', { id: 'threads', 'aria-label': say('threads'), hidden: true },
     element('header', {}, element('div', { role: 'group', 'aria-label': say('filter') }, ...this.#filters), this.#start), this.#scroller);
 
@@ -45,7 +48,10 @@ export class ThreadPane {
     this.outbox = outbox;
     this.changed = changed;
     find('pinned')?.after(this.#section);
-    this.#scroller.addEventListener('scroll', () => this.#see(), { passive: true });
+    this.#scroller.addEventListener('scroll', () => {
+      this.#anchor.update();
+      this.#see();
+    }, { passive: true });
     this.#items.onkeydown = (/** @type {KeyboardEvent} */ event) => this.#step(event);
   }
 
@@ -91,7 +97,7 @@ export class ThreadPane {
     if (board.ready) this.#listedBefore ??= board.threadReadTo(list.channel, LIST);
     const forUser = board.addressed(`#${list.channel}`) ? board.mentions.rootsAfter(list.channel, board.read[`#${list.channel}`] ?? 0) : [];
     const cards = [...this.#waiting(list), ...list.threads.map((thread) => this.#card(list.channel, thread, forUser))];
-    this.#keepPlace(() => arrange(this.#items, cards, newCard, (/** @type {HTMLElement} */ item, /** @type {import('./card.js').Card} */ card) => {
+    this.#anchor.keep(() => arrange(this.#items, cards, newCard, (/** @type {HTMLElement} */ item, /** @type {import('./card.js').Card} */ card) => {
       updateCard(item, card, board.user);
       item.firstElementChild?.setAttribute('aria-current', `${card.thread.post.seq === current}`);
     }));
@@ -166,18 +172,6 @@ export class ThreadPane {
     const href = postAddress({ name: `#${channel}`, post: seq, chain: true }, (name) => board.exists(name));
     const calls = forUser.filter((root) => root === seq).length;
     return { key: `thread ${seq}`, thread, href, calls, news: isNew ? 'newThread' : thread.last > readTo ? 'newReplies' : '' };
-  }
-
-  /**
-   * New threads appear at the top. They must not move what the reader looks at further down.
-   * @param {() => void} draw
-   */
-  #keepPlace(draw) {
-    const { scrollTop } = this.#scroller;
-    const anchor = scrollTop > 0 && [...this.#items.children].find((item) => item.offsetTop >= scrollTop);
-    const before = anchor?.offsetTop;
-    draw();
-    if (anchor?.isConnected && anchor.offsetTop !== before) this.#scroller.scrollTop = scrollTop + anchor.offsetTop - before;
   }
 
   /** The position is the channel's last post, so that replies up to there are no longer counted beside the channel's name. */
