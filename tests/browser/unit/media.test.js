@@ -72,6 +72,7 @@ test('a GPS position is found in the metadata of a video, and only there', async
     assert.equal(await videoHasLocation(video('frames', entry)), true, entry);
     assert.equal(await videoHasLocation(video(entry, 'an encoder')), false, entry);
   }
+  assert.equal(await videoHasLocation(new Blob([video('frames', ''), blob(box('uuid', 'other data'), box('uuid', '<exif:GPSLatitude>'))])), true);
 });
 
 test('an AVIF has metadata if it lists an Exif item', async () => {

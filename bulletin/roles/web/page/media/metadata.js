@@ -42,33 +42,34 @@ export async function formatOf(file) {
 }
 
 /**
- * A top-level box of an MP4, QuickTime or AVIF file. Only box headers are read, so a large video costs little.
+ * The top-level boxes of these types in an MP4, QuickTime or AVIF file. Only box headers are read, so a large video costs little.
  * @param {Blob} file
- * @param {string} type
+ * @param {string[]} types
  * @returns {Promise<Blob>} Empty if there is none.
  */
-async function box(file, type) {
+async function boxes(file, ...types) {
+  const found = [];
   for (let start = 0, count = 0; start + 16 <= file.size && count < BOXES_MAX; count += 1) {
     const header = await bytesOf(file.slice(start, start + 16));
     const declared = viewOf(header).getUint32(0);
     const size = declared === 1 ? Number(viewOf(header).getBigUint64(8)) : declared || file.size - start;
-    if (characters(header.subarray(4, 8)) === type) return file.slice(start, start + size).slice(-METADATA_BYTES_MAX);
+    if (types.includes(characters(header.subarray(4, 8)))) found.push(file.slice(start, start + size));
     start += size;
   }
-  return new Blob();
+  return new Blob(found).slice(-METADATA_BYTES_MAX);
 }
 
 /**
- * Whether an MP4 or QuickTime video has location metadata in one of the formats that phones and action cameras write.
+ * Whether an MP4 or QuickTime video has location metadata in one of the formats that phones, action cameras and XMP editors write.
  * @param {Blob} file
  */
-export const videoHasLocation = async (file) => contains(await box(file, 'moov'), /\xa9xyz|\0.loci|quicktime\.location|gpmd/s);
+export const videoHasLocation = async (file) => contains(await boxes(file, 'moov', 'uuid', 'meta'), /\xa9xyz|\0.loci|quicktime\.location|gpmd|GPSLatitude/s);
 
 /**
  * Whether an AVIF image has Exif or XMP data.
  * @param {Blob} file
  */
-export const avifHasMetadata = async (file) => contains(await box(file, 'meta'), /Exif|application\/rdf\+xml/);
+export const avifHasMetadata = async (file) => contains(await boxes(file, 'meta'), /Exif|application\/rdf\+xml/);
 
 /**
  * A PNG or WebP image without its Exif, XMP and IPTC data. The pixels stay as they are.

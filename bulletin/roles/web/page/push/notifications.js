@@ -30,5 +30,6 @@ export function followNotifications(user) {
   navigator.serviceWorker.startMessages();
   addEventListener('hashchange', () => closeThoseInView(user));
   document.addEventListener('visibilitychange', () => closeThoseInView(user));
+  addEventListener('focus', () => closeThoseInView(user));
   closeThoseInView(user);
 }
