@@ -478,8 +478,8 @@ class Dispatcher:
             self._waiting = [request for request in self._waiting if request.id in self.pending]
 
     def _is_retry_due(self, request: PendingRequest, now: float) -> bool:
-        patience = TRANSFER_RETRY_AFTER_SECONDS if _is_transfer(request) else RETRY_AFTER_SECONDS
-        if now - request.dispatched_at < patience:
+        timeout = TRANSFER_RETRY_AFTER_SECONDS if _is_transfer(request) else RETRY_AFTER_SECONDS
+        if now - request.dispatched_at < timeout:
             return False
         # The extra time lets a refused read find out first whether the overload is over.
         return now >= self._overloaded_until + RETRY_AFTER_SECONDS or not requests.may_be_query(request.body)
