@@ -64,6 +64,8 @@ class Page:
     async def ask(self, operation, *, write=False, **fields):
         """Send a request, and retry it until its answer is final."""
         fields = {"user": self.user, **fields}
+        if operation in ("history", "thread") and "channel" in fields:
+            fields |= {"voter": self.user, "quotes": "true"}
         body = json.dumps(fields) if write else ""
         head = (
             self._head("POST", operation) if write else self._head("GET", f"{operation}?{urlencode(fields)}")
@@ -153,8 +155,10 @@ class Page:
             found = [event for delivery in missed["deliveries"] for event in delivery["events"]]
             if not missed["complete"]:
                 await self._load()
-            elif any(event["event"] == "post" for event in found):
+            elif any(event["event"] in ("post", "stale") for event in found):
                 await self.ask("history", channel=CHANNEL, since=max(self.arrivals), limit=80)
+            if any(event["event"] == "stale" for event in found):
+                await self.ask("unread", uncounted="true")
             self._apply(found)
         else:
             self._apply(parse_events(events))

@@ -8,6 +8,7 @@ import apsw
 import attrs
 
 from bulletin.core.board.history import (
+    QUOTES_MAX,
     ConversationSide,
     HistoryPage,
     PageQuery,
@@ -71,9 +72,17 @@ def read_page(connection: apsw.Connection, query: PageQuery, numbers: Mapping[st
         cursors.enter_context(closing(rows))
         posts = decode_posts(query.kind, query.stream, rows)
         expected = range(span.first, span.last + 1)
-        return build_page(
+        page = build_page(
             _check_sequence(posts, expected if query.forward else expected[::-1]), query, more=span.more
         )
+        return add_quoted(connection, stream.number, page) if query.with_quotes else page
+
+
+def add_quoted(connection: apsw.Connection, channel: int, page: HistoryPage) -> HistoryPage:
+    """Add the posts that a page of one channel replies to but doesn't contain."""
+    seqs = {post.reply for post in page.posts if post.reply} - {post.seq for post in page.posts}
+    found = read_posts(connection, [post_key(channel, seq) for seq in sorted(seqs)[-QUOTES_MAX:]])
+    return attrs.evolve(page, quoted=tuple(post for _, post in found))
 
 
 def _check_sequence(posts: Iterator[Post], expected: range) -> Iterator[Post]:

@@ -36,7 +36,7 @@ from bulletin.core.board.selections import (
 from bulletin.core.limits import CLOCK_MAX
 from bulletin.core.store.records import SEQ_BITS, SEQ_MAX, post_key
 from bulletin.storage import recipient_index, thread_index
-from bulletin.storage.history import unread_by_sender
+from bulletin.storage.history import add_quoted, unread_by_sender
 from bulletin.storage.legacy_mentions import LegacyMentions
 from bulletin.storage.search_index import IndexEntry, SearchIndex
 from bulletin.storage.tables import read_posts, read_searchable_text, read_stream
@@ -81,12 +81,13 @@ def run_query(
     """
     selection = query.selection
     match selection:
-        case Thread(stream, seq, since, before, backwards):
+        case Thread(stream, seq, since, before, backwards, with_quotes):
             bounds = _bound(stream, since), _bound(stream, before)
             keys = index.query(
                 thread_index.thread, post_key(stream, seq), *bounds, backwards, query.limit + 1
             )
-            return build_search_page((post for _, post in read_posts(tables, keys)), query)
+            page = build_search_page((post for _, post in read_posts(tables, keys)), query)
+            return add_quoted(tables, stream, page) if with_quotes else page
         case ThreadSizes(stream, since, before, up_to):
             bounds = _bound(stream, since), _bound(stream, before)
             sizes = index.query(thread_index.thread_sizes, *bounds, _bound(stream, up_to), query.limit)

@@ -17,7 +17,9 @@ from collections.abc import Callable, Iterable, Iterator
 from heapq import merge
 from itertools import islice
 from operator import attrgetter
-from typing import TypeVar
+from typing import Final, TypeVar
+
+import attrs
 
 from bulletin.core.board.model import Post, StreamKind
 from bulletin.core.board.polls import votes_bytes
@@ -27,6 +29,10 @@ from bulletin.core.limits import PAGE_BYTES_MAX
 from bulletin.core.value_class import value
 
 T = TypeVar("T")
+
+QUOTES_MAX: Final = 100
+QUOTE_CHARACTERS_MAX: Final = 500
+"""The limits of the quotes that accompany a page."""
 
 
 @value
@@ -43,6 +49,7 @@ class PageQuery:
     :param hidden_inbox: the owner of an inbox that the reader may not read, which is left out of the
         conversation; or empty.
     :param gone: the ``seq`` of the last post that was purged from the channel, or 0.
+    :param with_quotes: whether to fill in :attr:`HistoryPage.quoted`.
     """
 
     kind: StreamKind
@@ -53,6 +60,7 @@ class PageQuery:
     limit: int
     hidden_inbox: str = ""
     gone: int = 0
+    with_quotes: bool = False
 
     @property
     def forward(self) -> bool:
@@ -68,12 +76,14 @@ class HistoryPage:
     :param more: whether further posts follow this page in the direction of paging (to newer or older posts).
     :param gone: the sequence number up to which the channel's old posts were purged, or 0 if none were.
     :param filters: the filters in the text of a search.
+    :param quoted: on request, excerpts of the posts outside this page that its posts reply to.
     """
 
     posts: tuple[Post, ...]
     more: bool
     gone: int = 0
     filters: tuple[TypedFilter, ...] = ()
+    quoted: tuple[Post, ...] = ()
 
 
 @value
@@ -205,6 +215,13 @@ def build_search_page(results: Iterator[Post], query: SearchQuery) -> HistoryPag
     """Build a page from search results, which come newest first."""
     kept, truncated = take_within_size(islice(results, query.limit), post_bytes, PAGE_BYTES_MAX)
     return HistoryPage(tuple(kept), truncated or next(results, None) is not None)
+
+
+def as_quote(post: Post) -> Post:
+    """Reduce a post to what a reply shows of it."""
+    return attrs.evolve(
+        post, message=post.message[:QUOTE_CHARACTERS_MAX], mentions=(), reactions=(), poll=None
+    )
 
 
 def post_bytes(post: Post) -> int:

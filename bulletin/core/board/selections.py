@@ -37,6 +37,7 @@ class Thread:
     since: int
     before: int | None = None
     backwards: bool = False
+    with_quotes: bool = False
 
 
 @value

@@ -192,7 +192,9 @@ def _show_thread(board: StateMachine, _request: Request, query: ShowThread) -> S
     if not gone < query.seq <= head.seq:
         raise Refusal(Code.NO_SUCH_POST, "seq")
     backwards = query.since is None and query.before is not None
-    selection = Thread(head.number, query.seq, max(gone, query.since or 0), query.before, backwards)
+    selection = Thread(
+        head.number, query.seq, max(gone, query.since or 0), query.before, backwards, query.with_quotes
+    )
     return _select(query, selection, query.limit)
 
 

@@ -28,10 +28,11 @@ from bulletin.core.board.history import (
     PageQuery,
     PostCounts,
     ThreadPage,
+    as_quote,
     post_bytes,
     take_within_size,
 )
-from bulletin.core.board.model import StreamKind
+from bulletin.core.board.model import Post, StreamKind
 from bulletin.core.board.permissions import may_read
 from bulletin.core.board.search import SearchQuery
 from bulletin.core.board.state_machine import StateMachine
@@ -242,7 +243,10 @@ class Reads:
 
         Such posts must not be shown, because they may belong to a deleted private channel.
         """
-        return any(post.seq <= self._board.settings.purged_seq(post.stream) for post in page.posts)
+        return any(map(self._is_purged, page.posts))
+
+    def _is_purged(self, post: Post) -> bool:
+        return post.seq <= self._board.settings.purged_seq(post.stream)
 
     def _decorate(self, page: HistoryPage, reading: PendingRead) -> HistoryPage:
         """Add attachments and reactions to a page's posts, and shorten the page if it becomes too large.
@@ -259,6 +263,7 @@ class Reads:
             page.more or ended,
             table_query.gone if isinstance(table_query, PageQuery) else 0,
             table_query.filters.typed if isinstance(table_query, SearchQuery) else (),
+            tuple(as_quote(complete(post)) for post in page.quoted if not self._is_purged(post)),
         )
 
     # Failed reads

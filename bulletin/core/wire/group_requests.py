@@ -42,7 +42,7 @@ from bulletin.core.wire.request_fields import (
     multiline,
     number_field,
 )
-from bulletin.core.wire.requests import VOTER, Query, Write, operation
+from bulletin.core.wire.requests import QUOTES, VOTER, Query, Write, operation
 
 FIRST_CHANNEL: Final = "geral"
 """The channel that the founder gets if the setup names none."""
@@ -293,6 +293,7 @@ class ShowThread(ChannelQuery):
     limit: Annotated[int, LIMIT] = PAGE_POSTS_DEFAULT
     before: Annotated[int | None, BEFORE] = None
     voter: Annotated[str, VOTER] = ""
+    with_quotes: Annotated[bool, QUOTES] = False
 
 
 # Mentions and notifications.

@@ -229,23 +229,24 @@ def _pack_filters(filters: tuple[TypedFilter, ...]) -> list[dict[str, Any]]:
     return [to_fields(each, _TYPED_FILTER) for each in filters]
 
 
+_read_posts: Final = list_of(lambda post, _: read_flat(post))
+
+
+def _pack_posts(posts: tuple[Published, ...]) -> list[dict[str, Any]]:
+    return list(map(to_flat_fields, posts))
+
+
 @value
 class PublishedPage(Reply):
     """A page of history as a client receives it: a :class:`~bulletin.core.board.history.HistoryPage` without internal fields."""
 
-    posts: Annotated[
-        tuple[Published, ...],
-        Field(
-            "messages",
-            list_of(lambda post, _: read_flat(post)),
-            pack=lambda posts: list(map(to_flat_fields, posts)),
-        ),
-    ]
+    posts: Annotated[tuple[Published, ...], Field("messages", _read_posts, pack=_pack_posts)]
     more: Annotated[bool, _MORE]
     gone: Annotated[int, Field("apagado_ate", _COUNT, 0)] = 0
     filters: Annotated[
         tuple[TypedFilter, ...], Field("filtros", list_of(_read_filter), (), pack=_pack_filters)
     ] = ()
+    quoted: Annotated[tuple[Published, ...], Field("quoted", _read_posts, (), pack=_pack_posts)] = ()
 
     @property
     def head(self) -> int:

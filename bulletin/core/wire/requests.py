@@ -543,7 +543,15 @@ class Download(Query):
 VOTER: Final = Field("votante voter", validation.name, "")
 """The only user whose vote is listed in a poll with many voters."""
 
-_PAGE: Final = (("partner", _PARTNER), ("since", SINCE), ("before", BEFORE), ("limit", LIMIT))
+QUOTES: Final = Field("citacoes quotes", is_true, default=False)
+
+_PAGE: Final = (
+    ("partner", _PARTNER),
+    ("since", SINCE),
+    ("before", BEFORE),
+    ("limit", LIMIT),
+    ("with_quotes", QUOTES),
+)
 
 
 def _read_history(fields: Fields) -> "History":
@@ -556,10 +564,10 @@ def _read_history(fields: Fields) -> "History":
     if not stream:
         kind, stream = StreamKind.INBOX, OPTIONAL_USER.read(fields) or CHANNEL.refuse_missing(fields)
         partner = _PARTNER.read(fields)
-    since, before, limit = (field.read(fields) for _, field in _PAGE[1:])
-    return History(
-        _LEVEL.read(fields), PageQuery(kind, stream, partner, since, before, limit), VOTER.read(fields)
-    )
+    since, before, limit, with_quotes = (field.read(fields) for _, field in _PAGE[1:])
+    with_quotes &= kind is StreamKind.CHANNEL
+    query = PageQuery(kind, stream, partner, since, before, limit, with_quotes=with_quotes)
+    return History(_LEVEL.read(fields), query, VOTER.read(fields))
 
 
 @operation(

@@ -6,7 +6,7 @@ import { setImmediate as settled } from 'node:timers/promises';
 
 import './navigator.js';
 
-Object.assign(globalThis, { window: {}, location: new URL('http://board/'), document: { cookie: '', hidden: true }, addEventListener() {} });
+Object.assign(globalThis, { window: {}, isSecureContext: false, location: new URL('http://board/'), document: { cookie: '', hidden: true }, addEventListener() {} });
 const page = '../../../bulletin/roles/web/page/';
 const [{ Store }, { Loader }, { MentionWatcher }, { Conversation }] = await Promise.all(
   ['sync/store.js', 'sync/loader.js', 'inbox/watcher.js', 'conversation.js'].map((name) => import(page + name)));
@@ -102,4 +102,20 @@ test('a quoted post is read once while the page loads', async (t) => {
     conversation.answered(1);
   }
   assert.deepEqual([reads, conversation.answered(1)?.seq], [1, 1]);
+});
+
+test('quotes come with their page, also when it is read again', async (t) => {
+  let message = 'before';
+  const asked = mockBoard(t, {
+    history: ({ since, quotes }) => (since === '9' ? { messages: [] } : { messages: [post(8, 1), post(9, 2)], apagado_ate: 1, quoted: quotes && [{ ...post(2), message }] }),
+  });
+  const { board, conversation } = open(t, 9);
+  const shown = () => [conversation.answered(1).deleted, conversation.answered(2).message, asked.length];
+  await conversation.start();
+  assert.deepEqual(shown(), [true, 'before', 1]);
+  message = 'edited';
+  board.signal({ event: 'reloaded', streams: ['geral'] });
+  shown();
+  await settled();
+  assert.deepEqual(shown(), [true, 'edited', 3]);
 });

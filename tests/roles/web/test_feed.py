@@ -233,6 +233,17 @@ class CursorTests(FeedTestCase):
         answers = [self.done("changes", **who, cursor=cursor) for who in (self.ana, self.bia)]
         self.assertEqual([answer["complete"] for answer in answers], [False, True])
 
+    def test_page_that_catches_up_gets_few_posts_but_the_web_role_gets_all(self):
+        self.patch(query, "OWN_POSTS_MAX", 3)
+        self.done("channel", **self.ana, channel="outro")
+        page, cursor = self.open(self.bia), self.done("changes", **self.bia)["cursor"]
+        for channel in ("geral", "outro") * 2:
+            self.say(self.ana, "a", channel)
+        self.relay(MERGE_SECONDS)
+        [delivery] = self.done("changes", **self.bia, cursor=cursor)["deliveries"]
+        self.assertEqual([event["event"] for event in delivery["events"]], ["post", "post", "stale"])
+        self.assertEqual(len(self.posts(page)), 4)
+
     def test_large_private_posts_do_not_crowd_out_a_public_channel(self):
         self.private_channel("segredo")
         seq = self.say(self.ana, "a")

@@ -8,12 +8,11 @@ from collections import Counter
 from collections.abc import Callable, Iterable, Iterator
 from functools import partial
 from itertools import groupby
+from math import inf
 from operator import itemgetter
 from typing import Any, Final
 
-import attrs
-
-from bulletin.core.board.history import HistoryPage, PageQuery, post_bytes
+from bulletin.core.board.history import HistoryPage, PageQuery, as_quote, post_bytes
 from bulletin.core.board.imports import last_imported_seq
 from bulletin.core.board.model import Post, StreamKind, post_key, split_post_key
 from bulletin.core.board.permissions import is_private, is_read_restricted
@@ -59,6 +58,9 @@ REPLY_BYTES_MAX: Final = 1 * MIB
 REPLY_CHANGES_MAX: Final = 2500
 """Listeners also reload if more changes than this concern them. Describing so many takes about a tenth of a second."""
 
+OWN_POSTS_MAX: Final = 100
+"""The maximum number of new posts in a reply without listeners, which a whole hall of waking pages asks for at once."""
+
 _POSITION_BYTES: Final = 4
 """Counted for each listener of a delivery, which also bounds the number of values in a reply."""
 
@@ -98,7 +100,8 @@ async def list_changes(
     if len(changes) > REPLY_CHANGES_MAX:
         return incomplete
     posts = _ChangedPosts(board, seconds, stale_channels)
-    if await posts.read(journal.posts_after(since), changes, listeners):
+    posts_max = inf if query.listeners else OWN_POSTS_MAX
+    if await posts.read(journal.posts_after(since), changes, listeners, posts_max):
         # Table reads finish in batches, so wait for a reactor turn that no other slow operation has.
         await Read(Query(ReadLevel.LOCAL), trusted=True)
         listeners = Listeners(board.settings, credentials, request.time)
@@ -129,8 +132,13 @@ class _ChangedPosts:
         """The channels, and the users' private conversations, that have changes that were not read."""
         self._reads = self._bytes = 0
 
-    async def read(self, new_counts: dict[str, int], changes: list[Change], listeners: Listeners) -> bool:
-        """Read the posts, and return whether that took any time."""
+    async def read(
+        self, new_counts: dict[str, int], changes: list[Change], listeners: Listeners, posts_max: float
+    ) -> bool:
+        """Read the posts, and return whether that took any time.
+
+        :param posts_max: the channels whose new posts would exceed this total are reported as stale.
+        """
         board = self._board
         # The heads must be those at the cursor, and they can move during a read.
         ranges = [
@@ -139,7 +147,8 @@ class _ChangedPosts:
             if board.has_channel(name) and listeners.of_channel(name) != ()
         ]
         steps = [
-            (channel, partial(self._read_new, channel, after, count)) for channel, after, count in ranges
+            (channel, partial(self._read_new, channel, after, count, posts_max))
+            for channel, after, count in ranges
         ]
         steps += [
             (change.name, partial(self._read_change, change, listeners))
@@ -163,8 +172,9 @@ class _ChangedPosts:
         audience = listeners.of_channel(stream)
         return len(listeners.users) + 1 if audience is None else len(audience)
 
-    async def _read_new(self, channel: str, after: int, count: int) -> None:
-        found = await self._read_range(channel, after, count) if count < COUNTED_POSTS_MAX else []
+    async def _read_new(self, channel: str, after: int, count: int, posts_max: float) -> None:
+        fits = count < COUNTED_POSTS_MAX and len(self.new) + count <= posts_max
+        found = await self._read_range(channel, after, count) if fits else []
         self.new.extend(found)
         if len(found) < count and self._board.has_channel(channel):
             self.stale_channels[channel] = None
@@ -188,7 +198,7 @@ class _ChangedPosts:
         for (channel, seq), count in replies.items():
             parent = known.get((channel, seq))
             for post in [parent] if parent else await self._read_range(channel, seq - 1, 1):
-                quoted = attrs.evolve(post, reactions=(), poll=None)
+                quoted = as_quote(post)
                 size = count * post_bytes(quoted)  # each reply's event repeats it
                 if self._bytes + size <= PAGE_BYTES_MAX:
                     self._bytes += size

@@ -50,7 +50,7 @@ export class Conversation {
 
   #read(range) {
     const name = this.name.slice(1);
-    const where = this.name[0] === '#' ? { channel: name, voter: this.board.user } : { user: this.board.user, with: name };
+    const where = this.name[0] === '#' ? { channel: name, quotes: true } : { user: this.board.user, with: name };
     return insist(() => read('history', { ...where, ...range }), () => this.open);
   }
 
@@ -78,16 +78,23 @@ export class Conversation {
       const asked = wanted && (this.chain ? insist(() => this.chain.read(wanted), () => this.open) : this.#read(wanted));
       const page = await Promise.resolve(asked).finally(() => (this.loading -= 1));
       if (page?.apagado_ate) this.board.see(this.name, page.apagado_ate); // what is gone is no news
+      if (page) this.#keepQuotes(page);
       if (page) add(page);
     });
     this.queue = done.catch(() => {}); // the next request runs all the same; who waits for `done` gets the error
     return done;
   }
 
+  #keepQuotes({ messages, quoted = [], apagado_ate: gone }) {
+    for (const post of quoted) this.others.set(post.seq, post);
+    for (const { responde } of messages) if (responde <= gone) this.others.set(responde, { deleted: true });
+  }
+
   /** The post with this number, which another one answers. Undefined: it has not come yet. */
   answered(number) {
     const here = this.posts.items.find((post) => place(post) === number);
-    if (here || this.others.has(number)) return here ?? this.others.get(number);
+    if (here) this.others.set(number, here); // new posts push it out of the list before its replies
+    if (this.others.has(number)) return this.others.get(number);
     if (!this.board.ready) return undefined; // it would have to be read again after the load
     this.others.set(number, undefined);
     this.#read({ since: number - 1, limit: 1 }).then((page) => this.others.get(number) ?? this.#quoted(number, page), ignoreRefusal);
@@ -182,7 +189,6 @@ export class Conversation {
     else if (event === 'unread' && change.name === this.name) this.#keepUnread();
     else if (event === 'loading') this.isOlderThanLoad = true;
     else if (event === 'loaded' ? this.isOlderThanLoad : change.streams?.includes(channel)) this.#refresh().catch(ignoreRefusal);
-    if (event === 'loading' || change.streams?.includes(channel)) this.others.clear(); // their events are lost
     if (event === 'loaded' && this.posts.items.length) this.#drawSoon(); // asks for the quoted posts
     if (post?.responde) this.counts?.follow(post, event === 'edit');
     if (change.channel === channel && change.importado_ate > this.posts.last) this.catchUp(true);
@@ -254,12 +260,14 @@ export class Conversation {
 
   /** Reads all loaded posts again, since their events are lost. */
   async #refresh() {
+    const outdated = [...this.others];
     this.catchUp(true);
     await this.queue;
     this.counts?.expire();
-    if (!this.posts.items.length) return;
+    if (!this.posts.items.length) return this.others.clear();
     if (this.chain) await insist(() => this.chain.loadRoot(), () => this.open);
     await this.#reread(this.posts.first, this.posts.last);
+    for (const [number, post] of outdated) if (this.others.get(number) === post) this.others.delete(number);
     if (!this.open) return;
     if (!this.posts.items.length && !this.posts.atEnd) await this.#open({ since: 0, limit: PAGE }); // all that were loaded have expired
     else this.moved(); // the reader may have reached an end meanwhile

@@ -1,0 +1,27 @@
+"""Tests of the quoted posts that accompany a page."""
+
+from bulletin.core.board.history import QUOTE_CHARACTERS_MAX
+from tests.core.server.group_case import GroupTestCase
+
+
+class QuoteTests(GroupTestCase):
+    def setUp(self):
+        super().setUp()
+        self.say(self.ana, "x" * 60_000)
+        for parent in (1, 2, 1, 1, 4):
+            self.say(self.ana, "resposta", reply=parent)
+
+    def assert_quoted(self, expected, quotes=True):
+        for operation in ("history", "thread"):
+            page = self.done(operation, **self.bia, channel="geral", seq=3, since=2, quotes=quotes)
+            self.assertEqual([(post["seq"], post["message"]) for post in page.get("quoted", ())], expected)
+
+    def test_each_parent_outside_the_page_comes_once_on_request(self):
+        self.assert_quoted([(1, "x" * QUOTE_CHARACTERS_MAX), (2, "resposta")])
+        self.assert_quoted([], quotes=False)
+
+    def test_removed_text_is_not_quoted(self):
+        self.done("delete", **self.ana, channel="geral", seq=2)
+        self.change(self.ana, "guardar_posts", 5, channel="geral")
+        self.cluster.until(lambda: len(self.page()) == 5, 120)
+        self.assert_quoted([(2, self.page()[0]["message"])])
