@@ -29,7 +29,8 @@ CONNECT_TIMEOUT_SECONDS: Final = 8.0
 """Shorter than a server's timeout, so that the server learns the reason."""
 
 IDLE_TIMEOUT_SECONDS: Final = 60.0
-TUNNELS_MAX: Final = 400
+TUNNELS_MAX: Final = 1500
+"""Leaves room for the idle connections of several servers. A tunnel takes two of the systemd unit's 4096 files."""
 
 _CONNECT: Final = re.compile(rb"CONNECT ([!-.0-~]+) HTTP/1\.[01]\r\n")
 
@@ -140,7 +141,9 @@ class PushRelay(Role):
         factory = Factory()
         factory.noisy = False
         factory.buildProtocol = self._accept  # type: ignore[method-assign, assignment]
-        self._port = self.reactor.listenTCP(self._listen.port, factory, interface=self._listen.interface)
+        self._port = self.reactor.listenTCP(
+            self._listen.port, factory, backlog=TUNNELS_MAX, interface=self._listen.interface
+        )
 
     def _accept(self, _address: object) -> _ServerEnd | None:
         return _ServerEnd(self) if len(self.connections) < TUNNELS_MAX else None

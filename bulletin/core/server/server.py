@@ -83,6 +83,9 @@ INTERNAL_ERROR: Final = (
 SHUTDOWN_GRACE_SECONDS: Final = 2.0
 """The grace period for open requests during shutdown."""
 
+PUSH_GRACE_SECONDS: Final = 10.0
+"""The grace period while pushes are going out and another server leads. systemd and Compose kill after 15 s."""
+
 NO_LEADER_WARNING_SECONDS: Final = 5.0
 """The operator is warned after this long without a leader."""
 
@@ -608,7 +611,15 @@ class ServerCore:
         must_transfer = replica is not None and len(replica.membership.voters) > 1 and replica.log.is_leader
         must_push = self.pusher is not None and not self.pusher.is_idle
         is_idle = not (self.router.in_progress or must_transfer or must_push)
-        return is_idle or now.monotonic - since >= SHUTDOWN_GRACE_SECONDS
+        return is_idle or now.monotonic - since >= self._grace_seconds(now)
+
+    def _grace_seconds(self, now: Instant) -> float:
+        """Return the grace period. Pushes extend it only if the board stays up, so they never prolong an outage."""
+        if self.replica is None or self.pusher is None or not self.pusher.is_making_progress(now):
+            return SHUTDOWN_GRACE_SECONDS
+        log, peers = self.replica.log, self.replica.peers
+        is_replaced = not (self.leader is None or log.is_leader or log.leader in peers.stepping_down(now))
+        return PUSH_GRACE_SECONDS if is_replaced else SHUTDOWN_GRACE_SECONDS
 
     def fail(self, message: str) -> None:
         """Stop immediately, and log the reason without notifying clients or peers."""
@@ -619,7 +630,9 @@ class ServerCore:
             self._operator_log.stop_with_error(message)
 
     def close(self) -> None:
-        """Cancel the pending reactor turn, and ignore all further input."""
+        """Log the pushes that are lost, cancel the pending reactor turn, and ignore all further input."""
+        if not self.is_stopped and self.pusher is not None and (notice := self.pusher.loss_notice()):
+            self._operator_log.log_notice(notice, urgent=True)
         self.is_stopped = True
         cancel, self._cancel_turn = self._cancel_turn, None
         if cancel is not None:

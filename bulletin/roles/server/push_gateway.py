@@ -4,7 +4,7 @@ from collections.abc import Callable, Iterable
 from typing import TYPE_CHECKING, Any
 
 from bulletin.core.server.push.gateway import PushRequest, PushResponse
-from bulletin.core.server.push.outbox import IN_FLIGHT_PER_SERVICE_MAX
+from bulletin.core.server.push.outbox import IN_FLIGHT_RESERVED, IN_FLIGHT_SHARED
 from bulletin.core.server.push.services import Origin, PushServices
 from bulletin.runtime.option_types import HostPort
 
@@ -38,7 +38,7 @@ class WebPushGateway:
         if self._sender is None:
             from bulletin.roles.server.push_sender import PushSender  # noqa: PLC0415 - see the module's docstring
 
-            threads_max = IN_FLIGHT_PER_SERVICE_MAX * len(self.services)
+            threads_max = IN_FLIGHT_RESERVED * len(self.services) + IN_FLIGHT_SHARED
             self._sender = PushSender(self._reactor, threads_max, self._relay)
         self._sender.send(request, done)
 

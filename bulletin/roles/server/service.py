@@ -22,7 +22,7 @@ from bulletin.core.server.identity import check_identity
 from bulletin.core.server.key_derivation import DERIVATION_THREADS
 from bulletin.core.server.membership_messages import Answer, Question, VoterChangeOutcome, VoterChangeReply
 from bulletin.core.server.push.operations import refuse_push
-from bulletin.core.server.server import INTERNAL_ERROR
+from bulletin.core.server.server import INTERNAL_ERROR, PUSH_GRACE_SECONDS
 from bulletin.core.server.settings import ServerSettings
 from bulletin.core.store.errors import StoreError, StoreFull
 from bulletin.core.store.interface import OpenedStore, Store
@@ -79,6 +79,7 @@ class ServerRole(Role):
     """
 
     label = "server"
+    drain_timeout_seconds = PUSH_GRACE_SECONDS + 4 * TICK_SECONDS
 
     def __init__(
         self,
@@ -241,6 +242,8 @@ class ServerRole(Role):
         if self._open_retry is not None:
             self._open_retry.cancel()
         if self.core is not None:
+            if not self.core.is_stopped and self.core.router.in_progress:
+                _warn("The server is stopping with unfinished requests. No acknowledged writes are lost.")
             self.core.close()
         if self._push is not None:
             self._push.close()

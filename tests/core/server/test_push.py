@@ -6,7 +6,7 @@ from collections import defaultdict
 from bulletin.core.board.settings import BANNED
 from bulletin.core.server.push import outbox
 from bulletin.core.server.push.gateway import NO_ANSWER, PushResponse
-from bulletin.core.server.push.outbox import IN_FLIGHT_PER_SERVICE_MAX
+from bulletin.core.server.push.outbox import IN_FLIGHT_RESERVED
 from bulletin.core.server.push.payload import PAYLOAD_BYTES_MAX
 from bulletin.core.server.push.pusher import POSTS_PER_READ
 from bulletin.core.server.push.services import Origin
@@ -30,6 +30,7 @@ class ScriptedGateway(WebPushGateway):
         self.cluster = cluster
         self.answers, self.sent = defaultdict(list), defaultdict(list)
         self.hanging, self.requests = set(), []
+        self.latency = 0.05
 
     def send(self, request, done):
         device = request.endpoint.path[1:]
@@ -39,7 +40,7 @@ class ScriptedGateway(WebPushGateway):
             self.cluster.after(10, done, PushResponse(NO_ANSWER, "timed out"))
         else:
             answers = self.answers[device]
-            self.cluster.after(0.05, done, answers.pop(0) if answers else PushResponse(201))
+            self.cluster.after(self.latency, done, answers.pop(0) if answers else PushResponse(201))
 
 
 class PushCase(AccountsTestCase):
@@ -259,7 +260,7 @@ class AnswerTests(PushCase):
     def test_device_that_hangs_takes_one_connection_whatever_its_user_does(self):
         caio = self.subscribe("caio", "other")
         self.gateway.hanging.add("other")
-        for number in range(2 * IN_FLIGHT_PER_SERVICE_MAX):
+        for number in range(2 * IN_FLIGHT_RESERVED):
             self.done("channel", channel=f"c{number}", **self.bia)
             self.post("@caio", channel=f"c{number}")
             self.cluster.send("test_push", **caio)
@@ -268,7 +269,8 @@ class AnswerTests(PushCase):
         self.assertEqual(len(self.gateway.sent["other"]), 1)
 
     def test_one_users_devices_cannot_take_all_connections(self):
-        for number in range(2 * IN_FLIGHT_PER_SERVICE_MAX):
+        self.patch(outbox, "IN_FLIGHT_SHARED", 2)
+        for number in range(2 * IN_FLIGHT_RESERVED):
             self.subscribe("caio", f"d{number}")
             self.gateway.hanging.add(f"d{number}")
         self.post("@caio")
@@ -289,13 +291,14 @@ class AnswerTests(PushCase):
         self.assertEqual(self.bodies(), ["@ana"])
 
     def test_dead_service_delays_only_its_own_devices(self):
-        devices = [f"d{number}" for number in range(IN_FLIGHT_PER_SERVICE_MAX + 2)]
+        self.patch(outbox, "IN_FLIGHT_SHARED", 2)
+        devices = [f"d{number}" for number in range(IN_FLIGHT_RESERVED + 4)]
         for device in devices:
             self.subscribe(device, device, DEAD_SERVICE)
         text = " ".join(f"@{user}" for user in (*devices, "ana"))
         self.post(text)
         self.assertEqual(self.bodies(seconds=6), [text])
-        self.assertEqual(sum(len(self.gateway.sent[device]) for device in devices), IN_FLIGHT_PER_SERVICE_MAX)
+        self.assertEqual(sum(len(self.gateway.sent[device]) for device in devices), IN_FLIGHT_RESERVED + 2)
         self.cluster.run(15)
         self.assertTrue(all(self.gateway.sent[device] for device in devices))
 
@@ -340,6 +343,54 @@ class FailoverTests(PushCase):
         self.done("set", setting="lido", which="geral", value=seq, **self.ana)
         self.cluster.cut = set()
         self.assertEqual((self.bodies(), self.bodies("other")), ([], ["@ana @caio"]))
+
+
+class BurstTests(PushCase):
+    servers = 3
+
+    def test_hundred_devices_take_two_round_trips(self):
+        self.gateway.latency = 0.4
+        for number in range(100):
+            self.subscribe(f"u{number // 4}", f"d{number}")
+        self.post(" ".join(f"@u{number}" for number in range(25)))
+        self.cluster.run(6)
+        self.assertEqual(len(self.gateway.requests), 100)
+
+    def stop_leader(self, pushes, *, with_followers=False):
+        """Stop the leader while one slow device has pushes waiting. Return how long it took, and what it logged."""
+        self.gateway.latency = 0.5
+        for number in range(pushes):
+            self.done("channel", channel=f"c{number}", **self.bia)
+            self.post("@ana", channel=f"c{number}")
+        leader, start = self.cluster.leader, self.cluster.time
+        for server in self.cluster.servers if with_followers else [leader]:
+            server.input(server.core.drain)
+        if not with_followers:
+            self.post("the board stays available")
+        self.cluster.until(lambda: leader.core.is_drained(self.cluster.now), 15)
+        leader.events.clear()
+        leader.core.close()
+        return self.cluster.time - start, leader.events
+
+    def test_stopping_leader_goes_on_while_its_pushes_are_accepted(self):
+        _, log = self.stop_leader(12)
+        self.assertEqual((len(self.gateway.requests), log), (12, []))
+
+    def test_stop_is_bounded_and_logs_how_many_pushes_it_drops(self):
+        seconds, (notice,) = self.stop_leader(30)
+        self.assertLess(seconds, 10.5)
+        self.assertIn(str(30 - len(self.gateway.requests)), notice)
+
+    def test_dead_service_does_not_prolong_a_stop(self):
+        self.gateway.hanging.add("phone")
+        self.assertLess(self.stop_leader(2)[0], 2.5)
+
+    def test_pushes_do_not_prolong_the_stop_of_the_whole_board(self):
+        self.assertLess(self.stop_leader(12, with_followers=True)[0], 2.5)
+
+
+class EtcdBurstTests(BurstTests):
+    make_cluster = EtcdCluster
 
 
 class EtcdTests(PushCase):

@@ -3,6 +3,7 @@
 from collections import Counter
 from collections.abc import Callable
 from functools import partial
+from math import inf
 from typing import Final
 
 from bulletin.core.board.notifications import StoredSubscription, subscriptions
@@ -38,6 +39,8 @@ class Dispatcher:
         self.gateway: Final = gateway
         self.outbox: Final = Outbox()
         self.counts: Final = Counter(dict.fromkeys(RESULTS, 0))
+        self.last_accepted_at = -inf
+        """When a service last accepted a push, in monotonic seconds."""
         self.gone: Final[list[Push]] = []
         """The pushes whose subscriptions must be removed."""
         self.on_test_answered: Callable[[Push, PushResponse], None] = lambda _push, _response: None
@@ -99,6 +102,7 @@ class Dispatcher:
         is_retried = self.outbox.finish(push, response, now.monotonic)
         if response.is_accepted:
             self.counts["accepted"] += 1
+            self.last_accepted_at = now.monotonic
             self._failures.pop(service, None)
         elif response.is_gone:
             self.counts["gone"] += 1

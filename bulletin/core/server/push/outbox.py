@@ -1,7 +1,8 @@
 """Queues pushes by service and device, and retries them.
 
-A slow service delays only its own devices. A service's devices take turns, with one push in flight for each. So one
-device can't take all connections, and the retry of an older push can't overtake a newer one.
+A slow service can't take the connections that are reserved for the others. A service's devices take turns, with one
+push in flight for each. So one device can't take all connections, and the retry of an older push can't
+overtake a newer one.
 """
 
 from collections import Counter, defaultdict
@@ -17,9 +18,15 @@ from bulletin.core.server.push.gateway import PushResponse
 from bulletin.core.server.push.payload import conversation_of
 from bulletin.core.server.push.services import Endpoint
 
-IN_FLIGHT_PER_SERVICE_MAX: Final = 8
+IN_FLIGHT_RESERVED: Final = 8
+IN_FLIGHT_SHARED: Final = 48
+"""The connections that each service has to itself, and those that all services share.
+
+Each takes a thread. With the five known services that makes 88, and the Compose file allows a container 128.
+"""
+
 IN_FLIGHT_PER_USER_MAX: Final = 4
-"""The maximum number of unanswered pushes at one service, in all and for one user."""
+"""The maximum number of unanswered pushes at one service for one user."""
 
 PUSHES_MAX: Final = 50_000
 PUSHES_PER_DEVICE_MAX: Final = 100
@@ -94,6 +101,10 @@ class Outbox:
         return self._waiting_count
 
     @property
+    def in_flight_count(self) -> int:
+        return sum(map(len, self._in_flight.values()))
+
+    @property
     def is_sending(self) -> bool:
         """Whether some push is in flight, or is about to be."""
         return bool(self._ready) or any(self._in_flight.values())
@@ -158,7 +169,8 @@ class Outbox:
     def _next_pushes(self, service: str) -> Iterator[Push]:
         """Yield the oldest push of each device that could have a connection now."""
         in_flight = self._in_flight[service]
-        if len(in_flight) < IN_FLIGHT_PER_SERVICE_MAX:
+        shared = sum(max(0, len(each) - IN_FLIGHT_RESERVED) for each in self._in_flight.values())
+        if len(in_flight) < IN_FLIGHT_RESERVED or shared < IN_FLIGHT_SHARED:
             by_user = Counter(user for user, _ in in_flight)
             for device, pushes in self._ready[service].items():
                 if device not in in_flight and by_user[device[0]] < IN_FLIGHT_PER_USER_MAX:

@@ -39,6 +39,9 @@ POSTS_PER_READ: Final = 50
 
 STEP_TIMEOUT_SECONDS: Final = 3.0
 
+STALL_SECONDS: Final = 2.0
+"""Sending counts as stalled once no push has been accepted for this long."""
+
 Stream = tuple[StreamKind, str]
 
 
@@ -89,6 +92,21 @@ class Pusher:
     def is_idle(self) -> bool:
         """Whether every post has had its first attempt."""
         return not (self._backlogs or self.dispatcher.outbox.is_sending)
+
+    def is_making_progress(self, now: Instant) -> bool:
+        """Return whether there is more to send, and some service is accepting it."""
+        return not self.is_idle and now.monotonic - self.dispatcher.last_accepted_at < STALL_SECONDS
+
+    def loss_notice(self) -> str | None:
+        """Return a log message about what is lost if the server stops now, or None if nothing is."""
+        outbox = self.dispatcher.outbox
+        if self.is_idle and not outbox:
+            return None
+        posts = sum(len(backlog.posts) for backlog in self._backlogs.values())
+        return (
+            f"The server is stopping with unfinished push notifications (dropped: {len(outbox)}, "
+            f"unanswered: {outbox.in_flight_count}, posts not pushed: {posts}). No posts are lost."
+        )
 
     def tick(self, now: Instant) -> Request | None:
         """Return a request that runs the next round, if there is work for one."""
