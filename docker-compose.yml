@@ -19,7 +19,7 @@ x-role: &role
   <<: *container
   restart: unless-stopped
   stop_signal: SIGTERM
-  stop_grace_period: 15s  # a role exits within 5 s, including a leadership transfer
+  stop_grace_period: 15s  # a role exits within 5 s; a server that is still sending pushes, within 13 s
   healthcheck: &healthcheck
     test: [CMD, bulletin-health, "127.0.0.1:8080"]
     interval: 3s

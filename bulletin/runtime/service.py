@@ -81,6 +81,7 @@ class Role(Service):
     """
 
     label: ClassVar[str] = "role"
+    drain_timeout_seconds: ClassVar[float] = DRAIN_TIMEOUT_SECONDS
 
     probe: Probe | None = None
     """Set before the role starts, and only with ``--laboratory``."""
@@ -203,7 +204,7 @@ class Role(Service):
         return Deferred.fromCoroutine(self._stop())
 
     async def _stop(self) -> None:
-        for step, seconds in ((self.drain, DRAIN_TIMEOUT_SECONDS), (self.close, CLOSE_TIMEOUT_SECONDS)):
+        for step, seconds in ((self.drain, self.drain_timeout_seconds), (self.close, CLOSE_TIMEOUT_SECONDS)):
             try:
                 await maybeDeferred(step).addTimeout(seconds, self.reactor)
             except (DeferredTimeoutError, CancelledError):

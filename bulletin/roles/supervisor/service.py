@@ -70,8 +70,8 @@ BANNER_TIMEOUT_SECONDS: Final = 7.0
 UNREADY_WARNING_SECONDS: Final = 15.0
 """The user is warned when a role has been unready for this long, which is longer than an election takes."""
 
-SHUTDOWN_TIMEOUT_SECONDS: Final = 4.5
-"""Roles that are still running this long after SIGTERM are killed."""
+SHUTDOWN_TIMEOUT_SECONDS: Final = 13.0
+"""Roles that are still running this long after SIGTERM are killed. A server may send pushes for 10 s."""
 
 _log = Logger()
 
