@@ -1,7 +1,7 @@
 """Keeps a session's display names and the user's settings current, and warns of unprotected conversations."""
 
 from contextlib import suppress
-from typing import Any
+from typing import Any, Final
 
 from bulletin.cli.chat.retrying_client import RetryingClient
 from bulletin.cli.post_warnings import warn_about_privacy
@@ -11,6 +11,12 @@ from bulletin.client.conversations import GROUPS
 from bulletin.core.board.settings import FOLLOWING
 from bulletin.core.wire.group_replies import Person
 from bulletin.core.wire.publications import ChangeNotice
+
+REFRESH_PAUSE_SECONDS: Final = 10.0
+"""The minimum time between two fetches of what others have changed. Every terminal gets every change notice."""
+
+SINGLE_FETCHES_MAX: Final = 10
+"""If more users than this have changed, the whole list is fetched."""
 
 
 class People:
@@ -23,6 +29,9 @@ class People:
         self._board = board
         self._renderer = board.renderer
         self._checked_partners: set[str] = set()
+        self._stale_users: set[str] = set()
+        self._has_stale_settings = False
+        self._is_refreshing = False
 
     async def load(self) -> None:
         """Fetch all display names, and the user's settings."""
@@ -47,10 +56,30 @@ class People:
 
     def on_change_notice(self, notice: ChangeNotice) -> None:
         """Fetch again what the board has announced as changed."""
-        for user in notice.people:
-            self._board.start(self.refresh(user))
+        if self._board.user in notice.people:
+            self._board.start(self.refresh(self._board.user))
+        self._stale_users |= set(notice.people) - {self._board.user}
         if notice.settings:  # the default level is different in an announcement channel
-            self._board.start(self.load_settings())
+            self._has_stale_settings = True
+        if not self._is_refreshing and (notice.people or notice.settings):
+            self._board.start(self._refresh_stale())
+
+    async def _refresh_stale(self) -> None:
+        self._is_refreshing = True
+        try:
+            while self._stale_users or self._has_stale_settings:
+                users, self._stale_users = self._stale_users, set()
+                needs_settings, self._has_stale_settings = self._has_stale_settings, False
+                if len(users) > SINGLE_FETCHES_MAX:
+                    await self.load()
+                else:
+                    for user in users:
+                        await self.refresh(user)
+                    if needs_settings:
+                        await self.load_settings()
+                await self._board.link.sleep(REFRESH_PAUSE_SECONDS)
+        finally:
+            self._is_refreshing = False
 
     async def refresh(self, user: str) -> None:
         with suppress(Refused, NoAnswer):

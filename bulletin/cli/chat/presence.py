@@ -33,14 +33,13 @@ class Presence:
 
     def online_users(self) -> list[str]:
         """Return the users with a recent heartbeat, in alphabetical order."""
-        now = self._client.now().monotonic
-        self._last_heard = {
-            user: when for user, when in self._last_heard.items() if now - when < PRESENCE_TIMEOUT_SECONDS
-        }
         return sorted({*self._last_heard, self._client.board.user}, key=str.casefold)
 
     def _tick(self) -> None:
         now = self._client.now().monotonic
+        self._last_heard = {
+            user: when for user, when in self._last_heard.items() if now - when < PRESENCE_TIMEOUT_SECONDS
+        }
         if now >= self._next_heartbeat:
             self._next_heartbeat = now + PRESENCE_INTERVAL_SECONDS
             # A failure is ignored, because the next heartbeat follows soon.
@@ -48,6 +47,7 @@ class Presence:
 
     def _on_heartbeat(self, user: str) -> None:
         now = self._client.now().monotonic
-        if user not in self.online_users() and len(self._last_heard) < GREETED_USERS_MAX:
+        is_new = user not in self._last_heard and user != self._client.board.user
+        if is_new and len(self._last_heard) < GREETED_USERS_MAX:
             self._next_heartbeat = min(self._next_heartbeat, now + GREETING_DELAY_SECONDS)
         self._last_heard[user] = now

@@ -33,6 +33,9 @@ IDLE_POLL_SECONDS: Final = 10.0
 REFETCH_DELAY_SECONDS: Final = 1.0
 """Delay before fetching again when the history did not have the missing posts."""
 
+REVISION_PAUSE_SECONDS: Final = 2.0
+"""The minimum time between two fetches of a changed post. Every vote and reaction is announced to every reader."""
+
 BACKOFF_MIN_SECONDS: Final = 0.5
 BACKOFF_MAX_SECONDS: Final = 5.0
 """The minimum and maximum delay of the exponential backoff after a failed page fetch."""
@@ -109,7 +112,7 @@ class Progress:
         known.
     :param failures: the number of consecutive failed fetches.
     :param refused: whether the last fetch was refused permanently.
-    :param revising: the changed posts that are being fetched, and whether each has changed again meanwhile.
+    :param revising: the changed posts that are being fetched or just were, and whether each has changed again since.
     """
 
     next: int | None
@@ -145,6 +148,8 @@ class Reader:
         self.streams: dict[Stream, Progress] = {}
         """The streams that are being followed."""
         self._events: deque[Event] = deque()
+        self._revision_pauses: deque[tuple[float, Stream, Progress, int]] = deque()
+        """When each recently revised post may be fetched again, earliest first."""
         self._due = float("inf")
         """The earliest due time of all streams, so that a tick need not scan thousands of idle ones."""
 
@@ -206,6 +211,10 @@ class Reader:
     def tick(self) -> None:
         """Fetch the pages that are due."""
         now = self._now().monotonic
+        while self._revision_pauses and self._revision_pauses[0][0] <= now:
+            _, stream, progress, seq = self._revision_pauses.popleft()
+            if progress.revising.pop(seq):
+                self._on_change(stream, seq)
         if now < self._due:
             return
         self._due = float("inf")
@@ -233,13 +242,13 @@ class Reader:
         if progress is None or progress.next is None or seq >= progress.next:
             return
         # When a class votes, one fetch at a time covers all the votes that arrived before it.
-        is_fetching = progress.revising[seq] = seq in progress.revising
-        if is_fetching:
+        must_wait = progress.revising[seq] = seq in progress.revising
+        if must_wait:
             return
 
         def on_page(finished: FinishedCall) -> None:
-            if progress.revising.pop(seq):
-                self._on_change(stream, seq)
+            until = self._now().monotonic + REVISION_PAUSE_SECONDS
+            self._revision_pauses.append((until, stream, progress, seq))
             if isinstance(finished.outcome, PublishedPage) and finished.outcome.posts:
                 self._events.append(Revised(stream, finished.outcome.posts[0]))
                 self._emit_events()

@@ -10,6 +10,7 @@ from bulletin.cli.moderation import BAN_SECONDS
 from bulletin.cli.output import format_time
 from bulletin.core.board.model import StreamKind
 from bulletin.core.board.settings import INVITE_ONLY, MUTED, POLICY, PRIVATE, READ_MARKER, ROLE, TOKEN, TOPIC
+from bulletin.core.client.reader import REVISION_PAUSE_SECONDS
 from bulletin.core.client.streams import Stream
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.wire import requests
@@ -215,6 +216,7 @@ class EditAndDeleteTests(AuthenticatedTestCase):
         self.change_post(1, message="dois", edited=WALL_TIME)
         self.assertTrue(self.texts()[-1].startswith("dois "))
         self.change_post(1, deleted=True)
+        self.pass_time(REVISION_PAUSE_SECONDS)
         self.assertNotIn("dois", self.texts()[-1])
         self.assertEqual(len(self.texts()), 2)
 

@@ -517,7 +517,22 @@ class RevisionTests(SynchronousTestCase):
         for _ in range(100):
             harness.reader.handle_publication(notice)
         harness.answer_page(stale)
+        harness.advance(2.1)
         self.assertEqual(harness.answer_all_pages(), 1)
         self.assertEqual(harness.events[-1].post.message, "última")
+        harness.advance(2.1)
+        self.assertEqual(harness.answer_all_pages(), 0)
         harness.reader.handle_publication(notice)
         self.assertEqual(harness.answer_all_pages(), 1)
+
+    def test_steady_changes_cost_few_fetches_even_if_the_board_answers_at_once(self):
+        harness = Harness()
+        harness.write()
+        harness.follow(since=0)
+        harness.answer_all_pages()
+        fetches = 0
+        for _ in range(100):
+            harness.reader.handle_publication(ChangeNotice((Head(GERAL.kind, GERAL.name, 1),), 1, WALL))
+            fetches += harness.answer_all_pages()
+            harness.advance(0.05)
+        self.assertEqual(fetches, 3)
