@@ -30,7 +30,7 @@ class MarkerSync:
         cursor = self._cursor
         try:
             changes = await self._board.ask(
-                ListChanges(ReadLevel.LINEARIZABLE, self._board.user, cursor), Changes
+                ListChanges(ReadLevel.LINEARIZABLE, self._board.user, cursor, only_read=True), Changes
             )
         except Refused as refused:
             if refused.refusal.code is not Code.UNKNOWN_OPERATION:

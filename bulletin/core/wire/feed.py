@@ -77,9 +77,11 @@ class ListChanges(Query):
 
     :param listeners: tokens, or names after :data:`NAME_PREFIX`. Without them, the requesting user is the only listener.
     :param present: how many of the first listeners are announced as online.
+    :param only_read: whether only ``read`` events are wanted, so that no post has to be read.
     """
 
     user: Annotated[str, OPTIONAL_USER] = ""
     cursor: Annotated[str, Field("cursor", validation.name, "")] = ""
     listeners: Annotated[tuple[str, ...], Field("ouvintes listeners", _listeners, (), pack="\n".join)] = ()
     present: Annotated[int, number_field("presentes present", 0, PRESENT_MAX, 0)] = 0
+    only_read: Annotated[bool, Field("so_lido only_read", FLAG, default=False)] = False

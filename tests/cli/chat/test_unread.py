@@ -2,6 +2,7 @@
 
 from bulletin.cli.chat.subscriptions import BACKLOG_POSTS_MAX, INITIAL_POSTS
 from bulletin.core.errors import Code, Refusal
+from bulletin.core.wire.feed import ListChanges
 from bulletin.core.wire.requests import SetSetting
 from tests.support.core_backed_board import CoreBoard
 from tests.support.fake_terminal import SessionTestCase
@@ -107,6 +108,17 @@ class OtherDeviceTests(UnreadTestCase):
         self.type("/join prova", seconds=1)
         self.type("/status", seconds=11)
         self.assertEqual(self.marker("prova"), 2)
+
+    def test_poll_for_markers_gets_no_other_events(self):
+        requests = []
+        self.board.refuses = requests.append
+        self.pass_time(11)
+        poll = next(request for request in requests if isinstance(request, ListChanges))
+        self.write("prova", "ab")
+        self.board.do("set", **self.bia, setting="apelido", value="Beatriz")
+        self.board.do("set", **self.ana, setting="lido", which="prova", value=1)
+        reply = self.board.do("changes", **self.ana, cursor=poll.cursor, only_read=poll.only_read)
+        self.assertEqual([one["event"] for each in reply["deliveries"] for one in each["events"]], ["read"])
 
     def test_only_mentions_stay_unread_in_a_list_of_threads_that_was_read(self):
         self.board.do("channel", **self.bia, channel="duvidas", threads=True)

@@ -96,12 +96,15 @@ async def list_changes(
     incomplete = Changes(cursor, listeners.users, is_complete=False, deliveries=())
     if since is None or not journal.horizon <= since <= applied:
         return incomplete
-    changes, stale_channels = select_changes(board, journal.changes_after(since), listeners)
+    changes = journal.changes_after(since)
+    if query.only_read:
+        changes = [change for change in changes if change.kind is Kind.READ]
+    changes, stale_channels = select_changes(board, changes, listeners)
     if len(changes) > REPLY_CHANGES_MAX:
         return incomplete
     posts = _ChangedPosts(board, seconds, stale_channels)
     posts_max = inf if query.listeners else OWN_POSTS_MAX
-    if await posts.read(journal.posts_after(since), changes, listeners, posts_max):
+    if not query.only_read and await posts.read(journal.posts_after(since), changes, listeners, posts_max):
         # Table reads finish in batches, so wait for a reactor turn that no other slow operation has.
         await Read(Query(ReadLevel.LOCAL), trusted=True)
         listeners = Listeners(board.settings, credentials, request.time)
