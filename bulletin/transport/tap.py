@@ -12,6 +12,7 @@ import zmq
 
 from bulletin.transport.bounds import QueueFull
 from bulletin.transport.connection import Connection, Transport
+from bulletin.transport.sockets import Dealer
 
 
 class Tap(Protocol):
@@ -27,13 +28,15 @@ class Tap(Protocol):
 def install_tap(connection: Connection, tap: Tap) -> None:
     """Pass all further messages of a socket through a tap."""
     target: Any = connection
-    send, deliver = target._send, target.messageReceived  # noqa: SLF001 - every outgoing message passes it
+    # A dealer is tapped ahead of its backlog, where the role's later messages on other sockets overtake a message.
+    method = "send" if isinstance(connection, Dealer) else "_send"
+    send, deliver = getattr(target, method), target.messageReceived
 
-    def sending(*parts: bytes, track: bool = False) -> object:
-        tracker = tap.sending(parts, partial(send, *parts, track=track))
+    def sending(*parts: bytes, **options: bool) -> object:
+        tracker = tap.sending(parts, partial(send, *parts, **options))
         return tracker or zmq.MessageTracker()  # a message that was kept back counts as sent
 
-    target._send = sending  # noqa: SLF001 - see above
+    setattr(target, method, sending)
     target.messageReceived = lambda parts: tap.receiving(parts, partial(deliver, parts))
 
 
