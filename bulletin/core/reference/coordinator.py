@@ -157,8 +157,20 @@ class Coordinator:
             for name, server in self._live_servers().items()
             if server.member is not None and server.heartbeats
         ]
-        expected = [server.request.expect or 1 for server in self._live_servers().values()]
-        self.rounds.tick(clocks, max(expected, default=1) if is_bootstrapping else len(voters), now)
+        self.rounds.tick(clocks, self._expected_clocks(), now)
+
+    def _expected_clocks(self) -> int:
+        """Return the number of clocks of which a majority sets the board's time."""
+        expect = max((server.request.expect or 1 for server in self._live_servers().values()), default=1)
+        if self._document is None:
+            return expect
+        if self._membership.voters and self._membership_version > (0, 0):
+            return len(self._membership.voters)
+        # Members may be missing: etcd lists only live ones, and the bootstrap document only the first ones.
+        # Three clocks are enough to outvote a wrong one.
+        return max(
+            len(self._membership.voters or self._membership.learners), min(expect, len(self._ranks), 3)
+        )
 
     def ready(self, now: Instant) -> Ready:
         """Return the output that has accumulated since the last call."""
