@@ -86,6 +86,7 @@ class Subscriptions:
 
         The user's next input marks these posts as read.
         """
+        self._written_since_poll: set[str] = set()
         self._kept_unread: set[str] = set()
         """The conversations in which the user has left shown posts unread. Input doesn't mark these as read."""
         self._list_positions: dict[str, int] = {}
@@ -402,11 +403,17 @@ class Subscriptions:
         """Let the markers that other devices have set override what this session has shown."""
         if not (self._board.is_interactive and self._renderer.is_authenticated):
             return
-        for name, seq in (await self._sync.set_elsewhere()).items():
-            self.keep_unread(name)
+        markers = await self._sync.set_elsewhere()
+        written, self._written_since_poll = self._written_since_poll, set()
+        for name, seq in markers.items():
             self._markers[name] = seq
-            if seq >= self._shown.get(name, 0):
+            self._unsaved_starts.pop(name, None)
+            unsaved = self._unsaved.pop(name, 0)
+            if seq < self._shown.get(name, 0) and name not in written:
+                self._kept_unread.add(name)
+            else:
                 self.resume_reading(name)
+                self._advance_marker(name, unsaved)
 
     def _advance_marker(self, name: str, seq: int) -> None:
         if name in self._kept_unread or seq <= self._markers.get(name, 0):
@@ -428,12 +435,18 @@ class Subscriptions:
     def keep_unread(self, name: str) -> None:
         """Stop marking a conversation as read, so that the session doesn't undo a mark as unread."""
         self._kept_unread.add(name)
+        self._written_since_poll.discard(name)
         for markers in (self._markers, self._unsaved, self._unsaved_starts):
             markers.pop(name, None)
 
     def resume_reading(self, name: str) -> None:
         """End `keep_unread`, because the user has returned to the conversation."""
         self._kept_unread.discard(name)
+
+    def wrote_in(self, name: str) -> None:
+        """Resume reading a conversation, even if the next poll brings an earlier marker from another device."""
+        self.resume_reading(name)
+        self._written_since_poll.add(name)
 
     async def save_markers(self) -> None:
         """Exchange changed read markers with the board. After a failure, the next call sends the rest."""

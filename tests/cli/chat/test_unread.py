@@ -109,6 +109,14 @@ class OtherDeviceTests(UnreadTestCase):
         self.type("/status", seconds=11)
         self.assertEqual(self.marker("prova"), 2)
 
+    def test_answering_overrides_a_marker_that_was_not_polled_yet(self):
+        self.write("prova", "abc")
+        self.board.do("set", **self.ana, setting="lido", which="prova", value=1)
+        self.type("/join prova", seconds=1)
+        self.type("my answer", seconds=11)
+        self.type("/status", seconds=11)
+        self.assertEqual(self.marker("prova"), 4)
+
     def test_poll_for_markers_gets_no_other_events(self):
         requests = []
         self.board.refuses = requests.append
