@@ -18,6 +18,10 @@ test('a person is found by either name, and mentioned by the display name', () =
   assert.deepEqual(offered('mail@ana'), []);
 });
 
+test('a word after a whole name is not completed to a longer name', () => {
+  assert.deepEqual(suggest('@ana sim', { ...SOURCES, people: () => ['ana', 'Ana Simões'] }).suggestions, []);
+});
+
 test('a name is completed across its spaces, but not after its end', () => {
   for (const typed of ['@joao p', '@ana e @João Ped']) assert.deepEqual(offered(typed), ['@João Pedro']);
   assert.equal(suggest('oi @joao p', SOURCES).typed, '@joao p');

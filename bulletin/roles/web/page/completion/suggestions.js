@@ -45,6 +45,8 @@ function endsInCode(text) {
  */
 function mentionsFor(typed, { people, recent, mayMentionAll }) {
   const users = new Map(people().flatMap((user) => namesOf(user).map((name) => [name, user])));
+  // '@ana sim' is an answer to ana, which Enter must not turn into '@Ana Simões'.
+  if (typed.includes(' ') && [...users.keys()].some((name) => fold(typed).startsWith(`${fold(name)} `))) return [];
   const found = new Set(complete([...users.keys()], typed).map((/** @type {string} */ name) => users.get(name)));
   const exact = [...found].filter((user) => namesOf(user).some((name) => fold(name) === fold(typed)));
   const ranked = [...new Set([...exact, ...recent().filter((user) => found.has(user)), ...found])].map((user) => {
