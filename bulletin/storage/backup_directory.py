@@ -36,7 +36,7 @@ from bulletin.storage.backup_file import (
     open_backup,
     set_incomplete,
 )
-from bulletin.storage.backup_history import is_behind, lacks_committed
+from bulletin.storage.backup_history import check_comparable, is_behind, lacks_committed
 from bulletin.storage.blob_directory import BlobDirectory
 from bulletin.storage.directory_lock import lock_file, make_directory, sync
 from bulletin.storage.log_replay import PostSummary
@@ -93,6 +93,7 @@ def most_complete(backups: Sequence[Path]) -> Path:
             with _reading(file) as backup:
                 if backup.connection.execute("SELECT 1 FROM streams LIMIT 1").get is None:
                     continue
+                check_comparable(backup.connection)
                 is_complete = not may_be_incomplete(backup.connection)
                 candidates.append((backup.document.cluster, backup.last[0], is_complete, file))
         except UserError:

@@ -19,7 +19,7 @@ from bulletin.storage.tables import read_bootstrap_document, read_posts, read_st
 
 def is_behind(own: apsw.Connection, other: apsw.Connection) -> bool:
     """Return whether ``other`` is of the same board, and has changes that ``own`` should have too."""
-    if _board_of(own) != _board_of(other):
+    if _cluster_id(own) != _cluster_id(other):
         return False
     if lacks_committed(own, other):
         return True
@@ -42,7 +42,15 @@ def lacks_committed(own: apsw.Connection, other: apsw.Connection) -> bool:
     return False
 
 
-def _board_of(tables: apsw.Connection) -> bytes:
+def check_comparable(tables: apsw.Connection) -> None:
+    """Read the posts that a comparison needs. A damage error during the comparison wouldn't say whose it is."""
+    committed = read_committed(tables)
+    if committed is not None:
+        for number, _ in _heads(tables):
+            _last_post(tables, number, committed)
+
+
+def _cluster_id(tables: apsw.Connection) -> bytes:
     document = read_bootstrap_document(tables)
     assert document is not None
     return document.cluster

@@ -48,6 +48,12 @@ class HistoryTests(SynchronousTestCase):
         self.assertIsNone(result.behind)
         self.assertEqual(compare_renamed(result.file), (result.file, []))
 
+    def test_damaged_older_backup_does_not_block_an_intact_one(self):
+        old, new = self.back_up("abcd").file, self.back_up("a", "xyzxyz").file
+        with closing(apsw.Connection(str(old))) as tables:
+            tables.execute("UPDATE posts SET body = zeroblob(length(body))")
+        self.assertEqual(most_complete([old, new]), new)
+
     def test_entries_that_were_never_committed_are_not_missed(self):
         old = self.back_up("a", uncommitted="bcd").file
         self.assertEqual(self.back_up("a", "x").dropped, [old])
