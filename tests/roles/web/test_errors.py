@@ -145,7 +145,10 @@ class CorsTests(WebTestCase):
             "/api/login", method="OPTIONS", Origin=ALLOWED_ORIGIN, Access_Control_Request_Method="POST"
         )
         self.assertEqual(preflight.status, 204)
-        for expected in ("allow-methods: get, post", "allow-headers: authorization, content-type"):
+        for expected in (
+            "allow-methods: get, post",
+            "allow-headers: authorization, content-type, bulletin-board",
+        ):
             self.assertIn(f"access-control-{expected}", preflight.head.lower())
         for response in (
             self.request("/api/login", body={"user": "ana"}, Origin=ALLOWED_ORIGIN),
