@@ -1,6 +1,7 @@
 // @ts-check
 // Connects an open page with the notifications that the service worker shows.
 
+import { isInBackground } from '../attention.js';
 import { findRegistration, isPushOn } from './subscription.js';
 
 /** @param {string} hash */
@@ -11,7 +12,7 @@ const conversationOf = (hash) => hash.split('/')[0];
  * @param {string} user
  */
 async function closeThoseInView(user) {
-  if (document.hidden || !isPushOn(user)) return;
+  if (isInBackground() || !isPushOn(user)) return;
   for (const notification of (await (await findRegistration())?.getNotifications()) ?? []) {
     // One that Safari has shown without the worker has only the push's URL.
     const hash = notification.data?.hash ?? new URL('navigate' in notification ? `${notification.navigate}` : '', location.origin).hash;
