@@ -228,7 +228,7 @@ class CorrectedClock:
         self._anchor, self._speed = now.monotonic, max(1e-3, 1.0 + drift_ppm * 1e-6)
 
     def mark_in_use(self) -> None:
-        """Mark the clock as in use, so that it never steps back from now on."""
+        """Mark the clock as in use, so that only a first correction by hours can still step it back."""
         self._in_use = True
 
     def adjust(self, measurement: Measurement, now: Instant) -> bool:

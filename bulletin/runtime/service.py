@@ -38,7 +38,7 @@ DRAIN_TIMEOUT_SECONDS: Final = 2.5
 CLOSE_TIMEOUT_SECONDS: Final = 1.5
 """The timeout for closing a role once it has finished its open requests.
 
-Together with ``DRAIN_TIMEOUT_SECONDS``, it keeps a shutdown under 5 s.
+Together with ``DRAIN_TIMEOUT_SECONDS``, it keeps a shutdown under 5 s, unless a server still sends pushes.
 """
 
 _SOCKET_COUNTER_HELP: Final = {

@@ -21,6 +21,7 @@ from bulletin import invocation
 from bulletin.core.board.settings import PAGE_URL
 from bulletin.core.errors import Refusal
 from bulletin.core.limits import FRAME_BYTES_MAX
+from bulletin.core.server.server import PUSH_GRACE_SECONDS
 from bulletin.core.wire.envelope import Encoding
 from bulletin.core.wire.replies import Result, SettingsShown, read
 from bulletin.core.wire.requests import Query, ReadLevel, SetSetting, ShowSettings, Write, write
@@ -70,8 +71,8 @@ BANNER_TIMEOUT_SECONDS: Final = 7.0
 UNREADY_WARNING_SECONDS: Final = 15.0
 """The user is warned when a role has been unready for this long, which is longer than an election takes."""
 
-SHUTDOWN_TIMEOUT_SECONDS: Final = 13.0
-"""Roles that are still running this long after SIGTERM are killed. A server may send pushes for 10 s."""
+SHUTDOWN_TIMEOUT_SECONDS: Final = PUSH_GRACE_SECONDS + 3.0
+"""Roles that are still running this long after SIGTERM are killed."""
 
 _log = Logger()
 

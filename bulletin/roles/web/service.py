@@ -28,7 +28,7 @@ PAGE_DIRECTORY: Final = Path(__file__).parent / "page"
 """The directory with the web page's static files."""
 
 REQUEST_TIMEOUT_SECONDS: Final = 4.5
-"""The timeout for a request to the board, so that the browser has a response within 5 s.
+"""The timeout for a request to the board, other than for an upload, so that the browser has a response within 5 s.
 
 After a timeout, the page retries with the same request id.
 """

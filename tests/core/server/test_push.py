@@ -379,7 +379,7 @@ class BurstTests(PushCase):
     def test_stop_is_bounded_and_logs_how_many_pushes_it_drops(self):
         seconds, (notice,) = self.stop_leader(30)
         self.assertLess(seconds, 10.5)
-        self.assertIn(str(30 - len(self.gateway.requests)), notice)
+        self.assertIn(f"dropped: {30 - len(self.gateway.requests)},", notice)
 
     def test_dead_service_does_not_prolong_a_stop(self):
         self.gateway.hanging.add("phone")

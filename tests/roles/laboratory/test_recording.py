@@ -104,8 +104,10 @@ class PrivacyTests(BrokerCase):
         self.assertEqual([event["clock"] for event in events if event["process"] == "others"][:3], [1, 3, 4])
 
     def test_a_wrong_password_is_not_shown_with_its_user(self):
-        self.reply(self.request("login", clock=1, password="a-wrong-password"), 2, Code.NO_LEADER)
-        self.assertNotIn('"ana"', json.dumps(self.events()))
+        self.reply(self.request(clock=1, id="a", token="bib_" + "a" * 32), 2)
+        known = len(self.events())
+        self.reply(self.request("login", clock=3, password="a-wrong-password"), 4, Code.NO_LEADER)
+        self.assertNotIn('"ana"', json.dumps(self.events()[known:]))
 
     def test_a_message_between_servers_without_a_description_reveals_nothing(self):
         frame = peers.Frame(*[bytes(16)] * 3, 5, False, 0, b"", [peers.AdminRequest(1, b"hidden")])
