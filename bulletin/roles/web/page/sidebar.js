@@ -13,6 +13,7 @@ import { address } from './links/address.js';
 import { avatar, paintAvatar } from './names/avatar.js';
 import { say } from './sentences.js';
 import { findConversations, recentConversations } from './sidebar/conversations.js';
+import { bestMatch, parseFilter } from './sidebar/match.js';
 import { unreadCue } from './sidebar/unread-cue.js';
 import { choose } from './text.js';
 import { KindChoice, THREADS_SIGN } from './threads/kind.js';
@@ -36,7 +37,7 @@ export class Sidebar {
     filter.oninput = () => this.show();
     filter.onblur = () => this.show();
     filter.onkeydown = (event) => {
-      if (event.key === 'Enter' && filter.value) find('side').querySelector('li a')?.click();
+      if (event.key === 'Enter' && filter.value) this.#openBestMatch();
       else if (event.key === 'ArrowDown') find('side').querySelector('li a')?.focus();
       else if (event.key === 'Escape' && filter.value) filter.value = '';
       else if (event.key === 'Escape') this.chosen(); // else it would skip the unread posts
@@ -111,6 +112,13 @@ export class Sidebar {
     return covered;
   }
 
+  #openBestMatch() {
+    const items = [...find('side').querySelectorAll('li[data-key]')];
+    // A group's title repeats its members' names, but comes after them in the list.
+    const namesOf = (item) => [item.dataset.key.slice(1), item.querySelector('bdi').textContent];
+    bestMatch(items, parseFilter(find('filter').value).text, namesOf)?.querySelector('a').click();
+  }
+
   chosen() {
     find('filter').value = '';
     this.drawer(false);
@@ -134,9 +142,10 @@ export class Sidebar {
     const filter = find('filter').value.trim();
     find('leave').textContent = say(this.account.proven ? 'logOutHere' : 'leave');
     const important = (mark) => (name) => board.unread(mark + name) > 0 || this.current() === mark + name;
-    const channels = choose(board.namedChannels(), filter, important('#'), MOST, (name) => board.shown(`#${name}`).slice(1));
+    const { sign, text } = parseFilter(filter);
+    const channels = choose(sign === '@' ? [] : board.namedChannels(), text, important('#'), MOST, (name) => board.shown(`#${name}`).slice(1));
     channels.names.sort((a, b) => board.archived.has(a) - board.archived.has(b));
-    const people = filter ? findConversations(board, filter, MOST) : { names: recentConversations(board, this.current()), left: 0 };
+    const people = filter && sign !== '#' ? findConversations(board, text, MOST) : { names: filter ? [] : recentConversations(board, this.current()), left: 0 };
 
     this.#list(find('channels'), '#', channels.names.filter((name) => !board.isMuted(name)));
     this.#listMuted(channels.names.filter(board.isMuted), Boolean(filter));
