@@ -11,6 +11,7 @@ import { excerpt } from './formatting/plain.js';
 import { isProgram } from './markup.js';
 import { displayName } from './names/directory.js';
 import { place } from './posts.js';
+import { question } from './question.js';
 import { Answers } from './replies/answers.js';
 import { withMention } from './replies/mention.js';
 import { say } from './sentences.js';
@@ -89,9 +90,25 @@ export class Composer {
 
   /** Has a post edited. The draft waits. */
   edit(edit) {
-    this.edits.set({ ...edit, draft: this.draft });
+    if (!this.#hasUnsavedEdit()) this.edits.set({ ...edit, draft: this.draft });
+    else if (!isSamePost(this.editing.target, edit.target)) return this.#askToDiscardEdit(() => this.edit(edit));
     this.#showDraft();
     this.text.focus();
+  }
+
+  #hasUnsavedEdit() {
+    return Boolean(this.editing && this.text.value) && this.text.value !== this.editing.original;
+  }
+
+  #askToDiscardEdit(proceed) {
+    const { draft } = this;
+    const send = () => {
+      find('question').close(); // else the field can't take the focus
+      if (draft !== this.draft) return; // the browser's Back button works behind a dialog
+      this.#endEdit();
+      proceed();
+    };
+    question({ title: say('discardEditQuestion'), help: say('discardEditHelp'), button: say('discardEdit'), send });
   }
 
   #endEdit() {
@@ -122,7 +139,8 @@ export class Composer {
 
   /** Has a post answered, or none any more. */
   answer(post) {
-    if (this.editing) this.#endEdit();
+    if (post && this.#hasUnsavedEdit()) return this.#askToDiscardEdit(() => this.answer(post));
+    if (post && this.editing) this.#endEdit();
     if (post) this.answers.set(this.draft, { ...post });
     else this.answers.delete(this.draft);
     this.showAnswered();

@@ -66,17 +66,19 @@ export class Settings {
 
   #shows = (channel) => this.dialog.open && channel === this.topic.channel;
 
-  /** A field that this person has changed stays as it is. */
+  /** A field that this person has changed stays as it is. Its default is always the board's value, against which a save finds the changes. */
   #fill() {
     const { channel, settings } = this.topic;
     find('settings-title').textContent = this.board.shown(`#${channel}`);
     for (const [name, value] of [['name', settings.titulo || channel], ['topic', settings.topico ?? ''], ['days', `${settings.guardar_dias ?? ''}`]]) {
       const field = find(`settings-${name}`);
-      if (field.value === field.defaultValue && field.value !== value) field.value = field.defaultValue = value;
+      if (field.value === field.defaultValue && field.value !== value) field.value = value;
+      if (field.defaultValue !== value) field.defaultValue = value;
     }
     for (const [name, value] of [['archived', settings.arquivado], ['private', settings.privado], ['mention-all', settings.mencao_todos]]) {
       const field = find(`settings-${name}`);
-      if (field.checked === field.defaultChecked) field.checked = field.defaultChecked = Boolean(value);
+      if (field.checked === field.defaultChecked) field.checked = Boolean(value);
+      field.defaultChecked = Boolean(value);
     }
     this.kind.fill(settings);
   }
@@ -110,8 +112,12 @@ export class Settings {
     if (name === this.board.user) return personRow(name, say(ROLES[role]), this.#button('leaveChannel', 'leaveChannel', name, () => this.#leave()));
     if (!may) return personRow(name, say(ROLES[role]));
     const set = (value) => this.#do(find('members'), (channel) => this.#set(channel, { setting: 'papel', which: name, value }));
-    const roles = Object.entries(ROLES).map(([value, label]) => element('option', { value, selected: value === role }, say(label)));
-    const select = element('select', { 'aria-label': say('roleOf', { name: displayName(name) }), onchange: () => set(select.value) }, ...roles);
+    const roles = Object.entries(ROLES).map(([value, label]) => element('option', { value, defaultSelected: value === role }, say(label)));
+    const onchange = async () => {
+      await set(select.value);
+      select.value = role; // after a refusal; an accepted role has a new row
+    };
+    const select = element('select', { 'aria-label': say('roleOf', { name: displayName(name) }), onchange }, ...roles);
     return personRow(name, '', select, this.#button('remove', 'removeWho', name, () => set(null)));
   }
 
@@ -126,10 +132,11 @@ export class Settings {
   }
 
   #leave() {
-    const { channel } = this.topic;
+    const { channel, settings } = this.topic;
+    const owners = Object.keys(settings.papel).filter((user) => settings.papel[user] === 'dono');
     question({
-      title: say('leaveQuestion', { name: `#${channel}` }),
-      help: say('leaveHelp'),
+      title: say('leaveQuestion', { name: this.board.shown(`#${channel}`) }),
+      help: say(owners.length === 1 && owners[0] === this.board.user ? 'lastOwnerHelp' : 'leaveHelp'),
       button: say('leaveChannel'),
       send: () => this.#set(channel, { setting: 'papel', which: this.board.user, value: null }),
     });
@@ -183,19 +190,32 @@ export class Settings {
     return [
       title.value !== title.defaultValue && { setting: 'titulo', value: named === channel ? null : named || null },
       topic.value !== topic.defaultValue && { setting: 'topico', value: topic.value.trim() },
-      days.value !== days.defaultValue && { setting: 'guardar_dias', value: Number(days.value) || null },
       mentionAll.checked !== mentionAll.defaultChecked && { setting: 'mencao_todos', value: mentionAll.checked || null },
       // The channel is private during the change, if it is before or after: the board may refuse a public kind that is only a step on the way.
       secret.checked && !secret.defaultChecked && { setting: 'privado', value: true },
       kind,
       !secret.checked && secret.defaultChecked && { setting: 'privado', value: false },
       archived.checked !== archived.defaultChecked && { setting: 'arquivado', value: archived.checked || null },
+      // Last, because it deletes posts: it must not take effect if the rest is refused.
+      days.value !== days.defaultValue && { setting: 'guardar_dias', value: Number(days.value) || null },
     ].filter(Boolean);
   }
 
   /** The form is read before the first request: afterwards it may show another channel. */
   async #save(channel) {
-    for (const change of this.#changes(channel)) await this.#set(channel, change);
+    const changes = this.#changes(channel);
+    const send = () => this.#apply(channel, changes);
+    const locksOut = changes.some(({ setting, value }) => setting === 'privado' && value) && !Object.hasOwn(this.topic.settings.papel, this.board.user);
+    if (locksOut) question({ title: say('lockOutQuestion', { name: this.board.shown(`#${channel}`) }), help: say('lockOutHelp'), button: say('makePrivate'), send });
+    else await send();
+  }
+
+  async #apply(channel, changes) {
+    for (const change of changes) {
+      await this.#set(channel, change);
+      if (!this.#shows(channel) || !['anuncios', 'fios'].includes(change.setting)) continue;
+      for (const radio of find('settings-kind').elements) radio.defaultChecked = radio.checked; // the next change may be refused
+    }
     if (this.#shows(channel)) this.close();
   }
 

@@ -3,6 +3,7 @@
 
 import { Refused, random, read, write } from '../ask.js';
 import { copy, element, row } from '../dom.js';
+import { publicUrl } from '../links/page-url.js';
 import { displayName, namesOf } from '../names/directory.js';
 import { question, reason } from '../question.js';
 import { say as sayCommon, wanted } from '../sentences.js';
@@ -89,7 +90,7 @@ export class Webhooks {
     await write('create_webhook', { user: this.board.user, channel, name, key });
     if (channel !== this.#channel) return;
     this.#name.value = '';
-    this.#showAddress(name, new URL(`hooks/${[channel, name, key].map(encodeURIComponent).join('/')}`, location.href).href);
+    this.#showAddress(name, new URL(`hooks/${[channel, name, key].map(encodeURIComponent).join('/')}`, publicUrl()).href);
     await this.#load();
   }
 

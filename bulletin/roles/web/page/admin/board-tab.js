@@ -41,11 +41,13 @@ export function boardTab(admin) {
     admin.attempt(async () => {
       const chosen = { name: name.value.trim(), policy: chosenPolicy(), channelPolicy: String(new FormData(form).get('channel_policy')) };
       if (chosen.name !== stored.name) await admin.set('nome', chosen.name);
+      stored.name = chosen.name; // each at once, since the next write may be refused
       if (chosen.policy !== stored.policy) await admin.set('politica', chosen.policy);
-      if (chosen.channelPolicy !== stored.channelPolicy) await admin.set('criar_canais', chosen.channelPolicy);
-      stored = chosen;
+      stored.policy = chosen.policy;
       admin.account.board.settings.politica = chosen.policy; // the next tab may be opened before the account has been reloaded
       warning.textContent = '';
+      if (chosen.channelPolicy !== stored.channelPolicy) await admin.set('criar_canais', chosen.channelPolicy);
+      stored.channelPolicy = chosen.channelPolicy;
       saved.textContent = say('saved');
     });
   };
