@@ -97,6 +97,7 @@ class DisplayTests(BrowserCase):
             window.Notification = class {
                 static permission = 'granted';
                 constructor(title, { body }) { localStorage.told = (localStorage.told ?? '') + body; }
+                close() { localStorage.told = ''; }
             };
         """)
         self.ana.open_tab()
@@ -108,6 +109,7 @@ class DisplayTests(BrowserCase):
         self.assertEqual(self.ana.run("return localStorage.told"), "@ana")
         browser.close()
         browser.switch_to.window(here)
+        self.ana.wait_until(lambda: not self.ana.run("return localStorage.told"), "it is closed")
 
     def check_tablet_keyboard(self):
         """On a tablet, as on a phone, Enter inserts a line break and Ctrl+Enter sends."""

@@ -13,6 +13,7 @@ OBSERVERS = """
     window.Notification = class {
         static permission = 'granted';
         constructor(title, { body }) { told.push(body); }
+        close() {}
     };
     const { start } = OscillatorNode.prototype;
     OscillatorNode.prototype.start = function (time) { notes += 1; start.call(this, time); };

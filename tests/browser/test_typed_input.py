@@ -5,6 +5,7 @@ import tempfile
 from pathlib import Path
 from urllib.request import Request, urlopen
 
+from selenium.webdriver import ActionChains
 from selenium.webdriver.common.keys import Keys
 
 from tests.browser.driver import WAIT_TIMEOUT_SECONDS, Person, WebRole
@@ -63,6 +64,32 @@ class TypedInputTests(PartialCase):
         self.check_screen("login-invitation")
         fill(person, "#login-invite", f"{self.board.address}/#invite={INVITATION}", Keys.ENTER)
         wait_for_text(person, "#me", "vitoria")
+        self.check_no_login_stays_hidden()
+
+    def check_no_login_stays_hidden(self):
+        """Neither somebody else's reset link nor cleared storage leaves a way in without the password."""
+        person = self.person
+        token = WebRole.write(self.board, "login", user="vitoria", password=PASSWORD)["token"]
+        WebRole.write(self.board, "login", user="rui", password=PASSWORD, invite=INVITATION)
+        self.write("create_link", kind="reset", key="r" * 22, which="rui")
+        person.open("/#@rui")
+        fill(person, "#text", "rascunho")
+        person.open("/#reset=" + "r" * 22)
+        fill(person, "#reset-password", PASSWORD, Keys.ENTER)
+        wait_for_text(person, "#me", "rui")
+        stored = "return JSON.stringify([{...localStorage}, {...sessionStorage}])"
+        person.wait_until(lambda: "vitoria" not in person.run(stored), "nothing of hers is stored")
+        settings = WebRole.write(self.board, "settings", user="vitoria", token=token)["settings"]
+        self.assertEqual(len(settings["ficha"]), 1)  # the test's own login
+
+        person.open("/icon.svg")
+        person.run("localStorage.clear(); sessionStorage.clear(); localStorage['bulletin / visited'] = 'yes'")
+        person.open()
+        fill(person, "#login-name", "rui", Keys.ENTER)
+        password = person.find("#login-password")
+        person.wait_until(lambda: person.driver.switch_to.active_element == password, "asked for it")
+        password.send_keys(PASSWORD, Keys.ENTER)
+        wait_for_text(person, "#me", "rui")
 
     def test_webhooks_filters_channel_names_and_long_values(self):
         """The steps share one board and one browser."""
@@ -76,6 +103,9 @@ class TypedInputTests(PartialCase):
         self.check_webhook_posts_stand_apart()
         self.check_search_filters()
         self.check_existing_channel_names()
+        self.check_unsaved_edit()
+        self.check_partly_refused_settings()
+        self.check_double_click()
         self.check_long_values()
 
     def check_webhook_posts_stand_apart(self):
@@ -114,6 +144,36 @@ class TypedInputTests(PartialCase):
         person.find("#toast:not(:empty)")
         wait_for_text(person, "#title", "festa")
         self.check_screen("existing")
+
+    def check_unsaved_edit(self):
+        person = self.person
+        person.wait_for_posts(["bolo de festa"])
+        person.find("#text").send_keys(Keys.UP, " junina")
+        for button, text in ((".plain", "bolo de festa junina"), ("button:last-child", "")):
+            person.press_action(person.find(".post"), "reply")
+            person.find(f"#question footer {button}").click()
+            person.wait_until_gone("#question")
+            self.assertEqual(person.find("#text").get_property("value"), text)
+        person.find("#answering-cancel").click()
+
+    def check_partly_refused_settings(self):
+        """The title is saved before the topic is refused, and can still be changed back."""
+        person = self.person
+        person.find("#settings-open").click()
+        person.run("arguments[0].value = 'x'.repeat(9000)", person.find("#settings-topic"))
+        fill(person, "#settings-name", "baile", Keys.ENTER)
+        person.find("#settings-form .error:not(:empty)")
+        wait_for_text(person, "#title", "baile")
+        person.find("#settings-topic").clear()
+        fill(person, "#settings-name", "festa", Keys.ENTER)
+        wait_for_text(person, "#title", "festa")
+        person.wait_until_gone("#settings")
+
+    def check_double_click(self):
+        """The second click does not undo the first."""
+        person = self.person
+        ActionChains(person.driver).double_click(person.find("#new-channel")).perform()
+        person.find("#channel-name").send_keys(Keys.ESCAPE)
 
     def check_long_values(self):
         """No field cuts a value short, and the board says how much of it fits."""

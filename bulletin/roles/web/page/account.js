@@ -17,17 +17,23 @@ export function requireCookies() {
   if (!keepsCookies()) throw new Refused({ description: say('needsCookies') });
 }
 
+/** Revokes the token in this browser's cookie for a user. Returns whether there was one. */
+export async function endLogin(user) {
+  try {
+    const { settings } = await read('settings', { user });
+    const [token] = Object.entries(settings.ficha ?? {}).find(([, { este: mine }]) => mine) ?? [];
+    if (token) await write('set', { user, setting: 'ficha', which: token });
+    return Boolean(token);
+  } catch (error) {
+    if (!(error instanceof Refused)) throw error; // it has ended already
+    return false;
+  }
+}
+
 /** Ends what proves the names of people who have left this browser, so that nobody else can use them here. */
 export async function endLogins() {
   for (const key of local.keys('leaving/')) {
-    const user = key.slice('leaving/'.length);
-    try {
-      const { settings } = await read('settings', { user });
-      const [token] = Object.entries(settings.ficha ?? {}).find(([, { este: mine }]) => mine) ?? [];
-      if (token) await write('set', { user, setting: 'ficha', which: token });
-    } catch (error) {
-      if (!(error instanceof Refused)) throw error; // it has ended already
-    }
+    await endLogin(key.slice('leaving/'.length));
     local.remove(key);
   }
 }

@@ -32,11 +32,26 @@ export function offerNotifications() {
   };
 }
 
+const shown = new Map(); // this page's notifications, by the id of their post
+
+export function closeNotifications() {
+  for (const notification of shown.values()) notification.close();
+  shown.clear();
+}
+
+/** The system keeps a notification, with its text, until it is closed. Once the user is back, the page's badges take over. */
+export function closeOutdatedNotifications(board) {
+  board.onChange(({ post }) => post?.deleted && shown.get(post.id)?.close());
+  for (const type of ['focus', 'visibilitychange']) addEventListener(type, () => isInBackground() || closeNotifications());
+  addEventListener('pagehide', closeNotifications); // no later page could close them
+}
+
 export function notify(title, body, id, clicked) {
   if (!possible || Notification.permission !== 'granted') return;
   // Several tabs with the same tag show one notification. The sound is the page's own, which has a switch.
   const notification = create(title, { body: beginning(body, 200), tag: id, icon: 'icon.svg', silent: true });
   if (!notification) return;
+  shown.set(id, notification);
   notification.onclick = () => {
     focus();
     clicked();

@@ -41,6 +41,15 @@ function copyWithSelection(text) {
   field.remove();
 }
 
+/** By the second click, the next row's button or the opposite action may be under the pointer. Only pictures are paged through that fast. */
+export function ignoreDoubleClicks() {
+  addEventListener('click', (event) => {
+    if (event.detail < 2 || !event.target.closest('button') || event.target.closest('dialog.large')) return;
+    event.preventDefault();
+    event.stopImmediatePropagation();
+  }, true);
+}
+
 // Drawings, on a square of 20 by 20
 export const CLOSE = 'M5.5 5.5l9 9M14.5 5.5l-9 9';
 export const FILE = 'M5 2.5h6.5L15 6v11.5H5zM11.5 2.5V6H15';

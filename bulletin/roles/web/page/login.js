@@ -1,6 +1,6 @@
 // The first screen: a name and one button. A field for a password appears once the board needs it, and one for an invitation on request.
 
-import { device, endLogins, requireCookies } from './account.js';
+import { device, endLogin, endLogins, requireCookies } from './account.js';
 import { Refused, Unavailable, insist, pause, random, read, write } from './ask.js';
 import { isKnown } from './sync/marks.js';
 import { find } from './dom.js';
@@ -10,6 +10,7 @@ import { say as sayEntry } from './entry/sentences.js';
 import { hasPassword, objection } from './passwords.js';
 import { boardName, showBoardName } from './profile/board-name.js';
 import { say } from './sentences.js';
+import { local } from './storage.js';
 
 /** The refusals after which the password is asked for. */
 const PASSWORD_WANTED = ['nao_autorizado', 'senha_errada', 'muitas_tentativas'];
@@ -107,6 +108,8 @@ export function login(again = '', invitation = '') {
           await endLogins();
           // `conferir`: refuse a new name that differs from an existing one only in capitals. It is probably the same person.
           const { existente: exists } = await write('login', { user, conferir: true, id, ...proof });
+          // A cookie outlives cleared storage, and must not stand in for the password of somebody who seems logged out.
+          if (exists && !password && user !== again && user !== local.get('name') && (await endLogin(user))) return enter(user, sure);
           if (exists && !sure && !password) {
             ask(user);
             return;

@@ -1,13 +1,15 @@
 // The start of the page: who is it?
 
+import { endLogins } from './account.js';
 import { offerAdministration } from './admin/menu.js';
 import { Refused, askAs, insist, pause, write } from './ask.js';
-import { offerNotifications } from './attention.js';
+import { closeNotifications, closeOutdatedNotifications, offerNotifications } from './attention.js';
 import { isKnown, welcome } from './sync/marks.js';
 import { Chat } from './chat.js';
-import { element, find } from './dom.js';
+import { element, find, ignoreDoubleClicks } from './dom.js';
 import { identify } from './entry/entry.js';
 import { dropLink, restartOnLinks } from './entry/links.js';
+import { logOutOthers } from './entry/other-users.js';
 import { showBadges } from './inbox/badges.js';
 import { offerSound } from './inbox/chime.js';
 import { startMenu } from './menu/menu.js';
@@ -28,7 +30,7 @@ const SENDING = 2; // seconds that posts have for being sent before the person l
 /** Shows the first screen with this name, and there the reason why the board doesn't take it. */
 function startAgain(user) {
   session.remove(NAME);
-  local.remove(NAME);
+  if (local.get(NAME) === user) local.remove(NAME);
   session.set(AGAIN, user);
   location.reload();
 }
@@ -36,6 +38,7 @@ function startAgain(user) {
 /** Shows the first screen, and nothing of the person who was here, not even the name of a channel in the address. */
 async function leave(user) {
   forget(user);
+  closeNotifications();
   showBadges(0, false);
   history.replaceState(null, '', location.pathname);
   find('chat').hidden = true;
@@ -56,17 +59,23 @@ async function start() {
   showBoardName();
   restartOnLinks((channel) => Boolean(chat?.board.exists(`#${channel}`)));
   offerNotifications();
+  ignoreDoubleClicks();
   // By default, a manifest is requested without the password or cookie that a reverse proxy may ask for.
   setTimeout(() => document.head.append(element('link', { rel: 'manifest', href: 'manifest.json', crossOrigin: 'use-credentials' })), LATER);
 
-  // Each tab keeps its name, so that two people can try the board in one browser.
   const known = [session.get(NAME), local.get(NAME)].find((name) => name !== null && isKnown(name));
   const { user, isChecked } = await identify(known, session.get(AGAIN) ?? '');
-  if (isChecked) dropLink();
+  const previous = session.get(NAME) ?? session.get(AGAIN) ?? user;
+  if (previous !== user) for (const key of session.keys()) session.remove(key);
   session.remove(AGAIN);
   session.set(NAME, user);
   local.set(NAME, user);
   welcome(user);
+  if (isChecked) {
+    dropLink();
+    logOutOthers(user);
+  }
+  insist(endLogins);
 
   let checking = false;
   const check = async () => {
@@ -91,6 +100,7 @@ async function start() {
   offerAdministration(chat.account, refresh);
   offerPush(user, chat.account);
   offerSound();
+  closeOutdatedNotifications(chat.board);
 
   const button = find('leave');
   button.onclick = async () => {

@@ -104,16 +104,21 @@ export function tabs(name) {
 /** Where the secret is with which a person changes new posts without a password. */
 export const secretOf = (user) => `secret/${user}`;
 
-/** Removes all that this browser keeps of a person. The page must be loaded again after this. */
-export function forget(user) {
+/** Removes what all tabs share of a person, and marks their login for revocation. */
+export function erase(user) {
   const person = encodeURIComponent(user);
   const keys = [`last/${user}`, ...['draft', 'waiting', 'outbox', 'unsent'].flatMap((kind) => local.keys(`${kind}/${person}/`)), `read/${user}`, `board-of-read/${user}`, secretOf(user)];
   keys.push(`saved-read/${user}`, `lowered-read/${user}`, `threads-read/${user}`, `active/${user}`);
   if (local.get('name') === user) keys.push('name');
   for (const key of keys) local.remove(key);
-  for (const key of session.keys()) session.remove(key);
   document.cookie = `${COOKIE}=; Max-Age=0`;
   local.set(`leaving/${user}`, ''); // the first screen ends what proves the name: the board may be away now
+}
+
+/** Removes all that this browser keeps of a person. The page must be loaded again after this. */
+export function forget(user) {
+  erase(user);
+  for (const key of session.keys()) session.remove(key);
   over = true;
 }
 

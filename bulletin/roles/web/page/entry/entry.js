@@ -38,7 +38,7 @@ export async function identify(known, refused) {
   }
   const user = await {
     setup: () => screens.setUp(link, known ?? ''),
-    reset: () => screens.resetPassword(link, valid.which),
+    reset: () => screens.resetPassword(link, valid.which, known),
     invite: () => login(refused, link.key),
   }[link.kind]();
   return { user, isChecked: true };

@@ -131,8 +131,9 @@ export async function setUp({ key }, knownUser) {
  * Sets a new password, and returns the user's name.
  * @param {Link} link
  * @param {string} user
+ * @param {string} [knownUser] Who is logged in in this browser, if anybody.
  */
-export async function resetPassword({ key }, user) {
+export async function resetPassword({ key }, user, knownUser = user) {
   showBoardName((await insist(() => read('about'))).name);
   const name = element('input', { id: 'reset-name', value: user, readOnly: true, dir: 'auto', autocomplete: 'username' });
   const password = element('input', { id: 'reset-password' });
@@ -141,7 +142,7 @@ export async function resetPassword({ key }, user) {
     await redeem('reset_password', { key, user, password: password.value });
     return user;
   };
-  const help = say('resetHelp', { board: boardName() });
+  const help = knownUser === user ? say('resetHelp', { board: boardName() }) : say('resetOtherHelp', { name: user, known: knownUser });
   const fields = [labelled(say('yourName'), name), newPasswordField(say('newPassword'), password)];
   return showScreen({ id: 'reset', title: say('resetTitle'), help, fields, action: say('saveAndLogIn'), mayCancel: true, submit });
 }

@@ -31,6 +31,7 @@ export const say = sentenceTable({
   // reset
   resetTitle: 'Choose a new password',
   resetHelp: 'It is for your account on {board}, and logs out all your other devices.',
+  resetOtherHelp: 'This link is for {name}. Saving logs {name} out of all other devices. It also logs {known} out of this browser, and deletes their drafts and unsent posts.',
   newPassword: 'New password',
   saveAndLogIn: 'Save and log in',
   // login
@@ -72,6 +73,7 @@ export const say = sentenceTable({
   similarName: 'Já existe alguém com o nome {name}. Se é você, digite o nome exatamente assim. Se não, escolha outro.',
   resetTitle: 'Escolha uma nova senha',
   resetHelp: 'Ela vale para a sua conta em {board} e desconecta todos os seus outros aparelhos.',
+  resetOtherHelp: 'Este link é para {name}. Salvar desconecta {name} de todos os outros aparelhos. Também desconecta {known} deste navegador e apaga seus rascunhos e mensagens não enviadas.',
   newPassword: 'Nova senha',
   saveAndLogIn: 'Salvar e entrar',
   invited: 'Você recebeu um convite. Escolha um nome e uma senha para participar.',
