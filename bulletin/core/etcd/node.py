@@ -33,12 +33,6 @@ from bulletin.core.log.interface import Entry, EntryKind, FollowerStatus, LogMis
 from bulletin.core.log.membership import BootstrapDocument, Membership
 from bulletin.core.log.messages import LeaderCheck, LeaderConfirmed, LogMessage, Send, TimeoutNow
 
-WATCH_TIMEOUT_SECONDS: Final = 1.0
-"""How long an etcd watch may take to deliver a log entry that polling has already found.
-
-After that, the watch is assumed to have ended without notice.
-"""
-
 UNAPPLIED_BYTES_MAX: Final = 32 * MIB
 """The server stops reading from etcd for a while if more than this many bytes are waiting to be applied."""
 
@@ -441,7 +435,7 @@ class EtcdNode:
         registry, now = self._registry, self._scheduler.now
         if registry.head <= self._revision:
             self._caught_up_at = now
-        if now - self._caught_up_at >= WATCH_TIMEOUT_SECONDS:
+        if now - self._caught_up_at >= self._scheduler.timeout:  # polling found an entry that it lacks
             self._scheduler.fail_over("the watch has ended")
         elif registry.log_start is None and registry.revision >= self._barrier_revision:
             self._scheduler.fail_over("the log is gone")

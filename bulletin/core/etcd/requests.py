@@ -27,7 +27,13 @@ With a fixed short timeout, every request to a busy etcd would be abandoned befo
 """
 
 TIMEOUT_FACTOR: Final = 3.0
-"""The request timeout is this many times the latency of etcd's last response, within fixed bounds."""
+"""A response raises the request timeout to this many times its latency, within fixed bounds."""
+
+TIMEOUT_DECAY: Final = 0.1
+"""The seconds by which the request timeout falls per second, once etcd responds.
+
+If one quick poll reset it, a large entry would time out again on every retry.
+"""
 
 BACKOFF_FRACTION: Final = 0.1
 """The pause before failing over to the next etcd member, as a fraction of the current request timeout."""
@@ -87,7 +93,8 @@ class RequestScheduler:
         self._in_flight: dict[EtcdRequest, float] = {}
         self._sleeps: dict[EtcdRequest, float] = {}
         self._backoff_until = 0.0
-        self._timeout = TIMEOUT_SECONDS_MIN
+        self.timeout = TIMEOUT_SECONDS_MIN
+        """How long etcd may currently take to respond, in seconds."""
         self.heard_at = 0.0
         """The time of etcd's last response. Until the first response, it is the time when the scheduler started."""
         self.last_error = ""
@@ -123,9 +130,9 @@ class RequestScheduler:
     def tick(self, now: float) -> None:
         """Fail over if a request has timed out, and resume the tasks whose sleep has ended."""
         self.heard_at, self.now = self.heard_at or now, now
-        if any(now - sent_at >= self._timeout for sent_at in self._in_flight.values()):
+        if any(now - sent_at >= self.timeout for sent_at in self._in_flight.values()):
             self.fail_over("no answer")
-            self._timeout = min(TIMEOUT_SECONDS_MAX, 2 * self._timeout)
+            self.timeout = min(TIMEOUT_SECONDS_MAX, 2 * self.timeout)
         expired = [sleep for sleep, until in self._sleeps.items() if now >= max(until, self._backoff_until)]
         for sleep in expired:
             del self._sleeps[sleep]
@@ -153,19 +160,20 @@ class RequestScheduler:
             self.fail_over(reason)
             return
         if reason is None:
+            self.timeout = max(TIMEOUT_SECONDS_MIN, self.timeout - TIMEOUT_DECAY * (now - self.heard_at))
             self.heard_at = now
         else:
             self.last_error, self.last_error_member = reason, self._member_number
         if request.path != WATCH_PATH:
             elapsed = now - self._in_flight.pop(request)
-            self._timeout = min(TIMEOUT_SECONDS_MAX, max(TIMEOUT_SECONDS_MIN, TIMEOUT_FACTOR * elapsed))
+            self.timeout = min(TIMEOUT_SECONDS_MAX, max(self.timeout, TIMEOUT_FACTOR * elapsed))
         self.run(request.task, response if reason is None else RequestRejected())
 
     def fail_over(self, reason: str) -> None:
         """Abandon the current etcd member: all requests to it fail, and later ones go to the next member."""
         self.last_error, self.last_error_member = reason, self._member_number
         self._member_number += 1
-        self._backoff_until = self.now + BACKOFF_FRACTION * self._timeout
+        self._backoff_until = self.now + BACKOFF_FRACTION * self.timeout
         failed, self._in_flight, self._outbox = self._in_flight, {}, []
         for request in failed:
             self.run(request.task, RequestFailed())

@@ -448,7 +448,8 @@ class TrimmingTests(LogCase):
         """Without compaction, etcd eventually fills up."""
         self.patch(backend, "COMPACTION_CHECK_SECONDS", 5.0)
         cluster = self.cluster()
-        cluster.run(6.0)
+        cluster.until(lambda: backend.NO_COMPACTION_MESSAGE in cluster.leader.events, 6.0)
+        cluster.run(3.0)
         warned = [server for server in cluster.servers if backend.NO_COMPACTION_MESSAGE in server.events]
         self.assertEqual(warned, [cluster.leader])
         warned[0].events.clear()

@@ -83,6 +83,15 @@ class RequestSchedulerTests(SynchronousTestCase):
         self.scheduler.tick(12 + TIMEOUT_SECONDS_MIN)
         self.assertEqual(self.results, [RequestFailed])
 
+    def test_quick_response_does_not_make_a_slow_retry_time_out_again(self) -> None:
+        for sent, answered in ((10, 11.5), (12, 12.1), (12.1, 13.6), (60, 60.1), (60.1, 61.6)):
+            self.scheduler.tick(sent)
+            self.start_request()
+            (request,) = self.scheduler.drain_outbox()
+            self.scheduler.tick(answered)
+            self.scheduler.handle_response(request, {}, answered)
+        self.assertEqual(self.results, [RequestFailed, {}, {}, {}, RequestFailed])
+
     def test_timeout_grows_when_etcd_is_slow(self) -> None:
         """Otherwise every request would time out before its response arrives, on every member."""
         now = 10.0
@@ -100,4 +109,4 @@ class RequestSchedulerTests(SynchronousTestCase):
             now += 1.0
             self.scheduler.tick(now)
         self.assertEqual(answered, 6)
-        self.assertLessEqual(self.scheduler._timeout, TIMEOUT_SECONDS_MAX)
+        self.assertLessEqual(self.scheduler.timeout, TIMEOUT_SECONDS_MAX)
