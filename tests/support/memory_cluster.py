@@ -257,6 +257,7 @@ class MemoryCluster:
         retained: int = 65_536,
     ) -> None:
         self.rng = Random(seed)
+        self.peer_delay = 0.0
         self.loss = loss
         self.retained = retained
         self.time = 1000.0
@@ -365,8 +366,8 @@ class MemoryCluster:
             return
         self.in_order(
             ("peer", sender.name, target.name),
-            0.0002,
-            0.002,
+            self.peer_delay + 0.0002,
+            self.peer_delay + 0.002,
             lambda: target.input(lambda: target.core.from_peer([frame])),
         )
 

@@ -356,6 +356,14 @@ class BurstTests(PushCase):
         self.cluster.run(6)
         self.assertEqual(len(self.gateway.requests), 100)
 
+    def test_many_conversations_do_not_take_a_round_trip_each(self):
+        for number in range(40):
+            self.done("login", user=f"u{number}")
+            self.done("message", dst=f"u{number}", message="nota", **self.bia)
+        self.post("@ana")
+        self.cluster.peer_delay = 0.075
+        self.assertEqual(self.bodies(seconds=7), ["@ana"])
+
     def stop_leader(self, pushes, *, with_followers=False):
         """Stop the leader while one slow device has pushes waiting. Return how long it took, and what it logged."""
         self.gateway.latency = 0.5

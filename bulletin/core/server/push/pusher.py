@@ -29,7 +29,7 @@ from bulletin.core.server.request_steps import Read, Request
 from bulletin.core.server.requests import Requests
 from bulletin.core.wire.envelope import Dialect, Encoding, Header
 from bulletin.core.wire.replies import Noted, Result
-from bulletin.core.wire.requests import DecodedRequest, History, ReadLevel, SetSetting
+from bulletin.core.wire.requests import DecodedRequest, History, Query, ReadLevel, SetSetting
 
 DELAY_SECONDS: Final = 5.0
 """The time that a user has to read a post before it is pushed. It is also the least time between a stream's rounds."""
@@ -130,6 +130,9 @@ class Pusher:
     async def _run_round(self, streams: list[Stream], horizon: float, stale: list[Audience]) -> Result:
         """Run one round. If a read fails, as during an election, the next round takes up the remaining work."""
         try:
+            # One barrier for the round: one for each read would cost a round trip for each conversation.
+            self._start_step()
+            await Read(Query(ReadLevel.LINEARIZABLE), trusted=True)
             for stream in streams:
                 await self._push_stream(stream, horizon)
                 self.dispatcher.send_ready()
@@ -197,7 +200,7 @@ class Pusher:
             query = PageQuery(*stream, None, since, last + 1, POSTS_PER_READ)
             self._start_step()
             try:
-                page = await Read(History(ReadLevel.LINEARIZABLE, query), trusted=True)
+                page = await Read(History(ReadLevel.LOCAL, query), trusted=True, is_fresh=True)
             except Refusal as refusal:
                 if refusal.retry_after is not None:
                     raise
