@@ -219,9 +219,11 @@ def build_search_page(results: Iterator[Post], query: SearchQuery) -> HistoryPag
 
 def as_quote(post: Post) -> Post:
     """Reduce a post to what a reply shows of it."""
-    return attrs.evolve(
-        post, message=post.message[:QUOTE_CHARACTERS_MAX], mentions=(), reactions=(), poll=None
+    files, _ = take_within_size(
+        post.files, lambda file: len(file.id + file.name + file.type), QUOTE_CHARACTERS_MAX
     )
+    message = post.message[:QUOTE_CHARACTERS_MAX]
+    return attrs.evolve(post, message=message, files=tuple(files), mentions=(), reactions=(), poll=None)
 
 
 def post_bytes(post: Post) -> int:

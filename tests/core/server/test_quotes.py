@@ -16,6 +16,15 @@ class QuoteTests(GroupTestCase):
             page = self.done(operation, **self.bia, channel="geral", seq=3, since=2, quotes=quotes)
             self.assertEqual([(post["seq"], post["message"]) for post in page.get("quoted", ())], expected)
 
+    def test_quote_lists_only_the_first_of_many_long_file_names(self):
+        files = [{"id": f"{number:032x}", "name": "n" * 1000, "type": "text/plain"} for number in range(5)]
+        for file in files:
+            self.done("upload", **self.ana, file=file["id"], size=1, part=1, data="eA==")
+        self.say(self.ana, "anexos", files=files)
+        self.say(self.ana, "ok", reply=7)
+        (quote,) = self.done("history", **self.bia, channel="geral", since=7, quotes=True)["quoted"]
+        self.assertEqual([file["id"] for file in quote["arquivos"]], [files[0]["id"]])
+
     def test_each_parent_outside_the_page_comes_once_on_request(self):
         self.assert_quoted([(1, "x" * QUOTE_CHARACTERS_MAX), (2, "resposta")])
         self.assert_quoted([], quotes=False)
