@@ -1,7 +1,7 @@
 """Reads tokens from requests, and sets the web role's cookies.
 
 A token arrives in the ``Authorization`` header or in an HttpOnly cookie. There is one cookie per user,
-because each tab may have its own user, and per board, because browsers send cookies to all ports of a host.
+so that the page can revoke the previous user's, and per board, because browsers send cookies to all ports of a host.
 Behind a proxy, boards may differ only by path, so the cookie is scoped to the request's path, such as
 ``/class-a/api``.
 

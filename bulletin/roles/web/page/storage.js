@@ -7,7 +7,7 @@ const PLACE = new URL('.', location).pathname;
 const PREFIX = `bulletin ${PLACE} `;
 const OLD = 'bulletin/'; // what names began with before they had the path
 const COOKIE = `bulletin-read${location.port}`; // cookies know paths, but no ports
-const COOKIE_MAX = 3800; // browsers drop a cookie above 4096 bytes
+const COOKIE_MAX = 3300; // nginx allows 4096 bytes for all headers of a response
 
 let over = false; // the person has left: this page writes nothing any more
 
