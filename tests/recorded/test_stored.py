@@ -23,6 +23,7 @@ VERSIONS = (
     "format-14",
     "format-15",
     "format-16",
+    "format-17",
 )
 """``deec4b4c`` has format 8, with attachments."""
 

@@ -131,7 +131,7 @@ FORMAT_WITH_REVISION: Final = 3
 FORMAT_WITH_FINDINGS: Final = 4
 """The format numbers of an encoded command. Each adds one field to the previous one."""
 
-REVISION: Final = 5
+REVISION: Final = 6
 """The current version of the rules by which commands are applied.
 
 Each command records its revision and is applied under those rules, so replaying an old log entry gives the
@@ -142,7 +142,8 @@ before it looks for an earlier attempt (see :mod:`bulletin.core.board.retries`),
 :mod:`~bulletin.core.board.shares`, extends mutes and removals to channel settings and webhooks, and records in a post
 its mentions, and whether its author was an administrator. Revision 4 records the creator of a group conversation, and
 lets a user have more read positions and notification levels. Revision 5 counts a channel's single values, such as its
-topic, for nobody's share, and marks administrators' entries in the audit log.
+topic, for nobody's share, and marks administrators' entries in the audit log. Revision 6 ends revision 5's refund for a
+removed file.
 
 The hash by which a retry is recognised excludes the revision, so a request that is retried after an upgrade
 still gets its original answer. Only an edit from before revision 3 is applied again, since its payload has changed.

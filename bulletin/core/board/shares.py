@@ -12,6 +12,7 @@ from bulletin.core.board.permissions import has_admin_rights
 from bulletin.core.board.rows import SettingRow
 from bulletin.core.board.setting_rules import Scope
 from bulletin.core.board.settings import (
+    FILE,
     ITEM_SHARE,
     PASSWORD,
     REACTION,
@@ -76,6 +77,8 @@ def count_items(settings: SettingsStore, actor: Actor) -> None:
             continue  # these are bounded otherwise
         if actor.revision >= 5 and rule.scope is Scope.CHANNEL and not row.which:
             continue  # a full share doesn't refuse these, so their removal would refund another user without end
+        if actor.revision >= 6 and row.setting == FILE and row.value is None:
+            continue  # a removed file still counts towards the board's limit
         user = _user_of(row)
         if user or _is_counted(settings, actor):
             holder = (user if settings.has_password(user) else "") if user else actor.owner

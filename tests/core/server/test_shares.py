@@ -149,6 +149,12 @@ class ItemShareTests(GroupTestCase):
         self.assertLess(len(accepted), 6)
         return accepted[-1]
 
+    def test_removing_a_file_makes_no_room(self):
+        self.done("upload", **self.piece("a" * 32, 1, **self.bia))
+        self.use_up()
+        self.done("cancel_upload", **self.bia, file="a" * 32)
+        self.refused("cota_esgotada", "upload", **self.piece("b" * 32, 1, **self.bia))
+
     def test_every_kind_of_item_is_refused_but_only_to_its_holder(self):
         self.use_up()
         self.refused("cota_esgotada", "react", **self.bia, **self.post_, emoji="👍")
