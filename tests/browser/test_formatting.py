@@ -122,6 +122,7 @@ class TextTests(SynchronousTestCase):
         prefixes = ["*", "*a ", "*a* ", "*a _b ", "*_", "`", "`a ", "a`b", "```", "````", "- a\n", ">\n"]
         prefixes += ["  \n", "http://[", "www.", "http://a(", "@ana "]
         prefixes += ["~~a ", "[", "](http://a)", "[a](http://a) ", "[a](http://a", "[a.bc](http://a)"]
+        prefixes += ["[a](www.aあ"]
         script = """([each]) => {
           const long = each.repeat(65536 / each.length);
           const begin = performance.now();

@@ -43,6 +43,8 @@ class FormattingTests(SynchronousTestCase):
     def test_random_texts_are_formatted_as_in_the_page(self):
         random = Random(1)
         texts = ["".join(random.choices(TOKENS, k=random.randint(1, 16))) for _ in range(20_000)]
+        texts += ["[a](www.aあ[b](www.b))", "[a](www.a/b[0](c))"]
+        texts += [f"http://u@{'a.' * 254}{end}:80/b" for end in ("a", "aa")]  # around the longest host
         module = (Path(web.__file__).parent / "page" / "markup.js").as_uri()
         command = [NODE.path, "--input-type=module", "--eval", PAGE_SCRIPT, module]
         output = subprocess.run(command, input=json.dumps(texts).encode(), capture_output=True, check=True)
@@ -63,6 +65,8 @@ class FormattingTests(SynchronousTestCase):
             "[",
             "](www.a)",
             "[a](www.a",
+            "[a](www.aあ",
+            "[a](HTTP://aあ",
             "http://@",
             "- a\n",
             "- a\n\n  b\n",

@@ -18,9 +18,12 @@ _TRAILING: Final = ".,;:!?'’*~|"
 _OPENING_BRACKETS: Final = {")": "(", "]": "[", "}": "{"}
 
 _HOST: Final = re.compile(
-    r"https?://[/\\]*+(?:[^/\\?#]*@)?+(\[[0-9a-f:.]+\]|[^/\\?#:@%\[\]^|]+)(?::[0-9]{0,5})?(?:[/\\?#]|\Z)",
+    r"https?://[/\\]*+(?:[^/\\?#]*@)?+(\[[0-9a-f:.]+\]|[^/\\?#:@%\[\]^|]+)(?::[0-9]{0,5})?(?=[/\\?#]|\Z)",
     re.IGNORECASE,
 )
+
+_HOST_CHARACTERS_MAX: Final = 512
+"""Includes the port. DNS allows fewer, and a browser may take quadratic time to convert a host to ASCII."""
 
 _BIDI_CONTROL: Final = re.compile("[\u202a-\u202e\u2066-\u2069]")
 _DOT: Final = re.compile("[\xb7\u0660\u06d4\u06f0\u0701\u0702\u2219\u22c5\u2e31\u3002\u30fb\ua4f8\ua60e]")
@@ -48,6 +51,9 @@ def url_at(text: str, start: int, *, enclosed: bool = False, italic: bool = Fals
             brackets and brackets.pop() == _OPENING_BRACKETS[character]
         ):
             break
+        # Labelled links don't nest. Otherwise each unclosed one would scan all that follow it.
+        if enclosed and text.startswith("](", end) and URL_START.match(text, end + 2):
+            break
         # Some languages have no spaces between words: …/abcを見て. But ª and º belong in …/5ª-aula.
         if (
             not enclosed
@@ -69,7 +75,7 @@ def with_scheme(url: str) -> str:
 def host_of(url: str) -> str | None:
     """Return a URL's host in lower case, or None if the URL is invalid."""
     match = _HOST.match(url)
-    return match[1].lower() if match else None
+    return match[1].lower() if match and match.end() - match.start(1) <= _HOST_CHARACTERS_MAX else None
 
 
 def label_start(before: str) -> int | None:

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 
-import { blocks, parts, timesCalled } from '../../../bulletin/roles/web/page/markup.js';
+import { blocks, parts, partsFor, timesCalled } from '../../../bulletin/roles/web/page/markup.js';
 import { Random, SEED } from './random.js';
 
 const INHERITED = Object.getOwnPropertyNames(Object.prototype);
@@ -108,4 +108,21 @@ test('the real host is shown after an address with a user name, and in ASCII aft
 
 test('only web addresses get a label', () => {
   for (const text of ['[a](javascript:alert(1))', '[a](data:text/html,b)', '[a](/api/logout)', 'f[0](x)']) assert.equal(tagged(text), text);
+});
+
+test('an address with an impossibly long host is no link, but its other parts may be long', () => {
+  const long = 'あ'.repeat(600);
+  assert.equal(tagged(`http://${long}`), `http://${long}`);
+  for (const href of [`http://a.example/${long}`, `http://a.example?${long}`, `http://${long}@a.example`]) assert.equal(partsOf(href)[0].href, href);
+});
+
+test('the longest posts are parsed quickly on a board with many users', () => {
+  const people = Array.from({ length: 2000 }, (_, index) => `user${index}`);
+  const repeated = ['[a](www.aあ', '@`a`', '- @ana\n'].map((piece) => piece.repeat(65536 / Buffer.byteLength(piece)));
+  for (const text of [...repeated, '[a.bc](www.aあ'.repeat(4000) + ')'.repeat(4000)]) {
+    const before = process.cpuUsage();
+    blocks(text).forEach(partsFor('ana', people, true));
+    timesCalled(text, 'ana', people, true);
+    assert.ok(process.cpuUsage(before).user < 2e6, text.slice(0, 20));
+  }
 });

@@ -84,7 +84,7 @@ test('an excerpt has no formatting marks', () => {
 });
 
 test('a flood of combining marks is cut, but real accents and emoji stay', () => {
-  for (const marks of ['\u0301\u0316', '\u0301\u200c']) assert.equal(excerpt({ message: `z${marks.repeat(16000)} end` }, 100), `z${marks.repeat(15)} end`);
+  for (const marks of ['\u0301\u0316', '\u0301\u200c', '\u0301\uff9e']) assert.equal(excerpt({ message: `z${marks.repeat(16000)} end` }, 100), `z${marks.repeat(15)} end`);
   const message = 'Vie\u0323\u0302t 👩🏽‍❤️‍👨🏿 क्षत्रिय';
   assert.equal(excerpt({ message }, 100), message);
 });

@@ -40,6 +40,7 @@ function* code(text) {
 // Links
 
 const BEGINNING = /https?:\/\/|\bwww\.(?=[\p{L}\d])/giu;
+const LABEL_END = new RegExp(`^\\]\\((?:${BEGINNING.source})`, 'iu');
 /** ASCII but <>"` and a few others; letters of all scripts. Browsers copy addresses with % in place of other punctuation and emoji. */
 const INSIDE = /[!#-;=?-_a-~\p{L}\p{M}\p{N}·’–\u200c\u200d]/u;
 const AFTER = '.,;:!?\'’*~|'; // the end of a sentence, a quotation or emphasis
@@ -56,6 +57,8 @@ function address(text, trailing) {
   let previous = '';
   for (const character of text) {
     if (!INSIDE.test(character) || (character in BRACKETS && open.pop() !== BRACKETS[character])) break;
+    // Labelled links don't nest. Otherwise each unclosed one would scan all that follow it.
+    if (!trailing && character === ']' && LABEL_END.test(text.slice(end))) break;
     // Some languages have no blanks between words: '…/abcを見て'. But 'ª' and 'º' are at home in '…/5ª-aula'.
     if (trailing && /[a-z\d]/i.test(previous) && /(?![ªº])\p{Lo}/u.test(character)) break;
     if ('([{'.includes(character)) open.push(character);
@@ -66,7 +69,11 @@ function address(text, trailing) {
   return text.slice(0, end);
 }
 
+const HOST_CHARACTERS_MAX = 512; // with the port. DNS allows fewer, and converting a host to ASCII takes quadratic time
+
 function isAddress(text) {
+  const [, authority = ''] = text.split(/[/\\?#]+/, 2);
+  if ([...authority.split('@').at(-1)].length > HOST_CHARACTERS_MAX) return false;
   try {
     return Boolean(new URL(text));
   } catch {
@@ -133,49 +140,57 @@ const withoutAtSigns = (text) => text.replaceAll('@', '#');
 /** A text of the same length, with no @ in a link such as youtube.com/@channel. */
 const outsideBareLinks = (text) => (text.includes('/') ? text.replace(new RegExp(BARE_LINK, 'gu'), withoutAtSigns) : text);
 
-/** {text, mention: true} where the reader is called. Names may have blanks: '@ana maria' calls ana only if there is no ana maria. */
-function mentions(text, me, people, withAll) {
-  if (!text.includes('@')) return plainly(text);
+/** Returns a function that splits a text, with {text, mention: true} where the reader is called. Names may have blanks: '@ana maria' calls ana only if there is no ana maria. */
+function compileMentions(me, people, withAll) {
   const called = [...(me ? namesOf(me) : []), ...(withAll ? everyoneWords(people) : [])];
-  if (!called.length) return plainly(text);
+  if (!called.length) return plainly;
   const mine = called.map(folded);
   const continues = (name, own) => name.length > own.length && folded(name).startsWith(folded(own));
   const addsOnlyPunctuation = (name) => me && namesOf(me).some((own) => continues(name, own) && !/[\p{L}\p{N}]/u.test(name.slice(own.length)));
   const longer = [...people].flatMap(namesOf).filter((name) => mine.some((own) => continues(name, own)) && !addsOnlyPunctuation(name));
   const pattern = (name) => escaped(name) + (UNSPACED.test(name.at(-1)) ? `(?!${UNSPACED.source})` : '');
   const names = [...longer, ...called].sort((a, b) => b.length - a.length).map(pattern).join('|');
-  const result = [];
-  let end = 0;
+  const mention = new RegExp(`@(${names})(?:(?=${UNSPACED.source})|${NAME_END})`, 'giu');
   const inWord = new RegExp(IN_WORD, 'u'); // older Safaris have no lookbehind
-  for (const { 0: all, 1: name, index } of outsideBareLinks(text).matchAll(new RegExp(`@(${names})(?:(?=${UNSPACED.source})|${NAME_END})`, 'giu'))) {
-    if (!mine.includes(folded(name)) || inWord.test(text.substring(index - 2, index))) continue;
-    result.push(...plainly(text.slice(end, index)), { text: `@${name}`, mention: true });
-    end = index + all.length;
-  }
-  return [...result, ...plainly(text.slice(end))];
+  return (text) => {
+    const result = [];
+    let end = 0;
+    for (const { 0: all, 1: name, index } of outsideBareLinks(text).matchAll(mention)) {
+      if (!mine.includes(folded(name)) || inWord.test(text.substring(index - 2, index))) continue;
+      result.push(...plainly(text.slice(end, index)), { text: `@${name}`, mention: true });
+      end = index + all.length;
+    }
+    return [...result, ...plainly(text.slice(end))];
+  };
+}
+
+/** Compiling reads every user's names, so it waits for the first @, and serves all pieces of a post. */
+function mentionsFor(me, people, withAll) {
+  let compiled;
+  return (text) => (text.includes('@') ? (compiled ??= compileMentions(me, people, withAll))(text) : plainly(text));
 }
 
 /** Code, links, calls, and what is between them. `typed`: the text keeps its backticks. */
-function pieces(text, me, people, withAll, typed) {
+function pieces(text, mentions, typed) {
   const result = [];
   let end = 0;
   let italic = false;
   for (const [index, all] of code(text)) {
     const marks = typed ? 0 : all.match(/^(?:```|`)?/)[0].length;
     const inside = links(all.slice(marks, all.length - marks));
-    result.push(...links(text.slice(end, index), (rest) => mentions(rest, me, people, withAll), !typed, italic));
+    result.push(...links(text.slice(end, index), mentions, !typed, italic));
     italic = endsInItalics(text.slice(end, index), italic);
     result.push(...(marks ? inside.map((part) => ({ ...part, code: true })) : inside));
     end = index + all.length;
   }
-  return [...result, ...links(text.slice(end), (rest) => mentions(rest, me, people, withAll), !typed, italic)];
+  return [...result, ...links(text.slice(end), mentions, !typed, italic)];
 }
 
 /** The pieces of a text that keeps all its marks. Indented code and quoted lines mention nobody. */
-function typedPieces(text, me, people, withAll) {
+function typedPieces(text, mentions) {
   const masked = maskIndentedCode(text).replace(QUOTED_LINE, withoutAtSigns);
   let end = 0;
-  return pieces(text, me, people, withAll, true).map((part) => {
+  return pieces(text, mentions, true).map((part) => {
     const isMasked = part.mention && masked[end] !== '@';
     end += part.text.length;
     return isMasked ? { text: part.text } : part;
@@ -184,7 +199,7 @@ function typedPieces(text, me, people, withAll) {
 
 /** How often a text calls the reader. `me` may be empty. `people`: all known names. `withAll`: its author was allowed to use @all. */
 export const timesCalled = (text, me, people = /** @type {Iterable<string>} */ ([]), withAll = false) =>
-  (text.includes('@') ? typedPieces(text.replace(LINE_BREAK, '\n'), me, people, withAll).filter((part) => part.mention).length : 0);
+  (text.includes('@') ? typedPieces(text.replace(LINE_BREAK, '\n'), mentionsFor(me, people, withAll)).filter((part) => part.mention).length : 0);
 
 // Emphasis
 
@@ -320,11 +335,16 @@ export function blocks(text) {
  * `host` is shown after a link whose text doesn't make plain where it leads.
  * `people`: all known names. `withAll`: its author was allowed to use @all.
  */
-export function parts({ kind, text }, me, people = [], withAll = false) {
-  if (kind === 'code') return links(text);
-  if (kind === 'quote') return emphasized(pieces(text, '', people, false, false));
-  if (kind === 'typed') return typedPieces(text, me, people, withAll);
-  return emphasized(pieces(text, me, people, withAll, false));
+export const parts = (block, me, people = [], withAll = false) => partsFor(me, people, withAll)(block);
+
+/** Returns `parts` as a function of the block alone, which reads the names only once for all blocks of a post. */
+export function partsFor(me, people, withAll) {
+  const mentions = mentionsFor(me, people, withAll);
+  return ({ kind, text }) => {
+    if (kind === 'code') return links(text);
+    if (kind === 'typed') return typedPieces(text, mentions);
+    return emphasized(pieces(text, kind === 'quote' ? plainly : mentions, false));
+  };
 }
 
 /** Whether several lines look like a program or a log. */
