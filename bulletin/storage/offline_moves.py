@@ -44,15 +44,20 @@ def destination_of(staged: Path) -> Path:
     return staged.parent if staged.name == RESCUED_SUFFIX else staged.with_suffix("")
 
 
+def unused_retired_path(path: Path) -> Path:
+    """Return the first of ``path.old``, ``path.old.old`` and so on that doesn't exist."""
+    target = path.with_name(path.name + RETIRED_SUFFIX)
+    while target.exists():
+        target = target.with_name(target.name + RETIRED_SUFFIX)
+    return target
+
+
 def move_aside(path: Path) -> Path | None:
     """Move a directory's data away, and return where to, or None if there is none. This can be repeated."""
     if not path.exists():
         return None
     if not is_mount_point(path):
-        target = path.with_name(path.name + RETIRED_SUFFIX)
-        while target.exists():
-            target = target.with_name(target.name + RETIRED_SUFFIX)
-        return path.rename(target)
+        return path.rename(unused_retired_path(path))
     names = [each.name for each in live_entries(path) if each.name != RESCUED_SUFFIX]
     if not names:
         return None

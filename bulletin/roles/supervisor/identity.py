@@ -1,10 +1,10 @@
-"""Checks before a start that a directory's roster fits its servers, and that it is no copy of a running machine.
+"""Checks before a start that a directory's roster and reference fit its servers, and that it is no running machine's copy.
 
 This runs before any role is forked, so it may block.
 """
 
 import socket
-from contextlib import suppress
+from contextlib import closing, suppress
 from pathlib import Path
 from secrets import token_hex
 from typing import Final
@@ -13,12 +13,17 @@ import attrs
 import zmq
 
 from bulletin.core.errors import Refusal
+from bulletin.core.reference.registration import ReferenceRecord
+from bulletin.core.store.errors import StoreError
 from bulletin.i18n import UserError
 from bulletin.roles.machine.invitations import INVITATIONS_FILE, Secret, was_issued_here
 from bulletin.roles.machine.roster import Port, Roster
 from bulletin.roles.machine.roster_file import ROSTER_FILE, update_roster, write_private
 from bulletin.runtime import shutdown
 from bulletin.runtime.errors import UsageError
+from bulletin.storage.offline_moves import unused_retired_path
+from bulletin.storage.reference_state import FILE_NAME as REFERENCE_FILE, ReferenceStore
+from bulletin.storage.rescue import REFERENCE_DIRECTORY
 from bulletin.storage.server_directory import RETIRED_SUFFIX
 from bulletin.storage.siblings import find_board_id
 from bulletin.transport.curve import CurveKeys
@@ -46,19 +51,55 @@ def has_joined_with(directory: Path, roster: Roster, secret: Secret) -> bool:
 
 
 def adopt_cluster(directory: Path, roster: Roster) -> Roster:
-    """Record the cluster of this machine's servers in its roster. A rescue has given them a new one."""
+    """Record the cluster of this machine's servers in its roster. A rescue changes it, as does undoing one."""
     cluster = find_board_id(directory / name for name in roster.own.server_names)
     if cluster is None or cluster == roster.cluster:
         return roster
     if roster.cluster:
-        write_private(directory / f"{ROSTER_FILE}{RETIRED_SUFFIX}", roster.encode())
-        (directory / INVITATIONS_FILE).unlink(missing_ok=True)  # the old board reserved their server numbers
-        return update_roster(directory, lambda latest: latest.alone_in(token_hex(16), cluster))
+        return _switch_roster(directory, roster, cluster)
     try:
         return update_roster(directory, lambda latest: attrs.evolve(latest, cluster=cluster))
     except UserError as error:
         shutdown.print_error(f"{error}.")  # a board must also start on a full disk
         return roster
+
+
+def _switch_roster(directory: Path, roster: Roster, cluster: bytes) -> Roster:
+    """Set a roster aside. Go back to the one that this machine had in the cluster, or else start alone."""
+    own_path, earlier_path = unused_retired_path(directory / ROSTER_FILE), None
+    replacement = roster.alone_in(token_hex(16), cluster)
+    for path in sorted(directory.glob(f"{ROSTER_FILE}*{RETIRED_SUFFIX}")):
+        try:
+            earlier = Roster.decode(path.read_bytes())
+        except (OSError, Refusal):
+            shutdown.print_error(f"{path} cannot be read, so it is ignored.")
+            continue
+        if earlier.cluster == roster.cluster:
+            own_path = path  # one file per cluster, so that no stale one comes back
+        elif (earlier.cluster, earlier.own_id) == (cluster, roster.own_id):
+            replacement, earlier_path = earlier, path
+    write_private(own_path, roster.encode())
+    (directory / INVITATIONS_FILE).unlink(missing_ok=True)  # the old board reserved their server numbers
+    update_roster(directory, lambda _: replacement)
+    if earlier_path is not None:
+        earlier_path.unlink()
+    return replacement
+
+
+def reset_foreign_reference(directory: Path, roster: Roster) -> None:
+    """Replace the reference's record if it is of another cluster, as after an undone rescue.
+
+    On standby that goes unnoticed, but after a failover the reference would refuse every server.
+    """
+    record = directory / REFERENCE_DIRECTORY / REFERENCE_FILE
+    try:
+        if roster.cluster and record.exists():
+            with closing(ReferenceStore(record.parent)) as store:
+                if store.open().cluster not in {None, roster.cluster}:
+                    record.unlink()  # unlike the write, this works on a full disk
+                    store.write(ReferenceRecord(cluster=roster.cluster))
+    except (OSError, StoreError) as error:
+        shutdown.print_error(str(error))  # the other roles can start without the reference
 
 
 def refuse_copy_of_running_machine(directory: Path, roster: Roster, keys: CurveKeys) -> None:

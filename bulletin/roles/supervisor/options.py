@@ -184,6 +184,8 @@ class Options(ProgramOptions):
                 )
         if not is_new:
             self._wait_for_old_roles()
+        if self.roster is not None:
+            identity.reset_foreign_reference(directory, self.roster)
         self._reserve_ports(is_new=is_new)
         if is_new:  # write nothing for an existing board, which must also start on a full disk
             layout.save_layout(directory, (self["servers"], self["base-port"]))

@@ -4,6 +4,7 @@ import shutil
 import socket
 import subprocess
 import sys
+from contextlib import closing
 from pathlib import Path
 from subprocess import PIPE
 
@@ -12,6 +13,7 @@ from twisted.python import usage
 from twisted.scripts.twistd import ServerOptions
 from twisted.trial.unittest import SynchronousTestCase
 
+from bulletin.core.reference.registration import ReferenceRecord
 from bulletin.roles.machine.invitations import Rejected, Rejection, Secret, invite
 from bulletin.roles.machine.roster import Machine, Roster
 from bulletin.roles.machine.roster_file import load_roster, save_roster, update_roster
@@ -28,6 +30,8 @@ from bulletin.runtime import shutdown
 from bulletin.runtime.key_options import create_key_file
 from bulletin.storage import filesystem
 from bulletin.storage.directory_lock import lock_file
+from bulletin.storage.reference_state import ReferenceStore
+from bulletin.storage.rescue import inspect_server, rescue
 from bulletin.torture.cluster import free_base_port
 from tests.storage.harness import SqliteHarness
 from tests.support.optional import TLS, require
@@ -156,6 +160,30 @@ class OptionsTests(SynchronousTestCase):
         # Undoing the rescue must not bring back the old board's id, with the others listed as removed.
         save_roster(self.directory, attrs.evolve(rescued, cluster=b"n" * 16))
         self.assertNotIn(self.parse().roster.board, {old.board, upgraded.cluster.hex()})
+
+    def test_undoing_rescues_brings_back_the_roster_and_the_references_cluster(self):
+        self.grow()
+        peer, server = Machine("peer", 4, "127.0.0.2", 5555, (4,)), self.directory / "server1"
+        update_roster(self.directory, lambda roster: roster.with_machine(peer))
+        disk = SqliteHarness.unsynced(self, server)
+        disk.begin()
+        disk.stop()
+        self.parse().release()
+        history = []
+        for _ in range(2):
+            (aside,), _ = rescue(inspect_server(server), server, "server1", self.directory, lambda *_: None)
+            history.append((aside, load_roster(self.directory)))
+            self.parse().release()
+        with closing(ReferenceStore(self.directory / "reference")) as reference:
+            reference.open()
+            reference.write(ReferenceRecord(cluster=load_roster(self.directory).cluster))
+        for aside, roster in history:
+            shutil.rmtree(server)
+            aside.rename(server)
+            self.parse().release()
+            self.assertEqual(load_roster(self.directory), roster)
+            with closing(ReferenceStore(self.directory / "reference")) as reference:
+                self.assertEqual(reference.open().cluster, roster.cluster)
 
     def test_directory_of_an_interrupted_recovery_does_not_become_a_new_board(self):
         for leftover in ("server1.rescued/board.sqlite", "server1/board.sqlite.new"):
