@@ -1,5 +1,6 @@
 """Recovers a board that has lost its quorum, by making a new single-server board from the surviving data."""
 
+import json
 import shutil
 from collections.abc import Sequence
 from contextlib import closing
@@ -18,6 +19,7 @@ from bulletin.storage.blob_sources import hold_blob_sources
 from bulletin.storage.directory_lock import (
     sync_parent,
 )
+from bulletin.storage.filesystem import replace_durably
 from bulletin.storage.log_replay import PostSummary, apply_entry, load_state_machine, summarise_posts
 from bulletin.storage.migrations import read_member_of_any_version
 from bulletin.storage.offline_copy import ProgressCallback
@@ -39,6 +41,21 @@ from bulletin.storage.server_directory import BLOBS_DIRECTORY, DATABASE_FILE, RE
 
 REFERENCE_DIRECTORY: Final = "reference"
 """The reference keeps its data in a directory of this name, next to the servers' directories."""
+
+_REPORT_FILE: Final = "rescue.json"
+"""Holds the report in the new server's directory until the rescue ends, which may take a second run."""
+
+
+@attrs.frozen
+class RescueReport:
+    """What the operator must be told after a rescue.
+
+    :param missing_files: the attachments that are incomplete.
+    :param uses_etcd: whether the old board kept its log in etcd.
+    """
+
+    missing_files: Sequence[str] = ()
+    uses_etcd: bool = False
 
 
 @attrs.frozen
@@ -119,7 +136,7 @@ def rescue(
     progress: ProgressCallback,
     others: Sequence[Path] = (),
     bucket: Bucket | None = None,
-) -> tuple[list[Path], tuple[str, ...]]:
+) -> tuple[list[Path], RescueReport]:
     """Create a new single-server board from surviving data.
 
     The old directories stay untouched until the new one is complete.
@@ -131,7 +148,7 @@ def rescue(
         moved aside too.
     :param others: the directories of other servers, which supply the blobs that the best one lacks.
     :param bucket: where the new board keeps its blobs, if not in its directory.
-    :returns: the new paths of the directories that were moved aside, and the files that are incomplete.
+    :returns: the new paths of the directories that were moved aside, and the report.
     :raises DataDamaged: the best data is damaged. Nothing has changed.
     :raises UserError: the rescue failed.
     """
@@ -151,18 +168,21 @@ def rescue(
                 BlobDirectory(best.directory / BLOBS_DIRECTORY).size(),
                 bucket,
             )
+        report = RescueReport(contents.missing_files, uses_etcd=not best.membership.voters)
+        replace_durably(draft / _REPORT_FILE, json.dumps(attrs.asdict(report)).encode())
+        change_owner([draft / _REPORT_FILE], draft.stat())
         if place.exists():
             change_owner((draft, *draft.rglob("*")), place.stat())
         _require_stopped(data)  # systemd may have started the old board meanwhile
         complete = draft.rename(staging_path(place, RESCUED_SUFFIX))
         sync_parent(complete)
-    return _replace_old_board(complete, data), contents.missing_files
+    return _replace_old_board(complete, data), _take_report(place)
 
 
-def resume_rescue(data: Path) -> tuple[SurvivingData, list[Path]] | None:
+def resume_rescue(data: Path) -> tuple[SurvivingData, list[Path], RescueReport] | None:
     """Finish a rescue that was interrupted after it had committed, or discard one that had not.
 
-    :returns: the new server's data and the directories that were moved aside, or None if there is nothing to finish.
+    :returns: the new server's data followed by the results of :func:`rescue`, or None if there is nothing to finish.
     """
     with report_io_errors(data):
         for draft in _leftovers(data, RESCUING_SUFFIX):
@@ -172,8 +192,20 @@ def resume_rescue(data: Path) -> tuple[SurvivingData, list[Path]] | None:
     for complete in _leftovers(data, RESCUED_SUFFIX):
         _require_stopped(data)
         aside = _replace_old_board(complete, data)
-        return inspect_server(destination_of(complete)), aside
+        place = destination_of(complete)
+        return inspect_server(place), aside, _take_report(place)
     return None
+
+
+def _take_report(server: Path) -> RescueReport:
+    """Read and delete the report. A rescue that an earlier version began has none."""
+    path = server / _REPORT_FILE
+    with report_io_errors(server):
+        if not path.exists():
+            return RescueReport()
+        fields = json.loads(path.read_bytes())
+        path.unlink()
+    return RescueReport(tuple(fields["missing_files"]), fields["uses_etcd"])
 
 
 def is_rescue_unfinished(data: Path) -> bool:

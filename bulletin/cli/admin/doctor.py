@@ -258,7 +258,7 @@ def _silent_machines(cluster: ClusterView) -> list[Machine]:
 def _check_machines(cluster: ClusterView) -> Iterator[Finding]:
     template = N_(
         "The machine {server} does not answer. Start the board there, or check the network. If it is "
-        "permanently lost, add a new machine, and run: {command}"
+        "permanently lost, add a new machine. Only if that has another address, also run: {command}"
     )
     for machine in _silent_machines(cluster):
         yield Finding(

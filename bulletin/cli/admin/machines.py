@@ -39,6 +39,7 @@ from bulletin.roles.machine.roster_file import (
 from bulletin.roles.supervisor import banner, identity, layout
 from bulletin.runtime import key_options
 from bulletin.runtime.option_types import FLAG, Option, integer
+from bulletin.runtime.text_input import can_prompt
 from bulletin.storage.offline_reader import is_in_use
 from bulletin.transport.curve import CurveKeys
 
@@ -196,6 +197,13 @@ async def remove_machine(admin: Admin, address: str) -> None:
     template = N_("The machine {machine} is no longer part of this board. If it is still running, stop it.")
     if leaving.id not in roster.removed:
         template = N_("The machine {machine} was removed. If it is running, it stops.")
+        if is_running_replacement(cluster, leaving) and can_prompt() and not admin.options["json"]:
+            question = N_(
+                "The machine {machine} is running. It replaced an earlier machine at that address, which needs "
+                "no removal. Remove the running machine? [y/N]"
+            )
+            await admin.confirm(question, machine=leaving.address)
+            cluster = await inspect_cluster(admin)  # the answer may have taken long
         if (spare := _plan_removal(cluster, roster, leaving)) is not None:
             await change_vote(admin, spare, votes=True, pins=False)
         for server in cluster.servers:
@@ -212,6 +220,13 @@ async def remove_machine(admin: Admin, address: str) -> None:
         )
     )
     admin.show.record(removed=leaving.address, voters=[each.name for each in cluster.servers if each.votes])
+
+
+def is_running_replacement(cluster: ClusterView, machine: Machine) -> bool:
+    """Return whether a machine answers, and took its address from one that the operator may mean instead."""
+    return bool(machine.replaces) and any(
+        server.answers for server in cluster.servers if server.name in machine.server_names
+    )
 
 
 def _plan_removal(cluster: ClusterView, roster: Roster, leaving: Machine) -> ServerRow | None:

@@ -19,8 +19,9 @@ from bulletin.cli.admin.backup import (
     skip_template,
 )
 from bulletin.cli.admin.command_runner import Admin, command
-from bulletin.cli.parser import EXIT_OK, YES, Argument
+from bulletin.cli.parser import YES, Argument
 from bulletin.core.errors import N_
+from bulletin.core.server.settings import JOIN_ONLY
 from bulletin.i18n import UserError
 from bulletin.roles.machine.roster_file import load_roster, update_roster
 from bulletin.roles.supervisor.layout import DEFAULT_SERVERS, LAYOUT_FILE, load_layout
@@ -30,6 +31,7 @@ from bulletin.storage.offline_errors import DataDamaged, no_data_error, report_i
 from bulletin.storage.offline_reader import find_server_directories
 from bulletin.storage.rescue import (
     DirectoryInUse,
+    RescueReport,
     SurvivingData,
     inspect_server,
     most_up_to_date,
@@ -145,10 +147,9 @@ async def rescue(
 ) -> int:
     data = _machine_directory(admin.options["data"])
     if (resumed := await deferToThread(resume_rescue, data)) is not None:
-        disk, old_directories = resumed
+        disk, aside, report = resumed
         admin.print_item(N_("An interrupted rescue has now been finished."))
-        _report_rescue(admin, disk.directory, disk.name, old_directories, files, missing=())
-        return EXIT_OK
+        return _report_rescue(admin, disk.directory, disk.name, aside, files, report)
     servers = _find_surviving_servers(admin.options["data"], [*map(parse_path, others)])
     disks: list[SurvivingData] = []
     for server in servers:
@@ -165,17 +166,14 @@ async def rescue(
         await _confirm_rescue(admin, disks, best, yes=yes)
         target, server_name = _prepare_target(data, name, best, local)
         try:
-            aside, missing = await admin.run_in_thread(
+            aside, report = await admin.run_in_thread(
                 partial(rescue_disk, best, target, server_name, data, others=servers, bucket=_bucket(files))
             )
         except DataDamaged as error:  # only the copy verifies every post
             admin.print_item(skip_template(error), **error.values)
             disks.remove(best)
         else:
-            _report_rescue(
-                admin, target, server_name, aside, files, missing, uses_etcd=not best.membership.voters
-            )
-            return report_missing_files(admin, _NEW_BOARD_LACKS_FILES, missing)
+            return _report_rescue(admin, target, server_name, aside, files, report)
     raise UserError(N_("No server has intact data. Restore a backup."))
 
 
@@ -243,10 +241,10 @@ def _report_rescue(
     name: str,
     aside: Sequence[Path],
     files: S3Address | None,
-    missing: Sequence[str],
-    *,
-    uses_etcd: bool = False,
-) -> None:
+    report: RescueReport,
+) -> int:
+    """Print the outcome of a rescue and the next steps, and return the exit status."""
+    missing, uses_etcd = report.missing_files, report.uses_etcd
     admin.print_item(N_("{name} is now the board's only server."), name=name)
     for path in aside:
         admin.print_item(
@@ -258,6 +256,7 @@ def _report_rescue(
     else:
         _print_server_steps(admin, target, name, uses_etcd=uses_etcd)
     admin.show.record(directory=str(target), name=name, aside=[*map(str, aside)], missing=missing)
+    return report_missing_files(admin, _NEW_BOARD_LACKS_FILES, missing)
 
 
 def _print_comparison(admin: Admin, disks: list[SurvivingData], best: SurvivingData) -> None:
@@ -363,9 +362,11 @@ def _print_server_steps(admin: Admin, server: Path, name: str, *, uses_etcd: boo
         show.say(_NEW_ETCD_NAME)
     show.say(
         N_(
-            "Start the reference service, the brokers, the proxies and {name}, but no other server: empty servers "
-            "could create an empty board. Start the others once this command says that all is well:"
+            "Give every server --expect {expect} (with systemd, BULLETIN_EXPECT={expect} in server.env), so that "
+            "empty servers wait for {name} instead of creating an empty board. Then start all services, in any "
+            "order, and check the board with:"
         ),
+        expect=JOIN_ONLY,
         name=name,
     )
     show.line("  " + invocation.command(invocation.ADMIN, "doctor", data=server))

@@ -8,6 +8,7 @@ import stat
 import time
 from contextlib import closing
 from pathlib import Path
+from unittest import mock
 
 import apsw
 from twisted.internet.defer import Deferred, succeed
@@ -225,6 +226,16 @@ class BackupCommandTests(TestCase):
         new = self.data / "new"
         status, (*_, result) = await self.run_command("--data", new, "rescue", "--yes", self.data / "server2")
         self.assertEqual((status, result["directory"]), (0, str((new / "server1").absolute())))
+
+    async def test_resumed_rescue_fails_with_a_list_of_missing_files(self):
+        board = BoardWithFiles.new(self, "plan.pdf")
+        board.stop()
+        shutil.rmtree(board.directory / "files")
+        words = ("--data", board.directory, "rescue", "--yes")
+        with mock.patch("bulletin.storage.rescue.move_aside", side_effect=OSError(5, "failed")):
+            await self.run_command(*words)
+        status, (result,) = await self.run_command(*words)
+        self.assertEqual((status, result["missing"]), (1, ["geral #1 plan.pdf"]))
 
     async def test_rescue_turns_to_the_next_server_if_a_post_of_the_best_is_damaged(self):
         damaged = shutil.copytree(self.data / "server2", self.data / "server1")

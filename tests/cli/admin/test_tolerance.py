@@ -5,7 +5,7 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.cli.admin.cluster_view import ClusterView, ServerRow
 from bulletin.cli.admin.doctor import diagnose
-from bulletin.cli.admin.machines import find_machine
+from bulletin.cli.admin.machines import find_machine, is_running_replacement
 from bulletin.cli.admin.tolerance import describe_tolerance
 from bulletin.core.errors import ENGLISH
 from bulletin.core.wire.reference import (
@@ -117,6 +117,13 @@ class ToleranceTests(SynchronousTestCase):
         )
         (finding,) = diagnose(view, [])
         self.assertEqual((finding.code, finding.command), ("machine_silent", ("remove-machine", "c")))
+
+    def test_only_the_removal_of_a_running_replacement_needs_confirmation(self):
+        original = Machine("c", 3, "c", 5555, (3,))
+        replacement = attrs.evolve(original, replaces=("lost",))
+        self.assertTrue(is_running_replacement(cluster(*"abc"), replacement))
+        self.assertFalse(is_running_replacement(cluster(*"abc", down="c"), replacement))
+        self.assertFalse(is_running_replacement(cluster(*"abc"), original))
 
     def test_of_two_machines_with_one_address_the_silent_one_is_removed(self):
         old, new = (Machine(str(n), n, "b", 5555, (n,)) for n in (2, 3))
