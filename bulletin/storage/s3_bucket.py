@@ -11,7 +11,7 @@ from email.utils import parsedate_to_datetime
 from hashlib import md5
 from importlib.util import find_spec
 from math import inf
-from typing import Any, Final, TypeVar
+from typing import Any, Final, Literal, NamedTuple, TypeVar
 
 from bulletin.core.errors import N_
 from bulletin.core.store.blobs import BlobsUnavailable
@@ -30,20 +30,42 @@ PATIENT_ATTEMPTS: Final = 3
 PAUSE_SECONDS: Final = 1.0
 """After a failure, requests fail at once for this long, so that they don't queue up for a dead store."""
 
+FAILURE_REPORT_SECONDS: Final = 90.0
+"""A failure is reported for at most this long, since an idle follower may not try again. The leader renews its
+claim more often, so a lasting failure stays reported."""
+
 _KEY_VARIABLES: Final = ("AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY")
 
-_CREDENTIALS_HINT: Final = "Check AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY."
+_CREDENTIALS_HINT: Final = N_("Check AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY.")
+_TOKEN_HINT: Final = N_("Renew the credentials and AWS_SESSION_TOKEN, then restart with the new values.")
+_QUOTA_HINT: Final = N_("Free some space in the store, or raise its quota.")
 _HINTS: Final = {
-    "NoSuchBucket": "Create the bucket, or correct --files.",
+    "NoSuchBucket": N_("Create the bucket, or correct --files."),
     "InvalidAccessKeyId": _CREDENTIALS_HINT,
     "SignatureDoesNotMatch": _CREDENTIALS_HINT,
-    "AccessDenied": "The credentials must allow listing, reading, writing and deleting objects.",
-    "RequestTimeTooSkewed": "Set this machine's clock.",
+    "ExpiredToken": _TOKEN_HINT,
+    "InvalidToken": _TOKEN_HINT,
+    "TokenRefreshRequired": _TOKEN_HINT,
+    "QuotaExceeded": _QUOTA_HINT,
+    "XMinioAdminBucketQuotaExceeded": _QUOTA_HINT,
+    "XMinioStorageFull": _QUOTA_HINT,
+    "AccessDenied": N_("The credentials must allow listing, reading, writing and deleting objects."),
+    "RequestTimeTooSkewed": N_("Set this machine's clock."),
 }
-_DEFAULT_HINT: Final = "Check that the store is running and reachable, and that --files is correct."
+_DEFAULT_HINT: Final = N_("Check that the store is running and reachable, and that --files is correct.")
 
 T = TypeVar("T")
 R = TypeVar("R")
+
+
+_Access = Literal["read", "write", "list", "delete"]
+
+
+class Failure(NamedTuple):
+    """Why a request failed, and what the operator can do. The hint is marked for translation."""
+
+    reason: str
+    hint: str
 
 
 class _NoSuchObject(Exception):
@@ -122,6 +144,8 @@ class Bucket:
         self._pool: Final = ThreadPoolExecutor(PARALLEL_REQUESTS, "bulletin-s3")
         self._failure = ""
         self._paused_until = -inf
+        self._unresolved: Final[dict[_Access, tuple[float, Failure]]] = {}
+        """Failures and their times, by kind of access, since a full store still answers reads."""
         try:
             self._client: Final = _create_client(address, environment, is_patient=is_patient)
         except ValueError as error:
@@ -130,6 +154,11 @@ class Bucket:
     def patient(self) -> "Bucket":
         """Return a patient client of the same bucket."""
         return Bucket(self.address, self._environment, self._monotonic, is_patient=True)
+
+    def current_failure(self) -> Failure | None:
+        """Return the latest recent failure after which no request of its kind has worked. Does not block."""
+        failed_at, failure = max(self._unresolved.copy().values(), default=(-inf, None))
+        return failure if self._monotonic() - failed_at < FAILURE_REPORT_SECONDS else None
 
     def each(self, request: Callable[[T], R], items: Iterable[T]) -> list[R]:
         """Make a request for each item, several at a time. Even after a failure, none is left running."""
@@ -140,25 +169,25 @@ class Bucket:
 
     def put(self, key: str, data: bytes) -> None:
         checksum = b64encode(md5(data, usedforsecurity=False).digest()).decode()
-        with self._request():
+        with self._request("write"):
             self._client.put_object(**self._object(key), Body=data, ContentMD5=checksum)
 
     def get(self, key: str, size_max: int) -> bytes | None:
         """Return an object's contents, or None if it is missing or too large."""
-        with suppress(_NoSuchObject), self._request(about_object=True):
+        with suppress(_NoSuchObject), self._request("read"):
             reply = self._client.get_object(**self._object(key))
             with closing(reply["Body"]) as body:
                 return bytes(body.read()) if reply.get("ContentLength", 0) <= size_max else None
         return None
 
     def exists(self, key: str) -> bool:
-        with suppress(_NoSuchObject), self._request(about_object=True):
+        with suppress(_NoSuchObject), self._request("read"):
             self._client.head_object(**self._object(key))
             return True
         return False
 
     def delete(self, key: str) -> None:
-        with suppress(_NoSuchObject), self._request(about_object=True):
+        with suppress(_NoSuchObject), self._request("delete"):
             self._client.delete_object(**self._object(key))
 
     def objects(self, prefix: str, after: str = "") -> Iterator[tuple[str, float]]:
@@ -169,7 +198,7 @@ class Bucket:
         prefix = self.address.folder + prefix
         position = {"StartAfter": prefix + after} if after else {}
         while True:
-            with self._request():
+            with self._request("list"):
                 page = self._client.list_objects_v2(Bucket=self.address.bucket, Prefix=prefix, **position)
                 date = page["ResponseMetadata"]["HTTPHeaders"].get("date")
                 now = parsedate_to_datetime(date) if date else datetime.now(UTC)
@@ -186,8 +215,8 @@ class Bucket:
         return {"Bucket": self.address.bucket, "Key": self.address.folder + key}
 
     @contextmanager
-    def _request(self, *, about_object: bool = False) -> Iterator[None]:
-        """Convert the errors of a request."""
+    def _request(self, access: _Access) -> Iterator[None]:
+        """Convert the errors of a request, and record its outcome."""
         if self._monotonic() < self._paused_until:
             raise BlobsUnavailable(self._failure)
         try:
@@ -195,10 +224,13 @@ class Bucket:
         except Exception as error:  # Whatever the store answers, it must not stop the server.
             response = getattr(error, "response", None)
             code = response.get("Error", {}).get("Code", "") if isinstance(response, dict) else ""
-            if about_object and code in {"NoSuchKey", "404"}:
+            if access in {"read", "delete"} and code in {"NoSuchKey", "404"}:
+                self._unresolved.pop(access, None)
                 raise _NoSuchObject from None
             why = code or type(error).__name__
             hint = _HINTS.get(code, _DEFAULT_HINT)
             self._failure = f"The attachments in {self.address} are unavailable ({why}). {hint}"
             self._paused_until = self._monotonic() + PAUSE_SECONDS
+            self._unresolved[access] = self._monotonic(), Failure(why, hint)
             raise BlobsUnavailable(self._failure) from error
+        self._unresolved.pop(access, None)

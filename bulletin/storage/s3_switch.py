@@ -1,8 +1,10 @@
 """Switches a server from blobs in its data directory to blobs in a bucket, and refuses any other switch."""
 
+import random
 import shlex
 import time
 from collections.abc import Callable, Iterable, Mapping, Sequence
+from itertools import pairwise
 from typing import Final
 
 from bulletin.core.store.blobs import FIRST_HASH, LAST_HASH, BlobsUnavailable
@@ -15,6 +17,12 @@ from bulletin.storage.server_directory import ServerDirectory
 
 MOVE_PAUSE_SECONDS: Final = 30.0
 """The pause before looking for local blobs again, after a complete pass or a failure."""
+
+MOVE_BATCH_SECONDS: Final = 0.75
+"""Batches of the move shrink when they take longer, since uploads and downloads wait behind them."""
+
+_FOLDERS: Final = tuple(pairwise([FIRST_HASH, *(bytes([first]) + LAST_HASH[1:] for first in range(256))]))
+"""The range of hashes in each local folder."""
 
 LATE_DELETION_SECONDS: Final = 900.0
 """A deletion is assumed to take effect within this time, after which S3 rejects a request's signature."""
@@ -73,7 +81,9 @@ class SwitchingBlobs:
         self._notify: Final = notify
         self._monotonic: Final = monotonic
         self._board_blobs: S3Blobs | None = None
-        self._listed_up_to = FIRST_HASH
+        self._unlisted: list[tuple[bytes, bytes]] | None = None
+        """The folders that this pass has yet to list, or None between passes."""
+        self._batch_size = 1
         self._waiting: list[bytes] = []
         self._moved = 0
         self._move_at = 0.0
@@ -134,30 +144,38 @@ class SwitchingBlobs:
 
     def move_some(self) -> float:
         """Move a few local blobs into the bucket, between operations. Return the seconds until the next call."""
-        if self._monotonic() >= self._move_at:
+        begun_at = self._monotonic()
+        if begun_at >= self._move_at:
             try:
                 has_more = self._move_batch()
             except BlobsUnavailable as error:
                 has_more = False
                 if str(error):
                     self._notify(str(error))
-            if not has_more:
-                self._move_at = self._monotonic() + MOVE_PAUSE_SECONDS
+            seconds = self._monotonic() - begun_at
+            if has_more and seconds <= MOVE_BATCH_SECONDS:
+                self._batch_size = min(self._batch_size + 1, PARALLEL_REQUESTS)
+            else:
+                self._batch_size = max(self._batch_size // 2, 1)
+            # Users get the thread and the link for half of the time, but cannot starve the move.
+            pause = min(seconds, MOVE_PAUSE_SECONDS) if has_more else MOVE_PAUSE_SECONDS
+            self._move_at = self._monotonic() + pause
         return max(0.0, self._move_at - self._monotonic())
 
     def _move_batch(self) -> bool:
-        if self._listed_up_to == FIRST_HASH:
+        if self._unlisted is None:
             self._forget_old_deletions()
-        while not self._waiting and self._listed_up_to != LAST_HASH:
-            after = self._listed_up_to
-            self._listed_up_to = bytes([after[0] + 1 if after else 0]) + LAST_HASH[1:]  # one folder
-            self._waiting = sorted(self._local.between(after, self._listed_up_to))
+            # In the same order, all servers would upload each blob at the same time.
+            self._unlisted = random.sample(_FOLDERS, len(_FOLDERS))
+        while not self._waiting and self._unlisted:
+            self._waiting = list(self._local.between(*self._unlisted.pop()))
+            random.shuffle(self._waiting)
         if not self._waiting:
             if self._moved:
                 self._notify(f"This server's attachments have been moved to {self._bucket.address.location}.")
-            self._listed_up_to, self._moved = FIRST_HASH, 0
+            self._unlisted, self._moved = None, 0
             return False
-        hashes = [hash_ for hash_ in self._waiting[:PARALLEL_REQUESTS] if hash_ not in self._deleted_at]
+        hashes = [hash_ for hash_ in self._waiting[: self._batch_size] if hash_ not in self._deleted_at]
         stored = self._remote.keep(hashes)  # Other servers move the same blobs.
         intact = self._local.get([hash_ for hash_ in hashes if hash_ not in stored])
         self._remote.put(intact)
@@ -165,7 +183,7 @@ class SwitchingBlobs:
         if not self._moved and (stored or intact):
             self._notify(f"Moving this server's attachments to {self._bucket.address.location}.")
         self._moved += len(stored) + len(intact)
-        del self._waiting[:PARALLEL_REQUESTS]
+        del self._waiting[: self._batch_size]
         return True
 
     def _forget_old_deletions(self) -> None:

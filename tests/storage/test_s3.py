@@ -13,15 +13,23 @@ from bulletin.core.store.blobs import FIRST_HASH, LAST_HASH, BlobsUnavailable
 from bulletin.core.store.errors import StoreError
 from bulletin.i18n import UserError
 from bulletin.storage.backup import back_up
+from bulletin.storage.blob_directory import BlobDirectory
 from bulletin.storage.blob_worker import QUEUE_SECONDS_MAX, BlobWorker
 from bulletin.storage.rescue import inspect_server, rescue
 from bulletin.storage.s3_address import S3Address
 from bulletin.storage.s3_blobs import HOLD_SECONDS, RECENT_SECONDS, S3Blobs
-from bulletin.storage.s3_bucket import PAUSE_SECONDS, Bucket
-from bulletin.storage.s3_switch import LATE_DELETION_SECONDS, MOVE_PAUSE_SECONDS
+from bulletin.storage.s3_bucket import FAILURE_REPORT_SECONDS, PAUSE_SECONDS, Bucket
+from bulletin.storage.s3_switch import (
+    LATE_DELETION_SECONDS,
+    MOVE_BATCH_SECONDS,
+    MOVE_PAUSE_SECONDS,
+    SwitchingBlobs,
+)
+from bulletin.torture.waiting import until
 from tests.storage.board_with_files import BoardWithFiles, contents_of
 from tests.storage.test_backup import ignore_progress
 from tests.support.fake_s3 import FakeS3
+from tests.support.unsynced_files import UnsyncedFiles
 
 BLOBS = {blob_hash(data): data for data in (b"", *(b"blob %d" % number for number in range(7)))}
 
@@ -100,6 +108,21 @@ class S3BlobsTests(SynchronousTestCase):
         self.now += PAUSE_SECONDS
         self.assertEqual(self.blobs.get(list(BLOBS)), BLOBS)
 
+    def test_failure_is_reported_until_the_same_kind_of_request_works_or_it_is_old(self):
+        self.s3.error = "QuotaExceeded"
+        self.assertRaises(BlobsUnavailable, self.blobs.put, BLOBS)
+        self.s3.error = None
+        self.now += PAUSE_SECONDS
+        self.blobs.get(list(BLOBS))
+        self.assertEqual(self.bucket.current_failure().reason, "QuotaExceeded")
+        self.blobs.put(BLOBS)
+        self.assertEqual((self.blobs.read_claim(), self.bucket.current_failure()), (None, None))
+        self.s3.error = "ExpiredToken"
+        self.assertRaises(BlobsUnavailable, self.blobs.read_claim)
+        self.assertIn("AWS_SESSION_TOKEN", self.bucket.current_failure().hint)
+        self.now += FAILURE_REPORT_SECONDS
+        self.assertIsNone(self.bucket.current_failure())
+
     def test_operations_that_have_waited_too_long_for_a_slow_store_are_dropped(self):
         jobs, results = [], []
         thread = SimpleNamespace(submit=lambda job, _done: jobs.append(job))
@@ -108,6 +131,38 @@ class S3BlobsTests(SynchronousTestCase):
         self.now += QUEUE_SECONDS_MAX + 1
         self.assertIsInstance(jobs[0](), BlobsUnavailable)
         self.assertEqual(len(self.s3.objects), len(BLOBS))
+
+
+class MoveTests(SynchronousTestCase):
+    def move(self, seconds_per_blob):
+        """Move 20 blobs of one folder. Return their order, and each batch's duration and following pause."""
+        s3, batches = FakeS3(self), []
+        contents = [data for number in range(9000) if blob_hash(data := b"%d" % number)[0] == 0][:20]
+        local = BlobDirectory(Path(self.mktemp()), UnsyncedFiles(), 0)
+        local.put({blob_hash(data): data for data in contents})
+
+        def now():
+            return len(s3.objects) * seconds_per_blob + sum(pause for _, pause in batches)
+
+        blobs = SwitchingBlobs(Bucket(s3.address), local, lambda _: None, now)
+        blobs.begin(b"one")
+        while local.between(FIRST_HASH, LAST_HASH):
+            self.assertLess(len(batches), len(contents))
+            begun_at, pause = now(), blobs.move_some()
+            blobs.move_some()  # as after an operation that was waiting
+            batches.append((now() - begun_at, pause))
+        self.assertCountEqual(s3.objects.values(), contents)
+        return list(s3.objects), batches
+
+    def test_move_over_a_slow_link_takes_short_turns_with_operations(self):
+        _, batches = self.move(0.5)
+        for seconds, pause in batches:
+            self.assertLess(seconds, 2 * MOVE_BATCH_SECONDS)
+            self.assertGreaterEqual(pause, seconds)
+        self.assertLess(len(self.move(1 / 64)[1]), len(batches) / 2)
+
+    def test_servers_move_blobs_in_different_orders(self):
+        self.assertNotEqual(self.move(1.0)[0], self.move(1.0)[0])
 
 
 class ServerTests(SynchronousTestCase):
@@ -122,10 +177,15 @@ class ServerTests(SynchronousTestCase):
         self.board.start()
 
     def switch(self):
-        """Start with the bucket, and read the file after each step of the move."""
+        """Start with the bucket, and keep reading the file until it has been moved."""
         self.start()
-        for _ in range(10):
+
+        def is_moved():
+            remaining = list(self.board.directory.glob("files/*/*"))
             self.assertTrue(self.board.has("a.pdf"))
+            return not remaining
+
+        until(is_moved, "the end of the move", 20.0)
         self.assertEqual((len(self.s3.blobs()), list(self.board.directory.glob("files/*/*"))), (2, []))
 
     def test_switch_needs_a_working_bucket_and_is_refused_in_any_other_direction(self):
@@ -164,7 +224,7 @@ class ServerTests(SynchronousTestCase):
         self.s3.objects.clear()
         self.assertEqual(self.board.blobs(lambda blobs: set(blobs.get(list(pieces)))), [set(pieces)])
         now[0] += LATE_DELETION_SECONDS
-        for _ in range(10):  # The move takes one step between operations, and pauses after each pass.
+        for _ in range(20):  # The move takes one step between operations, and pauses after each.
             now[0] += MOVE_PAUSE_SECONDS
             self.board.blobs(lambda _: None)
         self.assertEqual((self.s3.blobs(), list(self.board.directory.glob("files/*/*"))), (keys, []))

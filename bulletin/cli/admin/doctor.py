@@ -48,6 +48,7 @@ _CODES_BY_SEVERITY: Final = (
     "machine_silent",
     "server_silent",
     "server_not_ready",
+    "files_unavailable",
     "files_lost",
     "files_at_risk",
     "no_vote",
@@ -363,6 +364,10 @@ def _check_local_servers(cluster: ClusterView) -> Iterator[Finding]:
         name = state["name"]
         if name not in known and not state["ready"]:
             yield Finding("server_not_ready", name, N_("{server}: {problem}"), {"problem": state["reason"]})
+        if failure := state.get("files_failure"):
+            template = N_("{server} could not use the S3 store for attachments ({reason}). {problem}")
+            values = {"reason": failure["reason"], "problem": failure["hint"]}
+            yield Finding("files_unavailable", name, template, values)
         for service, reason in state.get("push_failures", {}).items():
             template = N_(
                 "{server} could not send a push notification through {service} ({reason}). Check that its "

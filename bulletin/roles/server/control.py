@@ -58,7 +58,8 @@ is the path of the board's key file. ``push_failures`` gives the reason for each
 counts the attachments with fewer copies than a quorum, and ``examples_at_risk`` lists the worst, each with the
 ``stream`` and ``seq`` of its post, and its ``copies``. ``files_locations`` maps the names of the servers that have
 reported to their buckets, or to an empty text. ``foreign_claim`` is the URL of the claim to the bucket if another copy
-of the board holds it, and otherwise empty.
+of the board holds it, and otherwise empty. ``files_failure`` has a ``reason`` and a ``hint`` while this server's
+requests to the bucket fail, and is otherwise None.
 """
 
 
@@ -74,6 +75,7 @@ def describe_server(server: ServerRole, answer: Answer) -> ServerState:
         del fields["files_missing"], fields["files_location"]
         servers.append(fields)
     listing = answer if isinstance(answer, ServerList) else ServerList(())
+    files_failure = server.bucket.current_failure() if server.bucket else None
     return {
         "name": server.options["name"],
         "version": version(),
@@ -89,6 +91,7 @@ def describe_server(server: ServerRole, answer: Answer) -> ServerState:
             if row.files_missing >= 0
         },
         "foreign_claim": listing.foreign_claim.decode(errors="replace"),
+        "files_failure": files_failure._asdict() if files_failure else None,
         "files_at_risk": listing.files_at_risk,
         "examples_at_risk": [attrs.asdict(file) for file in listing.examples],
         "roles": server.links.connections() if server.links else [],

@@ -101,6 +101,7 @@ class ServerRole(Role):
         self._push: WebPushGateway | None = None
         self._last_tick = 0.0
         self._tick_gap = RecentMaximum()
+        self.bucket: Bucket | None = None
         self._store: Store | None = None
         self.core: core.ServerCore | None = None
         self.links: ServerSockets | None = None
@@ -337,6 +338,7 @@ class ServerRole(Role):
         self, call_from_thread: Callable[..., object], failed: Callable[[StoreError], object]
     ) -> Store:
         options = self.options
+        self.bucket = None if options["files"] is None else Bucket(options["files"], options.environment)
         return SqliteStore(
             options["data"],
             options["name"],
@@ -345,7 +347,7 @@ class ServerRole(Role):
             notify=_warn,
             tuning=StoreTuning(reserve=2 * options["ballast"] * MIB),
             has_raft_log=options["log"] is None,
-            bucket=None if options["files"] is None else Bucket(options["files"], options.environment),
+            bucket=self.bucket,
         )
 
     def _disk_failed(self, error: StoreError) -> None:

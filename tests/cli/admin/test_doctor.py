@@ -88,6 +88,10 @@ class FindingTests(SynchronousTestCase):
         local = state() | {"foreign_claim": "s3://one/ab/claim"}
         self.assertEqual(self.findings(local=[local]), [("files_claimed", "board")])
 
+    def test_failing_bucket_is_reported(self):
+        local = state() | {"files_failure": {"reason": "ExpiredToken", "hint": "Renew it."}}
+        self.assertEqual(self.findings(local=[local]), [("files_unavailable", local["name"])])
+
     def test_uploads_to_a_bucket_need_no_disk_space(self):
         local = state() | {"files_locations": dict.fromkeys("abc", "s3://one")}
         self.assertEqual(self.findings(servers_with("b", free=511 * MIB), local=[local]), [])

@@ -77,6 +77,7 @@ def fake_server(name, *, has_leader=True, refusal=None):
         administer=administer,
         handle_request=handle_request,
         links=None,
+        bucket=None,
         keys=None,
     )
 
