@@ -375,6 +375,11 @@ class Reason(Enum):
         "As notificações push estão desligadas neste mural. Quem o opera pode ligá-las, iniciando-o sem --no-push.",
         "Push notifications are switched off on this board. Its operator can switch them on by starting it without --no-push.",
     )
+    SLOW_SEARCH = (
+        "busca_demorada",
+        "A busca demorou demais. Use menos palavras ou palavras mais raras, ou busque em um só canal.",
+        "The search took too long. Use fewer or rarer words, or search in one channel.",
+    )
     FRAMES = (
         "quadros",
         "O pedido deve ter exatamente um quadro de corpo.",

@@ -7,6 +7,7 @@ batch, so that a server that rebuilds its index still has CPU time for posts.
 """
 
 import contextlib
+import time
 from collections import deque
 from collections.abc import Callable, Iterable
 from functools import partial
@@ -15,7 +16,7 @@ from typing import Any, Final
 
 import apsw
 
-from bulletin.core.board.history import HistoryPage
+from bulletin.core.board.history import HistoryPage, InterruptedSearch
 from bulletin.core.board.model import StreamKind
 from bulletin.core.board.rows import EditRow, PostRow, PurgeRow, WriteBatch
 from bulletin.core.board.search import (
@@ -25,7 +26,7 @@ from bulletin.core.limits import MIB
 from bulletin.core.store.records import post_key
 from bulletin.storage.environment import CallFromThread, StoreEnvironment
 from bulletin.storage.legacy_mentions import LegacyMentions
-from bulletin.storage.search_index import IndexUnusable, SearchIndex, remove_index
+from bulletin.storage.search_index import IndexUnusable, QueryInterrupted, SearchIndex, remove_index
 from bulletin.storage.search_queries import index_entries, needs_index, run_query, run_without_index
 from bulletin.storage.server_directory import SEARCH_INDEX_FILE, ServerDirectory
 from bulletin.storage.tables import read_removed, read_stream
@@ -48,6 +49,12 @@ PAUSE_FACTOR: Final = 3
 
 CATCH_UP_TIMEOUT_SECONDS: Final = 0.1
 """A search first spends at most this long on indexing new posts."""
+
+SEARCH_CPU_SECONDS_MAX: Final = 0.75
+"""A search is interrupted after this much of the thread's CPU time, which a cold cache or a busy machine doesn't use up.
+
+Unless the machine is busy, the refusal then reaches the broker before that resends the search to another server.
+"""
 
 REBUILD_DELAY_SECONDS: Final = 600.0
 """If a rebuilt index fails too, the next rebuild is delayed by this long."""
@@ -279,7 +286,10 @@ class Searcher:
             self._call_from_thread(self._notify, notice)
 
     def _search(self, query: SearchQuery, hidden: frozenset[int]) -> HistoryPage:
-        return self._legacy_mentions.resolve_page(self._run(query, hidden))
+        try:
+            return self._legacy_mentions.resolve_page(self._run(query, hidden))
+        except QueryInterrupted:
+            return InterruptedSearch((), more=False)
 
     def _run(self, query: SearchQuery, hidden: frozenset[int]) -> HistoryPage:
         if self._board and needs_index(query):
@@ -288,7 +298,8 @@ class Searcher:
                 pass
             try:
                 if self._index is not None:
-                    return run_query(self._index, self._tables, query, hidden, self._legacy_mentions)
+                    with _cpu_limit(self._index, query):
+                        return run_query(self._index, self._tables, query, hidden, self._legacy_mentions)
             except IndexUnusable as error:
                 self._discard_index(error)
         return run_without_index(self._tables, query)
@@ -297,3 +308,11 @@ class Searcher:
         """Close the index and the tables. This runs in the worker thread after all jobs."""
         self._close_index()
         self._tables.close()
+
+
+def _cpu_limit(index: SearchIndex, query: SearchQuery) -> contextlib.AbstractContextManager[None]:
+    """Limit the searches that users type. They can't simplify other queries, so a limit would lock them out of those."""
+    if query.selection is not None:
+        return contextlib.nullcontext()
+    deadline = time.thread_time() + SEARCH_CPU_SECONDS_MAX
+    return index.interrupt_when(lambda: time.thread_time() >= deadline)

@@ -28,6 +28,8 @@ P = ParamSpec("P")
 T = TypeVar("T")
 
 _CACHE_KIB: Final = 4096
+_STEPS_PER_CHECK: Final = 1000
+"""How often SQLite asks whether to interrupt a query. Each check has to wait for the GIL."""
 _TABLES: Final = (
     "CREATE TABLE about (version TEXT, board BLOB)",
     "CREATE TABLE reached (number INTEGER PRIMARY KEY, seq INTEGER)",
@@ -62,6 +64,10 @@ class IndexEntry(NamedTuple):
 
 class IndexUnusable(Exception):
     """The index cannot be used; the message says why."""
+
+
+class QueryInterrupted(Exception):
+    """A query was stopped before its end. The index is intact."""
 
 
 @contextlib.contextmanager
@@ -156,6 +162,33 @@ class SearchIndex:
                 self._connection.execute("DELETE FROM clocks WHERE key BETWEEN ? AND ?", keys)
                 thread_index.remove(self._connection, *keys)
                 recipient_index.remove(self._connection, *keys)
+
+    @contextlib.contextmanager
+    def interrupt_when(self, is_due: Callable[[], bool]) -> Iterator[None]:
+        """Stop the queries in this block once ``is_due`` returns true. The block must not write.
+
+        That works within a phrase match too, because FTS5 runs a statement for each page that it reads.
+
+        :raises QueryInterrupted: a query was stopped.
+        """
+        is_interrupted = False
+
+        def check() -> bool:
+            nonlocal is_interrupted
+            is_interrupted = is_interrupted or is_due()
+            return is_interrupted
+
+        self._connection.set_progress_handler(check, _STEPS_PER_CHECK)
+        try:
+            yield
+        except IndexUnusable:
+            # The flag decides, so it doesn't matter which error FTS5 makes of an interrupted inner statement.
+            if not is_interrupted:
+                raise
+        finally:
+            self._connection.set_progress_handler(None)
+        if is_interrupted:
+            raise QueryInterrupted
 
     def find(self, fts_query: str, before: int, hidden: frozenset[int], limit: int) -> list[tuple[int, int]]:
         """Return the clocks and keys of matching posts, newest first.

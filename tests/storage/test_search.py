@@ -6,7 +6,10 @@ from random import Random
 import apsw
 from twisted.trial.unittest import SynchronousTestCase
 
+from bulletin.core.board.history import InterruptedSearch
 from bulletin.core.board.model import Post
+from bulletin.core.board.search import Filters
+from bulletin.core.board.selections import ReceivedSince
 from bulletin.core.limits import CLOCK_MAX, PAGE_BYTES_MAX
 from bulletin.storage import search
 from bulletin.storage.server_directory import SEARCH_INDEX_FILE
@@ -148,6 +151,25 @@ class SqliteSearchTests(SearchTestsMixin, SynchronousTestCase):
     def test_index_file_is_readable_only_by_its_owner(self):
         self.search_texts("x")
         self.assertEqual(self.index().stat().st_mode & 0o777, 0o600)
+
+    def test_costly_phrase_is_interrupted_and_the_index_is_kept(self):
+        for _ in range(10):
+            self.write(self.core.post("geral", "a " * 32_000 + "c b"))
+        phrase = f'"{"a " * 31}b"'
+        self.assertTrue(self.search_texts("c"))
+        self.patch(search, "remove_index", lambda *_: self.fail("The index was discarded."))
+        no_time = self.patch(search, "SEARCH_CPU_SECONDS_MAX", 0)
+        self.assertIsInstance(self.disk.search(phrase), InterruptedSearch)
+        no_time.restore()
+        self.write(*(self.core.post("geral", "café") for _ in range(300)))
+        self.assertEqual(len(self.search_texts("café", limit=500)), 300)
+
+    def test_cpu_limit_spares_the_queries_that_users_cannot_simplify(self):
+        self.write(*(self.core.post("geral", "café", user="ana") for _ in range(400)))
+        query = {"filters": Filters(authors=frozenset({"ana"})), "limit": 500}
+        self.patch(search, "SEARCH_CPU_SECONDS_MAX", 0)
+        self.assertIsInstance(self.disk.search("", **query), InterruptedSearch)
+        self.assertEqual(len(self.search_texts("", selection=ReceivedSince(0), **query)), 400)
 
     def test_index_is_reused_after_a_restart(self):
         self.write(self.core.post("geral", "café 1"))

@@ -87,6 +87,11 @@ class HistoryPage:
 
 
 @value
+class InterruptedSearch(HistoryPage):
+    """Takes the place of the results of a search that exceeded its CPU time."""
+
+
+@value
 class PostCounts(HistoryPage):
     """The result of a query that counts posts instead of returning them.
 

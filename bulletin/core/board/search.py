@@ -193,18 +193,10 @@ def searchable_text(message: str, files: Iterable[tuple[str, str]]) -> str:
 
 def text_matches(phrases: tuple[Phrase, ...], text: str) -> bool:
     """Return whether a text contains all the phrases. Without phrases, nothing matches."""
-    words = split_words(text)
-    return bool(phrases) and all(_contains_phrase(words, phrase) for phrase in phrases)
-
-
-def _contains_phrase(words: list[str], phrase: Phrase) -> bool:
-    *first, last = phrase.words
-    for end in range(len(first), len(words)):
-        if (words[end].startswith(last) if phrase.is_prefix else words[end] == last) and (
-            words[end - len(first) : end] == first
-        ):
-            return True
-    return False
+    words = f" {' '.join(split_words(text))} "
+    return bool(phrases) and all(
+        f" {' '.join(phrase.words)}{'' if phrase.is_prefix else ' '}" in words for phrase in phrases
+    )
 
 
 def is_in_search_scope(query: SearchQuery, post: Post) -> bool:

@@ -25,6 +25,7 @@ import attrs
 
 from bulletin.core.board.history import (
     HistoryPage,
+    InterruptedSearch,
     PageQuery,
     PostCounts,
     ThreadPage,
@@ -37,7 +38,7 @@ from bulletin.core.board.permissions import may_read
 from bulletin.core.board.search import SearchQuery
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.clocks import Instant
-from bulletin.core.errors import Code, Refusal
+from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.limits import PAGE_BYTES_MAX
 from bulletin.core.log.interface import Log
 from bulletin.core.server import import_queries  # noqa: F401 - declares its resolver
@@ -211,7 +212,9 @@ class Reads:
         reading.table_query = self._resolve(reading)
         if reading.table_query is None:
             return
-        if reading.table_query != table_query or self._has_removed_posts(page):
+        if isinstance(page, InterruptedSearch):
+            self._finish(reading, Refusal(Code.INVALID_FIELD, "texto", Reason.SLOW_SEARCH))
+        elif reading.table_query != table_query or self._has_removed_posts(page):
             self._waiting.append(reading)
         elif isinstance(reading.query, Download):
             stored = self._board.settings.file(reading.query.file)

@@ -5,7 +5,7 @@ from itertools import count
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.core.board.history import HistoryPage
+from bulletin.core.board.history import HistoryPage, InterruptedSearch
 from tests.support.memory_cluster import MemoryCluster, MemoryServer
 
 SECONDS = 4
@@ -81,6 +81,20 @@ class OverloadTests(SynchronousTestCase):
         after = self.at_rate(self.capacity / 2, operation, seconds=2)
         cluster.run(4)
         self.assert_served(after, 0.1 + cluster.leader.read_seconds)
+
+    def test_interrupted_search_is_refused_and_not_retried(self):
+        searches = []
+
+        def interrupt(query, done):
+            searches.append(query)
+            self.cluster.after(0.1, done, InterruptedSearch((), more=False))
+
+        for server in self.cluster.servers:
+            server.store.search = interrupt
+        reply = self.cluster.ask("search", text="oi")
+        self.assertEqual((reply["erro"], reply["motivo"]), ("campo_invalido", "busca_demorada"))
+        self.assertNotIn("tente_em", reply)
+        self.assertEqual(len(searches), 1)
 
     def test_flood_of_history_reads_keeps_the_throughput_and_delays_no_post_or_search(self):
         searches = self.at_rate(2, "search")

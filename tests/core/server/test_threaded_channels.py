@@ -231,6 +231,18 @@ class FollowTests(ThreadCase):
         self.assertEqual(summaries, self.threads()["threads"])
         self.assertEqual([summary["participants"] for summary in summaries], [["ana", "dora"], ["dora"]])
 
+    def test_event_lacks_only_its_summary_while_the_search_threads_are_blocked(self):
+        self.change(self.ana, "fios", True, channel="geral")
+        reply = self.say(self.ana, "resposta", reply=self.say(self.bia, "pergunta"))
+        cursor = self.done("changes", **self.bia)["cursor"]
+        self.done("delete", **self.ana, channel="geral", seq=reply)
+        self.patch(SimulatedStore, "search", lambda *_: None)
+        for _ in range(6):
+            self.cluster.send("search", text="x")
+        self.cluster.run(6)
+        deliveries = self.done("changes", **self.bia, cursor=cursor)["deliveries"]
+        self.assertEqual(["summary" in event for one in deliveries for event in one["events"]], [False])
+
 
 class PositionTests(ThreadCase):
     def setUp(self):

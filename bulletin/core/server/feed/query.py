@@ -216,7 +216,7 @@ class _ChangedPosts:
                 try:
                     found = await Read(query, trusted=True, is_fresh=True)
                 except Refusal as refusal:
-                    if refusal.code is not Code.OVERLOADED:
+                    if refusal.code not in (Code.OVERLOADED, Code.TIMED_OUT):
                         raise
                     return  # A flood of searches must not hold up the other events.
                 assert isinstance(found, ThreadList)
