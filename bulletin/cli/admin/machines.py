@@ -1,5 +1,6 @@
 """The ``add-machine`` and ``remove-machine`` commands; see :mod:`bulletin.roles.machine`."""
 
+import os
 import re
 import shlex
 from contextlib import suppress
@@ -197,7 +198,9 @@ async def remove_machine(admin: Admin, address: str) -> None:
     template = N_("The machine {machine} is no longer part of this board. If it is still running, stop it.")
     if leaving.id not in roster.removed:
         template = N_("The machine {machine} was removed. If it is running, it stops.")
-        if is_running_replacement(cluster, leaving) and can_prompt() and not admin.options["json"]:
+        # A program that captures the output may still pass its terminal on as standard input.
+        is_attended = can_prompt() and os.isatty(2) and not admin.options["json"]
+        if is_attended and is_running_replacement(cluster, leaving):
             question = N_(
                 "The machine {machine} is running. It replaced an earlier machine at that address, which needs "
                 "no removal. Remove the running machine? [y/N]"
