@@ -13,7 +13,7 @@
       s3_address.py         the option ``--files``; ``s3_switch.py`` moves a server's blobs into the store
       search.py             the search thread; ``search_index.py`` writes the index, ``search_queries.py`` reads it
       recipient_index.py    the index's table of mentions; ``legacy_mentions.py`` resolves those of old posts
-      snapshots.py          sends and installs snapshots
+      snapshots.py          sends and installs snapshots; ``chain_ends.py`` detects one of a forked history
       log_files.py          the files of the Raft log
       server_directory.py   the data directory: its files, free space and quarantine
       data_pool.py          assigns directories to servers that share a command line

@@ -13,8 +13,9 @@ from bulletin.core.board.model import Post, StreamKind
 from bulletin.core.log.interface import index_of
 from bulletin.core.store.records import SEQ_MAX, decode_posts, post_key
 from bulletin.storage.backup_file import may_be_incomplete, read_committed
+from bulletin.storage.chain_ends import has_had
 from bulletin.storage.migrations import last_entry
-from bulletin.storage.tables import read_bootstrap_document, read_posts, read_stream
+from bulletin.storage.tables import read_bootstrap_document
 
 
 def is_behind(own: apsw.Connection, other: apsw.Connection) -> bool:
@@ -37,7 +38,7 @@ def lacks_committed(own: apsw.Connection, other: apsw.Connection) -> bool:
         return True
     for number, _ in _heads(other) - _heads(own):
         post = _last_post(other, number, committed)
-        if post is not None and not _has_had(own, number, post):
+        if post is not None and not has_had(own, number, post.seq, post.chain):
             return True
     return False
 
@@ -68,11 +69,3 @@ def _last_post(tables: apsw.Connection, number: int, index: int) -> Post | None:
     )
     posts = decode_posts(StreamKind.CHANNEL, "", rows)
     return next((post for post in posts if index_of(post.position) <= index), None)
-
-
-def _has_had(tables: apsw.Connection, number: int, post: Post) -> bool:
-    """Return whether a stream has this post, or has removed the one with its ``seq``. Edits don't change the chain."""
-    stream = read_stream(tables, number)
-    if stream is None or stream.seq < post.seq:
-        return False
-    return all(own.chain == post.chain for _, own in read_posts(tables, [post_key(number, post.seq)]))

@@ -14,9 +14,11 @@ import apsw
 import attrs
 
 from bulletin.core.limits import MIB
+from bulletin.core.raft.divergence import FORKED_SNAPSHOT
 from bulletin.core.store.records import RowDamaged
 from bulletin.core.store.snapshots import CHUNK_BYTES, ID_BYTES, SnapshotAssembler, SnapshotChunk
 from bulletin.storage import database
+from bulletin.storage.chain_ends import continues, read_chain_ends
 from bulletin.storage.environment import StoreEnvironment
 from bulletin.storage.filesystem import Files, OpenFile
 from bulletin.storage.inline_pieces import set_needs_compaction
@@ -220,9 +222,13 @@ def copy_tables(
 
 
 class SnapshotReceiver:
-    """Receives a snapshot of another server's tables into a file."""
+    """Receives a snapshot of another server's tables into a file.
 
-    def __init__(self, directory: ServerDirectory) -> None:
+    :param tables: the tables whose posts a snapshot must continue, or None if etcd decides the history.
+    """
+
+    def __init__(self, directory: ServerDirectory, tables: apsw.Connection | None) -> None:
+        self._tables: Final = tables
         self._path: Final = directory.path / INCOMING_FILE
         self._files: Final = directory.files
         self._incoming: Final = SnapshotAssembler(self._write)
@@ -232,18 +238,26 @@ class SnapshotReceiver:
         if chunk is None:
             _remove(self._path, self._files)
         next_offset = self._incoming.accept(chunk)
-        if next_offset is None and chunk is not None and not self._has_applied_index(chunk.index):
-            return 0
-        return next_offset
+        return self._check(chunk.index) if next_offset is None and chunk is not None else next_offset
 
-    def _has_applied_index(self, index: int) -> bool:
-        """Return whether the received tables are readable and their last applied entry has this index."""
+    def _check(self, index: int) -> int | None:
+        """Check a complete snapshot that should end with entry ``index``.
+
+        :returns: None if it is sound, 0 to fetch it again, or `FORKED_SNAPSHOT`.
+        :raises RowDamaged: this server's own tables are damaged.
+        """
+        chain_ends = set()
+        # An older snapshot rightly lacks posts, and is never installed.
+        if self._tables is not None and read_applied_state(self._tables).applied <= index:
+            chain_ends = read_chain_ends(self._tables)
         try:
             snapshot = database.open_reader(self._path, self._files)
             with contextlib.closing(snapshot):
-                return read_applied_state(snapshot).applied == index
+                if read_applied_state(snapshot).applied != index:
+                    return 0
+                return None if continues(snapshot, chain_ends) else FORKED_SNAPSHOT
         except (apsw.Error, RowDamaged):
-            return False
+            return 0
 
     def _write(self, data: bytes, offset: int) -> None:
         if offset == 0:

@@ -261,7 +261,7 @@ class SqliteStore:
             on_failure.pop_all()
         self._connection = connection
         self._member = opened.member
-        self._incoming = SnapshotReceiver(directory)
+        self._incoming = SnapshotReceiver(directory, connection if self._has_raft_log else None)
         self._read_connection, *search = readers
         self._legacy_mentions = LegacyMentions(self._read_connection)
         self._writer = self._start_worker("bulletin-tables", self._purge_wal)

@@ -4,6 +4,7 @@ import errno
 
 from twisted.trial.unittest import SynchronousTestCase
 
+from bulletin.core.raft.divergence import FORKED_SNAPSHOT
 from bulletin.core.store.errors import StoreDamaged
 from tests.storage.harness import SqliteHarness
 
@@ -29,6 +30,28 @@ class InstallTests(SynchronousTestCase):
                 self.disk.store.accept_snapshot_chunk,
                 self.source.call(self.source.store.read_snapshot_chunk, offset),
             )
+
+    def verdict_after(self, *commands):
+        """Apply commands on the receiver only, and return its answer to a snapshot of one chunk."""
+        self.disk.write(self.receiver_core.persist(commands), self.receiver_core.apply())
+        chunk = self.source.call(self.source.store.read_snapshot_chunk, 0)
+        return self.disk.call(self.disk.store.accept_snapshot_chunk, chunk)
+
+    def test_snapshot_with_another_post_in_place_of_a_committed_one_is_refused(self):
+        self.assertEqual(self.verdict_after(self.receiver_core.post("geral", "uva")), FORKED_SNAPSHOT)
+
+    def test_snapshot_that_lacks_a_channel_with_posts_is_refused(self):
+        core = self.receiver_core
+        self.assertEqual(self.verdict_after(core.channel("b"), core.post("b", "uva")), FORKED_SNAPSHOT)
+
+    def test_snapshot_that_has_removed_the_receivers_posts_is_no_fork(self):
+        self.write(self.source_core.remove("geral", 2))
+        self.assertIsNone(self.verdict_after(self.receiver_core.login("bia")))
+
+    def test_snapshot_older_than_the_tables_is_no_fork(self):
+        core = self.receiver_core
+        self.disk.write(core.persist([core.channel("b")]), core.apply())
+        self.assertIsNone(self.verdict_after(core.post("b", "uva")))
 
     def test_received_snapshot_is_renamed_to_become_the_database(self):
         """Renaming means that the receiver needs no third copy on disk or in memory."""

@@ -6,6 +6,7 @@
     election           pre-votes, votes, and the changes between follower, candidate and leader
     leader             the leader's side of replication, membership changes and reads
     state              the state that all of these share
+    divergence         the check that a leader's log continues the committed entries
     write_ahead_log    the entries, term and vote on this server's disk
 
 The messages are declared in :mod:`bulletin.core.log.messages`.

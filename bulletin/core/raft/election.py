@@ -87,7 +87,7 @@ class Elector(RaftState):
         while len(self._memberships) > 1 and self._memberships[1][0] <= self.commit:
             del self._memberships[0]
         is_voter = any(membership.is_voter(self.member) for _, membership in self._memberships)
-        return is_voter and self._is_log_intact() and self.snapshot_source is None
+        return is_voter and self._is_log_intact()
 
     def _reset_election_timeout(self, *, by_rank: bool) -> None:
         """Choose a new election timeout.
@@ -189,6 +189,8 @@ class Elector(RaftState):
     def _start_election(self) -> None:
         raft_log = self.raft_log
         self.events["campaigns"] += 1
+        # A quorum finds this log up to date, so a snapshot that it still awaits is of a forked history.
+        self.snapshot_source = None
         self._enter_term(self.term + 1, vote=self.member)
         for voter in self.voters:
             if voter != self.member:

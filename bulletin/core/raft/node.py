@@ -32,6 +32,7 @@ from bulletin.core.log.messages import (
     VoteRequest,
 )
 from bulletin.core.raft import write_ahead_log
+from bulletin.core.raft.divergence import Diverged, check_continues
 from bulletin.core.raft.election import LEADER_HOLD, LEADER_MISSING_SECONDS, Elector
 from bulletin.core.raft.write_ahead_log import WriteAheadLog
 
@@ -46,10 +47,6 @@ QUORUM_TIMEOUT_SECONDS: Final = 2.0
 
 DISK_STALL_SECONDS: Final = 1.0
 """A leader steps down if an fsync takes longer than this. An SD card needs up to 0.2 s."""
-
-
-class Diverged(Exception):
-    """Two logs differ at an index where Raft guarantees that they match."""
 
 
 class Node(Elector):
@@ -283,12 +280,17 @@ class Node(Elector):
             return
         already_trimmed = raft_log.first - 1 - prev_index
         if already_trimmed > 0:  # these entries are in the tables already
+            check_continues(raft_log, self.commit, prev_index, prev_term)
+            for record in records[:already_trimmed]:
+                check_continues(raft_log, self.commit, *write_ahead_log.verify_record(record))
             records = records[already_trimmed:]
             prev_index, prev_term = raft_log.first - 1, raft_log.term_of(raft_log.first - 1)
         if prev_index > raft_log.last or raft_log.term_of(prev_index) != prev_term:
             # A restored backup may be long enough, but from an earlier leader.
             if prev_index <= message.acknowledged:
                 raft_log.mark_lost()
+            else:
+                check_continues(raft_log, self.commit, prev_index, prev_term)
             self.events["append_rejected"] += 1
             match_hint = raft_log.last
             if prev_index <= raft_log.last:
@@ -299,8 +301,7 @@ class Node(Elector):
         for record in records:
             index, term = write_ahead_log.verify_record(record)
             if index > raft_log.last or raft_log.term_of(index) != term:
-                if index <= self.commit:
-                    raise Diverged(f"the leader contradicts the committed entry {index}")
+                check_continues(raft_log, self.commit, index, term)
                 self.events["truncations"] += index <= raft_log.last
                 self.append_record(record)
         match = prev_index + len(records)
@@ -325,6 +326,7 @@ class Node(Elector):
         self._recognize_leader(sender)
         if self.has_lost_entries:
             return
+        check_continues(raft_log, self.commit, prev_index, prev_term)
         if prev_index < raft_log.first or (
             prev_index <= raft_log.last and raft_log.term_of(prev_index) == prev_term
         ):

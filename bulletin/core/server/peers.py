@@ -60,6 +60,11 @@ class Peers:
         self._with_room: set[bytes] = set()
         self._reported_silent: set[bytes] = set()
         """The followers that have been reported to the operator as silent."""
+        self.forked: set[bytes] = set()
+        """The peers whose history forks from this server's. Their frames are ignored.
+
+        A peer may return with the right data, so it is forgotten when it falls silent or its connection changes.
+        """
 
     def name_of(self, member: bytes | None) -> str | None:
         peer = None if member is None else self.membership.find(member)
@@ -111,6 +116,8 @@ class Peers:
             reason = "from a duplicate of this server. Stop the duplicate"
         else:
             self.heard_at[frame.sender] = now.monotonic
+            if frame.sender in self.forked:
+                return False
             if frame.entry:
                 self.digests.record(frame.entry, frame.sender, frame.digest)
             (self._with_room.add if frame.has_room else self._with_room.discard)(frame.sender)
@@ -122,6 +129,9 @@ class Peers:
         self.dropped += 1
         self._notices.add_rate_limited("foreign frame", f"Dropped a replication message {reason}.", now)
         return False
+
+    def forget_silent_forks(self, now: Instant) -> None:
+        self.forked = {peer for peer in self.forked if now.monotonic - self.heard_at[peer] < SILENT_SECONDS}
 
     def stepping_down(self, now: Instant) -> frozenset[bytes]:
         cutoff = now.monotonic - 3 * STEP_DOWN_ANNOUNCE_INTERVAL_SECONDS

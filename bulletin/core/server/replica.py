@@ -116,7 +116,7 @@ class Replica:
         )
         self.snapshot_sender: Final = SnapshotSender(transfer, self._report_no_room_for_snapshot)
         self.snapshot_receiver: Final = SnapshotReceiver(
-            transfer, context.disk.room_for_snapshot, install_snapshot
+            transfer, context.disk.room_for_snapshot, install_snapshot, self.refuse_fork
         )
         self.on_written: Callable[[WriteBatch], object] = lambda _: None
         """Called with each batch that has reached the tables."""
@@ -209,6 +209,7 @@ class Replica:
         self.table_barriers.settle(self.written, now.monotonic)
         self.membership_manager.tick(layout, now)
         self.peers.report_silence(self.log, now)
+        self.peers.forget_silent_forks(now)
         self.snapshot_receiver.tick(now)
         if (
             not self.is_caught_up
@@ -285,6 +286,12 @@ class Replica:
                 now,
                 urgent=True,
             )
+
+    def refuse_fork(self, peer: bytes) -> None:
+        """Ignore a leader whose history forks from this server's, so that the others can elect one of their own."""
+        self.peers.forked.add(peer)
+        if self.log.snapshot_source == peer:
+            self.log.snapshot_source = None
 
     # The tables
 

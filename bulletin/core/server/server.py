@@ -23,7 +23,7 @@ from bulletin.core.log.interface import (
 )
 from bulletin.core.log.membership import Member, Membership
 from bulletin.core.log.messages import LogMessage
-from bulletin.core.raft.node import Diverged
+from bulletin.core.raft.divergence import Diverged, Forked
 from bulletin.core.raft.write_ahead_log import LogDamaged
 from bulletin.core.server.addresses import Addresses
 from bulletin.core.server.blobs.service import BlobService
@@ -49,7 +49,7 @@ from bulletin.core.server.requests import Requests
 from bulletin.core.server.retention import Retention
 from bulletin.core.server.router import RequestRouter
 from bulletin.core.server.settings import JOIN_ONLY, ServerSettings
-from bulletin.core.server.status import STALE_DATA_DIRECTORY, ServerStatus
+from bulletin.core.server.status import STALE_DATA_DIRECTORY, ServerStatus, describe_fork
 from bulletin.core.store.errors import StoreError
 from bulletin.core.store.interface import OpenedStore, Store
 from bulletin.core.wire import broker as broker_wire, peers as peer_wire, reference as reference_wire
@@ -247,6 +247,7 @@ class ServerCore:
         """Handle the opening or closing of the connection to a peer."""
         (self.addresses.connected.add if is_up else self.addresses.connected.discard)(peer)
         if self.replica is not None:
+            self.replica.peers.forked.discard(peer)
             self._dispatch(self.replica.log.link_changed, peer, is_up)
 
     def report_unexpected_message(self, _parts: list[bytes]) -> None:
@@ -265,6 +266,8 @@ class ServerCore:
                         self.blobs.on_message(frame.sender, message, replica, self.now)
                     else:
                         self._on_peer_message(replica, frame.sender, message)
+            except Forked:
+                replica.refuse_fork(frame.sender)
             except (LogDamaged, Refusal):  # It was corrupted in transit, or is from another version.
                 self._report_malformed("peers", "another server")
             if frame.entry:
@@ -398,8 +401,9 @@ class ServerCore:
         except Diverged as error:
             self.fail(
                 f"The replicated logs of two servers contradict each other: {error}. Copies of data "
-                "directories may have been mixed, or a disk lost data. Keep all directories as they are, "
-                "and restore the board from a backup."
+                "directories may have been mixed, or a disk lost data. Keep all directories as they are. "
+                "If a machine was started from a copy, stop it, and restart this server. Otherwise restore "
+                "the board from a backup."
             )
         except LogDamaged as error:
             self._store.mark_damaged(str(error))
@@ -493,7 +497,9 @@ class ServerCore:
         self.router.expire(replica, now)
         if log.has_lost_entries:
             self.notices.add_rate_limited("old copy", STALE_DATA_DIRECTORY, now, urgent=True)
-        if replica.is_leaderless(NO_LEADER_WARNING_SECONDS, now) and self._etcd is None:
+        if (fork := describe_fork(replica)) is not None:
+            self.notices.add_rate_limited("fork", fork, now, urgent=True)
+        elif replica.is_leaderless(NO_LEADER_WARNING_SECONDS, now) and self._etcd is None:
             self.notices.add_rate_limited(
                 "leaderless", status.no_leader_reason(replica, now), now, urgent=True
             )

@@ -16,6 +16,7 @@ from bulletin.core.clocks import Instant
 from bulletin.core.errors import N_
 from bulletin.core.limits import MIB
 from bulletin.core.log.interface import Log
+from bulletin.core.raft.divergence import FORKED_SNAPSHOT
 from bulletin.core.store.interface import Store
 from bulletin.core.store.snapshots import SnapshotChunk
 from bulletin.core.wire.peers import PeerMessage, SnapshotData, SnapshotRequest
@@ -93,14 +94,20 @@ class SnapshotReceiver:
 
     :param room: returns how many bytes a snapshot may take on the disk.
     :param install: called when a snapshot is complete and still needed.
+    :param refuse: called with the sender of a snapshot that forks from this server's history.
     """
 
     def __init__(
-        self, context: TransferContext, room: Callable[[], float], install: Callable[[], object]
+        self,
+        context: TransferContext,
+        room: Callable[[], float],
+        install: Callable[[], object],
+        refuse: Callable[[bytes], object],
     ) -> None:
         self._context: Final = context
         self._room: Final = room
         self._install: Final = install
+        self._refuse: Final = refuse
         self._source: bytes | None = None
         self._snapshot = b""
         """The id of the snapshot that is being received."""
@@ -158,13 +165,16 @@ class SnapshotReceiver:
             self._snapshot, self._is_writing = chunk.snapshot_id, True
             context.events["snapshot_parts_received"] += 1
             context.store.accept_snapshot_chunk(
-                chunk, partial(context.dispatch, self._on_chunk_written, chunk.index)
+                chunk, partial(context.dispatch, self._on_chunk_written, peer, chunk.index)
             )
 
-    def _on_chunk_written(self, index: int, next_offset: int | None) -> None:
+    def _on_chunk_written(self, peer: bytes, index: int, next_offset: int | None) -> None:
         self._is_writing = False
         log = self._context.log
-        if next_offset is not None:
+        if next_offset == FORKED_SNAPSHOT:
+            self._discard()
+            self._refuse(peer)
+        elif next_offset is not None:
             self._offset = next_offset
             self._request()
         elif log.snapshot_source is not None and index >= log.snapshot_index:

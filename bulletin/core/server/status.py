@@ -31,6 +31,18 @@ STALE_DATA_DIRECTORY: Final = N_(
     "use the 'replace' command."
 )
 
+FORKED_HISTORY: Final = N_(
+    "This server and another one have conflicting histories, probably because one of their machines was "
+    "started from an old copy. Stop the machine that came from a copy, and change nothing on the others. "
+    "This server keeps its data, and ignores the server whose name follows."
+)
+
+
+def describe_fork(replica: Replica) -> str | None:
+    """Return a message that names the peers whose history forks from this server's, or None if there are none."""
+    names = sorted(replica.peers.name_of(peer) or peer.hex()[:8] for peer in replica.peers.forked)
+    return f"{FORKED_HISTORY} ({', '.join(names)})" if names else None
+
 
 class ServerStatus:
     """Decides whether a server accepts requests and is ready, and gives the reason if not."""
@@ -61,6 +73,7 @@ class ServerStatus:
         for applies, reason in (
             (self.draining_since is not None, N_("The server is stopping.")),
             (log.has_lost_entries, STALE_DATA_DIRECTORY),
+            (bool(replica.peers.forked) and log.leader is None, describe_fork(replica)),
             (log.snapshot_source is not None, self.etcd_problem or replica.snapshot_receiver.progress()),
             (needs_snapshot or not replica.is_caught_up, self.etcd_problem or CATCHING_UP),
             (
@@ -87,6 +100,8 @@ class ServerStatus:
         if replica is None:
             return reason
         log = replica.log
+        if replica.peers.forked and not log.has_lost_entries:
+            return describe_fork(replica)
         if reason is CATCHING_UP and log.leader is None:
             return self.no_leader_reason(replica, now)
         if reason is not None:
