@@ -33,10 +33,10 @@ It retries even if the server is alive, because that server may have forwarded t
 That doesn't repeat a write's work, since the leader recognizes a request that it is working on.
 """
 
-TRANSFER_RETRY_AFTER_SECONDS: Final = 3.5
+COSTLY_RETRY_AFTER_SECONDS: Final = 3.5
 """A slow transfer usually waits for a shared store or for the leader's link, where a retry would double the load.
 
-So it stays with a live server until that server's own timeout has passed.
+So it stays with a live server until that server's own timeout has passed. So does a search, which is as slow anywhere.
 """
 
 OVERLOAD_SECONDS: Final = 2.0
@@ -478,7 +478,7 @@ class Dispatcher:
             self._waiting = [request for request in self._waiting if request.id in self.pending]
 
     def _is_retry_due(self, request: PendingRequest, now: float) -> bool:
-        timeout = TRANSFER_RETRY_AFTER_SECONDS if _is_transfer(request) else RETRY_AFTER_SECONDS
+        timeout = COSTLY_RETRY_AFTER_SECONDS if _is_costly(request) else RETRY_AFTER_SECONDS
         if now - request.dispatched_at < timeout:
             return False
         # The extra time lets a refused read find out first whether the overload is over.
@@ -537,16 +537,16 @@ class Dispatcher:
         self.counters.refused[code] = self.counters.refused.get(code, 0) + 1
 
 
-def _is_transfer(request: PendingRequest) -> bool:
-    """Return whether a request is a download, or an upload that has gone straight to the leader."""
+def _is_costly(request: PendingRequest) -> bool:
+    """Return whether a request is a download, a search, or an upload that has gone straight to the leader."""
     if request.size >= LARGE_REQUEST_BYTES:
         return request.server is not None and request.server.term > 0
-    return _is_download(request.body)
+    return _is_costly_read(request.body)
 
 
-def _is_download(body: bytes) -> bool:
+def _is_costly_read(body: bytes) -> bool:
     """Guess from the operation's name at the start of a body, since decoding it at every tick would be too slow."""
-    names = requests.Download.operation.names
+    names = *requests.Download.operation.names, *requests.Search.operation.names
     return requests.may_be_query(body) and any(name.encode() in body[:_OPERATION_BYTES] for name in names)
 
 

@@ -3,12 +3,12 @@
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.broker import (
+    COSTLY_RETRY_AFTER_SECONDS,
     IN_FLIGHT_REQUESTS_MAX,
     LARGE_REQUEST_BYTES,
     OVERLOAD_SECONDS,
     QUEUE_TIMEOUT_SECONDS,
     RETRY_AFTER_SECONDS,
-    TRANSFER_RETRY_AFTER_SECONDS,
 )
 from bulletin.core.wire import broker as wire, requests
 from tests.support.fake_broker_peers import WALL, DispatcherHarness, refusal_of
@@ -63,12 +63,17 @@ class OverloadTests(SynchronousTestCase):
         self.harness.advance(wire.HEARTBEAT_TIMEOUT_SECONDS + 0.05, alive={*SERVERS} - {dead})
         self.assertEqual([request.body for _, request in self.dispatched()], [READ])
 
-    def test_download_stays_with_a_live_server_longer_than_other_reads(self):
-        downloads = [DOWNLOAD, b'{"service": "ler arquivo", "data": {}}', b'{"opcao":"download"}']
+    def test_download_or_search_stays_with_a_live_server_longer_than_other_reads(self):
+        downloads = [
+            DOWNLOAD,
+            b'{"service": "ler arquivo", "data": {}}',
+            b'{"opcao":"download"}',
+            b'{"service": "search", "data": {}}',
+        ]
         for body in (READ, *downloads):
             self.harness.send_request(content=body)
         self.dispatched()
-        self.harness.advance(TRANSFER_RETRY_AFTER_SECONDS - 0.1, alive=SERVERS)
+        self.harness.advance(COSTLY_RETRY_AFTER_SECONDS - 0.1, alive=SERVERS)
         self.assertEqual({request.body for _, request in self.dispatched()}, {READ})
         self.harness.advance(0.2, alive=SERVERS)
         self.assertCountEqual([request.body for _, request in self.dispatched()], downloads)
