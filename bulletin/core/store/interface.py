@@ -109,7 +109,8 @@ class Store(Protocol):
     ) -> None:
         """Store a chunk of a snapshot received from a peer. If ``chunk`` is None, discard all stored chunks.
 
-        ``done`` receives the offset of the next chunk to fetch, or None once the snapshot is complete.
+        ``done`` receives the offset of the next chunk to fetch, or None once the snapshot is complete. It receives
+        ``FORKED_SNAPSHOT`` if the complete snapshot lacks posts that the tables have.
         """
 
     def install_snapshot(self, done: Callable[[OpenedStore], object]) -> None:
