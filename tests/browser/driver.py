@@ -7,7 +7,7 @@ import urllib.request
 from pathlib import Path
 
 from selenium import webdriver
-from selenium.common.exceptions import StaleElementReferenceException
+from selenium.common.exceptions import StaleElementReferenceException, WebDriverException
 from selenium.webdriver.chrome.service import Service
 from selenium.webdriver.common.by import By
 from selenium.webdriver.common.keys import Keys
@@ -40,6 +40,12 @@ class WebRole:
             return json.load(response)
 
 
+def is_stale(error: WebDriverException) -> bool:
+    """Return whether an element has left the page. During a reload, ChromeDriver reports that as a generic error."""
+    is_reloading = "Node with given id does not belong to the document" in str(error)
+    return is_reloading or isinstance(error, StaleElementReferenceException)
+
+
 class LocatedElement(WebElement):
     """An element that is looked up again if the page replaces it before it is clicked, typed into or read."""
 
@@ -51,7 +57,9 @@ class LocatedElement(WebElement):
     def _execute(self, command, params=None):
         try:
             return super()._execute(command, params)
-        except StaleElementReferenceException:
+        except WebDriverException as error:
+            if not is_stale(error):
+                raise
             self._id = self._locate().id
             return super()._execute(command, params)
 
@@ -129,8 +137,10 @@ class Person:
         def check():
             try:
                 return condition()
-            except StaleElementReferenceException:  # the page changed while the condition was evaluated
-                return None
+            except WebDriverException as error:
+                if not is_stale(error):
+                    raise
+                return None  # the page changed while the condition was evaluated
 
         return until(
             check,
