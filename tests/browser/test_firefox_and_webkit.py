@@ -131,6 +131,7 @@ class EngineTests(BrowserCase):
         for person in (ana, bia):
             person.driver.refresh()
             person.wait_for_posts(["Psiu, ana", "Psiu, bia"])
+            person.find("#text").send_keys("rascunho")
             person.set_viewport(500, 700)
             # In a narrow window the sidebar slides out, and it covers the button until it is gone.
             person.wait_until(
@@ -149,3 +150,4 @@ class EngineTests(BrowserCase):
             )
             person.menu_entry("#leave").click()
             person.find("#login-name")
+            self.assertEqual(person.find_all("#text")[0].get_property("value"), "")

@@ -27,12 +27,18 @@ const AGAIN = 'again';
 const LATER = 3000; // ms after which the browser may read what only an installation needs: first come the posts
 const SENDING = 2; // seconds that posts have for being sent before the person leaves
 
+/** Firefox would put what was typed back into the fields, where the next person could find it. */
+function reloadWithEmptyForms() {
+  for (const form of document.forms) form.reset();
+  location.reload();
+}
+
 /** Shows the first screen with this name, and there the reason why the board doesn't take it. */
 function startAgain(user) {
   session.remove(NAME);
   if (local.get(NAME) === user) local.remove(NAME);
   session.set(AGAIN, user);
-  location.reload();
+  reloadWithEmptyForms();
 }
 
 /** Shows the first screen, and nothing of the person who was here, not even the name of a channel in the address. */
@@ -45,7 +51,7 @@ async function leave(user) {
   document.body.append(say('left')); // this is seen for as long as the page's server is away
   await unsubscribe(user).catch(console.warn); // if that fails, the subscription still ends with the login
   while (!(await fetch(location.pathname).catch(() => null))?.ok) await pause(1);
-  location.reload();
+  reloadWithEmptyForms();
 }
 
 // A key that an input method uses chooses a character, and does nothing else here. Safari says so by the number 229 only.
