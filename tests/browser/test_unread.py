@@ -42,6 +42,10 @@ class UnreadTests(BrowserCase):
         self.check_each_reply_chain_has_its_own_draft()
         self.check_window_without_the_focus_reads_nothing()
         self.check_rotating_keeps_the_place()
+        self.check_leaving_a_covered_conversation_reads_nothing()
+        self.check_search_result_wins_over_posts_that_came_meanwhile()
+        self.check_address_drops_its_post_at_the_end()
+        self.check_list_follows_behind_a_long_draft()
         self.assertEqual(self.ana.console_errors(), [])
 
     def publish(self, channel, numbers):
@@ -159,3 +163,50 @@ class UnreadTests(BrowserCase):
             self.resize(*size)
             self.assertEqual(self.ana.run(IN_VIEW)[0], top)
             self.assertGreater(self.unread("#avisos"), 0)
+
+    def search(self, text):
+        self.ana.find("#search-open").click()
+        self.ana.find("#search-text").clear()
+        self.ana.find("#search-text").send_keys(text, Keys.ENTER)
+        self.ana.wait_until(lambda: text in self.ana.find("#found .preview").text, "the result")
+
+    def check_leaving_a_covered_conversation_reads_nothing(self):
+        for number, cover, link in (
+            (7, lambda: self.ana.find("#menu").click(), "#lists [href='#prova']"),
+            (8, lambda: self.search("n330"), "#found .preview"),
+        ):
+            self.go("#geral")
+            self.wait_for_view(f"n{number - 1}")
+            self.wait_for_unread("#geral", 0)
+            cover()
+            self.publish("geral", [number])
+            self.wait_for_view(f"n{number}")
+            self.ana.find(link).click()
+            self.ana.wait_until(lambda: self.ana.find_all("[href='#prova'][aria-current]"), "the channel")
+            self.assertEqual(self.unread("#geral"), 1)
+
+    def check_search_result_wins_over_posts_that_came_meanwhile(self):
+        self.wait_for_view("n330")
+        self.ana.find("#text").send_keys(Keys.ESCAPE)
+        self.wait_for_unread("#prova", 0)
+        self.search("n290")
+        self.publish("prova", range(331, 371))
+        self.ana.wait_for_posts(["n370"])
+        self.ana.find("#found .preview").click()
+        self.wait_for_view("n290")
+        self.publish("prova", [371])
+        self.wait_for_unread("#prova", 41)
+        self.assertIn("n290", self.ana.run(IN_VIEW))
+
+    def check_address_drops_its_post_at_the_end(self):
+        self.assertEqual(self.ana.run("return location.hash"), "#prova/290")
+        self.ana.send_posts("obrigada")
+        self.ana.wait_until(lambda: self.ana.run("return location.hash") == "#prova", "the channel's address")
+
+    def check_list_follows_behind_a_long_draft(self):
+        self.ana.wait_for_posts(["obrigada"])
+        for text in ("uma frase comum. " * 8, "a"):
+            self.ana.find("#text").send_keys(text)
+            self.wait_for_frame()
+        self.publish("prova", [373])
+        self.wait_for_view("n373")

@@ -53,8 +53,8 @@ export function notify(title, body, id, clicked) {
   if (!notification) return;
   shown.set(id, notification);
   notification.onclick = () => {
+    clicked(); // first, or the focus would mark the open conversation as read
     focus();
-    clicked();
     notification.close();
   };
 }

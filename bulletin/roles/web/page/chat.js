@@ -18,6 +18,7 @@ import { say as sayOfGroups } from './groups/sentences.js';
 import { MentionHint } from './inbox/hint.js';
 import { Inbox } from './inbox/inbox.js';
 import { address, parseAddress, postAddress } from './links/address.js';
+import { navigate, onNavigation } from './links/navigation.js';
 import { publicUrl } from './links/page-url.js';
 import { Log } from './log.js';
 import { captionOf } from './media/caption.js';
@@ -103,6 +104,7 @@ export class Chat {
     this.problem = '';
     this.offline = false;
     this.isLoaded = false;
+    this.postHash = null; // the address that was opened last, if it is a post's
     this.log = new Log(find('scroller'), find('list'), () => this.conversation?.moved(), this.outbox.changes);
     this.sidebar = new Sidebar(this.board, this.account, { current: () => this.conversation?.name, go: (name) => this.go(name), ready: () => this.composer.focus() });
     this.composer = new Composer(user, {
@@ -125,7 +127,7 @@ export class Chat {
   }
 
   #listen() {
-    addEventListener('hashchange', () => this.route());
+    onNavigation(() => this.route());
     find('list').addEventListener('click', ({ target }) => target.closest('a')?.href === location.href && this.route()); // no hashchange follows
     find('list').addEventListener('click', ({ target }) => {
       const { user, bot } = target.closest('.who')?.dataset ?? {};
@@ -290,7 +292,7 @@ export class Chat {
     const offered = {
       react: !archived && (inChannel || post.dst === this.user) && ((anchor) => chooseEmoji(anchor, (emoji) => this.#reactWithTyped(post, emoji))),
       reply: writes && (() => this.composer.answer(post)),
-      showChain: inChannel && post.responde && !chain && (() => (location.hash = link({ chain: true }))),
+      showChain: inChannel && post.responde && !chain && (() => navigate(link({ chain: true }))),
       copyLink: () => this.#copy(publicUrl() + link(), 'linkCopied'),
       copyText: captionOf(post) && (() => this.#copy(captionOf(post), 'copied')),
       markUnread: !chain && this.#mayBeUnread(post) && (() => markUnread(this.board, name, post.seq)),
@@ -485,7 +487,7 @@ export class Chat {
   go(name, post) {
     const hash = post ? this.#postAddress({ name, post }) : address(name);
     if (location.hash === hash) this.route();
-    else location.hash = hash;
+    else navigate(hash);
   }
 
   /** Opens the conversation of a post, at this post. */
@@ -495,6 +497,14 @@ export class Chat {
 
   #addressed = () => parseAddress(location.hash, (name) => this.board.exists(name));
   #postAddress = (where) => postAddress(where, (name) => this.board.exists(name));
+
+  /** The reader has moved on from the post in the address, so a reload should open at the first unread one. */
+  #dropPostAddress() {
+    if (location.hash !== this.postHash) return;
+    this.postHash = null;
+    const { name, chain } = this.conversation;
+    history.replaceState(null, '', chain ? this.#postAddress({ name, post: chain.seq, chain: true }) : address(name));
+  }
 
   #close() {
     if (this.conversation) this.conversation.open = false;
@@ -528,9 +538,11 @@ export class Chat {
     const isThreaded = there && board.isThreaded(name);
     const chain = (addressed?.chain || isThreaded) && name[0] === '#' ? addressed?.post : undefined; // there, any post opens in its thread
     const post = addressed?.chain && chain ? undefined : addressed?.post;
+    this.postHash = post ? location.hash : null;
     const same = there && name === this.conversation?.name;
     if (same && chain === this.conversation.chain?.seq && isThreaded === this.conversation.isThreaded) {
       if (post) this.conversation.look(post);
+      this.conversation.moved(); // a dialog or the sidebar may have closed on the way here
       return;
     }
     this.#close();
@@ -580,6 +592,7 @@ export class Chat {
 
   async #start(post) {
     const { conversation } = this;
+    if (!post) this.#dropPostAddress();
     try {
       await conversation.start(post);
       if (conversation.open) this.composer.chainLoaded();
@@ -652,6 +665,7 @@ export class Chat {
       this.#name(conversation.name);
       const below = chain ? 0 : this.board.unread(conversation.name);
       const { atEnd, items } = conversation.posts;
+      if (atEnd && items.length && !conversation.loading && this.log.isAtEnd()) this.#dropPostAddress();
       const held = !chain && !isThreaded && conversation.hold.isOn;
       const skipped = !held && conversation.hasSkipped();
       find('newest').classList.toggle('held', held);

@@ -229,8 +229,11 @@ export class Composer {
     }
     const { placeholder } = text;
     if (!text.value) text.placeholder = ''; // one that wraps would be measured
+    const field = find('field');
+    field.style.minHeight = `${field.offsetHeight}px`; // else the list above would grow for a moment, and lose its scroll position
     text.style.height = 'auto';
     text.style.height = `${text.scrollHeight + 2}px`;
+    field.style.minHeight = '';
     if (!text.value) text.placeholder = placeholder;
     this.completion.update();
     this.typed();

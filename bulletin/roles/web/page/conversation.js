@@ -4,6 +4,7 @@ import { ignoreRefusal, insist, read } from './ask.js';
 import { isInBackground } from './attention.js';
 import { Hold } from './catch-up/hold.js';
 import { postAddress } from './links/address.js';
+import { isNavigating } from './links/navigation.js';
 import { withVotes } from './polls/votes.js';
 import { PAGE, Posts, followsNews, place, rows } from './posts.js';
 import { Chain } from './replies/chain.js';
@@ -14,8 +15,8 @@ import { withReactions } from './sync/reactions.js';
 const REREAD = 500; // posts in a page that is read again: the most that the board gives
 const DRAW = 100; // ms between two drawings of what others write: a busy channel must leave time for everything else
 
-/** Whether the reader can't see the posts: the page is in the background, or a dialog or the sidebar lies over them. */
-export const isCovered = () => isInBackground() || Boolean(document.querySelector('dialog[open], #conversation[inert]'));
+/** Whether the reader can't see the posts: the page is in the background or about to show others, or a dialog or the sidebar lies over them. */
+export const isCovered = () => isInBackground() || isNavigating() || Boolean(document.querySelector('dialog[open], #conversation[inert]'));
 
 export class Conversation {
   /**
@@ -43,6 +44,7 @@ export class Conversation {
     this.away = false; // posts came while the page was in the background or disconnected
     this.inOrder = false; // the reader got here without jumping over unread posts, or chose to skip them
     this.loading = 0;
+    this.sought = null; // the reader's last request for a certain post: {isLoading}
     this.drawn = 0; // when
     this.drawing = null; // the timer for the next time
     this.queue = Promise.resolve();
@@ -109,9 +111,14 @@ export class Conversation {
 
   /** Shows the post with this number. */
   look(number) {
-    this.inOrder = false;
-    if (this.posts.items.some((post) => place(post) === number)) this.log.toPost(`post ${number}`);
-    else this.#open({ since: number - 1, limit: PAGE }, null, number);
+    const sought = { isLoading: !this.posts.items.some((post) => place(post) === number) };
+    this.sought = sought;
+    this.inOrder = this.away = false;
+    if (!sought.isLoading) return this.log.toPost(`post ${number}`);
+    this.#open({ since: number - 1, limit: PAGE }, null, number).finally(() => {
+      sought.isLoading = false;
+      if (this.open) this.moved();
+    });
   }
 
   /** Opens at the post with this number, or else at the first unread one, or else at the newest ones. */
@@ -125,7 +132,9 @@ export class Conversation {
   }
 
   #open(range, readTo = null, number = null) {
+    const { sought } = this;
     return this.#load(() => range, (page) => {
+      if (readTo !== null && sought !== this.sought) return; // a post that was chosen meanwhile wins over the first unread one
       if (number && !page.messages.some((post) => place(post) === number)) {
         this.missing();
         if (!this.posts.items.length) this.#open({ limit: PAGE }).catch(ignoreRefusal);
@@ -345,7 +354,7 @@ export class Conversation {
   /** What was on the screen counts as read. The read position is one number, so it can't pass skipped posts, or those that a reply chain leaves out. */
   see() {
     if (this.hold.isOn && !this.chain) return;
-    if (isCovered() || !this.#tracksReading || !this.board.ready || !this.posts.items.length) return;
+    if (isCovered() || this.sought?.isLoading || !this.#tracksReading || !this.board.ready || !this.posts.items.length) return;
     const isBack = this.away;
     this.away = false;
     if (this.hasSkipped()) {

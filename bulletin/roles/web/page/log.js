@@ -34,7 +34,7 @@ export class Log {
     Object.assign(this, { scroller, list, pending });
     this.following = true; // the reader is at the end, and new posts move the list up
     // A post, not a day's heading: that one moves up when older posts of its day come.
-    this.anchor = new ScrollAnchor(scroller, () => (this.following && this.below() < AT_END ? [] : this.#posts()));
+    this.anchor = new ScrollAnchor(scroller, () => (this.following && this.isAtEnd() ? [] : this.#posts()));
     addEventListener('focus', moved);
     let due = false;
     scroller.addEventListener('scroll', () => {
@@ -43,7 +43,7 @@ export class Log {
       requestAnimationFrame(() => {
         due = false;
         this.anchor.update(); // a wider list is shorter, which may have pushed the reader to its end
-        this.following = this.below() < AT_END;
+        this.following = this.isAtEnd();
         moved();
       });
     }, { passive: true });
@@ -80,6 +80,7 @@ export class Log {
   above = () => this.scroller.scrollTop;
   below = () => this.scroller.scrollHeight - this.scroller.scrollTop - this.scroller.clientHeight;
   height = () => this.scroller.clientHeight;
+  isAtEnd = () => this.below() < AT_END;
 
   toEnd() {
     this.following = true;

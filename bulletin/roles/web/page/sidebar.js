@@ -46,7 +46,15 @@ export class Sidebar {
       this.show();
       event.preventDefault();
     };
-    find('side').onclick = (event) => event.target.closest('li a') && this.chosen();
+    find('side').onclick = (event) => {
+      const link = event.target.closest('li a');
+      if (!link) return;
+      if (!(event.ctrlKey || event.metaKey || event.shiftKey || event.altKey)) {
+        event.preventDefault(); // the browser would follow the link only after the open conversation is uncovered, and so read
+        go(link.closest('li').dataset.key);
+      }
+      this.chosen();
+    };
     this.showsMuted = false;
     find('muted-toggle').onclick = () => {
       this.showsMuted = !this.showsMuted;

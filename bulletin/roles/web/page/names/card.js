@@ -5,6 +5,7 @@ import { read } from '../ask.js';
 import { element } from '../dom.js';
 import { panel } from '../feedback/panel.js';
 import { address } from '../links/address.js';
+import { navigate } from '../links/navigation.js';
 import { reason } from '../question.js';
 import { say as sayCommon } from '../sentences.js';
 import { avatar } from './avatar.js';
@@ -56,7 +57,7 @@ export async function openCard(user, isWebhook, roles) {
     if (!person) return;
     const write = () => {
       dialog.close();
-      location.hash = address(`@${user}`);
+      navigate(address(`@${user}`));
     };
     dialog.append(element('button', { type: 'button', id: 'card-write', onclick: write }, say('write')));
   } catch (error) {

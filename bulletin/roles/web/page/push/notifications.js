@@ -2,6 +2,7 @@
 // Connects an open page with the notifications that the service worker shows.
 
 import { isInBackground } from '../attention.js';
+import { navigate } from '../links/navigation.js';
 import { findRegistration, isPushOn } from './subscription.js';
 
 /** @param {string} hash */
@@ -26,7 +27,7 @@ async function closeThoseInView(user) {
  */
 export function followNotifications(user) {
   navigator.serviceWorker.addEventListener('message', ({ data }) => {
-    if (data.hash) location.hash = data.hash;
+    if (data.hash) navigate(data.hash);
   });
   navigator.serviceWorker.startMessages();
   addEventListener('hashchange', () => closeThoseInView(user));
