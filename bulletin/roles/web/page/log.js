@@ -9,7 +9,7 @@ import { excerpt } from './formatting/plain.js';
 import { importedTag } from './imported/imported.js';
 import { linkChannels } from './links/channels.js';
 import { onThisPage } from './links/page-url.js';
-import { blocks, parts, timesCalled } from './markup.js';
+import { blocks, partsFor, timesCalled } from './markup.js';
 import { captionOf } from './media/caption.js';
 import { avatar, botTag } from './names/avatar.js';
 import { badgeOf, shieldOf } from './names/badge.js';
@@ -313,11 +313,12 @@ function shortened(all) {
 }
 
 function shown(all, context) {
+  const parts = partsFor(context.me, context.people, context.withAll);
   const result = [];
   let list = null;
   for (const block of all) {
     const isCode = block.kind === 'code' || block.kind === 'typed';
-    const inside = parts(block, context.me, context.people, context.withAll).flatMap((part) => (isCode ? part : linkChannels(part, context.channels))).flatMap(inline);
+    const inside = parts(block).flatMap((part) => (isCode ? part : linkChannels(part, context.channels))).flatMap(inline);
     if (block.kind !== 'item') list = null;
     if (block.kind === 'text') result.push(...inside);
     else if (block.kind === 'typed') result.push(element('div', { className: 'code', dir: 'auto' }, ...inside));
