@@ -46,6 +46,7 @@ class UnreadTests(BrowserCase):
         self.check_search_result_wins_over_posts_that_came_meanwhile()
         self.check_address_drops_its_post_at_the_end()
         self.check_list_follows_behind_a_long_draft()
+        self.check_list_follows_if_it_shrinks_right_after_a_post()
         self.assertEqual(self.ana.console_errors(), [])
 
     def publish(self, channel, numbers):
@@ -191,7 +192,7 @@ class UnreadTests(BrowserCase):
         self.wait_for_unread("#prova", 0)
         self.search("n290")
         self.publish("prova", range(331, 371))
-        self.ana.wait_for_posts(["n370"])
+        self.wait_for_view("n370")
         self.ana.find("#found .preview").click()
         self.wait_for_view("n290")
         self.publish("prova", [371])
@@ -210,3 +211,15 @@ class UnreadTests(BrowserCase):
             self.wait_for_frame()
         self.publish("prova", [373])
         self.wait_for_view("n373")
+
+    def check_list_follows_if_it_shrinks_right_after_a_post(self):
+        self.ana.run("""
+            const text = document.getElementById('text');
+            const type = (value) => Object.assign(text, { value }).dispatchEvent(new Event('input'));
+            type('');
+            new MutationObserver(() => type('linha\\n'.repeat(6))).observe(list, { childList: true });
+        """)
+        self.wait_for_frame()
+        for number in (374, 375):
+            self.publish("prova", [number])
+            self.wait_for_view(f"n{number}")

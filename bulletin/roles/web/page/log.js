@@ -43,7 +43,8 @@ export class Log {
       requestAnimationFrame(() => {
         due = false;
         this.anchor.update(); // a wider list is shorter, which may have pushed the reader to its end
-        this.following = this.isAtEnd();
+        // The event may be from toEnd(), after which a button or a longer draft has taken room from the list.
+        this.following = this.isAtEnd() || (this.following && this.above() === this.endOffset);
         moved();
       });
     }, { passive: true });
@@ -85,6 +86,7 @@ export class Log {
   toEnd() {
     this.following = true;
     this.scroller.scrollTop = this.scroller.scrollHeight;
+    this.endOffset = this.above();
   }
 
   toStart() {
