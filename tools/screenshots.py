@@ -1,4 +1,7 @@
-"""Take the screenshots for the README and the docs: ``python -m tools.screenshots DIRECTORY``."""
+"""Take the screenshots for the README and the docs: ``python -m tools.screenshots DIRECTORY``.
+
+The viewports are sized for Noto Sans (Debian: fonts-noto-core). With a wider system font, posts are cut off.
+"""
 
 import os
 import struct
