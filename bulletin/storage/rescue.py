@@ -48,7 +48,7 @@ _REPORT_FILE: Final = "rescue.json"
 
 @attrs.frozen
 class RescueReport:
-    """What the operator must be told after a rescue.
+    """The result of a rescue, for display to the operator.
 
     :param missing_files: the attachments that are incomplete.
     :param uses_etcd: whether the old board kept its log in etcd.

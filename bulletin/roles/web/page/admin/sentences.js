@@ -53,7 +53,7 @@ export const say = sentenceTable({
   removeWebhooks: 'These webhooks, which {name} created, will be revoked:',
   keepWebhooks: 'Keep them. {name} may still know their URLs.',
   removeQuestion: 'Remove {name} from the board?',
-  removeConsequence: '{name} will be logged out everywhere, lose all roles, and leave all group conversations for good. The posts stay, and nobody else can take the name.',
+  removeConsequence: '{name} will be logged out everywhere, lose all roles, and leave all group conversations permanently. The posts stay, and nobody else can take the name.',
   restore: 'Undo removal',
   restoreHelp: 'They will be able to log in again. Their roles and group conversations don’t come back.',
   // links
