@@ -40,6 +40,7 @@ class AuthorityTests(PartialCase):
         self.set_up_board()
         self.compare_posts()
         self.clean_up_after_the_removal()
+        self.confirm_losing_access()
         self.assertEqual([error for error in self.teacher.console_errors() if "Error" in error], [])
 
     def set_up_board(self):
@@ -115,3 +116,34 @@ class AuthorityTests(PartialCase):
         teacher.find("#ownerless button").click()
         teacher.wait_until_gone("#ownerless li")
         self.assertEqual(self.write("bia", "settings", channel="group")["settings"]["papel"], {"bia": "dono"})
+
+    def settings_of(self, channel):
+        return self.write("bia", "settings", channel=channel)["settings"]
+
+    def open_settings(self, channel):
+        self.teacher.run("location.hash = arguments[0]", channel)
+        self.teacher.driver.refresh()
+        wait_for_text(self.teacher, "#title", channel)
+        self.teacher.find("#settings-open").click()
+
+    def confirm_change(self, screen, is_changed):
+        button = self.teacher.find(CONFIRM)
+        self.check_screen(screen)
+        self.assertFalse(is_changed())
+        button.click()
+        self.teacher.wait_until(is_changed, screen)
+
+    def confirm_losing_access(self):
+        teacher = self.teacher
+        self.write("prof", "channel", channel="staff", private=True)
+        self.write("prof", "set", channel="staff", setting="papel", which="bia", value="membro")
+        self.open_settings("staff")
+        teacher.find("#members li:not(:has(select)) button").click()
+        self.confirm_change("last-owner", lambda: "prof" not in self.settings_of("staff")["papel"])
+
+        self.write("prof", "set", setting="criar_canais", value=None)
+        self.write("bia", "channel", channel="club")
+        self.open_settings("club")
+        teacher.find("#settings-private").click()
+        teacher.find("#settings-form button:not([type])").click()
+        self.confirm_change("lockout", lambda: self.settings_of("club").get("privado"))
