@@ -291,11 +291,18 @@ class Searcher:
         except QueryInterrupted:
             return InterruptedSearch((), more=False)
 
+    def _catch_up(self) -> None:
+        """Index new posts before a query."""
+        if self._indexed > NOTICE_THRESHOLD_POSTS:
+            self._idle()  # A rebuild keeps its own pace, or every query would take the whole timeout.
+            return
+        deadline = self._monotonic() + CATCH_UP_TIMEOUT_SECONDS
+        while self._index_batch() and self._monotonic() < deadline:
+            pass
+
     def _run(self, query: SearchQuery, hidden: frozenset[int]) -> HistoryPage:
         if self._board and needs_index(query):
-            deadline = self._monotonic() + CATCH_UP_TIMEOUT_SECONDS
-            while self._index_batch() and self._monotonic() < deadline:
-                pass
+            self._catch_up()
             try:
                 if self._index is not None:
                     with _cpu_limit(self._index, query):

@@ -224,6 +224,18 @@ class SqliteSearchTests(SearchTestsMixin, SynchronousTestCase):
             self.disk.start()
             self.assertEqual(len(self.search_texts("café", limit=500)), 500)
 
+    def test_searches_do_not_each_wait_for_a_large_rebuild(self):
+        self.write(*(self.core.post("geral", f"café {number}") for number in range(50)))
+        self.disk.stop()
+        self.index().unlink(missing_ok=True)
+        self.patch(search, "BATCH_POSTS_MAX", 10)
+        self.patch(search, "NOTICE_THRESHOLD_POSTS", 5)
+        self.patch(search, "CATCH_UP_TIMEOUT_SECONDS", 0)
+        self.patch(search, "PAUSE_FACTOR", 1e7)
+        self.disk.start()
+        found = [len(self.search_texts("café")) for _ in range(5)]
+        self.assertLessEqual(max(found), 20)
+
     def _make_old(self):
         connection = apsw.Connection(str(self.index()))
         connection.execute("UPDATE about SET version = 'old'; DELETE FROM reached WHERE number % 2")
