@@ -52,13 +52,20 @@ class FileReader:
     """Fetches the pieces of one file, as many at a time as the link carries without delay.
 
     :param ask: sends a request to the board, with retries.
+    :param first_pieces: how many pieces the first read fetches.
     """
 
-    def __init__(self, ask: Callable[[Download], Awaitable[FileRead]], user: str, id_: str) -> None:
+    def __init__(
+        self,
+        ask: Callable[[Download], Awaitable[FileRead]],
+        user: str,
+        id_: str,
+        first_pieces: int = DOWNLOAD_PIECES,
+    ) -> None:
         self._ask: Final = ask
         self._user: Final = user
         self._id: Final = id_
-        self._pacer: Final = Pacer(DOWNLOAD_PIECES, DOWNLOAD_PIECES_MAX, CLIENT_CHUNK_SECONDS_MAX)
+        self._pacer: Final = Pacer(first_pieces, DOWNLOAD_PIECES_MAX, CLIENT_CHUNK_SECONDS_MAX)
         self._level = ReadLevel.LINEARIZABLE
 
     async def read(self, since: int) -> FileRead:

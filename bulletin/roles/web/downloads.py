@@ -19,6 +19,7 @@ from bulletin.client.attachments import FileReader, pieces_of
 from bulletin.client.connection import BoardConnection, NoAnswer, Refused
 from bulletin.core.errors import Code
 from bulletin.core.limits import PIECE_BYTES
+from bulletin.core.wire.pacing import DOWNLOAD_PIECES
 from bulletin.core.wire.replies import FileRead
 from bulletin.core.wire.requests import UNKNOWN_TYPE
 from bulletin.roles.web.api import query_fields
@@ -99,7 +100,9 @@ async def download(link: BoardConnection, request: StreamingRequest) -> HttpResp
     """Stream a file, or the requested range of it, a few pieces at a time to keep memory use constant."""
     user, token = user_and_token(request)
     id_ = request.path.decode("latin-1").split("/")[3]
-    reader = FileReader(partial(link.ask, expected=FileRead, token=token), user, id_)
+    needs_no_body = request.method == b"HEAD" or header(request, "if-none-match") is not None
+    first_pieces = 1 if needs_no_body else DOWNLOAD_PIECES
+    reader = FileReader(partial(link.ask, expected=FileRead, token=token), user, id_, first_pieces)
     read = partial(_read_with_retries, request, reader)
     try:
         file = await read(0)

@@ -85,6 +85,14 @@ class FileTests(WebTestCase):
         self.board.do("publish", user="ana", channel="geral", message="x", files=[{"id": file, "name": "x"}])
         self.assertEqual(self.request(f"/api/file/{file}/x").body, DATA)
 
+    def test_head_and_revalidation_read_one_piece(self):
+        id_, reads = self.put().json["id"], []
+        self.board.refuses = reads.append
+        self.request(f"/api/file/{id_}/x", "HEAD")
+        self.request(f"/api/file/{id_}/x", If_None_Match=f'"{id_}"')
+        self.assertEqual([read.limit for read in reads if hasattr(read, "file")], [1, 1])
+        self.assertEqual(self.request(f"/api/file/{id_}/x", If_None_Match='"other"').body, DATA)
+
     def refuse_read(self, since, code):
         self.board.refuses = lambda read: Refusal(code) if getattr(read, "since", None) == since else None
 
