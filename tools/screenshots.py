@@ -17,6 +17,7 @@ from selenium.webdriver.common.keys import Keys
 from bulletin.core.board.attachments import piece_count
 from bulletin.core.limits import PIECE_BYTES
 from bulletin.torture.cluster import ProcessCluster
+from tests.browser.base import IS_DOWNLOADED
 from tests.browser.driver import Person, WebRole
 
 PASSWORD = "correct horse battery"
@@ -181,6 +182,7 @@ def take_screenshots(directory, sample):
                     "Input.dispatchMouseEvent", {"type": "mouseMoved", "x": 0, "y": 0}
                 )
                 caio.set_viewport(1000, 876, scale=1.5)
+                caio.wait_until(lambda: caio.run(IS_DOWNLOADED, caio.find(".picture img")), "the picture")
                 caio.save_screenshot(directory / f"chat{sample.suffix}.png")
                 caio.set_viewport(360, 876, dark=True, scale=1.5)
                 caio.save_screenshot(directory / f"phone{sample.suffix}.png")

@@ -7,6 +7,9 @@ from bulletin.torture.cluster import ProcessCluster
 from tests.browser.driver import Person, WebRole
 from tests.support.optional import CHROMEDRIVER, CHROMIUM, PartialCase, skip_reason
 
+IS_DOWNLOADED = "return arguments[0].complete && arguments[0].currentSrc.startsWith('http')"
+"""Whether a picture has replaced its placeholder."""
+
 MANUAL_TIMER = """
     const every = setInterval;
     const jobs = [];

@@ -12,7 +12,7 @@ from pathlib import Path
 
 from selenium.webdriver.common.keys import Keys
 
-from tests.browser.base import MANUAL_TIMER, BrowserCase
+from tests.browser.base import IS_DOWNLOADED, MANUAL_TIMER, BrowserCase
 from tests.support.optional import AXE_CORE
 
 PICTURE = """
@@ -217,7 +217,7 @@ class AttachmentTests(BrowserCase):
         for width, height in ((400, 300), (400, 900), (100, 2000), (900, 100)):
             self.post_by_script(f"{width}x{height}.png", self.draw_picture(width, height, "image/png"))
             image = ana.find(".post:last-child img")
-            ana.wait_until(lambda image=image: image.get_property("naturalWidth"), "the picture")
+            ana.wait_until(lambda image=image: ana.run(IS_DOWNLOADED, image), "the picture")
             heights.add(image.size["height"])
         self.assertEqual(len(heights), 1)
 

@@ -9,7 +9,7 @@ from pathlib import Path
 
 from selenium.webdriver.common.keys import Keys
 
-from tests.browser.base import BrowserCase
+from tests.browser.base import IS_DOWNLOADED, BrowserCase
 from tests.support.optional import AXE_CORE
 
 PHOTO = """
@@ -95,9 +95,8 @@ class ConversationTests(BrowserCase):
         self.assert_accessible(ana)
         ana.send_posts("O quadro")
         image = ana.find(".post:not(.waiting) .picture img")
-        ana.wait_until(
-            lambda: ana.run("return arguments[0].naturalHeight", image) == 2048, "the photo, upright"
-        )
+        ana.wait_until(lambda: ana.run(IS_DOWNLOADED, image), "the photo")
+        self.assertEqual(image.get_property("naturalHeight"), 2048, "the photo is upright")
         self.assertEqual(ana.post_texts(), ["O quadro"])
         self.assertEqual(
             [each.text.split("\n")[0] for each in ana.find_all(".file")],
@@ -171,7 +170,7 @@ class ConversationTests(BrowserCase):
     def check_editing_and_deleting_a_picture(self, ana):
         """The sending browser can edit and delete a post without a password. Deletion removes the file."""
         post = ana.find(".post:has(.picture)")
-        address = ana.find(".picture img").get_property("src")
+        address = ana.find(".picture").get_property("href")
         ana.press_action(post, "edit")
         ana.send_posts(" de hoje")
         ana.wait_for_posts(["O quadro de hoje"])

@@ -11,12 +11,21 @@ from selenium.webdriver.common.keys import Keys
 from selenium.webdriver.webkitgtk.options import Options as WebKitOptions
 from selenium.webdriver.webkitgtk.service import Service as WebKitService
 
-from tests.browser.base import BrowserCase
+from tests.browser.base import IS_DOWNLOADED, BrowserCase
 from tests.browser.driver import Person
 from tests.support.optional import FIREFOX, GECKODRIVER, WEBKIT, XVFB, skip_reason
 
 SILENT_MP3 = b"\xff\xfb\x90\x00".ljust(417, b"\0") * 40
 """A second of empty frames. Firefox would download a WAV file instead of playing it."""
+
+ONE_PIXEL_GIF = b"GIF89a\1\0\1\0\x80\0\0" + bytes(6) + b",\0\0\0\0\1\0\1\0\0\2\2D\1\0;"
+
+COUNT_CONCURRENT_LOADS = """
+    const list = document.getElementById('list');
+    window.concurrentLoads = [];
+    new MutationObserver(() => concurrentLoads.push([...list.querySelectorAll('img')].filter((each) => !each.complete).length))
+      .observe(list, { subtree: true, attributeFilter: ['src'] });
+"""
 
 COPY_ONLY_A_SELECTION = """
     const execute = document.execCommand.bind(document);
@@ -68,19 +77,37 @@ class EngineTests(BrowserCase):
         self.addCleanup(person.quit)
         return person
 
-    def test_link_to_a_sound_plays_in_a_tab_of_its_own(self):
-        self.page.write("channel", channel="geral")
+    def post_file(self, name, content):
         upload = Request(
-            f"{self.page.address}/api/files/a.mp3?user=bia&channel=geral", SILENT_MP3, method="PUT"
+            f"{self.page.address}/api/files/{name}?user=bia&channel=geral", content, method="PUT"
         )
         with urlopen(upload) as response:
-            path = f"/api/file/{json.load(response)['id']}/a.mp3"
+            return f"/api/file/{json.load(response)['id']}/{name}"
+
+    def check_pictures_load_two_at_a_time_near_the_viewport(self, person):
+        pictures = person.find_all(".picture img")
+        person.wait_until(lambda: all(person.run(IS_DOWNLOADED, each) for each in pictures[-4:]), "pictures")
+        self.assertFalse(person.run(IS_DOWNLOADED, pictures[0]))
+        self.assertEqual(pictures[0].size["height"], pictures[-1].size["height"])
+        person.run(COUNT_CONCURRENT_LOADS + "arguments[0].scrollIntoView()", pictures[0])
+        person.wait_until(lambda: all(person.run(IS_DOWNLOADED, each) for each in pictures[:4]), "pictures")
+        self.assertEqual(person.run("return Math.max(...concurrentLoads)"), 2)
+
+    def test_media_load_in_posts_and_a_sound_plays_in_a_tab_of_its_own(self):
+        self.page.write("channel", channel="geral")
+        for _ in range(16):
+            self.post_file("a.gif", ONE_PIXEL_GIF)
+        path = self.post_file("a.mp3", SILENT_MP3)
+        is_loaded = "return document.querySelector('video, audio')?.duration > 0"
         for cls in (Person, FirefoxPerson, WebKitPerson):
             person = self.start(cls, cls.__name__, "en-US")
-            person.open()
+            person.log_in("/#geral")
+            person.wait_until(partial(person.run, is_loaded), "the player")
+            self.check_pictures_load_two_at_a_time_near_the_viewport(person)
             person.run("location = arguments[0]", path)  # Firefox's driver would wait for a load event
-            is_loaded = "return document.querySelector('video, audio')?.duration > 0"
-            person.wait_until(partial(person.run, is_loaded), "the sound")
+            person.wait_until(
+                partial(person.run, is_loaded + " && !document.getElementById('list')"), "the sound"
+            )
 
     def test_copying_selects_the_text_if_it_must_and_admits_a_failure(self):
         self.page.write("channel", channel="geral")

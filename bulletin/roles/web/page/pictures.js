@@ -3,6 +3,7 @@
 import { CLOSE, FILE, SAVE, element, find, icon } from './dom.js';
 import { path, size } from './files.js';
 import { overflowOf } from './media/dimensions.js';
+import { queueLoad } from './media/load-queue.js';
 import { readable } from './names/readable.js';
 import { say } from './sentences.js';
 
@@ -35,7 +36,11 @@ export function filesOf(files, user, waiting) {
 }
 
 function player(kind, file, href) {
-  const media = element(kind, { src: href, controls: true, preload: 'metadata', 'aria-label': file.nome });
+  const media = element(kind, { src: href, controls: true, preload: 'none', 'aria-label': file.nome });
+  queueLoad(media, () => {
+    media.preload = 'metadata';
+    if (media.paused && !media.readyState) media.load(); // WebKit ignores a change of `preload`
+  });
   media.onerror = () => showInstead(media, kind, chip(file, href), () => player(kind, file, href));
   // A browser that knows only the codec of the sound, as many do for an iPhone's HEVC, reports no error and shows a black box.
   media.onloadedmetadata = () => media.videoWidth === 0 && media.replaceWith(player('audio', file, href), chip(file, href, say('soundOnly')));
@@ -48,7 +53,7 @@ function picture(file, href, alone, waiting) {
   const tall = overflowOf({ width, height: whole }) === 'tall';
   const height = tall ? 1.5 * width : whole; // only its top is shown
   const scale = alone ? Math.min(1, WIDE / width, HIGH / height) : ROW / height;
-  const image = element('img', { width: Math.round(width * scale), height: Math.round(height * scale), alt: file.nome, loading: 'lazy', decoding: 'async' });
+  const image = element('img', { width: Math.round(width * scale), height: Math.round(height * scale), alt: file.nome, decoding: 'async' });
   const link = element('a', { className: 'picture', href, title: file.nome, target: '_blank' }, image);
   image.classList.toggle('tall', tall);
   if (!(file.largura && file.altura)) {
@@ -58,7 +63,9 @@ function picture(file, href, alone, waiting) {
   if (waiting) return link;
   // Programs that upload a picture don't always say its size.
   image.onload = () => image.classList.toggle('tall', overflowOf({ width: image.naturalWidth, height: image.naturalHeight }) === 'tall');
-  image.src = href;
+  // Without a source, browsers lay out the alternative text instead of reserving the space.
+  image.src = `data:image/svg+xml,<svg xmlns="http://www.w3.org/2000/svg" width="${Number(width)}" height="${Number(whole)}"/>`;
+  queueLoad(image, () => (image.src = href));
   image.onerror = () => showInstead(link, 'img', chip(file, href), () => picture(file, href, alone, false));
   link.onclick = (event) => {
     if (event.ctrlKey || event.metaKey || event.shiftKey) return; // another tab
@@ -81,7 +88,8 @@ export function retryFiles(reconnected, shown) {
   for (const substitute of document.querySelectorAll('#list .file')) {
     const retry = retries.get(substitute);
     if (!retry || (!reconnected && ++retry.attempts > RETRIES)) continue;
-    const probe = element(retry.tag, { preload: 'metadata', src: substitute.href });
+    const probe = element(retry.tag, { preload: 'metadata' });
+    queueLoad(probe, () => (probe.src = substitute.href), substitute);
     probe.onload = probe.onloadedmetadata = () => {
       substitute.replaceWith(retry.create());
       shown();
