@@ -149,7 +149,7 @@ def post_elsewhere(group, sample):
 def kill_leader(group, board, person, channel, posts):
     """Kill the leader, and wait until the cluster page shows it as silent and lagging."""
     person.open("/cluster")
-    beats = "return document.querySelector('#servers path').getAttribute('d').split('L').length > 50"
+    beats = "return document.querySelector('#servers path')?.getAttribute('d')?.split('L').length > 50"
     person.wait_until(lambda: person.run(beats), "a line full of heartbeats")
     board.leader().kill()
     person.find("#servers [data-role=silent]")
