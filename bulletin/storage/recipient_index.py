@@ -10,8 +10,8 @@ import json
 from collections import defaultdict, deque
 from collections.abc import Iterable, Iterator, Mapping
 from contextlib import closing
-from itertools import groupby, islice
-from typing import Any, Final, NamedTuple, TypeVar
+from itertools import groupby, islice, repeat
+from typing import Any, Final, NamedTuple
 
 import apsw
 
@@ -46,8 +46,6 @@ _IN_CHANNEL: Final = (
     _FOR_USER.format(columns=f"key, {_ROOT}", condition="key > :after AND key < :before", root=_ROOT)
     + " LIMIT :limit"
 )
-
-T = TypeVar("T", int, tuple[int, int])
 
 
 class Recipient(NamedTuple):
@@ -120,18 +118,20 @@ def _bindings(selection: ForUser) -> dict[str, Any]:
     return {"user": selection.user, "joined": selection.joined, "unfollowed": json.dumps(unfollowed)}
 
 
-def _union(descending: Iterable[Iterator[T]]) -> Iterator[T]:
+def _union(descending: Iterable[Iterator[tuple[int, int]]]) -> Iterator[tuple[int, int]]:
     return (item for item, _ in groupby(heapq.merge(*descending, reverse=True)))
 
 
-def unread(connection: apsw.Connection, selection: ForUser, hidden: frozenset[int], limit: int) -> list[int]:
-    """Return up to ``limit`` keys of the posts for a user that are above the user's read markers.
+def unread(
+    connection: apsw.Connection, selection: ForUser, hidden: frozenset[int], limit: int
+) -> dict[int, int]:
+    """Map the keys of up to ``limit`` posts for a user above the user's read markers to their threads' roots.
 
     The channels take turns, each with its newest post, so a flood in one of them displaces nothing in the others.
     """
     markers, bindings = dict(selection.markers or ()), _bindings(selection)
     read = {post_key(number, root): post_key(number, seq) for number, root, seq in selection.thread_markers}
-    sources: defaultdict[int, list[Iterator[int]]] = defaultdict(list)
+    sources: defaultdict[int, list[Iterator[tuple[int, int]]]] = defaultdict(list)
     for number in {*_channels(connection, selection.user), *_channels(connection, _EVERYONE)}:
         sources[number].append(_above(connection, bindings, number, markers.get(number, 0), read))
     for number, root, after in selection.following:
@@ -141,15 +141,15 @@ def unread(connection: apsw.Connection, selection: ForUser, hidden: frozenset[in
                 post_key(number, min(max(after, markers.get(number, 0)), SEQ_MAX)), read.get(first, 0)
             )
             replies = replies_of_others(connection, first, selection.user, last_read, CLOCK_MAX + 1)
-            sources[number].append(key for _, key in replies)
+            sources[number].append(zip((key for _, key in replies), repeat(first)))
     turns = deque(_union(sources[number]) for number in sorted(sources.keys() - hidden))
-    keys: list[int] = []
-    while turns and len(keys) < limit:
+    found: list[tuple[int, int]] = []
+    while turns and len(found) < limit:
         channel = turns.popleft()
-        if (key := next(channel, None)) is not None:
-            keys.append(key)
+        if (post := next(channel, None)) is not None:
+            found.append(post)
             turns.append(channel)
-    return keys
+    return dict(found)
 
 
 def _channels(connection: apsw.Connection, user: str) -> Iterator[int]:
@@ -162,8 +162,8 @@ def _channels(connection: apsw.Connection, user: str) -> Iterator[int]:
 
 def _above(
     connection: apsw.Connection, bindings: dict[str, Any], number: int, seq: int, read: Mapping[int, int]
-) -> Iterator[int]:
-    """Yield the keys of a channel's posts for a user above ``seq``, newest first.
+) -> Iterator[tuple[int, int]]:
+    """Yield the keys and roots of a channel's posts for a user above ``seq``, newest first.
 
     :param read: maps the root of a thread to the key of the last post that was read in it.
     """
@@ -171,7 +171,7 @@ def _above(
     bindings = bindings | {"after": post_key(number, min(seq, SEQ_MAX)), "limit": _KEYS_PER_READ}
     while True:
         rows: Any = connection.execute(_IN_CHANNEL, bindings | {"before": before}).fetchall()
-        yield from (key for key, root in rows if key > read.get(root or key, 0))
+        yield from ((key, root or key) for key, root in rows if key > read.get(root or key, 0))
         if len(rows) < _KEYS_PER_READ:
             return
         before, _ = rows[-1]

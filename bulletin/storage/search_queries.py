@@ -111,7 +111,8 @@ def run_query(
         case ForUser():
             unread = index.query(recipient_index.unread, selection, hidden, query.limit)
             uncounted = uncounted_posts(index, selection.user, dict(selection.uncounted_after))
-            return _counts(tables, dict.fromkeys(uncounted, 0) | dict.fromkeys(unread, 1))
+            roots = {key: root & SEQ_MAX for key, root in unread.items()}
+            return _counts(tables, dict.fromkeys(uncounted, 0) | roots)
         case Listed() | UnreadMessages():
             return run_without_index(tables, query)
         case WithFiles() | None:

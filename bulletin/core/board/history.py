@@ -96,6 +96,7 @@ class PostCounts(HistoryPage):
     """The result of a query that counts posts instead of returning them.
 
     :param counts: triples of a channel, a post's ``seq``, and the number of posts counted for that post.
+        `ForUser` counts each post once, and gives the ``seq`` of its thread's root instead.
     """
 
     counts: tuple[tuple[str, int, int], ...] = ()

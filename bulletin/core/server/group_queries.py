@@ -95,10 +95,13 @@ def count_reply(board: StateMachine, request: Request, page: PostCounts) -> Repl
         return ReplyCounts({seq: count for _, seq, count in page.counts})
     assert isinstance(query, CountUnread)
     settings, user = board.settings, query.user or request.user
-    mentions: defaultdict[str, list[int]] = defaultdict(list)
+    mentions: defaultdict[str, dict[int, int]] = defaultdict(dict)
     uncounted: defaultdict[str, list[int]] = defaultdict(list)
-    for channel, seq, count in sorted(page.counts):
-        (mentions if count else uncounted)[channel].append(seq)
+    for channel, seq, root in sorted(page.counts):
+        if root:
+            mentions[channel][seq] = root
+        else:
+            uncounted[channel].append(seq)
     if query.private:
         return UnreadChannels(tuple(Unread(name, len(seqs), tuple(seqs)) for name, seqs in mentions.items()))
     hidden, channels = hidden_channels(board, request), []
@@ -113,8 +116,9 @@ def count_reply(board: StateMachine, request: Request, page: PostCounts) -> Repl
             read = max(read, thread_value(settings, THREAD_READ, user, post_key(name, THREAD_LIST)) or 0)
         count = max(head.seq - read, len(seqs))
         purged = gone if query.uncounted and gone > marker else 0
+        roots = tuple(mentions[name][seq] for seq in seqs) if query.uncounted else ()
         if count or purged:
-            channels.append(Unread(name, count, seqs, tuple(uncounted[name]), purged))
+            channels.append(Unread(name, count, seqs, tuple(uncounted[name]), purged, roots))
     channels.sort(key=lambda channel: not channel.mentions)
     return UnreadChannels(tuple(channels[:COUNTED_MAX]))
 

@@ -155,6 +155,7 @@ class Unread:
     :param mentions: the ``seq`` of the unread posts that `ListMentions` would list, in ascending order.
     :param uncounted: on request, the ``seq`` of recent posts that are the user's own or deleted.
     :param purged: on the same request, the ``seq`` up to which the posts have expired, if any of them was unread.
+    :param roots: on the same request, for each of ``mentions``, the ``seq`` of the first post of its thread.
     """
 
     channel: Annotated[str, Field("canal channel", validation.name)]
@@ -162,6 +163,7 @@ class Unread:
     mentions: Annotated[tuple[int, ...], Field("mencoes mentions", list_of(_COUNT))]
     uncounted: Annotated[tuple[int, ...], Field("descontadas uncounted", list_of(_COUNT), ())] = ()
     purged: Annotated[int, Field("apagado_ate", _COUNT, 0)] = 0
+    roots: Annotated[tuple[int, ...], Field("raizes roots", list_of(_COUNT), ())] = ()
 
 
 @value

@@ -145,12 +145,13 @@ for (const level of ['mencoes', 'tudo']) {
 }
 
 test("what another device reads in a thread leaves the board's tally", async (t) => {
-  mockBoard(t, (operation) => (operation === 'unread' ? { channels: [{ channel: 'duvidas', mentions: [4, 3] }] } : { messages: [reply(4, 2), reply(3, 1)] }));
+  const asked = mockBoard(t, () => ({ channels: [{ channel: 'duvidas', mentions: [3, 4], roots: [1, 2] }] }));
   const store = newStore(4, { canais: {}, lido_fios: { 'duvidas 0': 4 } });
   await new MentionWatcher(store, { changed() {} }).reload();
   assert.equal(store.calls(NAME), 2);
   store.apply({ event: 'thread', channel: 'duvidas', seq: 1, following: 1, read: 3 });
   assert.equal(store.calls(NAME), 1);
+  assert.deepEqual([store.mentions.rootsAfter('duvidas', 0), asked], [[2], ['unread']]);
 });
 
 test('an own reply is no news, and leaves earlier replies unread', async (t) => {

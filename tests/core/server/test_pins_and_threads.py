@@ -88,6 +88,18 @@ class FindingTests(GroupTestCase):
         self.assertEqual(unread(self.bia, uncounted=True), [("geral", [2, 5], [3, 4])])
         self.assertEqual(unread(self.caio, uncounted=True), [("geral", [], [4, 5])])
 
+    def test_unread_tells_the_thread_of_each_mention_on_request(self):
+        first, second = self.say(self.bia, "followed"), self.say(self.bia, "also followed")
+        answer = self.say(self.ana, "@bia", reply=first)
+        self.say(self.caio, "indirect", reply=self.say(self.ana, "direct", reply=second))
+        self.say(self.caio, "indirect", reply=answer)
+        other = self.say(self.ana, "@bia")
+        self.say(self.caio, "@bia", reply=other)
+        [unread] = self.done("unread", **self.bia, uncounted=True)["channels"]
+        self.assertEqual(unread["mentions"], [3, 4, 5, 6, 7, 8])
+        self.assertEqual(unread["roots"], [first, second, second, first, other, other])
+        self.assertNotIn("roots", self.done("unread", **self.bia)["channels"][0])
+
     def test_filters_work_as_people_type_them_or_report_their_problem(self):
         self.private_channel("notas")
         self.change(self.bia, "apelido", "Júlia Souza")

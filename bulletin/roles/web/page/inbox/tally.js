@@ -8,7 +8,7 @@ import { UNFOLLOWED, rootOf } from '../threads/marks.js';
 
 const AUTHORS_KEPT = 2000;
 
-/** @typedef {{channel: string, mentions: number[]}} UnreadChannel */
+/** @typedef {{channel: string, mentions: number[], roots?: number[]}} UnreadChannel */
 
 export class MentionTally {
   /** @type {Map<string, Map<number, number | undefined>>} For each channel, the `seq` of the posts, each with its thread's root if that is known. */
@@ -56,7 +56,7 @@ export class MentionTally {
   async load(ask) {
     const verdicts = (this.#verdicts = /** @type {[Post, boolean][]} */ ([]));
     const channels = await ask().finally(() => (this.#verdicts = null));
-    this.#numbers = new Map(channels.map(({ channel, mentions }) => [channel, new Map(mentions.map((seq) => [seq, this.rootOf({ channel, seq })]))]));
+    this.#numbers = new Map(channels.map(({ channel, mentions, roots = [] }) => [channel, new Map(mentions.map((seq, index) => [seq, roots[index]]))]));
     for (const [post, verdict] of verdicts) this.#record(post, verdict);
   }
 
@@ -99,7 +99,7 @@ export class MentionTally {
   }
 
   /**
-   * Records a post's thread, which the board's tally doesn't tell.
+   * Records a post's thread. That is unknown if an edit adds a mention to an old reply, which doesn't store its root.
    * @param {Post} post
    * @param {number | undefined} root
    */
@@ -115,17 +115,6 @@ export class MentionTally {
    */
   hasUnplaced(channel, after, last) {
     return [...(this.#numbers.get(channel) ?? [])].some(([seq, root]) => !root && seq > after && seq <= last);
-  }
-
-  /** @param {string} channel Its posts whose threads are unknown no longer count. */
-  dropUnplaced(channel) {
-    const numbers = this.#numbers.get(channel) ?? new Map();
-    for (const [seq, root] of numbers) if (!root) numbers.delete(seq);
-  }
-
-  /** How many posts are known to be for the user, read or not. */
-  get size() {
-    return [...this.#numbers.values()].reduce((sum, numbers) => sum + numbers.size, 0);
   }
 
   /** @param {string} channel It was deleted, and a new one may reuse its name and numbers. */

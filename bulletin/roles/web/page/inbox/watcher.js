@@ -4,11 +4,8 @@
 import { ignoreRefusal, insist, read } from '../ask.js';
 import { withoutMention } from '../replies/mention.js';
 import { coalesced } from '../sync/coalesced.js';
-import { rootOf } from '../threads/marks.js';
 import { EVERYTHING, MENTIONS, MUTED, notifies } from './levels.js';
 
-const PLACED_MAX = 500; // posts in a page of `mentions`
-const PLACED_MARGIN = 50; // of those, how many may be read ones, which the tally lacks
 const SOON = 3000; // ms in which doubts are collected for one request
 const EVENTUALLY = 30000; // ms, the same for a reply that begins by mentioning somebody else, and so is almost certainly for them
 
@@ -88,7 +85,6 @@ export class MentionWatcher {
     this.#deadline = Infinity;
     if ([...board.channels.keys()].some((channel) => board.mayHaveUnread(channel))) {
       await board.mentions.load(() => this.#readUnread()).catch(ignoreRefusal);
-      await this.#placeInThreads();
     }
     for (const post of undecided) if (notifies(board.level(post.channel), board.mentions.has(post))) this.hooks.notify(post);
     this.hooks.changed();
@@ -98,16 +94,5 @@ export class MentionWatcher {
     const { channels } = await insist(() => read('unread', { uncounted: true }));
     this.board.setUncounted(channels);
     return channels;
-  }
-
-  /** The board's tally has no threads, which are needed to leave out what was read in them here, and to mark them in the list. */
-  async #placeInThreads() {
-    const { mentions, threaded, read: markers, proven } = this.board;
-    if (![...threaded].some((channel) => mentions.hasUnplaced(channel, markers[`#${channel}`] ?? 0, Infinity))) return;
-    /** @type {PostPage | undefined} */
-    const page = await insist(() => read('mentions', { limit: Math.min(PLACED_MAX, mentions.size + PLACED_MARGIN) })).catch(ignoreRefusal);
-    for (const post of page?.messages ?? []) mentions.place(post, rootOf(post));
-    // The board doesn't know what a name without a password has read, so its older posts would count for ever.
-    if (page?.more && !proven) for (const channel of threaded) mentions.dropUnplaced(channel);
   }
 }
