@@ -8,6 +8,7 @@ from selenium.webdriver.common.keys import Keys
 
 from tests.browser.base import BrowserCase
 from tests.browser.driver import WAIT_TIMEOUT_SECONDS
+from tests.browser.overload import REFUSE
 from tests.support.optional import AXE_CORE
 
 RECORD_CLIPBOARD = (
@@ -192,7 +193,10 @@ class ChannelTests(BrowserCase):
         reader.find("#search-open").click()
         self.check_screen(reader, "search-empty")
         field = reader.find("#search-text")
+        reader.run(REFUSE, "search")
         field.send_keys("EXA", Keys.ENTER)
+        reader.find("#search-state:not(:empty)")
+        reader.run("stopRefusing()")
         wait_for_texts(reader, "#found mark", ["exam", "exam", "exam"])  # one is in an attachment's name
         self.check_screen(reader, "search")
         field.send_keys(" in:avisos", Keys.ENTER)

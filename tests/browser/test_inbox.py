@@ -5,6 +5,7 @@ from urllib.parse import unquote
 from selenium.webdriver.common.keys import Keys
 
 from tests.browser.base import MANUAL_TIMER, BrowserCase
+from tests.browser.overload import REFUSE
 from tests.support.optional import AXE_CORE
 
 OBSERVERS = """
@@ -149,12 +150,17 @@ class InboxTests(BrowserCase):
         self.ana.find("#for-me-open").send_keys(Keys.ENTER)
         self.wait_for_texts("#for-me .excerpt", texts)
         self.check_accessibility()
+        self.ana.run(REFUSE, "mentions")  # the events are enough
         for number in range(19):
             texts.insert(0, f"@ana {number}")
             last = self.publish(texts[0])
         self.wait_for_texts("#for-me .excerpt", texts[:20])
         self.ana.find("#for-me-older").click()
+        self.ana.find("#for-me .error:not(:empty)")
+        self.ana.run("stopRefusing()")
         self.wait_for_texts("#for-me .excerpt", texts)
+        self.write("dora", "edit", channel="busy", seq=last, message="@ana, edited")
+        self.wait_for_texts("#for-me .excerpt", ["@ana, edited", *texts[1:]])
         self.write("dora", "delete", channel="busy", seq=last)
         self.wait_for_texts("#for-me .excerpt", texts[1:])
         self.wait_for_total(21)

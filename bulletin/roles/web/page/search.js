@@ -1,11 +1,13 @@
 // Finds posts by their words.
 
-import { Unavailable, write } from './ask.js';
+import { write } from './ask.js';
 import { arrange, element, find } from './dom.js';
 import { searchTerms } from './preview/highlight.js';
 import { preview, previewKey } from './preview/preview.js';
 import { reason } from './question.js';
 import { say } from './sentences.js';
+import { singleFlight } from './sync/single-flight.js';
+import { spread } from './sync/spread.js';
 
 const PAUSE = 300; // ms without a key after which the board is asked
 const PAGE = 20;
@@ -24,6 +26,9 @@ const PROBLEMS = {
 export const placeOf = (post, me) => (post.type === 'user' ? `@${post.src === me ? post.dst : post.src}` : `#${post.channel}`);
 
 export class Search {
+  #insist = singleFlight(find('search-state'));
+  #refreshSoon = spread(() => this.refresh());
+
   /** here() is the conversation on the screen; open(post) shows a post in its own. */
   constructor(board, here, open) {
     Object.assign(this, { board, user: board.user, open });
@@ -39,14 +44,13 @@ export class Search {
       const name = here() ?? '';
       only.parentElement.hidden = name[0] !== '#';
       only.nextElementSibling.textContent = say('onlyIn', { name: name && board.shown(name) });
-      if (only.checked) {
-        only.checked = false; // it was meant for another channel
-        this.#ask();
-      }
+      const isOutdated = only.checked || this.busy; // closing the dialog abandons a search
+      only.checked = false; // it was meant for another channel
       this.channel = name.slice(1);
       find('search').showModal();
       field.select();
-      this.refresh();
+      if (isOutdated) this.#ask();
+      else this.refresh();
     };
     find('search-form').onsubmit = (event) => {
       event.preventDefault();
@@ -59,8 +63,8 @@ export class Search {
     find('search-more').onclick = () => this.#ask(this.results.at(-1));
   }
 
-  /** The query goes in the body, because a pasted text may be too long for a URL. */
-  #search = (fields) => write('search', { user: this.user, ...fields });
+  /** The query goes in the body, because a pasted text may be too long for a URL. The result is null if nobody waits for it any more. */
+  #search = (number, fields) => this.#insist(() => write('search', { user: this.user, ...fields }), () => number === this.asked && find('search').open);
 
   /** `before`: go on after this post. */
   async #ask(before = null) {
@@ -72,11 +76,11 @@ export class Search {
     let problem = '';
     this.busy = true;
     try {
-      if (query) page = await this.#search({ ...query, ...(before && { before: before.clock }) });
+      if (query) page = await this.#search(number, { ...query, ...(before && { before: before.clock }) });
     } catch (error) {
       problem = reason(error);
     }
-    if (number !== this.asked) return; // something else was typed meanwhile
+    if (!page || number !== this.asked) return; // the dialog was closed, or something else was typed meanwhile
     Object.assign(this, { query, busy: false });
     this.#found([...(before ? this.results : []), ...page.messages], page, problem);
   }
@@ -91,11 +95,11 @@ export class Search {
     let problem = '';
     try {
       do {
-        page = await this.#search({ ...this.query, ...(results.length && { before: results.at(-1).clock }) });
+        page = await this.#search(number, { ...this.query, ...(results.length && { before: results.at(-1).clock }) });
+        if (!page) return;
         results.push(...page.messages);
-      } while (page.more && results.at(-1)?.clock > oldest && number === this.asked);
+      } while (page.more && results.at(-1)?.clock > oldest);
     } catch (error) {
-      if (error instanceof Unavailable) return; // the next refresh tries again
       problem = reason(error);
     }
     if (number === this.asked) this.#found(results, page, problem);
@@ -103,11 +107,12 @@ export class Search {
 
   /** Takes in a change of the store. */
   follow({ event, post, apagado_ate: gone }) {
-    if (event === 'loaded' || event === 'reloaded' || gone) this.refresh();
+    if (event === 'loaded' || event === 'reloaded' || gone) this.#refreshSoon();
     if (event !== 'edit' || !this.results.some(({ clock }) => clock === post.clock)) return;
     this.results = this.results.map((each) => (each.clock === post.clock ? post : each));
     this.show();
-    this.refresh(); // it may no longer have the words
+    if (!this.busy) this.asked += 1; // a refresh in flight may have the old text
+    this.#refreshSoon(); // it may no longer have the words
   }
 
   #found(results, { more, filtros: filters = [] }, problem) {

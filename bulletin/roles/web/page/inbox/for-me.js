@@ -9,6 +9,8 @@ import { preview, previewKey } from '../preview/preview.js';
 import { reason } from '../question.js';
 import { splitMention } from '../replies/mention.js';
 import { coalesced } from '../sync/coalesced.js';
+import { singleFlight } from '../sync/single-flight.js';
+import { spread } from '../sync/spread.js';
 import { newCount, showCount } from './count.js';
 import { say } from './sentences.js';
 
@@ -19,9 +21,11 @@ export class ForMe {
   /** @type {Post[] | null} Null until the board has answered. */
   #posts = null;
   #wanted = PAGE;
+  #loading = Promise.resolve();
   #badge = newCount('calls');
   #list = element('ol', { className: 'previews' });
   #problem = element('p', { className: 'error', role: 'alert' });
+  #insist = singleFlight(this.#problem);
   #older = element('button', { type: 'button', id: 'for-me-older', className: 'plain', hidden: true, onclick: () => this.#showOlder() }, say('older'));
   #empty = element('div', { className: 'empty', hidden: true }, icon(AT_SIGN), element('h3', {}, say('empty')), element('p', { className: 'muted' }, say('emptyHelp')));
 
@@ -35,12 +39,14 @@ export class ForMe {
     this.open = open;
     this.dialog = panel('for-me', say('forMe'), this.#problem, this.#empty, this.#list, this.#older);
     /** Reads the list again, if it is open. */
-    this.refresh = coalesced(() => this.#load());
+    this.refresh = coalesced(() => (this.#loading = this.#load()));
+    this.refreshSoon = spread(this.refresh);
     button.append(element('span', { className: 'hash' }, icon(AT_SIGN)), element('span', { className: 'label' }, say('forMe')), this.#badge);
     button.onclick = () => {
       this.#posts = null;
       this.#wanted = PAGE;
       this.#older.hidden = true;
+      this.#problem.textContent = '';
       this.dialog.showModal();
       this.show();
       this.refresh();
@@ -48,9 +54,25 @@ export class ForMe {
     this.#list.onkeydown = (/** @type {KeyboardEvent} */ event) => this.#step(event);
   }
 
-  /** @param {Post} post It was edited or deleted, and may no longer belong here. */
-  revised(post) {
-    if (this.#posts?.some(({ clock }) => clock === post.clock)) this.refresh();
+  /**
+   * Applies a new, edited or deleted post to the open list. A request instead would come from everybody whom the post is for.
+   * @param {Post} post
+   * @param {boolean | undefined} isForMe
+   */
+  async update(post, isForMe) {
+    if (!this.dialog.open) return;
+    await this.#loading; // its answer may predate the post
+    if (!this.#posts) return;
+    const posts = this.#posts.filter(({ clock }) => clock !== post.clock);
+    const isListed = posts.length < this.#posts.length;
+    const isInRange = this.#older.hidden || posts.some(({ clock }) => clock < post.clock);
+    if (!isListed && !(isForMe && isInRange)) return;
+    if (!post.deleted) posts.push(post);
+    // Only the board knows whom an edited reply is still for, and what follows the last listed post.
+    if (post.deleted ? !posts.length && !this.#older.hidden : !isForMe) this.refreshSoon();
+    if (posts.length > this.#wanted) this.#older.hidden = false;
+    this.#posts = posts.sort((a, b) => b.clock - a.clock).slice(0, this.#wanted);
+    this.show();
   }
 
   show() {
@@ -108,8 +130,10 @@ export class ForMe {
     try {
       while (more && posts.length < this.#wanted) {
         const before = posts.at(-1)?.clock;
-        /** @type {PostPage} */
-        const page = await read('mentions', { limit: Math.min(500, this.#wanted - posts.length), ...(before && { before }) });
+        const range = { limit: Math.min(500, this.#wanted - posts.length), ...(before && { before }) };
+        /** @type {PostPage | null} */
+        const page = await this.#insist(() => read('mentions', range), () => this.dialog.open);
+        if (!page) return;
         posts.push(...page.messages);
         more = page.more && page.messages.length > 0;
       }

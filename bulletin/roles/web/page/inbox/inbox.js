@@ -35,7 +35,7 @@ export class Inbox {
       repliedTo: hooks.repliedTo,
       notify: (post) => this.#alert(post),
       changed: () => {
-        this.forMe.refresh();
+        if (this.forMe.dialog.open) this.forMe.refreshSoon();
         hooks.changed();
       },
     });
@@ -55,9 +55,8 @@ export class Inbox {
     }
     if (hasGap) this.watcher.expire();
     if (quoted) this.board.mentions.noteAuthor(quoted);
-    if (notifies) this.watcher.arrived(post);
-    else this.watcher.judge(post);
-    if (change.event === 'edit') this.forMe.revised(post);
+    const isForMe = notifies ? this.watcher.arrived(post) : this.watcher.judge(post);
+    this.forMe.update(post, isForMe);
   }
 
   show() {

@@ -20,7 +20,7 @@ export class MentionWatcher {
    * @param {object} hooks
    * @param {(post: Post) => string | undefined} hooks.repliedTo The author of the post that this one replies to, if that is loaded.
    * @param {(post: Post) => void} hooks.notify
-   * @param {() => void} hooks.changed Called when the posts for the user may have changed.
+   * @param {() => void} hooks.changed Called after each recount.
    */
   constructor(board, hooks) {
     this.board = board;
@@ -29,12 +29,16 @@ export class MentionWatcher {
     this.reload = coalesced(() => this.#load());
   }
 
-  /** @param {Post} post A new post in a channel. */
+  /**
+   * Like `judge`, but may notify.
+   * @param {Post} post A new post in a channel.
+   */
   arrived(post) {
     const isForMe = this.judge(post);
-    if (post.user === this.board.user || post.deleted) return;
+    if (post.user === this.board.user || post.deleted) return isForMe;
     if (notifies(this.#levelOf(post), isForMe ?? false)) this.hooks.notify(post);
     else if (isForMe === undefined) this.#undecided.push(post);
+    return isForMe;
   }
 
   /**
@@ -70,7 +74,6 @@ export class MentionWatcher {
    */
   judge(post) {
     const isForMe = this.board.mentions.judge(post, this.hooks.repliedTo(post));
-    if (isForMe) this.hooks.changed();
     if (isForMe === undefined) {
       const isUrgent = this.board.level(post.channel) !== MUTED && withoutMention(post.message) === post.message;
       this.expire(isUrgent ? SOON : EVENTUALLY);
