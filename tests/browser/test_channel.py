@@ -236,3 +236,17 @@ class ChannelTests(BrowserCase):
         self.check_screen(reader, "sheet")
         reader.find(".sheet .reactors button").click()
         wait_for_texts(reader, f"{post(2)} .reactions [aria-pressed=true] span", ["3"])
+        for number in range(30):
+            self.page.write("react", user=f"aluno{number}", channel="sala 3", seq=2, emoji="👍")
+        reader.driver.refresh()  # now the post comes with a summary
+        own = f"{post(2)} .reactions [aria-pressed=true]"
+        wait_for_texts(reader, f"{own} span", ["33"])
+        self.page.write("react", user="aluno9", channel="sala 3", seq=2, emoji="👍", remove=True)
+        wait_for_texts(reader, f"{own} span", ["32"])
+        self.assertNotIn("aluno29", reader.find(own).get_attribute("title"))
+        reader.run("arguments[0].dispatchEvent(new PointerEvent('pointermove'))", reader.find(own))
+        reader.wait_until(lambda: "aluno29" in reader.find(own).get_attribute("title"), "the whole tooltip")
+        touch(own)
+        lift()
+        reader.wait_until(lambda: "aluno29" in reader.find(".sheet .reactors p").text, "all names")
+        self.check_screen(reader, "sheet-many-reactions")

@@ -23,7 +23,7 @@ import attrs
 
 from bulletin.core.board.model import Post, StreamKind
 from bulletin.core.board.polls import votes_bytes
-from bulletin.core.board.reactions import reactions_bytes
+from bulletin.core.board.reactions import counts_bytes, reactions_bytes
 from bulletin.core.board.search import SearchQuery, TypedFilter
 from bulletin.core.limits import PAGE_BYTES_MAX
 from bulletin.core.value_class import value
@@ -229,7 +229,9 @@ def as_quote(post: Post) -> Post:
         post.files, lambda file: len(file.id + file.name + file.type), QUOTE_CHARACTERS_MAX
     )
     message = post.message[:QUOTE_CHARACTERS_MAX]
-    return attrs.evolve(post, message=message, files=tuple(files), mentions=(), reactions=(), poll=None)
+    return attrs.evolve(
+        post, message=message, files=tuple(files), mentions=(), reactions=(), reaction_counts=(), poll=None
+    )
 
 
 def post_bytes(post: Post) -> int:
@@ -244,7 +246,9 @@ def post_bytes(post: Post) -> int:
         size += len(file.id) + len(file.name.encode()) + len(file.type)
     if post.poll is not None:
         size += len(post.message.encode()) + votes_bytes(post.poll.votes)
-    return size + reactions_bytes(post.reactions) if post.reactions else size
+    if post.reactions:
+        size += reactions_bytes(post.reactions) + counts_bytes(post.reaction_counts)
+    return size
 
 
 def take_within_size(items: Iterable[T], size: Callable[[T], int], bytes_max: int) -> tuple[list[T], bool]:

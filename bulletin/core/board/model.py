@@ -42,6 +42,10 @@ Reactions = tuple[tuple[str, tuple[str, ...]], ...]
 """The reactions to a post: each emoji with the users who chose it."""
 
 
+ReactionCounts = tuple[tuple[str, int], ...]
+"""Each emoji on a post with the number of users who chose it."""
+
+
 Votes = tuple[tuple[str, tuple[int, ...]], ...]
 """The votes in a poll: each voter with the numbers of the options that they chose, from 1."""
 
@@ -95,6 +99,7 @@ class Post:
         those from before storage format 14, and in some replies to these; the search index knows their threads.
     :param files: the attachments. Like the fields after it, they are stored as settings, not in the post's row.
     :param resolved: whether the thread that the post begins is resolved.
+    :param reaction_counts: empty, unless ``reactions`` is a summary with only a few names.
     """
 
     kind: StreamKind
@@ -124,6 +129,7 @@ class Post:
     reactions: Reactions = ()
     poll: Poll | None = None
     resolved: bool = False
+    reaction_counts: ReactionCounts = ()
 
     @property
     def bot(self) -> bool:

@@ -8,10 +8,10 @@ import attrs
 
 from bulletin.core.board.attachments import FileIndex, StoredFile
 from bulletin.core.board.commands import secret_hash
-from bulletin.core.board.model import File, Post, StreamHead, post_key, split_post_key
+from bulletin.core.board.model import File, Post, Reactions, StreamHead, post_key, split_post_key
 from bulletin.core.board.names import NameIndex
 from bulletin.core.board.polls import StoredPoll, read_poll
-from bulletin.core.board.reactions import group_reactions
+from bulletin.core.board.reactions import ReactionCache, list_reactions
 from bulletin.core.board.rows import PurgeRow, Row, SettingRow
 from bulletin.core.board.setting_rules import Ends, Key, Scope
 from bulletin.core.board.settings import (
@@ -94,6 +94,7 @@ class SettingsStore:
         self.has_restrictions = False
         """Whether any setting restricts users. If none does, permissions need no check."""
         self.files: Final = FileIndex()
+        self._reactions: Final = ReactionCache()
         self._channels_by_title: Final[dict[str, str]] = {}
         """Maps the display title that a channel's owner has set to the channel's name."""
         self._channels_by_user: Final[defaultdict[str, set[str]]] = defaultdict(set)
@@ -179,6 +180,8 @@ class SettingsStore:
         """Update the derived indexes for a row that is about to change ``values``."""
         if row.setting == FILE:
             self.files.put(row.subject, values.get(""), row.value)
+        elif row.setting == REACTION:
+            self._reactions.invalidate(row.subject)
         elif row.setting == TOKEN and row.value is None:
             self._tokens.pop(row.which, None)
         elif row.setting == TOKEN:
@@ -371,8 +374,15 @@ class SettingsStore:
         value = self.get(FILE, id_)
         return None if value is None else StoredFile(*value)
 
-    def complete_post(self, post: Post, voter: str = "") -> Post:
-        """Return a post with the fields filled in that are stored as settings. For ``voter``, see `read_poll`."""
+    def reactions(self, key: str) -> Reactions:
+        """Return all reactions to the post with this key."""
+        return self._reactions.grouped(key, self.get_all(REACTION, key))
+
+    def complete_post(self, post: Post, voter: str = "", reactor: str = "") -> Post:
+        """Return a post with the fields filled in that are stored as settings.
+
+        For ``voter``, see `read_poll`; for ``reactor``, `list_reactions`.
+        """
         key = post_key(post.stream, post.seq)
         ids, reactions = self.files.of_post(post.stream, post.seq), self.get_all(REACTION, key)
         poll, resolved = self.get(POLL, key), self.is_resolved(post.stream, post.seq)
@@ -383,10 +393,12 @@ class SettingsStore:
             File(id_, file.name, file.type, file.size, file.width, file.height)
             for id_, file in sorted(stored.items(), key=lambda item: item[1].index)
         ]
+        listed, counts = list_reactions(self.reactions(key), reactor)
         return attrs.evolve(
             post,
             files=tuple(files),
-            reactions=group_reactions(reactions),
+            reactions=listed,
+            reaction_counts=counts,
             poll=poll and read_poll(post.message, StoredPoll(*poll), self.get_all(VOTE, key), voter),
             resolved=resolved,
         )

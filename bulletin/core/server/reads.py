@@ -49,7 +49,7 @@ from bulletin.core.server.read_queue import ReadQueue, WorkerSlots
 from bulletin.core.server.request_steps import Read, Request
 from bulletin.core.server.thread_queries import thread_list
 from bulletin.core.wire.feed import ListChanges
-from bulletin.core.wire.group_requests import ListMentions, ListPeople, ListPins, ShowThread
+from bulletin.core.wire.group_requests import ListFiles, ListMentions, ListPeople, ListPins, ShowThread
 from bulletin.core.wire.replies import (
     FileRead,
     Result,
@@ -63,7 +63,7 @@ from bulletin.core.wire.requests import (
 )
 from bulletin.core.wire.thread_requests import ListThreads
 
-_QUERIES_WITH_POLLS: Final = (History, ListMentions, ListPins, ListThreads, Search, ShowThread)
+_QUERIES_WITH_SUMMARIES: Final = (History, ListFiles, ListMentions, ListPins, ListThreads, Search, ShowThread)
 
 READS_MAX: Final = 4096
 """The maximum number of reads in progress. Further reads are refused with ``sobrecarregado``."""
@@ -257,8 +257,9 @@ class Reads:
         Posts are dropped from the far end, in the direction of paging.
         """
         table_query = reading.table_query
-        voter = reading.query.voter if isinstance(reading.query, _QUERIES_WITH_POLLS) else ""
-        complete = partial(self._board.settings.complete_post, voter=voter)
+        complete = self._board.settings.complete_post
+        if isinstance(query := reading.query, _QUERIES_WITH_SUMMARIES):
+            complete = partial(complete, voter=query.voter, reactor=query.reactor)
         step = -1 if isinstance(table_query, PageQuery) and not table_query.forward else 1
         posts, ended = take_within_size(map(complete, page.posts[::step]), post_bytes, PAGE_BYTES_MAX)
         return HistoryPage(

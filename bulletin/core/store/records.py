@@ -33,7 +33,9 @@ SEQ_BITS: Final = 40
 
 SEQ_MAX: Final = (1 << SEQ_BITS) - 1
 
-_UNSTORED_FIELDS: Final = frozenset(("kind", "stream", "seq", "files", "reactions", "poll", "resolved"))
+_UNSTORED_FIELDS: Final = frozenset(
+    ("kind", "stream", "seq", "files", "reactions", "reaction_counts", "poll", "resolved")
+)
 """The fields of `Post` that are not stored in the post's database row.
 
 Kind, stream and ``seq`` follow from the row's key. The others are stored in the settings table.

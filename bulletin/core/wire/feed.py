@@ -9,7 +9,7 @@ from bulletin.core.limits import KIB
 from bulletin.core.value_class import value
 from bulletin.core.wire.fields import FLAG, Field, Integer, list_of, object_of, of_type, string, to_fields
 from bulletin.core.wire.replies import Reply
-from bulletin.core.wire.request_fields import OPTIONAL_USER, number_field
+from bulletin.core.wire.request_fields import OPTIONAL_USER, is_true, number_field
 from bulletin.core.wire.requests import Query, operation
 
 LISTENERS_MAX: Final = 5000
@@ -78,6 +78,7 @@ class ListChanges(Query):
     :param listeners: tokens, or names after :data:`NAME_PREFIX`. Without them, the requesting user is the only listener.
     :param present: how many of the first listeners are announced as online.
     :param only_read: whether only ``read`` events are wanted, so that no post has to be read.
+    :param reaction_counts: whether ``reactions`` events have the counts, which keep a summary of reactions exact.
     """
 
     user: Annotated[str, OPTIONAL_USER] = ""
@@ -85,3 +86,6 @@ class ListChanges(Query):
     listeners: Annotated[tuple[str, ...], Field("ouvintes listeners", _listeners, (), pack="\n".join)] = ()
     present: Annotated[int, number_field("presentes present", 0, PRESENT_MAX, 0)] = 0
     only_read: Annotated[bool, Field("so_lido only_read", FLAG, default=False)] = False
+    reaction_counts: Annotated[bool, Field("contagens_reacoes reaction_counts", is_true, default=False)] = (
+        False
+    )

@@ -16,7 +16,7 @@ from operator import attrgetter
 from typing import Annotated, Any, Final
 
 from bulletin.core.board import validation
-from bulletin.core.board.model import File, Poll, Post, Reactions, StreamKind, Votes
+from bulletin.core.board.model import File, Poll, Post, ReactionCounts, Reactions, StreamKind, Votes
 from bulletin.core.codec import pack, unpack
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.limits import (
@@ -80,6 +80,12 @@ def _reactions(raw: object, field: str) -> Reactions:
     read = list_of(validation.name)
     return tuple(
         (string(emoji, field), read(users, field)) for emoji, users in of_type(dict, raw, field).items()
+    )
+
+
+def _reaction_counts(raw: object, field: str) -> ReactionCounts:
+    return tuple(
+        (string(emoji, field), _COUNT(count, field)) for emoji, count in of_type(dict, raw, field).items()
     )
 
 
@@ -188,6 +194,9 @@ class Published:
     poll: Annotated[Poll | None, Field("enquete", _poll, None, pack=lambda poll: to_fields(poll, _POLL))] = (
         None
     )
+    reaction_counts: Annotated[
+        ReactionCounts, Field("contagens_reacoes", _reaction_counts, (), pack=dict)
+    ] = ()
 
     @property
     def written(self) -> float:

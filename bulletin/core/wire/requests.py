@@ -543,6 +543,9 @@ class Download(Query):
 VOTER: Final = Field("votante voter", validation.name, "")
 """The only user whose vote is listed in a poll with many voters."""
 
+REACTOR: Final = Field("quem_reage reactor", validation.name, "")
+"""Asks for a summary where a post has many reactions: the counts, a few names, and this user's."""
+
 QUOTES: Final = Field("citacoes quotes", is_true, default=False)
 
 _PAGE: Final = (
@@ -567,7 +570,7 @@ def _read_history(fields: Fields) -> "History":
     since, before, limit, with_quotes = (field.read(fields) for _, field in _PAGE[1:])
     with_quotes &= kind is StreamKind.CHANNEL
     query = PageQuery(kind, stream, partner, since, before, limit, with_quotes=with_quotes)
-    return History(_LEVEL.read(fields), query, VOTER.read(fields))
+    return History(_LEVEL.read(fields), query, VOTER.read(fields), REACTOR.read(fields))
 
 
 @operation(
@@ -585,6 +588,7 @@ class History(Query):
 
     query: PageQuery
     voter: Annotated[str, VOTER] = ""
+    reactor: Annotated[str, REACTOR] = ""
 
 
 @operation("buscar", "search", result=PublishedPage)
@@ -603,6 +607,7 @@ class Search(Query):
     before: Annotated[int | None, BEFORE]
     limit: Annotated[int, LIMIT]
     voter: Annotated[str, VOTER] = ""
+    reactor: Annotated[str, REACTOR] = ""
 
 
 def _read_edit(message: Field | None, fields: Fields) -> "EditPost":

@@ -159,7 +159,7 @@ class ChangeFeed:
             *(credential for credential, _ in admissions),
         )
         cursor = self._cursor if any(one.wants_events for one in subscriptions) else ""
-        request = ListChanges(ReadLevel.LINEARIZABLE, "", cursor, credentials, len(due))
+        request = ListChanges(ReadLevel.LINEARIZABLE, "", cursor, credentials, len(due), reaction_counts=True)
         self._link.call(
             request, partial(self._polled, subscriptions, [admitted for _, admitted in admissions])
         )

@@ -37,6 +37,7 @@ NOT_COVERED = {
     "secret",
     "files",
     "reactions",
+    "reaction_counts",
     "thread",
     "poll",
     "resolved",

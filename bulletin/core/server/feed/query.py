@@ -17,6 +17,7 @@ from bulletin.core.board.imports import last_imported_seq
 from bulletin.core.board.model import Post, StreamKind, post_key, split_post_key
 from bulletin.core.board.permissions import is_private, is_read_restricted
 from bulletin.core.board.polls import StoredPoll, count_votes
+from bulletin.core.board.reactions import count_reactions
 from bulletin.core.board.setting_rules import Reader, Scope
 from bulletin.core.board.settings import (
     FOLLOWING,
@@ -108,7 +109,8 @@ async def list_changes(
         # Table reads finish in batches, so wait for a reactor turn that no other slow operation has.
         await Read(Query(ReadLevel.LOCAL), trusted=True)
         listeners = Listeners(board.settings, credentials, request.time)
-    deliveries = _group(_events(board, changes, posts, listeners, request.time)) if listeners else ()
+    events = _events(board, changes, posts, listeners, request.time, reaction_counts=query.reaction_counts)
+    deliveries = _group(events) if listeners else ()
     return Changes(cursor, listeners.users, deliveries is not None, deliveries or ())
 
 
@@ -254,7 +256,13 @@ def _root_to_summarize(post: Post) -> int:
 
 
 def _events(
-    board: StateMachine, changes: list[Change], posts: _ChangedPosts, listeners: Listeners, time: float
+    board: StateMachine,
+    changes: list[Change],
+    posts: _ChangedPosts,
+    listeners: Listeners,
+    time: float,
+    *,
+    reaction_counts: bool,
 ) -> Iterator[tuple[Audience, Event]]:
     """Yield each event with its audience. People and followed threads come before their posts, and posts before their channel's head."""
 
@@ -273,7 +281,8 @@ def _events(
     yield from _thread_events(board, changes, listeners)
     yield from _post_events(board, posts, listeners)
     yield from _vote_events(board, changes, listeners)
-    yield from _reaction_events(board, [one for one in changes if one.kind is Kind.REACTION], listeners)
+    reactions = [one for one in changes if one.kind is Kind.REACTION]
+    yield from _reaction_events(board, reactions, listeners, with_counts=reaction_counts)
     listed = set(names(Kind.LISTING))
     for channel in names(Kind.CHANNEL, Kind.LISTING):
         yield from _channel_events(board, channel, listeners, is_listed=channel in listed)
@@ -319,7 +328,7 @@ def _parties(board: StateMachine, message: Post, listeners: Listeners) -> Audien
 
 
 def _reaction_events(
-    board: StateMachine, changes: list[Change], listeners: Listeners
+    board: StateMachine, changes: list[Change], listeners: Listeners, *, with_counts: bool
 ) -> Iterator[tuple[Audience, Event]]:
     """Yield an event for each post, with only the reactions that were added or removed."""
     events: dict[tuple[str, int], Event] = {}
@@ -331,7 +340,9 @@ def _reaction_events(
             events.setdefault((channel, seq), empty)["added" if exists else "removed"].setdefault(
                 emoji, []
             ).append(user)
-    for (channel, _), event in events.items():
+    for (channel, seq), event in events.items():
+        if with_counts:
+            event["counts"] = dict(count_reactions(board.settings.reactions(post_key(channel, seq))))
         yield listeners.of_channel(channel), event
 
 

@@ -80,18 +80,19 @@ async function ask(name, request) {
   throw Object.assign(new Refused(answer), { doubtsLogin, isOtherBoard: response.status === 412 });
 }
 
-const WITH_POLLS = ['history', 'mentions', 'pins', 'search', 'thread', 'threads'];
+const WITH_SUMMARIES = ['files', 'history', 'mentions', 'pins', 'search', 'thread', 'threads'];
+const summaryFields = (name) => me && WITH_SUMMARIES.includes(name) && { voter: me, reactor: me };
 
-/** A large poll lists only the user's own vote, unless `allVotes` is set. */
-export function read(name, fields = {}, { allVotes = false } = {}) {
-  const reader = me && { user: me, ...(WITH_POLLS.includes(name) && !allVotes && { voter: me }) };
+/** A large poll lists only the user's own vote, and a popular post only a few of those who reacted, unless `allNames` is set. */
+export function read(name, fields = {}, { allNames = false } = {}) {
+  const reader = me && { user: me, ...(!allNames && summaryFields(name)) };
   return ask(`${name}?${new URLSearchParams({ ...reader, ...fields })}`, {});
 }
 
 const REQUEST_MAX = 1024 * 1024; // bytes
 
 export async function write(name, fields, { board = expectedBoard, keepalive = false } = {}) {
-  const body = JSON.stringify(fields);
+  const body = JSON.stringify({ ...summaryFields(name), ...fields }); // a search is posted
   // A server may close the connection while such a body is being sent, which looks like an outage: the outbox would retry for ever.
   if (fields.message && new Blob([body]).size > REQUEST_MAX) throw new Refused({ erro: 'grande_demais', description: say('textTooLong') });
   const headers = { 'Content-Type': 'application/json', ...(board && name !== 'login' && { 'Bulletin-Board': board }) }; // a new board needs a login first

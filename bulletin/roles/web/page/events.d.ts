@@ -53,6 +53,8 @@ interface ReactionsEvent {
   seq: number;
   added: Record<string, string[]>;
   removed: Record<string, string[]>;
+  /** Of all emojis on the post. The user's own change has none, since it is shown before its event arrives. */
+  counts?: Record<string, number>;
 }
 
 interface VotesEvent {

@@ -16,9 +16,11 @@ import { badgeOf, shieldOf } from './names/badge.js';
 import { displayName } from './names/directory.js';
 import { filesOf } from './pictures.js';
 import { pollOf } from './polls/view.js';
+import { labelChip } from './reactions/names.js';
 import { splitMention } from './replies/mention.js';
 import { ScrollAnchor } from './scrolling/anchor.js';
 import { language, say, wanted } from './sentences.js';
+import { reactionCount } from './sync/reactions.js';
 import { beginning, hue } from './text.js';
 
 const BLOCKS_MAX = 50; // shown before "Show all"; each costs several elements, however short it is
@@ -177,7 +179,7 @@ function update(child, row, context) {
   const names = [row.author, answered?.src ?? answered?.user, ...Object.values(post?.reacoes ?? {}).flat()].map(displayName);
   if (post?.enquete && child.querySelector('.poll')) pollOf(post, context, child.querySelector('.poll'));
   const channels = text?.includes('#') && context.channels.size;
-  const version = JSON.stringify([post?.editada, post?.pending?.id, post?.deleted, called, post?.reacoes, context.archived, answered && [answered.editada, answered.deleted], marks, names, channels]);
+  const version = JSON.stringify([post?.editada, post?.pending?.id, post?.deleted, called, post?.reacoes, post?.contagens_reacoes, context.archived, answered && [answered.editada, answered.deleted], marks, names, channels]);
   if (child.dataset.version === version) return;
   child.dataset.version = version;
   const focused = child.contains(document.activeElement) && document.activeElement.dataset.action;
@@ -266,8 +268,8 @@ function replies(post, { repliesTo, chainAddress }) {
 
 function reactions(post, { me, react, archived }) {
   const chips = Object.entries(post.reacoes).map(([emoji, names]) => {
-    const who = names.map(displayName).join(', ');
-    const chip = element('button', { type: 'button', className: 'plain', title: who, 'aria-label': `${emoji} ${names.length}: ${who}`, 'aria-pressed': names.includes(me), onclick: () => react(post, emoji) }, inColor(emoji), element('span', {}, names.length));
+    const chip = element('button', { type: 'button', className: 'plain', 'aria-pressed': names.includes(me), onclick: () => react(post, emoji) }, inColor(emoji), element('span', {}, reactionCount(post, emoji)));
+    labelChip(chip, post, emoji);
     chip.dataset.action = emoji;
     chip.disabled = archived || (post.src === me && post.dst !== me);
     return chip;

@@ -50,6 +50,8 @@ interface Post {
   arquivos?: Attachment[];
   enquete?: Poll;
   reacoes?: Record<string, string[]>;
+  /** Present if `reacoes` has only some of the names. It always has the user's own. */
+  contagens_reacoes?: Record<string, number>;
 }
 
 /** A channel's settings, and what the caller may do there. Empty until they are loaded. */

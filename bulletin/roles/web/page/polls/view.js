@@ -109,7 +109,7 @@ class PollView {
 
   async #fetchVotes() {
     const { channel, seq } = this.post;
-    const request = () => read('history', { channel, since: seq - 1, before: seq + 1 }, { allVotes: true });
+    const request = () => read('history', { channel, since: seq - 1, before: seq + 1 }, { allNames: true });
     const page = await insist(request, () => this.#voters.isConnected).catch(ignoreRefusal);
     this.#fetchedVotes = page?.messages[0]?.enquete?.votos ?? {};
     delete this.#fetchedVotes[this.context.me]; // the post has it, with any change in the outbox

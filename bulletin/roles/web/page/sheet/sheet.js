@@ -7,12 +7,11 @@ import { COMMON, inColor } from '../emojis.js';
 import { excerpt } from '../formatting/plain.js';
 import { shieldOf } from '../names/badge.js';
 import { displayName } from '../names/directory.js';
+import { fetchWhoReacted, whoReacted } from '../reactions/names.js';
 import { say } from '../sentences.js';
+import { keyOf, reactionCount } from '../sync/reactions.js';
 
 const QUICK = 6; // emoji that fit beside the button for all others on a narrow phone
-
-/** @param {string} emoji */
-const bare = (emoji) => emoji.replaceAll('\ufe0f', '');
 
 /**
  * @param {object} options
@@ -43,14 +42,18 @@ export function openSheet({ post, me, anchor, actions, react }) {
    * @param {(Node | string)[]} more
    */
   const toggle = (emoji, ...more) => {
-    const mine = reactions.some(([each, users]) => bare(each) === bare(emoji) && users.includes(me));
+    const mine = reactions.some(([each, users]) => keyOf(each) === keyOf(emoji) && users.includes(me));
     return button({ 'aria-pressed': mine, disabled: !chooseEmoji }, () => react(emoji, mine), inColor(emoji), ...more);
   };
   const quick = element('div', { className: 'quick', role: 'group', 'aria-label': say('react') },
     ...COMMON.slice(0, QUICK).map((emoji) => toggle(emoji)),
     button({ className: 'plain icon', 'aria-label': say('otherEmoji') }, () => chooseEmoji(anchor), icon(DRAWINGS.react)));
-  const reactors = element('ul', { className: 'reactors reactions', 'aria-label': say('whoReacted') }, ...reactions.map(([emoji, users]) =>
-    element('li', {}, toggle(emoji, element('span', {}, users.length)), element('p', {}, users.map(displayName).join(', ')))));
+  const rows = reactions.map(([emoji, users]) => {
+    const isPartial = users.length < reactionCount(post, emoji);
+    return { emoji, names: element('p', isPartial ? { className: 'many', tabIndex: 0 } : {}, whoReacted(post, emoji)) };
+  });
+  const reactors = element('ul', { className: 'reactors reactions', 'aria-label': say('whoReacted') }, ...rows.map(({ emoji, names }) =>
+    element('li', {}, toggle(emoji, element('span', {}, reactionCount(post, emoji))), names)));
   const entries = Object.entries(others).map(([name, act]) =>
     button({ 'data-action': name }, () => act(anchor), icon(DRAWINGS[/** @type {keyof DRAWINGS} */ (name)]), say(name)));
 
@@ -64,4 +67,5 @@ export function openSheet({ post, me, anchor, actions, react }) {
   dialog.onclose = () => dialog.remove();
   document.body.append(dialog);
   dialog.showModal();
+  fetchWhoReacted(post, dialog).then((who) => rows.forEach(({ emoji, names }) => names.replaceChildren(who(emoji))));
 }
