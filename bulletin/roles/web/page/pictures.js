@@ -3,7 +3,7 @@
 import { CLOSE, FILE, SAVE, element, find, icon } from './dom.js';
 import { path, size } from './files.js';
 import { overflowOf } from './media/dimensions.js';
-import { queueLoad } from './media/load-queue.js';
+import { queueLoad, queuePicture } from './media/load-queue.js';
 import { readable } from './names/readable.js';
 import { say } from './sentences.js';
 
@@ -63,9 +63,7 @@ function picture(file, href, alone, waiting) {
   if (waiting) return link;
   // Programs that upload a picture don't always say its size.
   image.onload = () => image.classList.toggle('tall', overflowOf({ width: image.naturalWidth, height: image.naturalHeight }) === 'tall');
-  // Without a source, browsers lay out the alternative text instead of reserving the space.
-  image.src = `data:image/svg+xml,<svg xmlns="http://www.w3.org/2000/svg" width="${Number(width)}" height="${Number(whole)}"/>`;
-  queueLoad(image, () => (image.src = href));
+  queuePicture(image, href, { width, height: whole });
   image.onerror = () => showInstead(link, 'img', chip(file, href), () => picture(file, href, alone, false));
   link.onclick = (event) => {
     if (event.ctrlKey || event.metaKey || event.shiftKey) return; // another tab
@@ -89,7 +87,7 @@ export function retryFiles(reconnected, shown) {
     const retry = retries.get(substitute);
     if (!retry || (!reconnected && ++retry.attempts > RETRIES)) continue;
     const probe = element(retry.tag, { preload: 'metadata' });
-    queueLoad(probe, () => (probe.src = substitute.href), substitute);
+    queueLoad(probe, () => (probe.src = substitute.href), { anchor: substitute });
     probe.onload = probe.onloadedmetadata = () => {
       substitute.replaceWith(retry.create());
       shown();

@@ -6,56 +6,81 @@ const CONCURRENT_LOADS = 2;
 // A player may never preload, and a dead connection reports no error. The load goes on, but frees its slot.
 const SLOT_TIMEOUT = { picture: 30_000, player: 5000 };
 
-/** @typedef {{media: HTMLImageElement | HTMLMediaElement, start: () => void}} Load */
+/** @typedef {{media: HTMLImageElement | HTMLMediaElement, start: () => void, cancel?: () => void}} Load */
 
 /** @type {WeakMap<Element, Load>} By anchor. */
 const pending = new WeakMap();
-/** @type {Set<Element>} The pending anchors that are near the viewport. */
-const near = new Set();
-/** @type {Set<Element>} */
-const active = new Set();
-/** @type {IntersectionObserver | undefined} */
-let observer;
+/** @type {Map<Element, Load>} */
+const active = new Map();
+/** @type {ReturnType<typeof watch>[]} Visible anchors come first, then those within a screen of the list of posts. */
+const zones = [];
+
+/**
+ * Shows an empty picture of the given size until it is this one's turn.
+ * @param {HTMLImageElement} image
+ * @param {string} url
+ */
+export function queuePicture(image, url, size = { width: 1, height: 1 }) {
+  // Without a source, browsers lay out the alternative text instead of reserving the space.
+  image.src = `data:image/svg+xml,<svg xmlns="http://www.w3.org/2000/svg" width="${Number(size.width)}" height="${Number(size.height)}"/>`;
+  queueLoad(image, () => (image.src = url), { cancel: () => queuePicture(image, url, size) });
+}
 
 /**
  * @param {Load['media']} media
  * @param {Load['start']} start Makes `media` send its request.
- * @param {Element} anchor The element in the list of posts whose position counts.
+ * @param {{anchor?: Element, cancel?: () => void}} options `anchor` is the element whose position counts.
  */
-export function queueLoad(media, start, anchor = media) {
-  const root = /** @type {Element} */ (document.getElementById('scroller'));
-  observer ??= new IntersectionObserver((entries) => {
-    for (const { target, isIntersecting } of entries) {
-      if (isIntersecting && pending.has(target)) near.add(target);
-      else near.delete(target);
-    }
-    startLoads(root);
-  }, { root, rootMargin: '100% 0px' });
-  pending.set(anchor, { media, start });
-  observer.observe(anchor);
+export function queueLoad(media, start, { anchor = media, cancel } = {}) {
+  if (!zones.length) {
+    zones.push(watch({}), watch({ root: document.getElementById('scroller'), rootMargin: '100% 0px' }));
+    window.addEventListener('beforeprint', () => document.querySelectorAll('#list img').forEach(startLoad));
+  }
+  pending.set(anchor, { media, start, cancel });
+  for (const { observer } of zones) observer.observe(anchor);
 }
 
-/** @param {Element} root */
-function startLoads(root) {
-  // The previous conversation's loads must not delay this one's.
-  const free = CONCURRENT_LOADS - [...active].filter((anchor) => anchor.isConnected).length;
-  if (free <= 0) return;
-  const view = root.getBoundingClientRect();
-  const distance = (/** @type {Element} */ anchor) => {
-    const { top, bottom } = anchor.getBoundingClientRect();
-    return Math.max(0, view.top - bottom, top - view.bottom);
-  };
-  for (const anchor of [...near].sort((a, b) => distance(a) - distance(b)).slice(0, free)) {
-    const load = /** @type {Load} */ (pending.get(anchor));
-    pending.delete(anchor);
-    near.delete(anchor);
-    observer?.unobserve(anchor);
-    active.add(anchor);
-    run(load).then(() => {
-      active.delete(anchor);
-      startLoads(root);
-    });
+/**
+ * Tracks the pending anchors in an area.
+ * @param {IntersectionObserverInit} area
+ */
+function watch(area) {
+  /** @type {Set<Element>} */
+  const anchors = new Set();
+  const observer = new IntersectionObserver((entries) => {
+    for (const { target, isIntersecting } of entries) {
+      if (isIntersecting && pending.has(target)) anchors.add(target);
+      else anchors.delete(target);
+    }
+    fillSlots();
+  }, area);
+  return { anchors, observer };
+}
+
+function fillSlots() {
+  for (const [anchor, load] of active) {
+    if (anchor.isConnected) continue;
+    active.delete(anchor); // the previous conversation's loads must not delay this one's
+    load.cancel?.();
   }
+  for (const { anchors } of zones) {
+    for (const anchor of anchors) if (active.size < CONCURRENT_LOADS) startLoad(anchor);
+  }
+}
+
+/** @param {Element} anchor */
+async function startLoad(anchor) {
+  const load = pending.get(anchor);
+  if (!load) return;
+  pending.delete(anchor);
+  for (const { anchors, observer } of zones) {
+    anchors.delete(anchor);
+    observer.unobserve(anchor);
+  }
+  active.set(anchor, load);
+  await run(load);
+  if (active.get(anchor) === load) active.delete(anchor);
+  fillSlots();
 }
 
 /**

@@ -6,6 +6,7 @@ import { path } from '../files.js';
 import { withoutMarks } from '../formatting/plain.js';
 import { importedTag, writtenAt } from '../imported/imported.js';
 import { captionOf } from '../media/caption.js';
+import { queuePicture } from '../media/load-queue.js';
 import { avatar, botTag } from '../names/avatar.js';
 import { badgeOf } from '../names/badge.js';
 import { displayName } from '../names/directory.js';
@@ -30,7 +31,8 @@ const moment = (date) => (date.getFullYear() === new Date().getFullYear() ? this
 export function thumbnail(file, me) {
   const symbol = element('span', { className: 'thumbnail' }, icon(FILE));
   if (kindOf(file) !== 'picture') return symbol;
-  const image = element('img', { className: 'thumbnail', alt: '', loading: 'lazy', decoding: 'async', src: `${path(file)}?user=${encodeURIComponent(me)}` });
+  const image = element('img', { className: 'thumbnail', alt: '', decoding: 'async' });
+  queuePicture(image, `${path(file)}?user=${encodeURIComponent(me)}`);
   image.onerror = () => image.replaceWith(symbol);
   return image;
 }
