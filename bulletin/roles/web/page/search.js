@@ -6,7 +6,7 @@ import { searchTerms } from './preview/highlight.js';
 import { preview, previewKey } from './preview/preview.js';
 import { reason } from './question.js';
 import { say } from './sentences.js';
-import { singleFlight } from './sync/single-flight.js';
+import { serialReads } from './sync/serial-reads.js';
 import { spread } from './sync/spread.js';
 
 const PAUSE = 300; // ms without a key after which the board is asked
@@ -26,7 +26,7 @@ const PROBLEMS = {
 export const placeOf = (post, me) => (post.type === 'user' ? `@${post.src === me ? post.dst : post.src}` : `#${post.channel}`);
 
 export class Search {
-  #insist = singleFlight(find('search-state'));
+  #insist = serialReads(find('search-state'));
   #refreshSoon = spread(() => this.refresh());
 
   /** here() is the conversation on the screen; open(post) shows a post in its own. */

@@ -9,7 +9,7 @@ import { preview, previewKey } from '../preview/preview.js';
 import { reason } from '../question.js';
 import { splitMention } from '../replies/mention.js';
 import { coalesced } from '../sync/coalesced.js';
-import { singleFlight } from '../sync/single-flight.js';
+import { serialReads } from '../sync/serial-reads.js';
 import { spread } from '../sync/spread.js';
 import { newCount, showCount } from './count.js';
 import { say } from './sentences.js';
@@ -25,7 +25,7 @@ export class ForMe {
   #badge = newCount('calls');
   #list = element('ol', { className: 'previews' });
   #problem = element('p', { className: 'error', role: 'alert' });
-  #insist = singleFlight(this.#problem);
+  #insist = serialReads(this.#problem);
   #older = element('button', { type: 'button', id: 'for-me-older', className: 'plain', hidden: true, onclick: () => this.#showOlder() }, say('older'));
   #empty = element('div', { className: 'empty', hidden: true }, icon(AT_SIGN), element('h3', {}, say('empty')), element('p', { className: 'muted' }, say('emptyHelp')));
 
@@ -58,8 +58,9 @@ export class ForMe {
    * Applies a new, edited or deleted post to the open list. A request instead would come from everybody whom the post is for.
    * @param {Post} post
    * @param {boolean | undefined} isForMe
+   * @param {boolean} isEdit
    */
-  async update(post, isForMe) {
+  async update(post, isForMe, isEdit) {
     if (!this.dialog.open) return;
     await this.#loading; // its answer may predate the post
     if (!this.#posts) return;
@@ -67,9 +68,11 @@ export class ForMe {
     const isListed = posts.length < this.#posts.length;
     const isInRange = this.#older.hidden || posts.some(({ clock }) => clock < post.clock);
     if (!isListed && !(isForMe && isInRange)) return;
-    if (!post.deleted) posts.push(post);
-    // Only the board knows whom an edited reply is still for, and what follows the last listed post.
-    if (post.deleted ? !posts.length && !this.#older.hidden : !isForMe) this.refreshSoon();
+    if (!post.deleted && (isListed || !isEdit)) posts.push(post);
+    // Only the board knows whom an edited post is for, and what follows the last listed one.
+    const mayJoinOrLeave = !post.deleted && (!isForMe || (isEdit && !isListed));
+    const needsOlder = !posts.length && !this.#older.hidden;
+    if (mayJoinOrLeave || needsOlder) this.refreshSoon();
     if (posts.length > this.#wanted) this.#older.hidden = false;
     this.#posts = posts.sort((a, b) => b.clock - a.clock).slice(0, this.#wanted);
     this.show();

@@ -56,7 +56,7 @@ export class Inbox {
     if (hasGap) this.watcher.expire();
     if (quoted) this.board.mentions.noteAuthor(quoted);
     const isForMe = notifies ? this.watcher.arrived(post) : this.watcher.judge(post);
-    this.forMe.update(post, isForMe);
+    this.forMe.update(post, isForMe, change.event === 'edit');
   }
 
   show() {

@@ -3,13 +3,15 @@
 import { Unavailable, insist } from '../ask.js';
 import { say } from '../sentences.js';
 
+const STALL_TIMEOUT = 5000; // milliseconds; even an overloaded board answers sooner
+
 /**
  * Returns an `insist` for a dialog's reads that keeps one request in flight. One that is superseded while it waits is never sent.
  * Aborting the previous request instead would not save the board its work.
  * @param {{textContent: string | null}} status Tells the user of retries. The caller clears it.
  * @returns {<T>(request: () => Promise<T>, wanted: () => boolean) => Promise<T | null>}
  */
-export function singleFlight(status) {
+export function serialReads(status) {
   /** @type {Promise<unknown>} */
   let last = Promise.resolve();
   return (request, wanted) => {
@@ -18,6 +20,7 @@ export function singleFlight(status) {
       throw error;
     };
     const send = () => (wanted() ? request().catch(report) : null);
-    return insist(() => (last = last.then(send, send)), wanted); // the previous request's failure went to its own caller
+    const previous = () => Promise.race([last, new Promise((resolve) => setTimeout(resolve, STALL_TIMEOUT))]);
+    return insist(() => (last = previous().then(send, send)), wanted); // the previous request's failure went to its own caller
   };
 }

@@ -5,13 +5,13 @@ import test from 'node:test';
 import { setImmediate as settled } from 'node:timers/promises';
 
 import { Refused, Unavailable } from '../../../bulletin/roles/web/page/ask.js';
-import { singleFlight } from '../../../bulletin/roles/web/page/sync/single-flight.js';
+import { serialReads } from '../../../bulletin/roles/web/page/sync/serial-reads.js';
 
 /** Each text that is typed supersedes the earlier ones. The test settles the requests in `sent`. */
 function dialog(t) {
   t.mock.timers.enable({ apis: ['setTimeout'] });
   const [status, sent] = [{ textContent: '' }, []];
-  const ask = singleFlight(status);
+  const ask = serialReads(status);
   let latest;
   const type = (text) => {
     latest = text;
@@ -52,4 +52,12 @@ test('an overload is reported and retried, a new request skips the delay, and a 
   sent[2].reject(new Refused({}));
   await assert.rejects(answer, Refused);
   assert.equal((await sentAfter(60000)).length, 3);
+});
+
+test('a stalled request delays the next one only briefly', async (t) => {
+  const { type, sentAfter } = dialog(t);
+  type('ex');
+  await settled();
+  type('exam');
+  assert.deepEqual(await sentAfter(5000), ['ex', 'exam']);
 });
