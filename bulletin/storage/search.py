@@ -33,7 +33,7 @@ from bulletin.storage.tables import read_removed, read_stream
 from bulletin.storage.worker import Worker
 
 INDEX_INTERVAL_SECONDS: Final = 5.0
-"""New posts are indexed at this interval, and before each search."""
+"""New posts are indexed at this interval, and before each search except during a rebuild."""
 
 BATCH_POSTS_MAX: Final = 1000
 """Maximum number of posts indexed in one transaction.
@@ -62,8 +62,8 @@ REBUILD_DELAY_SECONDS: Final = 600.0
 FREE_BYTES_MIN: Final = 16 * MIB
 """Indexing pauses unless this many bytes are free on the disk, on top of the space that the server reserves."""
 
-NOTICE_THRESHOLD_POSTS: Final = 10_000
-"""The operator is notified when the index is behind by more than this many posts."""
+REBUILD_THRESHOLD_POSTS: Final = 10_000
+"""Indexing this many posts without catching up counts as a rebuild. The operator is notified, and queries stop waiting."""
 
 
 class Searcher:
@@ -179,7 +179,7 @@ class Searcher:
             self._indexed = 0
             self._active_notice = ""
             return False
-        if self._indexed > NOTICE_THRESHOLD_POSTS:
+        if self._indexed > REBUILD_THRESHOLD_POSTS:
             self._notify_once(
                 f"Building a new search index in {self._directory.path}. Search results are incomplete "
                 "until it is finished."
@@ -293,7 +293,7 @@ class Searcher:
 
     def _catch_up(self) -> None:
         """Index new posts before a query."""
-        if self._indexed > NOTICE_THRESHOLD_POSTS:
+        if self._indexed > REBUILD_THRESHOLD_POSTS:
             self._idle()  # A rebuild keeps its own pace, or every query would take the whole timeout.
             return
         deadline = self._monotonic() + CATCH_UP_TIMEOUT_SECONDS

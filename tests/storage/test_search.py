@@ -229,7 +229,7 @@ class SqliteSearchTests(SearchTestsMixin, SynchronousTestCase):
         self.disk.stop()
         self.index().unlink(missing_ok=True)
         self.patch(search, "BATCH_POSTS_MAX", 10)
-        self.patch(search, "NOTICE_THRESHOLD_POSTS", 5)
+        self.patch(search, "REBUILD_THRESHOLD_POSTS", 5)
         self.patch(search, "CATCH_UP_TIMEOUT_SECONDS", 0)
         self.patch(search, "PAUSE_FACTOR", 1e7)
         self.disk.start()

@@ -100,8 +100,8 @@ async def download(link: BoardConnection, request: StreamingRequest) -> HttpResp
     """Stream a file, or the requested range of it, a few pieces at a time to keep memory use constant."""
     user, token = user_and_token(request)
     id_ = request.path.decode("latin-1").split("/")[3]
-    needs_no_body = request.method == b"HEAD" or header(request, "if-none-match") is not None
-    first_pieces = 1 if needs_no_body else DOWNLOAD_PIECES
+    is_body_unlikely = request.method == b"HEAD" or header(request, "if-none-match") is not None
+    first_pieces = 1 if is_body_unlikely else DOWNLOAD_PIECES
     reader = FileReader(partial(link.ask, expected=FileRead, token=token), user, id_, first_pieces)
     read = partial(_read_with_retries, request, reader)
     try:
