@@ -65,7 +65,7 @@ class Page:
         """Send a request, and retry it until its answer is final."""
         fields = {"user": self.user, **fields}
         if operation in ("history", "thread") and "channel" in fields:
-            fields |= {"voter": self.user, "reactor": self.user, "quotes": "true"}
+            fields |= {"voter": self.user, "summary_for": self.user, "quotes": "true"}
         body = json.dumps(fields) if write else ""
         head = (
             self._head("POST", operation) if write else self._head("GET", f"{operation}?{urlencode(fields)}")

@@ -1,7 +1,6 @@
 """How emoji reactions are stored and grouped. Each is one value of the setting ``reacao`` of its post."""
 
 from collections.abc import Mapping
-from sys import intern
 from typing import Final, NamedTuple
 
 from bulletin.core.board.model import ReactionCounts, Reactions
@@ -18,12 +17,6 @@ REACTIONS_WITHOUT_PASSWORD_MAX: Final = 5000
 
 LISTED_BYTES_MAX: Final = 128 * KIB
 """The names in a post's reactions are listed up to this size, so that two posts always fit into a page."""
-
-FEW_REACTIONS_MAX: Final = 30
-"""A post with more reactions has them cached, and summarized for readers who ask for that."""
-
-SUMMARY_NAMES: Final = 3
-"""The number of names that a summary lists for each emoji, besides the reader's."""
 
 _NAME_OVERHEAD_BYTES: Final = 8
 """Counted for each name, which also bounds the number of values in a page."""
@@ -54,6 +47,7 @@ def group_reactions(reactions: Mapping[str, int]) -> Reactions:
     """Group reactions by emoji, in order of first use.
 
     If an emoji occurs both with and without U+FE0F, the form with it is shown, because that one is coloured.
+    Beyond :data:`LISTED_BYTES_MAX`, the longest lists lose their latest names.
     """
     spellings: dict[str, str] = {}
     users: dict[str, dict[str, None]] = {}
@@ -61,54 +55,12 @@ def group_reactions(reactions: Mapping[str, int]) -> Reactions:
         emoji, user = which.split(" ", 1)
         key = emoji_key(emoji)
         spellings[key] = max(spellings.get(key, ""), emoji, key=len)
-        users.setdefault(key, {})[intern(user)] = None  # cached groups share their names
-    return tuple((spellings[key], tuple(names)) for key, names in users.items())
-
-
-def count_reactions(grouped: Reactions) -> ReactionCounts:
-    return tuple((emoji, len(names)) for emoji, names in grouped)
-
-
-def list_reactions(grouped: Reactions, reactor: str) -> tuple[Reactions, ReactionCounts]:
-    """Return the names that a reply lists and, if they are a summary, the counts.
-
-    :param reactor: the reader who accepts a summary, which always has their own reactions; or empty.
-    """
-    if not reactor or sum(len(names) for _, names in grouped) <= FEW_REACTIONS_MAX:
-        return _truncate(grouped), ()
-    summary = tuple(
-        (emoji, names[:SUMMARY_NAMES] + ((reactor,) if reactor in names[SUMMARY_NAMES:] else ()))
-        for emoji, names in grouped
-    )
-    return summary, count_reactions(grouped)
-
-
-def _truncate(grouped: Reactions) -> Reactions:
-    """Drop the latest names of the longest lists, until all fit into :data:`LISTED_BYTES_MAX`."""
+        users.setdefault(key, {})[user] = None
+    grouped = tuple((spellings[key], tuple(names)) for key, names in users.items())
     while reactions_bytes(grouped) > LISTED_BYTES_MAX:
         kept = max(len(names) for _, names in grouped) * 3 // 4
         grouped = tuple((emoji, names[:kept]) for emoji, names in grouped)
     return grouped
-
-
-class ReactionCache:
-    """The grouped reactions of popular posts, by post key.
-
-    It needs no eviction: an entry is much smaller than the stored reactions, and is removed with them.
-    """
-
-    def __init__(self) -> None:
-        self._groups: Final[dict[str, Reactions]] = {}
-
-    def grouped(self, post: str, reactions: Mapping[str, int]) -> Reactions:
-        if len(reactions) <= FEW_REACTIONS_MAX:
-            return group_reactions(reactions)
-        if post not in self._groups:
-            self._groups[post] = group_reactions(reactions)
-        return self._groups[post]
-
-    def invalidate(self, post: str) -> None:
-        self._groups.pop(post, None)
 
 
 def reactions_bytes(reactions: Reactions) -> int:

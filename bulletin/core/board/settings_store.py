@@ -8,10 +8,10 @@ import attrs
 
 from bulletin.core.board.attachments import FileIndex, StoredFile
 from bulletin.core.board.commands import secret_hash
-from bulletin.core.board.model import File, Post, Reactions, StreamHead, post_key, split_post_key
+from bulletin.core.board.model import File, Post, ReactionCounts, StreamHead, post_key, split_post_key
 from bulletin.core.board.names import NameIndex
 from bulletin.core.board.polls import StoredPoll, read_poll
-from bulletin.core.board.reactions import ReactionCache, list_reactions
+from bulletin.core.board.reaction_index import ReactionIndex
 from bulletin.core.board.rows import PurgeRow, Row, SettingRow
 from bulletin.core.board.setting_rules import Ends, Key, Scope
 from bulletin.core.board.settings import (
@@ -94,7 +94,7 @@ class SettingsStore:
         self.has_restrictions = False
         """Whether any setting restricts users. If none does, permissions need no check."""
         self.files: Final = FileIndex()
-        self._reactions: Final = ReactionCache()
+        self._reactions: Final = ReactionIndex()
         self._channels_by_title: Final[dict[str, str]] = {}
         """Maps the display title that a channel's owner has set to the channel's name."""
         self._channels_by_user: Final[defaultdict[str, set[str]]] = defaultdict(set)
@@ -181,7 +181,7 @@ class SettingsStore:
         if row.setting == FILE:
             self.files.put(row.subject, values.get(""), row.value)
         elif row.setting == REACTION:
-            self._reactions.invalidate(row.subject)
+            self._reactions.put(row.subject, values, row.which, row.value)
         elif row.setting == TOKEN and row.value is None:
             self._tokens.pop(row.which, None)
         elif row.setting == TOKEN:
@@ -374,14 +374,14 @@ class SettingsStore:
         value = self.get(FILE, id_)
         return None if value is None else StoredFile(*value)
 
-    def reactions(self, key: str) -> Reactions:
-        """Return all reactions to the post with this key."""
-        return self._reactions.grouped(key, self.get_all(REACTION, key))
+    def reaction_counts(self, key: str) -> ReactionCounts:
+        """Count the reactions to the post with this key."""
+        return self._reactions.counts(key, self.get_all(REACTION, key))
 
-    def complete_post(self, post: Post, voter: str = "", reactor: str = "") -> Post:
+    def complete_post(self, post: Post, voter: str = "", summary_for: str = "") -> Post:
         """Return a post with the fields filled in that are stored as settings.
 
-        For ``voter``, see `read_poll`; for ``reactor``, `list_reactions`.
+        For ``voter``, see `read_poll`; for ``summary_for``, `ReactionIndex.read`.
         """
         key = post_key(post.stream, post.seq)
         ids, reactions = self.files.of_post(post.stream, post.seq), self.get_all(REACTION, key)
@@ -393,7 +393,7 @@ class SettingsStore:
             File(id_, file.name, file.type, file.size, file.width, file.height)
             for id_, file in sorted(stored.items(), key=lambda item: item[1].index)
         ]
-        listed, counts = list_reactions(self.reactions(key), reactor)
+        listed, counts = self._reactions.read(key, reactions, summary_for)
         return attrs.evolve(
             post,
             files=tuple(files),

@@ -259,7 +259,7 @@ class Reads:
         table_query = reading.table_query
         complete = self._board.settings.complete_post
         if isinstance(query := reading.query, _QUERIES_WITH_SUMMARIES):
-            complete = partial(complete, voter=query.voter, reactor=query.reactor)
+            complete = partial(complete, voter=query.voter, summary_for=query.summary_for)
         step = -1 if isinstance(table_query, PageQuery) and not table_query.forward else 1
         posts, ended = take_within_size(map(complete, page.posts[::step]), post_bytes, PAGE_BYTES_MAX)
         return HistoryPage(

@@ -42,7 +42,7 @@ from bulletin.core.wire.request_fields import (
     multiline,
     number_field,
 )
-from bulletin.core.wire.requests import QUOTES, REACTOR, VOTER, Query, Write, operation
+from bulletin.core.wire.requests import QUOTES, SUMMARY_FOR, VOTER, Query, Write, operation
 
 FIRST_CHANNEL: Final = "geral"
 """The channel that the founder gets if the setup names none."""
@@ -256,7 +256,7 @@ class ListPins(ChannelQuery):
     """A request for a channel's pinned posts, the latest pin first."""
 
     voter: Annotated[str, VOTER] = ""
-    reactor: Annotated[str, REACTOR] = ""
+    summary_for: Annotated[str, SUMMARY_FOR] = ""
 
 
 @operation("listar arquivos", "files", result=PublishedPage)
@@ -267,7 +267,7 @@ class ListFiles(ChannelQuery):
     before: Annotated[int | None, BEFORE] = None
     limit: Annotated[int, LIMIT] = PAGE_POSTS_DEFAULT
     voter: Annotated[str, VOTER] = ""
-    reactor: Annotated[str, REACTOR] = ""
+    summary_for: Annotated[str, SUMMARY_FOR] = ""
 
 
 @operation("contar respostas", "reply_counts", result=ReplyCounts)
@@ -297,7 +297,7 @@ class ShowThread(ChannelQuery):
     before: Annotated[int | None, BEFORE] = None
     voter: Annotated[str, VOTER] = ""
     with_quotes: Annotated[bool, QUOTES] = False
-    reactor: Annotated[str, REACTOR] = ""
+    summary_for: Annotated[str, SUMMARY_FOR] = ""
 
 
 # Mentions and notifications.
@@ -312,7 +312,7 @@ class ListMentions(Query):
     before: Annotated[int | None, BEFORE] = None
     limit: Annotated[int, LIMIT] = PAGE_POSTS_DEFAULT
     voter: Annotated[str, VOTER] = ""
-    reactor: Annotated[str, REACTOR] = ""
+    summary_for: Annotated[str, SUMMARY_FOR] = ""
 
 
 @operation("nao lidas", "unread", result=UnreadChannels)

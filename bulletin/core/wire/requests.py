@@ -543,7 +543,7 @@ class Download(Query):
 VOTER: Final = Field("votante voter", validation.name, "")
 """The only user whose vote is listed in a poll with many voters."""
 
-REACTOR: Final = Field("quem_reage reactor", validation.name, "")
+SUMMARY_FOR: Final = Field("resumo_para summary_for", validation.name, "")
 """Asks for a summary where a post has many reactions: the counts, a few names, and this user's."""
 
 QUOTES: Final = Field("citacoes quotes", is_true, default=False)
@@ -570,7 +570,7 @@ def _read_history(fields: Fields) -> "History":
     since, before, limit, with_quotes = (field.read(fields) for _, field in _PAGE[1:])
     with_quotes &= kind is StreamKind.CHANNEL
     query = PageQuery(kind, stream, partner, since, before, limit, with_quotes=with_quotes)
-    return History(_LEVEL.read(fields), query, VOTER.read(fields), REACTOR.read(fields))
+    return History(_LEVEL.read(fields), query, VOTER.read(fields), SUMMARY_FOR.read(fields))
 
 
 @operation(
@@ -588,7 +588,7 @@ class History(Query):
 
     query: PageQuery
     voter: Annotated[str, VOTER] = ""
-    reactor: Annotated[str, REACTOR] = ""
+    summary_for: Annotated[str, SUMMARY_FOR] = ""
 
 
 @operation("buscar", "search", result=PublishedPage)
@@ -607,7 +607,7 @@ class Search(Query):
     before: Annotated[int | None, BEFORE]
     limit: Annotated[int, LIMIT]
     voter: Annotated[str, VOTER] = ""
-    reactor: Annotated[str, REACTOR] = ""
+    summary_for: Annotated[str, SUMMARY_FOR] = ""
 
 
 def _read_edit(message: Field | None, fields: Fields) -> "EditPost":

@@ -11,7 +11,7 @@ from bulletin.core.wire.group_replies import objects_field
 from bulletin.core.wire.group_requests import ChannelQuery, PostMark
 from bulletin.core.wire.replies import Amended, Noted, PublishedPage
 from bulletin.core.wire.request_fields import BEFORE, LIMIT, ONLY_HIGHER, OPTIONAL_USER, is_true, number_field
-from bulletin.core.wire.requests import REACTOR, VOTER, Write, operation
+from bulletin.core.wire.requests import SUMMARY_FOR, VOTER, Write, operation
 
 _COUNT: Final = Integer(0, CLOCK_MAX)
 
@@ -51,7 +51,7 @@ class ListThreads(ChannelQuery):
     before: Annotated[int | None, BEFORE] = None
     limit: Annotated[int, LIMIT] = PAGE_POSTS_DEFAULT
     voter: Annotated[str, VOTER] = ""
-    reactor: Annotated[str, REACTOR] = ""
+    summary_for: Annotated[str, SUMMARY_FOR] = ""
 
 
 @operation("resolver", "resolve", result=Amended)

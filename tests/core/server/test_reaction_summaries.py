@@ -1,6 +1,6 @@
 """Tests of posts with many reactions."""
 
-from bulletin.core.board import reactions
+from bulletin.core.board import reaction_index, reactions
 from tests.core.server.group_case import GroupTestCase
 
 CROWD = ["dora", "edu", "fabi", "gil", "hugo"]
@@ -9,7 +9,7 @@ CROWD = ["dora", "edu", "fabi", "gil", "hugo"]
 class ReactionSummaryTests(GroupTestCase):
     def setUp(self) -> None:
         super().setUp()
-        self.patch(reactions, "FEW_REACTIONS_MAX", len(CROWD) - 1)
+        self.patch(reaction_index, "FEW_REACTIONS_MAX", len(CROWD) - 1)
         self.done("publish", **self.ana, channel="geral", message="Prova, @bia")
         for user in CROWD:
             self.react(user)
@@ -24,19 +24,21 @@ class ReactionSummaryTests(GroupTestCase):
     def test_only_a_reader_who_asks_gets_a_summary(self) -> None:
         self.done("pin", **self.ana, channel="geral", seq=1)
         for operation in ("history", "threads", "thread", "pins", "search", "mentions"):
-            for reactor, own in (("hugo", ["hugo"]), ("dora", []), ("bia", [])):
-                self.assertEqual(self.read(operation, reactor=reactor), ({"👍": CROWD[:3] + own}, {"👍": 5}))
+            for summary_for, own in (("hugo", ["hugo"]), ("dora", []), ("bia", [])):
+                self.assertEqual(
+                    self.read(operation, summary_for=summary_for), ({"👍": CROWD[:3] + own}, {"👍": 5})
+                )
             self.assertEqual(self.read(operation, voter="bia"), ({"👍": CROWD}, None))
 
     def test_summary_covers_the_names_beyond_the_size_limit(self) -> None:
         self.patch(reactions, "LISTED_BYTES_MAX", 40)
-        self.assertEqual(self.read(reactor="hugo"), ({"👍": [*CROWD[:3], "hugo"]}, {"👍": 5}))
+        self.assertEqual(self.read(summary_for="hugo"), ({"👍": [*CROWD[:3], "hugo"]}, {"👍": 5}))
 
     def test_every_server_shows_a_change_after_earlier_reads(self) -> None:
         for _ in self.cluster.servers:
             self.read()
         self.react("dora", remove=True)
-        self.assertEqual(self.read(reactor="bia"), ({"👍": CROWD[1:]}, None))
+        self.assertEqual(self.read(summary_for="bia"), ({"👍": CROWD[1:]}, None))
         self.react("dora", "🎉")
         for _ in self.cluster.servers:
             self.assertEqual(self.read(), ({"👍": CROWD[1:], "🎉": ["dora"]}, None))

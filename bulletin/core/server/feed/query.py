@@ -17,7 +17,6 @@ from bulletin.core.board.imports import last_imported_seq
 from bulletin.core.board.model import Post, StreamKind, post_key, split_post_key
 from bulletin.core.board.permissions import is_private, is_read_restricted
 from bulletin.core.board.polls import StoredPoll, count_votes
-from bulletin.core.board.reactions import count_reactions
 from bulletin.core.board.setting_rules import Reader, Scope
 from bulletin.core.board.settings import (
     FOLLOWING,
@@ -342,7 +341,7 @@ def _reaction_events(
             ).append(user)
     for (channel, seq), event in events.items():
         if with_counts:
-            event["counts"] = dict(count_reactions(board.settings.reactions(post_key(channel, seq))))
+            event["counts"] = dict(board.settings.reaction_counts(post_key(channel, seq)))
         yield listeners.of_channel(channel), event
 
 

@@ -81,7 +81,7 @@ async function ask(name, request) {
 }
 
 const WITH_SUMMARIES = ['files', 'history', 'mentions', 'pins', 'search', 'thread', 'threads'];
-const summaryFields = (name) => me && WITH_SUMMARIES.includes(name) && { voter: me, reactor: me };
+const summaryFields = (name) => me && WITH_SUMMARIES.includes(name) && { voter: me, summary_for: me };
 
 /** A large poll lists only the user's own vote, and a popular post only a few of those who reacted, unless `allNames` is set. */
 export function read(name, fields = {}, { allNames = false } = {}) {

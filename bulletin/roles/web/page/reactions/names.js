@@ -6,6 +6,11 @@ import { displayName } from '../names/directory.js';
 import { keyOf, reactionCount } from '../sync/reactions.js';
 import { say } from './sentences.js';
 
+const HOVER_DELAY = 400; // milliseconds; shorter than a tooltip's
+
+/** The post and emoji of the button that was last pressed or completed, until the pointer leaves it. */
+let settled = '';
+
 /**
  * Returns the names of those who chose an emoji, and how many are left out.
  * @param {Post} post
@@ -49,9 +54,23 @@ export function labelChip(chip, post, emoji) {
     label((await fetchWhoReacted(post, chip))(emoji));
   };
   label(whoReacted(post, emoji));
-  // Not on hover or focus: each new reaction replaces the button, so everybody who has just pressed it would ask again.
+  // Each new reaction replaces the button. Everybody who has just pressed it still has the pointer or focus there, and must not fetch.
+  const id = `${post.clock} ${emoji}`;
+  let timer = 0;
+  const settle = (/** @type {string} */ button) => {
+    clearTimeout(timer);
+    settled = button;
+  };
+  chip.onpointerdown = () => settle(id);
+  chip.onpointerleave = () => settle(chip.isConnected ? '' : settled);
   chip.onpointermove = ({ pointerType }) => {
-    if (pointerType !== 'touch') complete();
+    if (pointerType === 'touch' || settled === id) return;
+    clearTimeout(timer);
+    timer = window.setTimeout(() => {
+      if (!chip.isConnected) return;
+      settle(id);
+      complete();
+    }, HOVER_DELAY);
   };
   chip.onkeyup = ({ key }) => {
     if (key === 'Tab') complete();
