@@ -80,18 +80,28 @@ def check_recovery(cluster: BoardCluster) -> None:
         20.0,
         "L5: a call never completed",
     )
-    # Lift all access restrictions, so that the probe and the readers are not refused.
+    if not _lift_restrictions(cluster):
+        # A leader whose disk has recently refused a blob transfers leadership, even after the repair.
+        cluster.wait_until(cluster.is_ready, 6.0, "L1: not all servers became ready")
+        assert _lift_restrictions(cluster), "L2: an admin request found no leader twice"
+    probe = cluster.auditor.ask(Login("sonda"))
+    cluster.wait_until(lambda: probe.outcome, 6.0, "L5: the probe got no reply")
+    assert isinstance(probe.outcome, LoggedIn), f"L2: the probe failed: {probe.outcome}"
+    cluster.wait_until(partial(_has_converged, cluster), 20.0, "L3: the servers did not converge")
+    cluster.wait_until(partial(_have_readers_caught_up, cluster), 30.0, "S14: a reader did not catch up")
+
+
+def _lift_restrictions(cluster: BoardCluster) -> bool:
+    """Open the board to the probe and the readers. Return False if a request found no leader."""
     changes = [
         SetSetting("", POLICY, "", "", None),
         *(SetSetting("", PRIVATE, name, "", None) for name in CHANNELS),
     ]
     opened = [cluster.auditor.administer(cluster.servers[0], change) for change in changes]
     cluster.wait_until(lambda: all(call.outcome for call in opened), 6.0, "L5: an admin request got no reply")
-    probe = cluster.auditor.ask(Login("sonda"))
-    cluster.wait_until(lambda: probe.outcome, 6.0, "L5: the probe got no reply")
-    assert isinstance(probe.outcome, LoggedIn), f"L2: the probe failed: {probe.outcome}"
-    cluster.wait_until(partial(_has_converged, cluster), 20.0, "L3: the servers did not converge")
-    cluster.wait_until(partial(_have_readers_caught_up, cluster), 30.0, "S14: a reader did not catch up")
+    return not any(
+        isinstance(call.outcome, Refusal) and call.outcome.code is Code.NO_LEADER for call in opened
+    )
 
 
 def _has_converged(cluster: BoardCluster) -> bool:
