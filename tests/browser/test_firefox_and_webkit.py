@@ -2,6 +2,7 @@
 
 import json
 import os
+import struct
 import subprocess
 from functools import partial
 from urllib.request import Request, urlopen
@@ -15,7 +16,11 @@ from tests.browser.base import IS_DOWNLOADED, BrowserCase
 from tests.browser.driver import Person
 from tests.support.optional import FIREFOX, GECKODRIVER, WEBKIT, XVFB, skip_reason
 
-SILENT_MP3 = b"\xff\xfb\x90\x00".ljust(417, b"\0") * 40
+EMPTY_FRAME = b"\xff\xfb\x90\x00".ljust(417, b"\0")
+INFO_FRAME = (EMPTY_FRAME[:36] + b"Info" + struct.pack(">III", 3, 40, 41 * 417)).ljust(417, b"\0")
+"""Flags, frame count and byte count. Without them, WebKitGTK often reports a duration of 0 until playback."""
+
+SILENT_MP3 = INFO_FRAME + EMPTY_FRAME * 40
 """A second of empty frames. Firefox would download a WAV file instead of playing it."""
 
 ONE_PIXEL_GIF = b"GIF89a\1\0\1\0\x80\0\0" + bytes(6) + b",\0\0\0\0\1\0\1\0\0\2\2D\1\0;"
