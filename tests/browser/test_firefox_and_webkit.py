@@ -114,6 +114,30 @@ class EngineTests(BrowserCase):
                 partial(person.run, is_loaded + " && !document.getElementById('list')"), "the sound"
             )
 
+    def test_printing_loads_all_pictures_and_thumbnails_wait_until_they_are_visible(self):
+        self.page.write("channel", channel="geral")
+        for _ in range(16):
+            self.post_file("foto.gif", ONE_PIXEL_GIF)
+        ana = self.start(FirefoxPerson, "ana", "en-US")
+        ana.log_in("/#geral")
+
+        def wait_for_downloads(selector, count):
+            ana.wait_until(
+                lambda: sum(ana.run(IS_DOWNLOADED, each) for each in ana.find_all(selector)) >= count,
+                selector,
+            )
+
+        wait_for_downloads(".picture img", 1)
+        ana.run("dispatchEvent(new Event('beforeprint'))")
+        wait_for_downloads(".picture img", 16)
+        ana.find("#search-open").click()
+        ana.find("#search-text").send_keys("foto", Keys.ENTER)
+        wait_for_downloads("#found img", 3)
+        last = ana.find_all("#found img")[-1]
+        self.assertFalse(last.get_property("src").startswith("http"))
+        ana.run("arguments[0].scrollIntoView()", last)
+        ana.wait_until(partial(ana.run, IS_DOWNLOADED, last), "the last thumbnail")
+
     def test_copying_selects_the_text_if_it_must_and_admits_a_failure(self):
         self.page.write("channel", channel="geral")
         self.page.write("publish", user="caio", channel="geral", message="```\n  a\nb\n```")

@@ -40,10 +40,11 @@ BUSY = "#channels [href='#busy']"
 class InboxTests(BrowserCase):
     def test_nothing_for_me_is_missed_and_nothing_else_disturbs(self):
         self.tokens = {"dora": self.page.write("login", user="dora", password="uma senha")["token"]}
-        for name in ("ana", "bia"):
-            self.page.write("login", user=name)
         for channel in ("busy", "home", "news"):
             self.write("dora", "channel", channel=channel)
+        self.before_joining = self.publish("@all, welcome", channel="home")
+        for name in ("ana", "bia"):
+            self.page.write("login", user=name)
         self.write("dora", "set", channel="news", setting="anuncios", value=True)
         self.question = self.publish("Who has the notes?", user="ana")
         self.ana = self.person("ana", language="en")
@@ -159,6 +160,7 @@ class InboxTests(BrowserCase):
         self.ana.find("#for-me .error:not(:empty)")
         self.ana.run("stopRefusing()")
         self.wait_for_texts("#for-me .excerpt", texts)
+        self.write("dora", "edit", channel="home", seq=self.before_joining, message="@all, but not ana")
         self.write("dora", "edit", channel="busy", seq=last, message="@ana, edited")
         self.wait_for_texts("#for-me .excerpt", ["@ana, edited", *texts[1:]])
         self.write("dora", "delete", channel="busy", seq=last)
