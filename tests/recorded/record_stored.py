@@ -10,6 +10,7 @@ reopened it:
   includes a user's session files with two unsent messages.
 - ``etcd``: one server and the etcd that holds its log, both killed.
 - ``backup``: a file written by ``bulletin-admin backup``.
+- ``incremental``: a directory after two runs of ``bulletin-admin backup --to``; only with ``--incremental``.
 """
 
 import io
@@ -88,6 +89,20 @@ class Recorder:
         people.close()
         self.pack("board", folder)
         self.pack("backup", backup)
+
+    def record_incremental_backup(self):
+        """Restore the recorded backup, and back that board up into a directory."""
+        folder = self.scratch / "incremental"
+        folder.mkdir()
+        source = RecordedBoard(self.target / "backup.tar.xz", self.scratch / "restored", self.checkout)
+        try:
+            source.board.start()
+            for _ in range(2):
+                self.admin(source.board, "backup", "--to", folder / "backup")
+        finally:
+            source.close()
+        shutil.copy(source.board.folder / NOTES, folder)
+        self.pack("incremental", folder)
 
     def import_chat(self, board):
         chat = self.scratch / "chat.txt"
@@ -220,11 +235,14 @@ def main():
     parser = ArgumentParser("python -m tests.recorded.record_stored")
     parser.add_argument("checkout", type=Path, help="a working tree of the version that stores")
     parser.add_argument("target", type=Path, help="where the recordings go")
+    parser.add_argument("--incremental", action="store_true", help="also record an incremental backup")
     arguments = parser.parse_args()
     arguments.target.mkdir(exist_ok=True)
     with tempfile.TemporaryDirectory(prefix="bulletin-recorded-") as scratch:
         recorder = Recorder(arguments.checkout.resolve(), arguments.target, Path(scratch))
         recorder.record_board_and_backup()
+        if arguments.incremental:
+            recorder.record_incremental_backup()
         recorder.record_etcd()
 
 

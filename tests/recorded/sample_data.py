@@ -61,7 +61,8 @@ CHAT = shlex.join([sys.executable, "-c", RUN_SHORT, "chat"])
 
 def checkout_environment(checkout):
     """Return the environment variables that make a process run another working tree, if one is given."""
-    return {"PYTHONPATH": str(checkout)} if checkout else {}
+    # Without PYTHONSAFEPATH, the working directory's package would take precedence.
+    return {"PYTHONPATH": str(checkout), "PYTHONSAFEPATH": "1"} if checkout else {}
 
 
 def command(*words, program=RUN, checkout=None, environment=None, **arguments):

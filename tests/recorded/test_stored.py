@@ -51,9 +51,12 @@ class StoredTests(SynchronousTestCase):
 
     def test_data_of_an_earlier_version_with_its_log_in_etcd_is_read_back_unchanged(self):
         require(ETCD)
-        for version in ("2834dba", "deec4b4c"):
+        for version in ("2834dba", "deec4b4c", "format-15", "format-16", "format-17"):
             self.check("etcd", version)
 
     def test_backup_of_an_earlier_version_restores_unchanged(self):
         for version in VERSIONS:
             self.check("backup", version)
+
+    def test_incremental_backup_of_an_earlier_version_restores_unchanged(self):
+        self.check("incremental", "format-11")
