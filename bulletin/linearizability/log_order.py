@@ -11,7 +11,7 @@ from typing import Final, TypeAlias
 import attrs
 
 from bulletin.core.board.accounts import NewToken
-from bulletin.core.board.commands import AuthMethod, Command, OperationId, secret_hash, token_id
+from bulletin.core.board.commands import AuthMethod, Command, Findings, OperationId, secret_hash, token_id
 from bulletin.core.board.history import HistoryPage
 from bulletin.core.board.setting_changes import SettingChange
 from bulletin.core.errors import Code, Refusal
@@ -166,6 +166,8 @@ class _Replay:
 
     All attempts of one password login share a token.
     """
+    _hidden_misses: set[tuple[OperationId, RequestContent]] = attrs.field(init=False, factory=set)
+    """The writes with an attempt that found no post, and was refused as forbidden so as not to reveal that."""
     _logged_in: set[str] = attrs.field(init=False, factory=set)
     _called: set[tuple[OperationId, RequestContent]] = attrs.field(init=False, factory=set)
     _last: int = attrs.field(init=False, default=0)
@@ -183,8 +185,11 @@ class _Replay:
             if token not in self._tokens or self._tokens[token][1].refused is not None:
                 self._tokens[token] = position, outcome, command.user
         else:
-            attempts = self._outcomes.setdefault((command.operation, content_of_command(command)), [])
-            attempts.append((position, outcome, auth_method_of(command)))
+            key = command.operation, content_of_command(command)
+            self._outcomes.setdefault(key, []).append((position, outcome, auth_method_of(command)))
+            finding = command.findings and Findings.unpack(command.findings).refusal
+            if outcome.refused is Code.FORBIDDEN and finding == Code.NO_SUCH_POST.value.code:
+                self._hidden_misses.add(key)
         self._explain_marks()
         early, self._early = self._early, []
         for call in early:
@@ -282,6 +287,7 @@ class _Replay:
             is_from_log = _is_from_log(call.request, answer)
             # One attempt may have looked for the post before it or its stream existed, and another one later.
             missing = answer.code in {Code.NO_SUCH_POST, Code.NO_SUCH_CHANNEL, Code.NO_SUCH_USER}
+            missing |= answer.code is Code.FORBIDDEN and key in self._hidden_misses
             early = isinstance(call.request, _ABOUT_A_POST) and missing
             # The same holds for the appointment of an administrator, without which the server looks for no posts.
             early |= isinstance(call.request, DeleteRecent) and answer.code is Code.FORBIDDEN

@@ -7,7 +7,8 @@ from bulletin.simulation.board_tier.options import BoardOptions
 from bulletin.simulation.board_tier.run import BoardRun
 from tests.simulation.seed_tests import make_seed_test, regressions
 
-SEEDS = range(4)
+SEEDS = (*range(4), 992625462939)
+"""In the last, with the conversation workload, a delayed duplicate of a refusal answers a retry with another token."""
 
 
 class SeedTests(SynchronousTestCase):

@@ -312,6 +312,12 @@ class SimulatedClient(Machine):
         assert not isinstance(outcome, Refusal) or outcome.code is not Code.MALFORMED, (
             f"S9: {request} was refused as malformed"
         )
+        if isinstance(outcome, Refusal) and any(
+            (earlier.id, earlier.outcome) == (call.id, outcome) and earlier.token != call.token
+            for earlier in self.completed
+        ):
+            # Replies carry only the id, so this may be a duplicate of the refusal of the other token.
+            call.outcome = attrs.evolve(outcome, definite=False)
         match outcome:
             case LoggedIn(token=token) if token and isinstance(request, PasswordLogin):
                 if request.user == PASSWORD_USERS[0] and not self._tokens:
