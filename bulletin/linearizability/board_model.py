@@ -159,7 +159,10 @@ class BoardModel:
             return self._run(requester, command)  # a refusal that is not remembered
         self.clock = max(self.clock + 1, command.clock)
         outcome = attrs.evolve(self._run(requester, command), clock=self.clock)
-        self._retries.remember(command, requester.auth, content, outcome, was_accepted=not outcome.refused)
+        if outcome.refused is not Code.TIMED_OUT:
+            self._retries.remember(
+                command, requester.auth, content, outcome, was_accepted=not outcome.refused
+            )
         return outcome
 
     def _refusal_before_target(
@@ -460,6 +463,8 @@ class BoardModel:
 
     def _upload(self, requester: Requester, command: Command) -> WriteOutcome:
         """Store pieces of a file upload. A repeated piece is accepted; one that skips ahead is refused."""
+        if findings_of(command).lacks_blobs:
+            return WriteOutcome(Code.TIMED_OUT)
         piece, owner = UploadPiece.unpack(command.payload), _owner(requester)
         file = self._files.get(command.target, ModelFile(owner, piece.size))
         known = len(file.pieces)

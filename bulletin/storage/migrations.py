@@ -13,7 +13,7 @@ log. Version 11 keeps the contents of files outside the database: the step here 
 :mod:`bulletin.storage.inline_pieces` moves them out. Version 12 needs no step: memberships may have pins and a
 reserved server number, and the settings a claim on the bucket, which earlier versions cannot read. Nor does version 13,
 whose log has commands of revision 3, and whose posts may have mentions, a badge, or be imported; nor version 14,
-which adds threads, polls and group conversations; nor versions 15 to 17, whose logs have commands of revisions 4 to 6.
+which adds threads, polls and group conversations; nor versions 15 to 18, whose logs have commands of revisions 4 to 7.
 
 A migration first copies the log to the new files and syncs them, then changes the tables in one transaction,
 and finally removes the old files. If it is interrupted, the next start repeats it.

@@ -86,13 +86,13 @@ from bulletin.core.store.records import (
     setting_key,
 )
 
-SCHEMA_VERSION: Final = 17
+SCHEMA_VERSION: Final = 18
 """The schema version is stored in the file's header (``user_version``).
 
 Increase it with every change to the tables or the log, and add a step to :mod:`bulletin.storage.migrations`.
 """
 
-COMPATIBLE_VERSION: Final = 17
+COMPATIBLE_VERSION: Final = 18
 """Software needs at least this schema version to read these tables."""
 
 SCHEMA: Final = (

@@ -24,6 +24,7 @@ VERSIONS = (
     "format-15",
     "format-16",
     "format-17",
+    "format-18",
 )
 """``deec4b4c`` has format 8, with attachments."""
 
@@ -51,7 +52,7 @@ class StoredTests(SynchronousTestCase):
 
     def test_data_of_an_earlier_version_with_its_log_in_etcd_is_read_back_unchanged(self):
         require(ETCD)
-        for version in ("2834dba", "deec4b4c", "format-15", "format-16", "format-17"):
+        for version in ("2834dba", "deec4b4c", "format-15", "format-16", "format-17", "format-18"):
             self.check("etcd", version)
 
     def test_backup_of_an_earlier_version_restores_unchanged(self):

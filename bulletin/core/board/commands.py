@@ -106,6 +106,8 @@ class Findings(Payload):
     :param thread: the first post of the thread that the command replies in, follows or resolves; or 0 if unknown.
     :param thread_authors: the authors of the posts that a reply answers, as far as the server has read them.
     :param posts: the channel and the ``seq`` of each post to delete.
+    :param lacks_blobs: whether an upload's blobs are not stored, because the server expects a refusal. If the upload
+        is permitted after all, it adds no piece and its answer is not remembered.
     """
 
     refusal: str = ""
@@ -121,6 +123,7 @@ class Findings(Payload):
     thread: int = 0
     thread_authors: tuple[str, ...] | list[str] = ()
     posts: tuple[Any, ...] | list[Any] = ()
+    lacks_blobs: bool = False
 
 
 NO_FINDINGS: Final = Findings()
@@ -131,7 +134,7 @@ FORMAT_WITH_REVISION: Final = 3
 FORMAT_WITH_FINDINGS: Final = 4
 """The format numbers of an encoded command. Each adds one field to the previous one."""
 
-REVISION: Final = 6
+REVISION: Final = 7
 """The current version of the rules by which commands are applied.
 
 Each command records its revision and is applied under those rules, so replaying an old log entry gives the
@@ -143,7 +146,7 @@ before it looks for an earlier attempt (see :mod:`bulletin.core.board.retries`),
 its mentions, and whether its author was an administrator. Revision 4 records the creator of a group conversation, and
 lets a user have more read positions and notification levels. Revision 5 counts a channel's single values, such as its
 topic, for nobody's share, and marks administrators' entries in the audit log. Revision 6 ends revision 5's refund for a
-removed file.
+removed file. Revision 7 adds the finding ``lacks_blobs``.
 
 The hash by which a retry is recognised excludes the revision, so a request that is retried after an upgrade
 still gets its original answer. Only an edit from before revision 3 is applied again, since its payload has changed.

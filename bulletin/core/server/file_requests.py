@@ -6,6 +6,7 @@ from collections.abc import Callable
 import attrs
 
 from bulletin.core.board.attachments import blob_hash, referenced_hash, references_to, split_pieces
+from bulletin.core.board.commands import Findings
 from bulletin.core.board.uploads import UPLOAD, UploadPiece
 from bulletin.core.clocks import Instant
 from bulletin.core.errors import Code, Refusal
@@ -37,24 +38,28 @@ async def upload(
     operation: Upload,
     command: Callable[..., Propose],
     now: Callable[[], Instant],
-    *,
-    seems_permitted: bool,
+    is_permitted: Callable[[], bool],
 ) -> Result:
     """Store consecutive pieces of a file.
 
     :param command: :meth:`bulletin.core.server.requests.Requests.command`.
-    :param seems_permitted: whether the user may upload, as far as this server has applied the log.
+    :param is_permitted: returns whether the user may upload, as far as this server has applied the log.
     """
     pieces = split_pieces(operation.content())
     hashes = [blob_hash(piece) for piece in pieces]
     draft = UPLOAD.draft(operation.file, UploadPiece(operation.number, operation.size), references_to(hashes))
+    seems_permitted = is_permitted()
     if not seems_permitted:
         # Get the refusal before an outsider's bytes reach any disk. A retry may still get its original answer.
-        await command(request, now(), draft)
+        try:
+            await command(request, now(), draft, findings=Findings(lacks_blobs=True))
+        except Refusal as refusal:
+            if refusal.code is not Code.TIMED_OUT or not is_permitted():
+                raise
     try:
         is_durable = await ReplicateBlobs(dict(zip(hashes, pieces, strict=True)))
     except Refusal as refusal:
-        # If the command above was accepted after all, the upload is in the log.
+        # The command above may have found an earlier attempt in the log.
         raise attrs.evolve(refusal, definite=refusal.definite and seems_permitted) from None
     result = await command(request, now(), draft)
     if not is_durable():

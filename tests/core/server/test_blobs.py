@@ -1,5 +1,6 @@
 """Tests that the contents of files reach all servers, stay whole, and go away with their last post."""
 
+import json
 from random import Random
 
 from twisted.trial.unittest import SynchronousTestCase
@@ -115,6 +116,29 @@ class UploadTests(BlobTestCase):
         self.assertFalse(any(HASHES & blobs_of(server).keys() for server in self.cluster.servers))
         self.assertEqual(self.send(PLAN, b"earlier", id="first")["partes"], 1)
         self.assertEqual(self.send(PHOTO, token=token)["partes"], 3)
+
+    def send_as_board_opens(self):
+        """Upload a file while the command that permits it is in the log but not yet applied. Return the reply."""
+        self.administer("set", setting="politica", value="contas")
+        leader, replies = self.cluster.leader, []
+        opening = json.dumps({"service": "set", "data": {"setting": "politica", "value": "aberto"}})
+        leader.input(leader.core.admin_request, opening.encode(), replies.append)
+        return self.send(PHOTO, id="first")
+
+    def test_upload_that_is_permitted_meanwhile_succeeds(self):
+        self.assertEqual(self.send_as_board_opens()["partes"], 3)
+        self.post(PHOTO)
+        self.assertEqual(self.read(PHOTO), DATA)
+
+    def test_upload_that_is_permitted_meanwhile_but_not_stored_creates_no_file(self):
+        for server in self.cluster.servers:
+            server.disk.blobs.is_full = True
+        self.assertEqual(self.send_as_board_opens()["status"], "erro")
+        self.cluster.run(2)
+        self.assertIsNone(self.cluster.leader.replica.board.settings.file(PHOTO))
+        for server in self.cluster.servers:
+            server.disk.blobs.is_full = False
+        self.assertEqual(self.send(PHOTO, id="first")["partes"], 3)
 
     def test_knowing_a_hash_gives_no_access_to_its_blob(self):
         self.attach(PHOTO, b"secret")
