@@ -159,7 +159,7 @@ class BoardModel:
             return self._run(requester, command)  # a refusal that is not remembered
         self.clock = max(self.clock + 1, command.clock)
         outcome = attrs.evolve(self._run(requester, command), clock=self.clock)
-        if outcome.refused is not Code.TIMED_OUT:
+        if outcome.refused is not Code.TIMED_OUT:  # that asks for a retry with the same id
             self._retries.remember(
                 command, requester.auth, content, outcome, was_accepted=not outcome.refused
             )

@@ -106,8 +106,8 @@ class Findings(Payload):
     :param thread: the first post of the thread that the command replies in, follows or resolves; or 0 if unknown.
     :param thread_authors: the authors of the posts that a reply answers, as far as the server has read them.
     :param posts: the channel and the ``seq`` of each post to delete.
-    :param lacks_blobs: whether an upload's blobs are not stored, because the server expects a refusal. If the upload
-        is permitted after all, it adds no piece and its answer is not remembered.
+    :param lacks_blobs: whether an upload's blobs are not stored, because the server expects a refusal. Unlike with
+        ``refusal``, that refusal is remembered. An upload that is permitted after all gets ``TIMED_OUT``, which is not.
     """
 
     refusal: str = ""
@@ -146,7 +146,7 @@ before it looks for an earlier attempt (see :mod:`bulletin.core.board.retries`),
 its mentions, and whether its author was an administrator. Revision 4 records the creator of a group conversation, and
 lets a user have more read positions and notification levels. Revision 5 counts a channel's single values, such as its
 topic, for nobody's share, and marks administrators' entries in the audit log. Revision 6 ends revision 5's refund for a
-removed file. Revision 7 adds the finding ``lacks_blobs``.
+removed file. Revision 7 adds no piece for an upload whose blobs were not stored.
 
 The hash by which a retry is recognised excludes the revision, so a request that is retried after an upgrade
 still gets its original answer. Only an edit from before revision 3 is applied again, since its payload has changed.

@@ -152,9 +152,8 @@ class StateMachine(BoardState):
                 self._clock = command.clock if command.clock > self._clock else self._clock + 1
             actor = Actor(command.user, auth, command.time, self._clock, command.revision, position, findings)
             answer, post = self._answer(command, payload, actor, index, term)
-            # A permitted upload without blobs is proposed again with the same id, once they are stored.
-            is_postponed = findings.lacks_blobs and answer.code == Code.TIMED_OUT.value.code
-            if is_recorded and not is_postponed:
+            needs_retry = findings.lacks_blobs and answer.code == Code.TIMED_OUT.value.code
+            if is_recorded and not needs_retry:
                 self._retries.record(attempt, findings, answer)
             elif findings.rejected_token:
                 self._drop_if_expired(actor, findings.rejected_token.hex())

@@ -43,7 +43,7 @@ class UploadPiece(Payload):
 
 def _upload(board: BoardState, actor: Actor, command: Command, piece: UploadPiece) -> Post | Effect:
     if actor.findings.lacks_blobs:
-        raise Refusal(Code.TIMED_OUT)
+        raise Refusal(Code.TIMED_OUT)  # causes a retry, which stores the blobs first
     stream = _accept_piece(board, actor, command.target, piece)
     last, already_stored = None, stream.seq + 1 - piece.number
     for text in split_references(command.message)[already_stored:]:

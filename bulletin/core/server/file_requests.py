@@ -38,28 +38,24 @@ async def upload(
     operation: Upload,
     command: Callable[..., Propose],
     now: Callable[[], Instant],
-    is_permitted: Callable[[], bool],
+    *,
+    seems_permitted: bool,
 ) -> Result:
     """Store consecutive pieces of a file.
 
     :param command: :meth:`bulletin.core.server.requests.Requests.command`.
-    :param is_permitted: returns whether the user may upload, as far as this server has applied the log.
+    :param seems_permitted: whether the user may upload, as far as this server has applied the log.
     """
     pieces = split_pieces(operation.content())
     hashes = [blob_hash(piece) for piece in pieces]
     draft = UPLOAD.draft(operation.file, UploadPiece(operation.number, operation.size), references_to(hashes))
-    seems_permitted = is_permitted()
     if not seems_permitted:
         # Get the refusal before an outsider's bytes reach any disk. A retry may still get its original answer.
-        try:
-            await command(request, now(), draft, findings=Findings(lacks_blobs=True))
-        except Refusal as refusal:
-            if refusal.code is not Code.TIMED_OUT or not is_permitted():
-                raise
+        await command(request, now(), draft, findings=Findings(lacks_blobs=True))
     try:
         is_durable = await ReplicateBlobs(dict(zip(hashes, pieces, strict=True)))
     except Refusal as refusal:
-        # The command above may have found an earlier attempt in the log.
+        # If the command above succeeded, an earlier attempt is in the log.
         raise attrs.evolve(refusal, definite=refusal.definite and seems_permitted) from None
     result = await command(request, now(), draft)
     if not is_durable():

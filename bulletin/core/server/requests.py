@@ -336,8 +336,8 @@ class Requests:
             return await download(request, operation)
         if isinstance(operation, Upload):
             user, auth, time = operation.user, request.auth_method, self._time.read(self.now())
-            check = partial(check_permission, board.settings, UPLOAD, user, auth, operation.file, time)
-            return await upload(request, operation, self.command, self.now, lambda: check() is None)
+            code = check_permission(board.settings, UPLOAD, user, auth, operation.file, time)
+            return await upload(request, operation, self.command, self.now, seems_permitted=code is None)
         if isinstance(operation, Query):
             request.time = self._time.read(self.now())
             if isinstance(operation, ListChanges):
