@@ -265,8 +265,8 @@ class SimulatedClient(Machine):
         (body,) = parts
         index = self._cluster.reply_indexes.get(body)
         call = None if index is None else self.pending.get(replies.read(body).header.id or "")
-        if call is not None and call.index is None:
-            call.index = index  # only the first reply counts
+        if call is not None:
+            call.index = index  # the last reply counts: after a temporary refusal, the call is still pending
         self.caller.receive(self._cluster.brokers.index(sender), [body])
 
     # Calls
