@@ -3,6 +3,11 @@
 from tests.browser.base import BrowserCase
 
 COUNT_LOADS = "sessionStorage.loads = Number(sessionStorage.loads ?? 0) + 1"
+WATCH_FILTER = """
+    window.filterWasVisible = false;
+    new MutationObserver(() => (filterWasVisible ||= document.getElementById('filter').checkVisibility()))
+        .observe(document.body, { subtree: true, attributes: true });
+"""
 
 
 class LoadingTests(BrowserCase):
@@ -22,6 +27,15 @@ class LoadingTests(BrowserCase):
         ana.run("document.getElementById('open-people').click()")
         ana.find("#question button:not(.plain)").click()
         ana.wait_until(lambda: ana.run("return sessionStorage.loads") == "4", "a reload on request")
+
+    def test_filter_does_not_flash_before_there_is_anything_to_find(self):
+        ana = self.person("ana")
+        ana.open()
+        field = ana.find("#login-name")
+        ana.run(WATCH_FILTER)
+        field.send_keys("ana\n")
+        ana.find("#alone:not(:empty)")
+        self.assertFalse(ana.run("return filterWasVisible"))
 
 
 class InstallationTests(BrowserCase):
