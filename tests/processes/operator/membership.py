@@ -101,6 +101,10 @@ def _renumber(site, host):
     site.network.change_address(host.name)
     site.say(f"{host} gets the address {host.address}")
     site.replace_client(host)
+    for other in site.hosts:
+        # Its client may have followed this machine to a rescued board, and never switches back by itself.
+        if other.board is not host.board and other.client is not None and host in other.client.told:
+            site.replace_client(other)
 
 
 def new_address(site, host, rng):
