@@ -43,13 +43,14 @@ def back_up(site, host, rng):
 
 
 def back_up_cut_off(site, host, rng):
-    """Back up a machine that has missed posts, into a directory that has a good backup."""
+    """Back up a machine that has missed posts, and perhaps again once the directory has a newer backup."""
     others = [each for each in site.members(host.board) if each is not host]
     site.set_cut(host, is_cut=True)
     site.wait_for_posts(others)
+    back_up(site, host, rng)  # with no newer backup to compare, only the read barrier shows that it is stale
     if rng.random() < 0.5:
         back_up(site, others[0], rng)
-    back_up(site, host, rng)
+        back_up(site, host, rng)
 
 
 def _interrupt_sometimes(host, words, rng):
