@@ -16,13 +16,13 @@ from bulletin.cli.moderation import report_mute_expiry
 from bulletin.cli.output import Printer, describe_refusal, unknown_outcome_advice, with_culprit
 from bulletin.cli.parser import EXIT_NO_ANSWER, EXIT_OK, EXIT_REFUSED, CommandParser
 from bulletin.cli.progress import Progress
+from bulletin.cli.start_advice import board_advice, explain_no_answer
 from bulletin.client.api import Board
 from bulletin.client.connection import (
     BoardConnection,
     NoAnswer,
     Refused,
     connection_settings,
-    unreachable_message,
 )
 from bulletin.core.errors import N_, Code
 from bulletin.core.wire.replies import Posted
@@ -85,7 +85,7 @@ class CommandRunner(Job):
             await self._report_refusal(refused)
             return EXIT_REFUSED
         except NoAnswer as no_answer:
-            self.show.notice(unreachable_message(self.link), brokers=", ".join(self.link.settings.brokers))
+            self.show.notice("{why}", why=explain_no_answer(self.link, self.show.language))
             self._report_unknown_outcome(no_answer.write)
             return EXIT_NO_ANSWER
         except CancelledError:
@@ -151,6 +151,9 @@ class CommandRunner(Job):
             await report_mute_expiry(
                 self.board, show, self.options.parameters.get("channel") or "", self.now().wall
             )
+        elif advice := board_advice(self.link, show.language, refusal):
+            if advice not in explanation:
+                show.notice("{why}", why=advice)
         elif suggestion is None and refusal.code in HINTS:
             self._show_hint(HINTS[refusal.code], refused)
         if refusal.code is Code.SIMILAR_NAME and not self.options["exact"]:

@@ -9,7 +9,8 @@ from collections.abc import Callable
 from enum import Enum
 from typing import Final
 
-from bulletin.client.connection import BoardConnection, unreachable_message
+from bulletin.cli.start_advice import board_advice, explain_no_answer, proxy_advice
+from bulletin.client.connection import BoardConnection
 from bulletin.core.client.caller import FinishedCall, Unreachable
 from bulletin.core.clocks import Instant
 from bulletin.core.errors import N_, Code, Refusal
@@ -66,6 +67,10 @@ class OutageMonitor:
         self._is_probing = False
         self._has_answered = False
         """Whether the board has answered at least once."""
+        self._has_outcome = False
+        """Whether any request has been answered, or has timed out."""
+        self._advice = ""
+        """The latest advice that was shown about a missing role."""
 
     def is_down(self, kind: OutageKind = OutageKind.BOARD) -> bool:
         """Return whether there is an outage of this kind, even if it has not been reported yet."""
@@ -90,6 +95,7 @@ class OutageMonitor:
         self.tick()
 
     def record_outcome(self, outcome: object) -> None:
+        self._has_outcome = True
         if isinstance(outcome, Unreachable):
             self.record_failure()
         elif isinstance(outcome, Refusal) and is_transient(outcome):
@@ -117,6 +123,8 @@ class OutageMonitor:
         if self.is_down() and self._connected_brokers and not self._is_probing:
             self._is_probing = True  # any request will do as a probe
             self._link.call(ShowSettings(ReadLevel.LINEARIZABLE, "", ""), self._on_probe_finished)
+        if self._connected_brokers and not self._has_outcome:
+            return  # the broker's first reply will say what is missing
         # An outage of the board takes precedence over a missing proxy.
         kind = next(filter(self.is_down, OutageKind), None)
         if (
@@ -126,6 +134,12 @@ class OutageMonitor:
         ):
             self._reported.add(kind)
             self._report(kind)
+        elif kind in self._reported and not self._has_answered:
+            # While a board is being started role by role, name each role that is missing next.
+            advice = board_advice(self._link, self._language, self._refusal)
+            if advice and advice != self._advice:
+                self._advice = advice
+                self._notify("{why}", why=advice)
 
     def _on_probe_finished(self, finished: FinishedCall) -> None:
         self._is_probing = False
@@ -146,21 +160,20 @@ class OutageMonitor:
             self._notify(N_("The connection is back."))
 
     def _report(self, kind: OutageKind) -> None:
-        reach = self._link.settings
+        link, language, say = self._link, self._language, self._language.translate
         if kind is OutageKind.PROXY:
-            message = N_(
+            late = N_(
                 "New posts may arrive a few seconds late, because no proxy answers at {proxies} (--proxy)."
             )
-            self._notify(message, proxies=", ".join(reach.proxies))
-        elif self._refusal is None and not self._has_answered:
-            self._notify(unreachable_message(self._link), brokers=", ".join(reach.brokers))
+            sentences = [say(late, proxies=", ".join(link.settings.proxies)), proxy_advice(link, language)]
         else:
-            say = self._language.translate
-            lost = N_("The connection to the board was lost.")
-            # Drop the refusal's second sentence, which says to try again: the client retries by itself.
-            why = (
-                say(lost)
-                if self._refusal is None
-                else self._refusal.sentence(self._language.code).partition(". ")[0].rstrip(".") + "."
-            )
-            self._notify("{why} {meanwhile}", why=why, meanwhile=say(self._hint))
+            self._advice = board_advice(link, language, self._refusal)
+            if self._refusal is not None:
+                # Drop the refusal's second sentence, which says to try again: the client retries by itself.
+                why = Refusal(self._refusal.code).sentence(language.code).partition(". ")[0].rstrip(".")
+                sentences = [f"{why}.", say(self._hint), self._advice]
+            elif self._has_answered:
+                sentences = [say(N_("The connection to the board was lost.")), say(self._hint), self._advice]
+            else:
+                sentences = [explain_no_answer(link, language)]
+        self._notify("{why}", why=" ".join(sentences).rstrip())

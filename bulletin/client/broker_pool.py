@@ -111,6 +111,10 @@ class BrokerPool:
         return any(self._links[number].dealer.locked_out for number in self._configured)
 
     @property
+    def is_connected(self) -> bool:
+        return any(link.is_up for link in self._links.values())
+
+    @property
     def has_sent(self) -> bool:
         return self._has_sent_to_learned or any(
             self._links[each].dealer.counters.sent for each in self._configured
@@ -150,7 +154,7 @@ class BrokerPool:
             linked=partial(self._link_changed, number),
         )
         self._links[number] = _Link(
-            role.watch(f"{self._label} {number}", dealer), role.keys is None and _is_loopback(endpoint)
+            role.watch(f"{self._label} {number}", dealer), role.keys is None and is_loopback(endpoint)
         )
         return number
 
@@ -256,7 +260,8 @@ class BrokerPool:
         return endpoint if self._role.keys is None else encrypted_endpoint(endpoint)
 
 
-def _is_loopback(endpoint: str) -> bool:
+def is_loopback(endpoint: str) -> bool:
+    """Return whether an endpoint is on the loopback interface."""
     host = (host_of(endpoint) or "").strip("[]").lower()
     try:
         return ip_address(host).is_loopback

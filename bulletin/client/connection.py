@@ -11,7 +11,7 @@ import attrs
 from twisted.internet.defer import Deferred, DeferredList, TimeoutError as WaitTimeout
 from twisted.internet.task import LoopingCall, deferLater
 
-from bulletin.client.broker_pool import BrokerPool
+from bulletin.client.broker_pool import BrokerPool, is_loopback
 from bulletin.client.config import state_folder
 from bulletin.client.known_machines import KnownMachinesFile
 from bulletin.client.request_window import RequestWindow, UploadWindow
@@ -191,6 +191,16 @@ class BoardConnection:
     def has_wrong_key(self) -> bool:
         """Whether the handshake with a broker failed because the keys differ or only one side has a key."""
         return self._pool is not None and self._pool.has_wrong_key
+
+    @property
+    def is_connected(self) -> bool:
+        """Whether any broker is connected."""
+        return self._pool is not None and self._pool.is_connected
+
+    @property
+    def is_local(self) -> bool:
+        """Whether all configured brokers are on the loopback interface."""
+        return all(map(is_loopback, self.settings.brokers))
 
     @property
     def has_sent(self) -> bool:

@@ -18,7 +18,7 @@ import attrs
 
 from bulletin.core.clocks import Instant, LamportClock
 from bulletin.core.cluster_fence import ClusterFence
-from bulletin.core.errors import Code, Reason, Refusal
+from bulletin.core.errors import REASON_BY_WIRE_NAME, Code, Reason, Refusal
 from bulletin.core.limits import MIB, PIECE_BYTES, REQUEST_BYTES_MAX
 from bulletin.core.value_class import value
 from bulletin.core.wire import broker as wire, replies, requests
@@ -101,6 +101,7 @@ class ServerConnection:
     :param requests: the requests that it has not answered yet, by id.
     :param size: the total bytes of these requests.
     :param term: the term in which it is the leader, or 0.
+    :param waiting_reason: why it has no board yet.
     """
 
     identity: bytes
@@ -111,6 +112,7 @@ class ServerConnection:
     requests: "dict[bytes, PendingRequest]" = attrs.Factory(dict)
     size: int = 0
     term: int = 0
+    waiting_reason: Reason | None = None
 
 
 @attrs.define(eq=False)
@@ -353,6 +355,7 @@ class Dispatcher:
                 self.servers[identity] = server
                 self._send_heartbeat(server)
             server.accepts, server.term = message.accepts, message.term
+            server.waiting_reason = REASON_BY_WIRE_NAME.get(message.waiting_reason)
             if message.accepts and message.term > self._term:
                 self._term = message.term
                 self._resend_to_leader(server)
@@ -501,10 +504,15 @@ class Dispatcher:
             self._answer(request, request.refusal)
         else:
             # A request that was dispatched may still take effect.
-            is_served = any(server.accepts for server in self.servers.values())
-            undispatched_code = Code.OVERLOADED if is_served else Code.NO_SERVERS
-            refusal = Refusal(Code.TIMED_OUT if request.attempt else undispatched_code)
+            refusal = Refusal(Code.TIMED_OUT) if request.attempt else self._undispatched_refusal()
             self._answer(request, self._encode_refusal(request.body, refusal))
+
+    def _undispatched_refusal(self) -> Refusal:
+        """Return why no server took a request, with the reason if all servers wait for the same role."""
+        if any(server.accepts for server in self.servers.values()):
+            return Refusal(Code.OVERLOADED)
+        reasons = {server.waiting_reason for server in self.servers.values()}
+        return Refusal(Code.NO_SERVERS, reason=reasons.pop() if len(reasons) == 1 else None)
 
     def _answer(self, request: PendingRequest, body: bytes) -> None:
         self._unassign(request)

@@ -380,6 +380,22 @@ class Reason(Enum):
         "A busca demorou demais. Use menos palavras ou palavras mais raras, ou busque em um só canal.",
         "The search took too long. Use fewer or rarer words, or search in one channel.",
     )
+    NO_REFERENCE = (
+        "sem_referencia",
+        "Os servidores esperam pelo serviço de referência. Inicie-o com 'twistd bulletin-reference'.",
+        "The servers are waiting for the reference service. Start it with 'twistd bulletin-reference'.",
+    )
+    TOO_FEW_SERVERS = (
+        "poucos_servidores",
+        (
+            "O novo mural espera por mais servidores: por padrão são três, todos com o mesmo --expect. Inicie "
+            "cada um com 'twistd bulletin-server'. Para usar um só, reinicie-o com --expect 1."
+        ),
+        (
+            "The new board is waiting for more servers: three by default, all with the same --expect. Start "
+            "each with 'twistd bulletin-server'. To use a single server, restart it with --expect 1."
+        ),
+    )
     FRAMES = (
         "quadros",
         "O pedido deve ter exatamente um quadro de corpo.",

@@ -26,7 +26,7 @@ from bulletin.runtime.key_options import BOARD_KEY
 from bulletin.runtime.option_types import FILE, NAME, Option, integer, real
 from bulletin.runtime.options import BROKER, HTTP, PROXY, ProgramOptions
 from bulletin.runtime.process import Process, make_process_service
-from bulletin.runtime.service import Role, StartError
+from bulletin.runtime.service import Role, StartError, waiting_for
 from bulletin.transport.endpoints import default_proxy_endpoints
 
 IN_FLIGHT_MAX: Final = 16  # the bot stops posting while this many posts are unacknowledged
@@ -184,6 +184,10 @@ class Bot(Role):
         if not self._joined or self._oldest_in_flight_seconds() > READINESS_TIMEOUT_SECONDS:
             return Health(False, NO_ANSWER_MESSAGE)
         return Health(True, "The bot is running.")
+
+    def missing_roles(self) -> Iterable[str]:
+        if not self.board.link.is_connected:
+            yield waiting_for("broker", "--broker")
 
     def samples(self) -> Iterable[Sample]:
         statistics = self._statistics()

@@ -21,7 +21,7 @@ from bulletin.runtime.key_options import KEYS
 from bulletin.runtime.option_types import DIRECTORY, Option
 from bulletin.runtime.options import HTTP, ProgramOptions, listening
 from bulletin.runtime.process import Process, make_process_service
-from bulletin.runtime.service import Role, StartError
+from bulletin.runtime.service import Role, StartError, waiting_for
 from bulletin.storage.reference_state import ReferenceStore
 from bulletin.transport.bounds import INTERNAL_BOUNDS
 from bulletin.transport.rate_limited_log import RateLimitedLog
@@ -123,6 +123,10 @@ class Reference(Role):
         if status.cluster is None or status.waiting is not None:
             return Health(ready=True, reason=f"Ready. {status.waiting or 'There is no cluster yet.'}")
         return Health(ready=True, reason=f"Ready. Servers running: {status.alive}.")
+
+    def missing_roles(self) -> Iterable[str]:
+        if self._relay.active is None and not self._coordinator.status().alive:
+            yield waiting_for("server", "the servers' --reference")
 
     def samples(self) -> Iterable[Sample]:
         status = self._coordinator.status()

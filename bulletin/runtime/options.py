@@ -15,12 +15,12 @@ import signal
 import sys
 from collections.abc import Iterable, Mapping, Sequence
 from importlib import metadata
-from pathlib import Path
 from typing import Any, ClassVar, Final, NoReturn
 
 from bulletin import invocation
 from bulletin.core.errors import ENGLISH, N_
 from bulletin.i18n import LANGUAGES, Language, UserError
+from bulletin.runtime.daemon import Daemon, prepare_daemon
 from bulletin.runtime.errors import CommandLineError, UsageError, as_sentence
 from bulletin.runtime.help_text import format_options
 from bulletin.runtime.option_types import HOST_PORT, Option, endpoints
@@ -53,20 +53,6 @@ PROXY: Final = Option(
 )
 
 
-def _prepare_pid_file(twistd: Any) -> None:
-    """Remove a stale pid file, and disable twistd's default pid file when running in the foreground.
-
-    :param twistd: twistd's own options.
-    """
-    if twistd["nodaemon"] and twistd["pidfile"] == "twistd.pid":
-        twistd["pidfile"] = ""  # two roles in one directory would overwrite each other's file
-    file = Path(twistd["pidfile"])
-    if file.is_file():
-        command = Path("/proc", file.read_text().strip() or "none", "cmdline")
-        if not command.exists() or b"twistd" not in command.read_bytes():
-            file.unlink()  # after a power cut, an unrelated process may have this pid
-
-
 class ProgramOptions(dict[str, Any]):
     """Parses one program's options, with the interface that twistd expects of ``usage.Options``.
 
@@ -81,6 +67,8 @@ class ProgramOptions(dict[str, Any]):
     language: Language = Language(ENGLISH)
     parent: Any = None
     """twistd's own options, or None if the program is not run by twistd."""
+    daemon: Daemon | None = None
+    """Set if twistd runs the program in the background."""
 
     def __init__(self, environment: Mapping[str, str] = os.environ, called: str = "") -> None:
         super().__init__()
@@ -100,8 +88,8 @@ class ProgramOptions(dict[str, Any]):
             SYSTEM.prepare_output()
         try:
             self.read(sys.argv[1:] if options is None else options)
-            if "pidfile" in (self.parent or ()):  # client commands have no pid file
-                _prepare_pid_file(self.parent)
+            if "pidfile" in (self.parent or ()):  # twistd has none on Windows
+                self.daemon = prepare_daemon(self.parent, self.process_name)
             self.prepare()
         except UserError as error:
             self.release()
@@ -145,6 +133,11 @@ class ProgramOptions(dict[str, Any]):
     def command_line(self) -> str:
         """The program's name for usage messages, such as ``twistd bulletin-server``. It is empty in tests."""
         return self._called if self.parent is None else invocation.usage_name(self.parent.subCommand)
+
+    @property
+    def process_name(self) -> str:
+        """The name that tells this program from others in its directory, such as ``broker``."""
+        return str(self.get("name") or self.parent.subCommand.removeprefix("bulletin-"))
 
     @property
     def runnable_command(self) -> str:

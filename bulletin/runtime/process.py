@@ -2,7 +2,7 @@
 
 import os
 import resource
-from typing import Any
+from typing import Any, Final
 
 from twisted.application.service import MultiService
 from twisted.internet.defer import Deferred, maybeDeferred
@@ -11,10 +11,14 @@ from twisted.logger import Logger
 
 from bulletin.runtime import shutdown
 from bulletin.runtime.clock import monotonic_reactor
+from bulletin.runtime.daemon import Daemon
 from bulletin.runtime.options import ProgramOptions
-from bulletin.runtime.service import StartError
+from bulletin.runtime.service import Role, StartError
 from bulletin.runtime.systemd import SystemdNotifier
 from bulletin.runtime.version import version
+
+WAITING_CHECK_SECONDS: Final = 3.0
+"""A missing role is logged if two consecutive checks find it missing, so a normal start logs none."""
 
 _log = Logger()
 
@@ -23,16 +27,23 @@ class Process(MultiService):
     """Runs one service until SIGTERM or SIGINT, then shuts down cleanly with status 0.
 
     :param service: a Twisted service with a ``health`` method.
-    :param daemon: whether twistd runs in the background.
+    :param daemon: None if twistd runs in the foreground.
     :param reactor: replaces the global reactor in tests.
     """
 
-    def __init__(self, service: Any, *, daemon: bool, reactor: Any = None) -> None:
+    def __init__(self, service: Any, *, daemon: Daemon | None = None, reactor: Any = None) -> None:
         super().__init__()
         self._service = service
         self._daemon = daemon
         self._reactor = reactor
+        self._waiting_checks: dict[str, int] = {}
+        """For each message about a missing role, the number of consecutive checks that returned it."""
         service.setServiceParent(self)
+
+    def privilegedStartService(self) -> None:
+        super().privilegedStartService()
+        if self._daemon is not None:
+            self._daemon.detached()
 
     def startService(self) -> None:
         """Start the service.
@@ -52,15 +63,27 @@ class Process(MultiService):
         notifier.send(EXTEND_TIMEOUT_USEC=3_600_000_000)  # a server may have a lot of data to load
         try:
             super().startService()
-        except StartError:
-            if self._daemon:
-                raise
-            raise SystemExit(shutdown.EXIT_FAILURE) from None
+        except StartError as error:
+            if self._daemon is None:
+                raise SystemExit(shutdown.EXIT_FAILURE) from None
+            self._daemon.report(str(error))
+            raise StartError("see above") from error  # twistd prints only 100 bytes of this
+        if self._daemon is not None:
+            self._daemon.report()
+        if isinstance(self._service, Role):
+            self._service.every(WAITING_CHECK_SECONDS, self._log_missing_roles)
         if notifier:
             loop = LoopingCall(lambda: notifier.send(WATCHDOG=1, STATUS=self._service.health().reason))
             loop.clock = self._reactor
             self._reactor.callWhenRunning(notifier.send, READY=1)
             self._reactor.callWhenRunning(loop.start, notifier.interval_seconds)
+
+    def _log_missing_roles(self) -> None:
+        before = self._waiting_checks
+        self._waiting_checks = {text: before.get(text, 0) + 1 for text in self._service.missing_roles()}
+        for text, checks in self._waiting_checks.items():
+            if checks == 2:
+                _log.warn("{text}", text=text)
 
     def stopService(self) -> Deferred[None]:
         if self.running:
@@ -70,4 +93,6 @@ class Process(MultiService):
 
 def make_process_service(service: Any, options: ProgramOptions) -> Process:
     """Wrap a service in the `Process` that a role's ``makeService`` returns."""
-    return Process(service, daemon=options.parent is not None and not options.parent["nodaemon"])
+    if options.daemon is not None:
+        options.daemon.keep_terminal()
+    return Process(service, daemon=options.daemon)

@@ -57,6 +57,14 @@ class StartError(Exception):
     """The role cannot start. The message says why, in one line."""
 
 
+def waiting_for(role: str, option: str) -> str:
+    """Return the log message about a missing role.
+
+    :param option: the option that may have a wrong address instead, as worded in the message.
+    """
+    return f"Waiting for a {role}. Start one with 'twistd bulletin-{role}', or check {option}."
+
+
 class Probe(Protocol):
     """Records a role's messages for the laboratory."""
 
@@ -118,6 +126,10 @@ class Role(Service):
 
     def health(self) -> Health:
         return Health(self.running != 0)
+
+    def missing_roles(self) -> Iterable[str]:
+        """Return a log message for each role that this one is waiting for; see `waiting_for`."""
+        return ()
 
     def samples(self) -> Iterable[Sample]:
         """Return the role's own metrics. The base class adds those of the sockets."""

@@ -4,12 +4,12 @@ This lets any number of servers start with the same command line. ::
 
     POOL/lock              held briefly while a process chooses a directory
     POOL/servidor-1        a server's data directory
-    POOL/servidor-1.lock   held by the process that currently runs this server
+    POOL/servidor-1.lock   held by the process that currently runs this server; shared once it is stopping
     POOL/servidor-2 …
 
-Directories of cluster members are claimed first, then those of servers waiting to join, then empty ones. A
-new directory is created only if none is free. A process that claims a dead server's directory *becomes* that
-server, wherever it runs.
+Directories of voters are claimed first, then those of learners and of servers waiting to join, then empty
+ones. A new directory is created only if none is free. A process that claims a dead server's directory
+*becomes* that server, wherever it runs.
 
 Ties go to the least recently claimed directory. Otherwise every restart might choose the same damaged
 directory while intact ones stay unused. A directory that cannot be opened (for example after a start as root)
@@ -17,6 +17,7 @@ is skipped. If no other is free, the start fails with that error, because a new 
 server is missing.
 """
 
+import fcntl
 import os
 import re
 import time
@@ -27,6 +28,7 @@ from typing import Final
 import apsw
 import attrs
 
+from bulletin.core.log.membership import Membership
 from bulletin.core.store.errors import StoreBusy, StoreError
 from bulletin.storage.database import DAMAGE_ERRORS, open_reader
 from bulletin.storage.directory_lock import (
@@ -39,7 +41,10 @@ from bulletin.storage.directory_lock import (
 from bulletin.storage.filesystem import SYSTEM_FILES
 from bulletin.storage.server_directory import DATABASE_FILE
 from bulletin.storage.siblings import find_board_id
-from bulletin.storage.tables import read_bootstrap_document
+from bulletin.storage.tables import read_applied_state, read_bootstrap_document, read_member
+
+DEFAULT_POOL: Final = "bulletin-servers"
+"""The pool of the servers that are started without a name or a directory."""
 
 DIRECTORY_PREFIX: Final = "servidor-"
 
@@ -48,6 +53,9 @@ DIRECTORIES_MAX: Final = 1024
 
 CLAIM_TIME_STEP_NANOSECONDS: Final = 1_000_000
 """The minimum difference between lock files' modification times, which record the order of claims."""
+
+STOPPING_WAIT_SECONDS: Final = 15.0
+"""How long to wait for a stopping server's directory. A quick restart would otherwise add a new server."""
 
 _DIRECTORY_NAME: Final = re.compile(re.escape(DIRECTORY_PREFIX) + r"([1-9][0-9]{0,3})\Z")
 
@@ -67,6 +75,15 @@ class PoolSlot:
     def name(self) -> str:
         """Return the server's name, which is the directory's name."""
         return self.directory.name
+
+    @property
+    def number(self) -> int:
+        """Return the number in the server's name."""
+        return int(self.name.removeprefix(DIRECTORY_PREFIX))
+
+    def mark_stopping(self) -> None:
+        """Make a starting process wait for this directory, instead of choosing another one."""
+        fcntl.flock(self.lock, fcntl.LOCK_SH)
 
     def release(self) -> None:
         """Release the directory. Call this at most once; exiting the process also releases it."""
@@ -134,9 +151,8 @@ def _try_claim(directory: Path, claim_time: int) -> PoolSlot | None:
 
     That process may have claimed it from the pool, or been given it with ``--data``.
     """
-    try:
-        descriptor = lock_file(_lock_path(directory))
-    except StoreBusy:
+    descriptor = _lock_slot(_lock_path(directory))
+    if descriptor is None:
         return None
     try:
         # Update the timestamp before anything can fail, so that the next process tries another directory
@@ -149,6 +165,27 @@ def _try_claim(directory: Path, claim_time: int) -> PoolSlot | None:
         raise
     os.close(descriptor)
     return None
+
+
+def _lock_slot(path: Path) -> int | None:
+    """Lock a slot's file, or return None if its server keeps running. Wait for a server that is stopping."""
+    deadline = time.monotonic() + STOPPING_WAIT_SECONDS
+    while True:
+        try:
+            return lock_file(path)
+        except StoreBusy:
+            if _is_locked_exclusively(path) or time.monotonic() > deadline:
+                return None
+        time.sleep(0.05)  # flock has no timeout
+
+
+def _is_locked_exclusively(path: Path) -> bool:
+    with path.open("rb") as file:
+        try:
+            fcntl.flock(file, fcntl.LOCK_SH | fcntl.LOCK_NB)
+        except BlockingIOError:
+            return True
+    return False
 
 
 def _is_free(directory: Path) -> bool:
@@ -164,15 +201,20 @@ def _is_free(directory: Path) -> bool:
 def _priority(directory: Path) -> int:
     """Return a directory's priority for being claimed, lowest first.
 
-    It is 0 if the directory is a cluster member's or is damaged, 1 if its server is waiting to join, and 2 if
-    it is empty.
+    It is 0 if the directory is a voter's or is damaged, 1 if it is a learner's, 2 if its server is waiting to
+    join, and 3 if it is empty.
     """
     if not (directory / DATABASE_FILE).exists():
-        return 2
+        return 3
     try:
         with closing(open_reader(directory / DATABASE_FILE, SYSTEM_FILES)) as connection:
-            return 1 if read_bootstrap_document(connection) is None else 0
-    except (*DAMAGE_ERRORS, apsw.Error):
+            document = read_bootstrap_document(connection)
+            if document is None:
+                return 2
+            membership = Membership.from_stored(document, read_applied_state(connection).membership)
+            is_learner = membership.voters and not membership.is_voter(read_member(connection))
+            return 1 if is_learner else 0  # with etcd, there are no voters to prefer
+    except (*DAMAGE_ERRORS, apsw.Error, ValueError):
         return 0
 
 

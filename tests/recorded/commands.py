@@ -225,7 +225,7 @@ twistd bulletin-admin remove
 twistd bulletin-admin replace
 twistd bulletin-admin backup
 twistd bulletin-admin restore
-twistd bulletin-server
+twistd bulletin-server --data um
 twistd bulletin-server --name um --data um --listen 127.0.0.1:porta
 twistd bulletin-broker --nada
 """

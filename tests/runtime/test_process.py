@@ -3,10 +3,12 @@
 import io
 import sys
 from types import SimpleNamespace
+from unittest import mock
 
 from twisted.internet.testing import MemoryReactorClock
 from twisted.trial.unittest import SynchronousTestCase
 
+from bulletin.runtime.daemon import Daemon
 from bulletin.runtime.process import Process
 from bulletin.runtime.service import Role, StartError
 from bulletin.transport.endpoints import EndpointError
@@ -35,7 +37,7 @@ class ProcessTests(SynchronousTestCase):
         self.reactor = MemoryReactorClock()
         self.patch(sys, "__stderr__", io.StringIO())
         role = role_class(sockets=NO_SOCKETS, reactor=self.reactor)
-        return role, Process(role, daemon=daemon, reactor=self.reactor)
+        return role, Process(role, daemon=mock.Mock(Daemon) if daemon else None, reactor=self.reactor)
 
     def test_process_starts_and_stops_its_role(self):
         role, process = self.process(WorkingRole, daemon=False)

@@ -48,7 +48,7 @@ class NotifyTests(SynchronousTestCase):
 
     def test_systemd_is_notified_of_startup_status_and_shutdown(self):
         role = UnreadyRole(sockets=MemoryNetwork(self.reactor).sockets, reactor=self.reactor)
-        process = Process(role, daemon=False, reactor=self.reactor)
+        process = Process(role, reactor=self.reactor)
         with mock.patch.dict(os.environ, self.environment):
             process.startService()
         self.assertEqual(self.received_lines(), ["EXTEND_TIMEOUT_USEC=3600000000"])
@@ -73,8 +73,8 @@ class NotifyTests(SynchronousTestCase):
         for environment in ({}, {"NOTIFY_SOCKET": "/no/such/socket"}):
             SystemdNotifier(environment).send(READY=1)
         role = UnreadyRole(sockets=MemoryNetwork(self.reactor).sockets, reactor=self.reactor)
-        process = Process(role, daemon=False, reactor=self.reactor)
+        process = Process(role, reactor=self.reactor)
         process.startService()
         self.reactor.run()
+        self.successResultOf(process.stopService())  # stops the role's timers, but not a watchdog's
         self.assertEqual(self.reactor.getDelayedCalls(), [])
-        self.successResultOf(process.stopService())

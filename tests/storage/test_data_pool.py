@@ -1,6 +1,7 @@
 import multiprocessing
 import os
 import re
+import threading
 from contextlib import closing
 from pathlib import Path
 
@@ -41,13 +42,13 @@ class PoolTests(SynchronousTestCase):
             self.claimed.remove(slot)
             slot.release()
 
-    def create_database(self, name, cluster=b""):
+    def create_database(self, name, cluster=b"", voter=b"m" * 16):
         """Create the database of a cluster member or, without ``cluster``, of a server waiting to join."""
         path = self.pool / name / DATABASE_FILE
         create(path, b"m" * 16, name, SYSTEM_FILES)
         if cluster:
             with closing(open_writer(path)) as connection:
-                write_bootstrap(connection, bootstrap_document())
+                write_bootstrap(connection, bootstrap_document(voter))
 
     def test_each_process_gets_its_own_directory_and_name(self):
         slots = [self.claim() for _ in range(3)]
@@ -88,6 +89,18 @@ class PoolTests(SynchronousTestCase):
             (self.pool / name / DATABASE_FILE).write_bytes(b"junk")
         self.create_database(names[3])
         self.assertEqual([self.claim().name for _ in names], [names[1], names[2], names[3], names[0]])
+
+    def test_voters_are_claimed_before_learners(self):
+        self.release_slots(self.claim().name, self.claim().name)
+        self.create_database("servidor-1", cluster=b"k" * 16, voter=b"o" * 16)
+        self.create_database("servidor-2", cluster=b"k" * 16)
+        self.assertEqual(self.claim().name, "servidor-2")
+
+    def test_directory_of_a_stopping_server_is_waited_for(self):
+        stopping = claim_slot(self.pool)
+        stopping.mark_stopping()
+        threading.Timer(0.2, stopping.release).start()
+        self.assertEqual(self.claim().name, stopping.name)
 
     def test_restarts_alternate_between_free_directories(self):
         names = [self.claim().name for _ in range(3)]

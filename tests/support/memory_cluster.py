@@ -78,6 +78,7 @@ class MemoryServer:
                 retained=self.cluster.retained,
                 retain_seconds=self.cluster.retain_seconds,
                 requires_policy=self.cluster.requires_policy,
+                trace=self.cluster.trace,
             ),
             self.store,
             opened,
@@ -247,6 +248,7 @@ class MemoryCluster:
     make_server: type[MemoryServer] = MemoryServer
     retain_seconds: float = LOG_RETENTION_SECONDS
     requires_policy = False
+    trace = False
     push_gateway: Any = None
 
     def __init__(

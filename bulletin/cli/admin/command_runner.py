@@ -1,11 +1,13 @@
 """The global options of ``bulletin-admin``, and the job that runs a command and sets the exit status."""
 
 import shlex
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from functools import partial
+from pathlib import Path
 from threading import Event
 from typing import Any, ClassVar, Final, TypeVar
 
+import attrs
 import wcwidth
 from twisted.internet.defer import CancelledError
 from twisted.internet.threads import deferToThread
@@ -22,7 +24,10 @@ from bulletin.core.store.errors import StoreError
 from bulletin.i18n import UserError
 from bulletin.runtime.escape import escape_controls
 from bulletin.runtime.option_types import DIRECTORY, Option, real
+from bulletin.storage.data_pool import DEFAULT_POOL
 from bulletin.storage.offline_copy import ProgressCallback
+
+DEFAULT_DATA: Final = "bulletin-data"
 
 COMMANDS: Final[list[Command]] = []
 """The registered commands, in the order of the help.
@@ -41,7 +46,7 @@ class Options(CommandParser):
 
     commands = COMMANDS
     table: ClassVar = (
-        Option("data", DIRECTORY, N_("the data directory of a server or of a whole board"), "bulletin-data"),
+        Option("data", DIRECTORY, N_("the data directory of a server or of a whole board"), DEFAULT_DATA),
         Option("timeout", real(0.1, 3600), N_("request timeout, in seconds"), "5"),
         LANG,
         JSON,
@@ -51,6 +56,15 @@ class Options(CommandParser):
         "success, 1 refused or problem found, 2 usage error, 3 timeout, 130 interrupted. See COMMAND "
         "--help for details."
     )
+
+    def store_values(self, values: Mapping[str, str], table: Sequence[Option]) -> None:
+        """Parse the options. Where only servers without options have run, ``--data`` defaults to their pool."""
+        assert self.command is not None, "the command line has been parsed"
+        if self.command.name != "restore" and Path(DEFAULT_POOL).is_dir() and not Path(DEFAULT_DATA).exists():
+            table = [
+                attrs.evolve(each, default=DEFAULT_POOL) if each.name == "data" else each for each in table
+            ]
+        super().store_values(values, table)
 
 
 class UnavailableError(UserError):

@@ -40,6 +40,7 @@ from bulletin.roles.machine.roster_file import (
 from bulletin.roles.supervisor import banner, identity, layout
 from bulletin.runtime import key_options
 from bulletin.runtime.option_types import FLAG, Option, integer
+from bulletin.runtime.reservations import is_port_free
 from bulletin.runtime.text_input import can_prompt
 from bulletin.storage.offline_reader import is_in_use
 from bulletin.transport.curve import CurveKeys
@@ -140,7 +141,7 @@ def _create_roster(cluster: ClusterView, advertise: str | None) -> Roster:
     key_file = cluster.local_servers[0]["keys"]
     in_use = layout.required_ports(count, base_port, with_keys=key_file is not None)
     for port in {*layout.required_ports(count, base_port, with_keys=True), *layout.agent_ports(base_port)}:
-        if port not in in_use and not layout.is_port_free(port):
+        if port not in in_use and not is_port_free(port):
             raise UserError(
                 N_("The board needs port {port}, which is not free. Stop the program that uses it."),
                 port=port,

@@ -15,7 +15,7 @@ from collections.abc import Iterable
 from typing import Final
 
 from bulletin.core.clocks import Instant
-from bulletin.core.errors import N_, Refusal
+from bulletin.core.errors import N_, Reason, Refusal
 from bulletin.core.log.membership import BootstrapDocument, Membership
 from bulletin.core.server.notices import Notices
 from bulletin.core.server.settings import JOIN_ONLY
@@ -122,6 +122,14 @@ class Bootstrap:
             return ReferenceVerdict.REJECTED
         is_accepted = self.is_reference_up(now) and self.is_recognized
         return ReferenceVerdict.ACCEPTED if is_accepted else ReferenceVerdict.UNKNOWN
+
+    def waiting_reason(self, now: Instant) -> Reason | None:
+        """Return which missing role keeps this server from getting a board, if any does."""
+        if self.document is not None:
+            return None
+        if not self.is_reference_up(now):
+            return Reason.NO_REFERENCE
+        return None if self._expect == JOIN_ONLY else Reason.TOO_FEW_SERVERS
 
     def tick(
         self,
@@ -300,13 +308,13 @@ class Bootstrap:
                 "This server is empty, and its board exists already. Start a server that has the data."
                 if self._expect == JOIN_ONLY
                 else f"The board will be created once {self._expect} servers have registered (--expect). "
-                "Start the others.",
+                "Start each with 'twistd bulletin-server'. To use a single server, restart it with --expect 1.",
                 now,
             )
         else:
             self._notices.add_rate_limited(
                 "no reference",
                 "The board cannot be created: the reference service does not answer. Start it "
-                "(bulletin-reference), or check --reference.",
+                "with 'twistd bulletin-reference', or check --reference.",
                 now,
             )

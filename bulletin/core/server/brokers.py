@@ -4,6 +4,7 @@ from collections.abc import Callable
 from typing import Final
 
 from bulletin.core.clocks import Instant
+from bulletin.core.errors import Reason
 from bulletin.core.wire.broker import (
     BROKER_ID_BYTES,
     HEARTBEAT_INTERVAL_SECONDS,
@@ -43,6 +44,8 @@ class Brokers:
         """Whether this server accepts requests."""
         self.term = 0
         """The current term if this server is the leader, and 0 otherwise."""
+        self.waiting_reason: Reason | None = None
+        """Why this server has no board yet. Brokers pass that on to clients."""
         self._cluster, self._verdict = b"", ReferenceVerdict.UNKNOWN
         self.latest: Final[dict[int, tuple[float, BrokerHeartbeat]]] = {}
         """The time and the content of each broker's latest heartbeat, even if it serves another cluster."""
@@ -126,6 +129,7 @@ class Brokers:
                     *stamp(),
                     self._cluster,
                     self._verdict,
+                    "" if self.waiting_reason is None else self.waiting_reason.word,
                 )
                 messages.append((number, heartbeat))
         for number, replies in enumerate(self._replies):

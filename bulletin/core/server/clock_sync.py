@@ -13,6 +13,7 @@ from bulletin.core.clocks import (
     SyncState,
 )
 from bulletin.core.server.notices import Notices
+from bulletin.core.server.trace import Trace
 from bulletin.core.wire.reference import (
     Adjustment,
     Probe,
@@ -57,13 +58,16 @@ class ClockSyncCounters:
 class ClockSync:
     """Synchronizes a server's clock with the reference."""
 
-    def __init__(self, name: str, clock: CorrectedClock, notices: Notices, now: Instant) -> None:
+    def __init__(
+        self, name: str, clock: CorrectedClock, notices: Notices, now: Instant, trace: Trace | None = None
+    ) -> None:
         self.counters = ClockSyncCounters()
         self.is_settled = False
         """Whether the clock has been synchronized, or the wait for that has timed out."""
         self._name = name
         self._clock = clock
         self._notices = notices
+        self._trace = trace
         self._waiting_since = now.monotonic
         self._last_answer: tuple[float, float] | None = None
         """The clock reading last sent to the reference, and the monotonic time at which it was taken.
@@ -110,6 +114,8 @@ class ClockSync:
             self.counters.dropped += 1
             return
         self.is_settled = True
+        if self._trace is not None:
+            self._trace.round_finished(adjustment)
         self.counters.adjusted += used
         self.counters.kept += not used
         if self._clock.steps != steps and abs(difference) > STEP_THRESHOLD_SECONDS / 2:
@@ -154,6 +160,8 @@ class ClockSync:
             or now.monotonic - self._requested_at < ROUND_REQUEST_INTERVAL_SECONDS
         ):
             return None
+        if self._trace is not None:
+            self._trace.round_requested(self._message_count)
         self._message_count = 0
         self._requested_at = now.monotonic
         self.counters.asked += 1

@@ -15,6 +15,7 @@ from bulletin.core.server.proposals import Proposals
 from bulletin.core.server.publisher import Publisher
 from bulletin.core.server.request_steps import Request
 from bulletin.core.server.settings import ServerSettings
+from bulletin.core.server.trace import Trace
 from bulletin.core.store.interface import Store
 
 if TYPE_CHECKING:
@@ -31,6 +32,7 @@ class ServerContext:
     :param schedule_turn: schedules a reactor turn, unless one is already scheduled.
     :param fail: stops the server with a message for the operator.
     :param finished: the requests whose current step has ended, each with the step's result. They resume at the end of the turn.
+    :param trace: None unless the server runs with ``--trace``.
     """
 
     settings: ServerSettings
@@ -50,3 +52,4 @@ class ServerContext:
     disk: DiskSpace
     proposals: Proposals
     finished: list[tuple[Request, Any]]
+    trace: Trace | None = None

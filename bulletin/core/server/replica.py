@@ -197,6 +197,9 @@ class Replica:
         frames = list(self.peers.drain_frames(context.lamport.tick, now))
         if frames:
             transport.to_peers(frames)
+            if context.trace is not None:
+                for frame in frames:
+                    context.trace.frame(frame, "sent to", self.peers.name_of(frame.receiver))
         self._apply(now)
         if self._catch_up_index is not None and self.applied >= self._catch_up_index:
             self.is_caught_up = True
@@ -233,6 +236,8 @@ class Replica:
                 self.board.store_membership(entry.body)
             self.applied, self._applied_term = entry.index, entry.term
             self.board.finish_entry(entry.index)
+            if context.trace is not None:
+                context.trace.applied(entry)
             self._unwritten_bytes += len(entry.body)
             if entry.index % DIGEST_INTERVAL_ENTRIES == 0:
                 self.peers.announce_digest(entry.index, self.board.applied_state().digest)

@@ -48,6 +48,7 @@ from bulletin.core.server.post_inspection import PostInspector, find_recent_post
 from bulletin.core.server.publisher import Publisher
 from bulletin.core.server.request_steps import CATCH_UP, Propose, Read, Request, Step
 from bulletin.core.server.similar_names import check_new_names, check_shown_name
+from bulletin.core.server.trace import Trace
 from bulletin.core.wire import broker as wire
 from bulletin.core.wire.feed import ListChanges
 from bulletin.core.wire.group_requests import DeleteRecent, LinkLogin, PinPost, SubscribePush
@@ -120,12 +121,14 @@ class Requests:
         now: Callable[[], Instant],
         random_bytes: Callable[[int], bytes],
         publisher: Publisher,
+        trace: Trace | None = None,
     ) -> None:
         self._lamport = lamport
         self._time = time
         self.now = now
         self._random_bytes = random_bytes
         self._publisher = publisher
+        self._trace = trace
         self.board: StateMachine | None = None
         """The current state machine, or None until the server has data."""
         self.journal: Journal | None = None
@@ -144,6 +147,7 @@ class Requests:
     def open(self, raw: wire.ForwardedRequest, now: Instant) -> Request:
         """Decode a request. This never raises: malformed bytes yield a request that carries a refusal."""
         incoming = read(raw.body)
+        self._lamport.receive(incoming.clock)  # a refused request was received too
         left = min(REQUEST_TIMEOUT_SECONDS, raw.milliseconds_left / 1000.0 - DEADLINE_MARGIN_SECONDS)
         return Request(raw.id, raw.attempt, now.monotonic + left, incoming, incoming.request)
 
@@ -152,7 +156,6 @@ class Requests:
         operation, incoming, board = request.operation, request.incoming, self.board
         if isinstance(operation, Refusal):
             return operation
-        self._lamport.receive(incoming.clock)
         if board is None:
             return request.refusal(Code.NO_SERVERS)
         if incoming.token is None and isinstance(operation, PublishByWebhook):
@@ -204,6 +207,9 @@ class Requests:
                 status = wire.BUSY
             counted[result.word] = counted.get(result.word, 0) + 1
             body = refuse(header, self._adjust_refusal(request, result), clock, timestamp)
+        if self._trace is not None:
+            outcome = f"refused ({result.word})" if isinstance(result, Refusal) else "answered"
+            self._trace.request(request.incoming, outcome)
         return wire.ForwardedReply(request.id, request.attempt, status, body)
 
     def _adjust_refusal(self, request: Request, refusal: Refusal) -> Refusal:

@@ -25,6 +25,7 @@ from bulletin.core.wire.requests import (
     Query,
     ReadLevel,
     Write,
+    read as read_request,
 )
 
 NO_LEADER_TIMEOUT_SECONDS: Final = 1.5
@@ -234,6 +235,9 @@ class RequestRouter:
         batch = next(broker_wire.batches(requests), ())
         if batch:
             replica.peers.send(leader, ForwardedRequests(list(batch)))
+            if (trace := self._context.trace) is not None:
+                for raw in batch:
+                    trace.request(read_request(raw.body), "forwarded unread to the leader")
         if len(batch) < len(unexpired):  # The rest does not fit into this frame.
             self.held = unexpired[len(batch) :]
             self._context.schedule_turn()

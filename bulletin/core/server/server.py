@@ -50,6 +50,7 @@ from bulletin.core.server.retention import Retention
 from bulletin.core.server.router import RequestRouter
 from bulletin.core.server.settings import JOIN_ONLY, ServerSettings
 from bulletin.core.server.status import STALE_DATA_DIRECTORY, ServerStatus, describe_fork
+from bulletin.core.server.trace import Trace
 from bulletin.core.store.errors import StoreError
 from bulletin.core.store.interface import OpenedStore, Store
 from bulletin.core.wire import broker as broker_wire, peers as peer_wire, reference as reference_wire
@@ -142,10 +143,13 @@ class ServerCore:
         self.counters: Final = ServerCounters()
         self.notices: Final = Notices()
         self.lamport: Final = LamportClock()
+        self._trace: Final = Trace(self.lamport, self.notices) if settings.trace else None
         self.time: Final = CorrectedClock(self.now, settings.clock_offset, settings.clock_drift_ppm)
-        self.clock_sync: Final = ClockSync(settings.name, self.time, self.notices, self.now)
+        self.clock_sync: Final = ClockSync(settings.name, self.time, self.notices, self.now, self._trace)
         self.publisher: Final = Publisher(self.lamport, flat_only=settings.flat_publications)
-        self.requests: Final = Requests(self.lamport, self.time, now, rng.randbytes, self.publisher)
+        self.requests: Final = Requests(
+            self.lamport, self.time, now, rng.randbytes, self.publisher, self._trace
+        )
         self.brokers: Final = Brokers(settings.name, settings.brokers)
         self.bootstrap: Final = Bootstrap(
             settings.name,
@@ -179,6 +183,7 @@ class ServerCore:
             disk=self.disk,
             proposals=self._proposals,
             finished=self._finished,
+            trace=self._trace,
         )
         self.blobs: Final = BlobService(self._context, self.requests)
         self.router: Final = RequestRouter(self._context, self.requests, self.clock_sync, derive, self.blobs)
@@ -260,6 +265,8 @@ class ServerCore:
             self.counters.dropped["peer_frames"] += 1
         elif replica.peers.accept(frame, self.now):
             self.lamport.receive(frame.clock)
+            if self._trace is not None:
+                self._trace.frame(frame, "received from", replica.peers.name_of(frame.sender))
             try:
                 for message in frame.messages:
                     if isinstance(message, BlobMessage):
@@ -470,6 +477,8 @@ class ServerCore:
     def _tick(self) -> None:
         if self._etcd is not None:
             self._tick_etcd(self._etcd)
+        else:
+            self.brokers.waiting_reason = self.bootstrap.waiting_reason(self.now)
         self.router.derivations.tick(self.now)
         self.blobs.tick(self.now)
         if self.replica is not None:

@@ -37,6 +37,7 @@ class ServerSettings:
     :param blob_location: names the shared store for blobs, if there is one. It should be the same on all servers.
     :param admin_command: how the operator types the admin command for this server, for use in messages.
     :param requires_policy: whether to accept no client requests while the board has no stored access policy.
+    :param trace: whether to log each request, replication and clock round.
     """
 
     name: str
@@ -56,3 +57,4 @@ class ServerSettings:
     blob_location: str = ""
     admin_command: str = "bulletin"
     requires_policy: bool = False
+    trace: bool = False

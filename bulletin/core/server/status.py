@@ -143,6 +143,6 @@ class ServerStatus:
                 "that they can discover it."
             )
         return (
-            f"There is no leader: no answer from {', '.join(silent)}. Check that they are running, and that their machines can"
-            f" connect to {current}."
+            f"There is no leader: no answer from {', '.join(silent)}. Check that they are running "
+            f"(twistd bulletin-server), and that their machines can connect to {current}."
         )

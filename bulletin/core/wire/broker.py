@@ -138,6 +138,7 @@ class ServerHeartbeat:
     :param session: changes whenever the server has dropped its pending requests.
     :param term: the term in which the server is the leader, or 0.
     :param cluster: the id of the server's cluster, or empty if it has no data yet.
+    :param waiting_reason: the wire name of the `Reason` why it has no data yet, or empty.
     """
 
     name: Annotated[str, Field("user", Text(NAME_BYTES_MAX))]
@@ -150,6 +151,7 @@ class ServerHeartbeat:
     verdict: Annotated[ReferenceVerdict, Field("referencia", OneOf(ReferenceVerdict))] = (
         ReferenceVerdict.UNKNOWN
     )
+    waiting_reason: Annotated[str, Field("motivo", string)] = ""
 
 
 @value

@@ -462,9 +462,11 @@ def read_request(frame: bytes) -> ReferenceMessage:
     clock = nonce = None
     body: ReferenceRequest | Refusal
     try:
-        fields = _inner_map(envelope)
-        nonce = _NONCE.read(fields)
-        clock = parse_clock(_inner_or_outer(envelope, "clock"))
+        try:  # a refusal echoes a valid nonce and follows a valid clock, whatever else is invalid
+            clock = parse_clock(_inner_or_outer(envelope, "clock"))
+        finally:
+            fields = _inner_map(envelope)
+            nonce = _NONCE.read(fields)
         if cls is None:
             raise Refusal(Code.UNKNOWN_OPERATION)
         body = from_fields(cls, fields)

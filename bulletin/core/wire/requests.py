@@ -880,14 +880,15 @@ def read_envelope(envelope: Envelope) -> DecodedRequest:
     id_ = clock = None
     request: Write | Query | Refusal
     try:
-        # Read the id first, because every later refusal must echo it. Read the clock next, because a request
-        # counts as received even if its content is refused.
-        raw = inner.get("id")
-        if raw is not None and raw != "":
-            id_ = validation.operation_id(raw, "id")
-        clock = parse_clock(inner.get("clock"))
-        if clock is None:  # fall back to the outer map
-            clock = parse_clock(outer.get("clock"))
+        # Every refusal echoes a valid id and follows a valid clock, even if the other of the two is invalid.
+        try:
+            clock = parse_clock(inner.get("clock"))
+            if clock is None:  # fall back to the outer map
+                clock = parse_clock(outer.get("clock"))
+        finally:
+            raw = inner.get("id")
+            if raw is not None and raw != "":
+                id_ = validation.operation_id(raw, "id")
         request = _read_request(envelope, inner)
     except Refusal as refusal:
         request = locate_invalid_character(refusal.as_value(), inner)

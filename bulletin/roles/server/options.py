@@ -2,6 +2,7 @@
 
 import re
 import socket
+from collections.abc import Mapping, Sequence
 from contextlib import suppress
 from pathlib import Path
 from typing import Any, ClassVar, Final
@@ -20,6 +21,7 @@ from bulletin.runtime.option_types import (
     CLOCK_DRIFT,
     CLOCK_OFFSET,
     DIRECTORY,
+    FLAG,
     HOST_PORT,
     NAME,
     Option,
@@ -30,15 +32,18 @@ from bulletin.runtime.option_types import (
     integer,
     with_scheme_and_port,
 )
-from bulletin.runtime.options import HTTP, ProgramOptions, listening
+from bulletin.runtime.options import HTTP, ProgramOptions, listening, read_variable
+from bulletin.runtime.reservations import is_port_reserved, reserve_port
 from bulletin.runtime.web_options import ADDRESS, CLOSED_UNTIL_SETUP, NO_PUSH, PUSH_ORIGINS
-from bulletin.storage.data_pool import PoolSlot, claim_slot, has_board
+from bulletin.storage.data_pool import DEFAULT_POOL, PoolSlot, claim_slot, has_board
 from bulletin.storage.s3_address import S3Address
 from bulletin.storage.s3_bucket import check_requirements
 from bulletin.transport.endpoints import TCP, is_wildcard, parse_endpoint, parse_host_port
 
 DEFAULT_DATA_DIRECTORY: Final = "bulletin-server-data"
 
+REFERENCE_PORT: Final = 5560
+FIRST_SERVER_PORT: Final = 5561
 ETCD_PORT: Final = 2379
 
 _ETCD_URL: Final = re.compile(
@@ -162,10 +167,16 @@ class Options(ProgramOptions):
     etcd_tls: Any = None
     place: PoolSlot | None = None
     """The directory claimed from ``--data-pool``. It stays locked until the process exits."""
+    _port_reservation: socket.socket | None = None
 
     table: ClassVar = (
-        Option("name", NAME, "the server's name, which must be unique"),
-        listening("listen", "the other servers", 5561),
+        Option(
+            "name",
+            NAME,
+            "the server's unique name; without one, the server takes the first free name and directory "
+            f"in {DEFAULT_POOL}, and the first free port",
+        ),
+        listening("listen", "the other servers", FIRST_SERVER_PORT),
         Option(
             "advertise",
             OptionType(_parse_advertised),
@@ -177,7 +188,7 @@ class Options(ProgramOptions):
             "the format of live updates to subscribers; flat omits the copy of the post in the field 'data'",
             "full",
         ),
-        Option("data", DIRECTORY, f"the data directory; by default {DEFAULT_DATA_DIRECTORY}"),
+        Option("data", DIRECTORY, f"the data directory, with --name; by default {DEFAULT_DATA_DIRECTORY}"),
         Option(
             "data-pool",
             DIRECTORY,
@@ -188,7 +199,12 @@ class Options(ProgramOptions):
         Option(
             "proxy", endpoints(listen=False), "the proxies' --publishers endpoints", f"{TCP}127.0.0.1:5557"
         ),
-        Option("reference", endpoint(listen=False), "the reference's endpoint", f"{TCP}127.0.0.1:5560"),
+        Option(
+            "reference",
+            endpoint(listen=False),
+            "the reference's endpoint",
+            f"{TCP}127.0.0.1:{REFERENCE_PORT}",
+        ),
         Option(
             "expect",
             integer(1, MEMBERS_MAX),
@@ -232,12 +248,19 @@ class Options(ProgramOptions):
         Option(
             "push-relay", HOST_PORT, "HOST:PORT of bulletin-push or another HTTP proxy, for the push services"
         ),
+        Option("trace", FLAG, "log each request, replication and clock round, with the Lamport clock"),
         Option("clock-offset", CLOCK_OFFSET, "for tests: the clock offset, in seconds", "0"),
         Option("clock-drift", CLOCK_DRIFT, "for tests: the clock drift, in microseconds per second", "0"),
         MACHINES,
         KEYS,
         HTTP,
     )
+
+    def store_values(self, values: Mapping[str, str], table: Sequence[Option]) -> None:
+        """Parse the options, and record which of them the user has set."""
+        variables = (option.name for option in table if read_variable(self.environment, option.variable))
+        self._given = {*values, *variables}
+        super().store_values(values, table)
 
     def check(self) -> None:
         """Determine the advertised endpoint, the server's name and its data directory."""
@@ -247,23 +270,54 @@ class Options(ProgramOptions):
                 f"other servers cannot connect to --listen {listen}. Advertise a reachable address, such "
                 "as --advertise tcp://10.0.0.2:5561"
             )
-        if self["advertise"] in {None, "auto"}:
-            self["advertise"] = detect_advertised_endpoint(listen)
         if self["log"] is not None and self["log"].encrypted:
             self.etcd_tls = tls_options(self["log"])
         if self["files"] is not None:
             check_requirements(self.environment)
-        if self["data-pool"] is None:
-            if self["name"] is None:
-                raise UsageError("--name is required (or set BULLETIN_NAME)")
-            self["data"] = self["data"] or DIRECTORY.parse(DEFAULT_DATA_DIRECTORY)
-            return
-        if self["name"] is not None or self["data"] is not None:
+        if self["data-pool"] is not None and (self["name"] is not None or self["data"] is not None):
             raise UsageError("use either --data-pool, or --name and --data")
+        if self["name"] is not None:
+            self["data"] = self["data"] or DIRECTORY.parse(DEFAULT_DATA_DIRECTORY)
+        elif self["data"] is not None:
+            raise UsageError("--data needs --name (or BULLETIN_NAME)")
+        elif self["data-pool"] is not None:
+            self._claim_slot(self["data-pool"])
+        else:
+            self._claim_defaults()
+        if self["advertise"] in {None, "auto"}:
+            self["advertise"] = detect_advertised_endpoint(self["listen"][0])
+
+    def release(self) -> None:
+        """Release the pool's directory and the port."""
+        place, self.place = self.place, None
+        if place is not None:
+            place.release()
+        if self._port_reservation is not None:
+            self._port_reservation.close()
+
+    def _claim_slot(self, pool: Path) -> PoolSlot:
         try:
-            self.place = place = claim_slot(self["data-pool"])
+            self.place = place = claim_slot(pool)
         except StoreError as error:
             raise UsageError(str(error).rstrip(".")) from None
         self["name"], self["data"] = place.name, place.directory
-        if has_board(self["data-pool"]):
+        if has_board(pool):
             self["expect"] = JOIN_ONLY
+        return place
+
+    def _claim_defaults(self) -> None:
+        """Claim a name, a directory and a port for a server that was given none."""
+        if "reference" not in self._given and is_port_reserved(REFERENCE_PORT):
+            # The server would join that board, and this directory could then never start a board of its own.
+            raise UsageError(
+                "a whole board (bulletin-board, or 'bulletin start') is using the default ports. Stop it "
+                "first. To add a server to it instead, give --name and --listen"
+            )
+        place = self._claim_slot(DIRECTORY.parse(DEFAULT_POOL))
+        if self._given.isdisjoint({"listen", "advertise"}):
+            # Each name tries its own port first, so that it keeps its address whatever the order of starts.
+            for port in range(FIRST_SERVER_PORT + place.number - 1, 65_536):
+                self._port_reservation = reserve_port(port)
+                if self._port_reservation is not None:
+                    self["listen"] = (f"{TCP}127.0.0.1:{port}",)
+                    break

@@ -37,7 +37,7 @@ from bulletin.roles.server.push_gateway import WebPushGateway
 from bulletin.roles.server.sockets import ServerSockets
 from bulletin.runtime import shutdown
 from bulletin.runtime.escape import escape_controls
-from bulletin.runtime.service import Role, StartError
+from bulletin.runtime.service import Role, StartError, waiting_for
 from bulletin.runtime.version import version
 from bulletin.storage.s3_bucket import Bucket
 from bulletin.storage.store import SqliteStore, StoreTuning
@@ -203,6 +203,7 @@ class ServerRole(Role):
             blob_location="" if options["files"] is None else options["files"].location,
             admin_command=admin_command,
             requires_policy=options["closed-until-setup"],
+            trace=options["trace"],
         )
         if not options["no-push"]:
             self._push = WebPushGateway(self.reactor, options["push-origins"] or (), options["push-relay"])
@@ -232,6 +233,8 @@ class ServerRole(Role):
 
     def drain(self) -> Deferred[None] | None:
         """Transfer leadership and finish the requests in progress."""
+        if self.options.place is not None:
+            self.options.place.mark_stopping()
         if self.core is None or self.core.is_stopped:
             return None
         self.core.drain()
@@ -271,6 +274,13 @@ class ServerRole(Role):
         return Health(
             True, f"Ready; {self.core.leader} is the leader.", is_leader=self.core.replica.log.is_leader
         )
+
+    def missing_roles(self) -> Iterable[str]:
+        if self.links is not None:
+            connected = {row["role"] for row in self.links.connections() if row["connected"]}
+            for role in ("reference", "broker", "proxy"):
+                if role not in connected:
+                    yield waiting_for(role, f"--{role}")
 
     def samples(self) -> Iterable[Sample]:
         now = self.now()

@@ -3,7 +3,6 @@
 import json
 import socket
 from collections.abc import Iterator, Mapping
-from contextlib import suppress
 from pathlib import Path
 from string import digits
 from typing import Any, Final
@@ -134,7 +133,9 @@ def plan_roles(options: Mapping[str, Any], machine: Machine | None = None) -> li
             for skew in ("clock-offset", "clock-drift")
             if number in (options[skew] or {})
         }
-        return RoleSpec(name, own | others | cluster | log | common | passed_on(*_SERVER_OPTIONS) | skews)
+        return RoleSpec(
+            name, own | others | cluster | log | common | passed_on(*_SERVER_OPTIONS, "trace") | skews
+        )
 
     broker = {"clients": at(public_host, Port.CLIENTS), "servers": at(internal_host, Port.SERVERS)}
     proxy = {
@@ -196,36 +197,6 @@ def save_layout(directory: Path, layout: tuple[int, int]) -> None:
         replace_durably(path, text.encode() + b"\n")
     except OSError as error:
         raise UsageError(f"{path} cannot be written: {error.strerror}") from error
-
-
-def reserve_port(port: int) -> socket.socket | None:
-    """Reserve a port against other boards until the returned socket is closed. Return None if it is in use.
-
-    The roles take a few seconds to start listening. If another board took the same ports meanwhile, its
-    servers would join this board.
-    """
-    # Like a port, an abstract socket's name is unique in its network namespace and freed when the process
-    # exits.
-    reservation = socket.socket(socket.AF_UNIX)
-    with suppress(OSError):
-        reservation.bind(f"\0bulletin-board:{port}")
-        if is_port_free(port):
-            return reservation
-    reservation.close()
-    return None
-
-
-def is_port_free(port: int) -> bool:
-    """Return whether a port can be bound."""
-    with socket.socket() as probe:
-        probe.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
-        try:
-            # Bind without listening: a waiting client would connect to the probe, and some ZeroMQ clients
-            # never reconnect.
-            probe.bind((HOST, port))
-        except (OSError, OverflowError):  # OverflowError: the port is above 65535
-            return False
-    return True
 
 
 def free_port() -> int:

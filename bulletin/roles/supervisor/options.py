@@ -27,9 +27,7 @@ from bulletin.roles.supervisor.layout import (
     DEFAULT_SERVERS,
     SERVERS_MAX,
     SHARED_OPTIONS,
-    is_port_free,
     required_ports,
-    reserve_port,
 )
 from bulletin.roles.web.options import Options as WebOptions
 from bulletin.runtime import shutdown
@@ -45,6 +43,7 @@ from bulletin.runtime.option_types import (
     integer,
 )
 from bulletin.runtime.options import ProgramOptions, read_variable
+from bulletin.runtime.reservations import is_port_free, reserve_port
 from bulletin.runtime.web_options import CLOSED_UNTIL_SETUP, NO_PUSH, PUSH_ORIGINS
 from bulletin.storage.directory_lock import DirectoryLock, lock_file
 from bulletin.storage.rescue import is_rescue_unfinished
@@ -119,7 +118,7 @@ class Options(ProgramOptions):
         *(
             attrs.evolve(option, default=None)
             for option in ServerOptions.table
-            if option.name in {"retain-seconds", "files"}
+            if option.name in {"retain-seconds", "files", "trace"}
         ),
         Option(
             "laboratory",

@@ -39,7 +39,6 @@ from bulletin.roles.supervisor.layout import (
     KEYS_FILE,
     LAYOUT_FILE,
     free_port,
-    is_port_free,
     plan_roles,
 )
 from bulletin.roles.supervisor.options import Options
@@ -48,6 +47,7 @@ from bulletin.runtime.clock import monotonic_reactor
 from bulletin.runtime.escape import escape_controls
 from bulletin.runtime.key_options import read_key_file
 from bulletin.runtime.process import Process, make_process_service
+from bulletin.runtime.reservations import is_port_free
 from bulletin.runtime.version import version
 from bulletin.storage.directory_lock import lock_file
 from bulletin.storage.server_directory import QUARANTINE_DIRECTORY

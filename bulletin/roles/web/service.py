@@ -22,7 +22,7 @@ from bulletin.roles.web.stream_routes import StreamRoutes
 from bulletin.roles.web.twisted_check import check_twisted
 from bulletin.roles.web.visitor_connection import VisitorConnection
 from bulletin.runtime.option_types import HostPort
-from bulletin.runtime.service import Role
+from bulletin.runtime.service import Role, waiting_for
 
 PAGE_DIRECTORY: Final = Path(__file__).parent / "page"
 """The directory with the web page's static files."""
@@ -161,6 +161,10 @@ class Web(Role):
         if not self.events.board_reachable:
             return Health(False, NO_ANSWER_MESSAGE)
         return Health(True, "Ready.")
+
+    def missing_roles(self) -> Iterable[str]:
+        if not self.link.is_connected:
+            yield waiting_for("broker", "--broker")
 
     def samples(self) -> Iterable[Sample]:
         yield gauge("web_listeners", "Open event streams.", len(self.streams.streams))

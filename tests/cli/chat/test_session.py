@@ -8,7 +8,7 @@ from bulletin.cli.output import CONTINUATION_PREFIX
 from bulletin.client import api
 from bulletin.core.board.model import StreamKind
 from bulletin.core.client.streams import Stream
-from bulletin.core.errors import Code, Refusal
+from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.limits import MIB
 from bulletin.core.wire import requests
 from bulletin.core.wire.publications import write_post
@@ -451,9 +451,19 @@ class FailureTests(SessionTestCase):
     def test_user_is_told_that_servers_are_missing_if_the_broker_connects_but_never_replies(self):
         self.sockets.turn = lambda: None
         self.begin()
-        self.pass_time(4)
+        self.pass_time(7)  # a broker without servers would have replied by now
         (notice,) = self.lines
         self.assertIn("servers", notice)
+
+    def test_each_role_that_a_new_board_lacks_is_named_once(self):
+        self.board.refusal = Refusal(Code.NO_SERVERS, reason=Reason.NO_REFERENCE)
+        self.begin()
+        self.pass_time(20)
+        self.board.refusal = Refusal(Code.NO_SERVERS, reason=Reason.TOO_FEW_SERVERS)
+        self.pass_time(20)
+        first, second = self.lines
+        self.assertIn("twistd bulletin-reference", first)
+        self.assertIn("--expect 1", second)
 
     def test_lost_quorum_and_its_recovery_are_each_reported_once(self):
         self.begin()

@@ -1,3 +1,4 @@
+import os
 import socket
 import subprocess
 import sys
@@ -11,6 +12,41 @@ from bulletin.i18n import UserError
 from bulletin.roles.server import Options, options as server_options
 from bulletin.roles.server.options import LOG, EtcdAddress, detect_advertised_endpoint
 from bulletin.runtime.errors import UsageError
+from bulletin.runtime.reservations import reserve_port
+from bulletin.torture.cluster import free_base_port
+
+
+class UnnamedServerTests(SynchronousTestCase):
+    def setUp(self):
+        folder = Path(self.mktemp())
+        folder.mkdir()
+        self.addCleanup(os.chdir, Path.cwd())
+        os.chdir(folder)
+        self.base = free_base_port()
+        self.patch(server_options, "REFERENCE_PORT", self.base)
+        self.patch(server_options, "FIRST_SERVER_PORT", self.base + 1)
+
+    def start(self, **environment):
+        options = Options(environment)
+        self.addCleanup(options.release)
+        options.parseOptions([])
+        self.assertEqual(options["listen"], (options["advertise"],))
+        return options["name"], int(options["advertise"].rpartition(":")[2])
+
+    def test_each_server_takes_the_first_free_name_and_port(self):
+        self.addCleanup(socket.create_server(("127.0.0.1", self.base + 2)).close)
+        self.assertEqual(
+            [self.start() for _ in range(3)],
+            [("servidor-1", self.base + 1), ("servidor-2", self.base + 3), ("servidor-3", self.base + 4)],
+        )
+
+    def test_explicit_port_is_kept(self):
+        self.assertEqual(self.start(BULLETIN_LISTEN="127.0.0.1:5561"), ("servidor-1", 5561))
+
+    def test_server_does_not_join_a_supervised_board_by_accident(self):
+        self.addCleanup(reserve_port(self.base).close)
+        self.assertRaises(usage.UsageError, self.start)
+        self.assertEqual(list(Path().iterdir()), [])
 
 
 class OptionsTests(SynchronousTestCase):
@@ -50,7 +86,7 @@ class OptionsTests(SynchronousTestCase):
             self.assertEqual(options["advertise"], endpoint)
         self.assertIn("--advertise: ", self.usage_error("--name", "alfa", "--advertise", "*"))
 
-    def test_name_is_required(self):
+    def test_data_directory_requires_a_name(self):
         self.assertIn("--name", self.usage_error("--listen", "tcp://127.0.0.1:0"))
 
     def test_advertise_auto_uses_the_detected_address(self):

@@ -20,7 +20,6 @@ from bulletin.roles.machine.roster_file import load_roster, save_roster, update_
 from bulletin.roles.supervisor import join, logs
 from bulletin.roles.supervisor.layout import (
     LAYOUT_FILE,
-    is_port_free,
     load_layout,
     required_ports,
     save_layout,
@@ -28,6 +27,7 @@ from bulletin.roles.supervisor.layout import (
 from bulletin.roles.supervisor.options import Options
 from bulletin.runtime import shutdown
 from bulletin.runtime.key_options import create_key_file
+from bulletin.runtime.reservations import is_port_free
 from bulletin.storage import filesystem
 from bulletin.storage.directory_lock import lock_file
 from bulletin.storage.reference_state import ReferenceStore
