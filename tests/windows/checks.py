@@ -87,7 +87,7 @@ class WindowsTestCase(SynchronousTestCase):
 
 class CommandTests(WindowsTestCase):
     def test_terminal_commands_of_the_readme(self):
-        section = (ROOT / "README.md").read_text().partition("### In a terminal")[2]
+        section = (ROOT / "README.md").read_text().partition("## Use it")[2]
         lines = section.split("```")[1].replace("127.0.0.1", self.address).splitlines()[1:]
         outputs = [self.bulletin(*shlex.split(line)[1:]) for line in lines]
         self.assertIn(r"\AppData\Roaming\bulletin\board.json", outputs[0])

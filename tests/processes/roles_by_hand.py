@@ -1,0 +1,83 @@
+"""Scenarios that start roles without options. They use the default ports, so they run in a network namespace."""
+
+import os
+import re
+import subprocess
+import sys
+import tempfile
+from pathlib import Path
+
+from bulletin.torture.waiting import until
+
+README = Path(__file__).parents[2] / "README.md"
+BLOCKS = re.findall(r"^```sh\n(.*?)^```", README.read_text(), re.MULTILINE | re.DOTALL)
+(START,) = (block for block in BLOCKS if "twistd bulletin-broker" in block)
+(STOP,) = (block for block in BLOCKS if block.startswith("kill"))
+
+
+def shell(script, typed="", status=0):
+    """Run commands, check their exit status, and return their output."""
+    result = subprocess.run(["bash", "-ec", script], input=typed, capture_output=True, text=True, check=False)
+    assert status in {None, result.returncode}, result
+    return result.stdout + result.stderr
+
+
+def names(pattern):
+    return sorted(path.name for path in Path().glob(pattern))
+
+
+def wait_for_log(file, *words):
+    until(lambda: all(word in Path(file).read_text() for word in words), Path(file).read_text)
+
+
+def readme():
+    os.environ["BULLETIN_TIMEOUT"] = "60"  # at a terminal, the client would wait without a limit
+    output = shell(START, "/create geral\nbom dia\n/quit\n")
+    assert len(names("twistd*.pid")) == len(names("twistd*.log")) == 6
+    assert all(name in output for name in names("twistd-*")), output
+
+    leader = re.findall(r"Server (\S+) is the leader", Path("twistd-servidor-1.log").read_text())[-1]
+    shell(f"kill -9 $(cat twistd-{leader}.pid)")
+    shell("twistd bulletin-client interactive", "/join geral\nboa tarde\n")
+    shell(STOP, status=None)  # one pid is gone
+
+    shell(START)
+    history = shell("twistd bulletin-client history geral")
+    assert re.findall("bom dia|boa tarde", history) == ["bom dia", "boa tarde"], history
+    assert names("bulletin-servers/*/") == ["servidor-1", "servidor-2", "servidor-3"]
+    assert "servidor-3" in shell("bulletin servers", status=None)
+    shell(STOP)
+    until(lambda: not names("twistd*.pid"), "all roles have stopped")
+
+
+def missing_roles():
+    def advice(status):
+        return shell("twistd bulletin-client --timeout 7 channels", status=status)
+
+    assert shell("twistd bulletin-server") == ""
+    assert names("twistd*") == ["twistd.log", "twistd.pid"]
+    assert "twistd bulletin-broker" in advice(3)
+    wait_for_log("twistd.log", "twistd bulletin-reference", "twistd bulletin-broker", "twistd bulletin-proxy")
+    shell("twistd bulletin-broker")
+    output = advice(1)
+    assert "twistd bulletin-reference" in output, output
+    assert "twistd bulletin-server" not in output, output
+
+    assert "another port" in shell("twistd bulletin-server --name other", status=1)  # the end of a long error
+    shell("twistd bulletin-reference")
+    wait_for_log("twistd.log", "twistd bulletin-server", "--expect 1")
+
+    shell("twistd bulletin-server & twistd -n bulletin-server &> foreground.log & twistd bulletin-proxy &")
+    shell("twistd bulletin-client --timeout 60 create geral")
+    assert len(names("twistd*.pid")) == 5
+
+
+if __name__ == "__main__":
+    with tempfile.TemporaryDirectory(ignore_cleanup_errors=True) as folder:
+        os.chdir(folder)
+        Path(".venv/bin").mkdir(parents=True)
+        Path(".venv/bin/activate").touch()
+        os.environ["PATH"] = f"{Path(sys.executable).parent}:{os.environ['PATH']}"
+        os.environ.update(BULLETIN_USER="ana", XDG_STATE_HOME=folder, XDG_CONFIG_HOME=folder)
+        {"readme": readme, "missing_roles": missing_roles}[sys.argv[1]]()
+        print("passed")
