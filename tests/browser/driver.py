@@ -4,6 +4,7 @@ import json
 import shutil
 import tempfile
 import urllib.request
+from importlib.resources import files
 from pathlib import Path
 
 from selenium import webdriver
@@ -18,6 +19,15 @@ from bulletin.torture.waiting import until
 from tests.support.optional import AXE_CORE, CHROMEDRIVER, CHROMIUM, HEADLESS_SHELL
 
 WAIT_TIMEOUT_SECONDS = 60.0
+
+POLL_SECONDS = 0.1
+"""Each poll costs the browser about 10 ms, which it then lacks for the work that the test waits for."""
+
+IS_DISPLAYED = files("selenium.webdriver.remote").joinpath("isDisplayed.js").read_text()
+FIRST_DISPLAYED = """
+    if (!window.isDisplayed) return false;
+    return [...document.querySelectorAll(arguments[0])].find((each) => window.isDisplayed(each)) ?? null;
+"""
 
 
 class WebRole:
@@ -127,13 +137,16 @@ class Person:
 
     def find(self, selector):
         """Wait for a visible element that matches the selector, and return the first one."""
+        return LocatedElement(lambda: self.wait_until(lambda: self.first_visible(selector), selector))
 
-        def first_visible():
-            return next((each for each in self.find_all(selector) if each.is_displayed()), None)
+    def first_visible(self, selector):
+        """Return the first visible match, or None. Selenium would send its large script again for each match."""
+        found = self.run(FIRST_DISPLAYED, selector)
+        if found is False:
+            return self.run(f"window.isDisplayed = ({IS_DISPLAYED});{FIRST_DISPLAYED}", selector)
+        return found
 
-        return LocatedElement(lambda: self.wait_until(first_visible, selector))
-
-    def wait_until(self, condition, description):
+    def wait_until(self, condition, description, every=POLL_SECONDS):
         def check():
             try:
                 return condition()
@@ -146,6 +159,7 @@ class Person:
             check,
             lambda: f"{self.name}: {description}. The page shows:\n{self.page_text()}\n{self.console_log()}",
             WAIT_TIMEOUT_SECONDS,
+            every=every,
         )
 
     def page_text(self):
@@ -250,9 +264,7 @@ class Person:
         self.wait_until(lambda: set(texts) <= set(self.post_texts()), texts)
 
     def wait_until_gone(self, selector):
-        self.wait_until(
-            lambda: not any(each.is_displayed() for each in self.find_all(selector)), f"no {selector}"
-        )
+        self.wait_until(lambda: self.first_visible(selector) is None, f"no {selector}")
 
     def save_screenshot(self, path: Path):
         self.driver.save_screenshot(str(path))

@@ -408,7 +408,9 @@ class WalkthroughTests(BrowserCase):
         phone.find("#login-password").send_keys("segredos", Keys.ENTER)
         phone.find("#text")
         phone.wait_until(
-            lambda: phone.driver.refresh() or (phone.find("#text") and read_marker()), "what was read"
+            lambda: phone.driver.refresh() or (phone.find("#text") and read_marker()),
+            "what was read",
+            every=3,  # the other device saves every 30 s, and a reload is expensive
         )
         phone.find("#menu").click()
         phone.find("#people .here[href='#@Ana']")

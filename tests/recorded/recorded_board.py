@@ -4,6 +4,7 @@ import hashlib
 import json
 import tarfile
 
+from bulletin.torture import forked
 from bulletin.torture.cluster import ProcessCluster
 from bulletin.torture.etcd import EtcdCluster
 from bulletin.torture.waiting import until
@@ -47,7 +48,11 @@ class RecordedBoard:
         if (folder / "backup").exists():
             data = self.board.data(self.board.servers[0])
             words = ("restore", "--name", data.name, folder / "backup")
-            command("bulletin-admin", "--data", data, *words, checkout=checkout)
+            if checkout:
+                command("bulletin-admin", "--data", data, *words, checkout=checkout)
+            else:
+                restored = forked.run("bulletin-admin", "--data", data, *words)
+                assert restored.returncode == 0, restored
         self.people = SampleUsers(self.board, notes)
 
     def close(self):

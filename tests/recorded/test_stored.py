@@ -44,20 +44,19 @@ class StoredTests(SynchronousTestCase):
         for part, before in recorded.items():
             self.assertEqual(without_new_fields(seen[part], before), before, part)
 
-    def test_data_left_by_killed_servers_of_earlier_versions_is_read_back_unchanged(self):
-        """One server had replaced another, the last posts were only in the logs, and messages were unsent."""
-        require(TMUX)
-        for version in VERSIONS:
-            self.check("board", version)
 
-    def test_data_of_an_earlier_version_with_its_log_in_etcd_is_read_back_unchanged(self):
-        require(ETCD)
-        for version in ("2834dba", "deec4b4c", "format-15", "format-16", "format-17", "format-18"):
-            self.check("etcd", version)
+def _add_test(name, version, *dependencies):
+    def test(self):
+        require(*dependencies)
+        self.check(name, version)
 
-    def test_backup_of_an_earlier_version_restores_unchanged(self):
-        for version in VERSIONS:
-            self.check("backup", version)
+    setattr(StoredTests, f"test_{name}_of_{version.replace('-', '_')}_is_read_back_unchanged", test)
 
-    def test_incremental_backup_of_an_earlier_version_restores_unchanged(self):
-        self.check("incremental", "format-11")
+
+for _version in VERSIONS:
+    # Killed servers: one had replaced another, the last posts were only in the logs, and messages were unsent.
+    _add_test("board", _version, TMUX)
+    _add_test("backup", _version)
+for _version in ("2834dba", "deec4b4c", "format-15", "format-16", "format-17", "format-18"):
+    _add_test("etcd", _version, ETCD)
+_add_test("incremental", "format-11")

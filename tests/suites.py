@@ -1,0 +1,75 @@
+"""Divides all tests between ``tests.quick`` and ``tests.slow``. A test is quick unless it is listed here."""
+
+from collections.abc import Iterator
+from pathlib import Path
+
+from twisted.trial.runner import TestLoader, TestSuite
+
+ROOT = Path(__file__).parent
+
+SLOW = (
+    # The longest come first, so that no worker is left with one at the end.
+    "processes.test_operator",
+    "processes.test_machines",
+    "recorded.test_commands",
+    # Browsers, deployments and boards of real processes
+    "browser",
+    "processes",
+    "deployment",
+    "recorded.test_stored",
+    "interop.test_etcd",
+    "interop.test_examples",
+    "interop.test_outages",
+    "torture.test_command",
+    "transport.test_ipv6",
+    "transport.test_outage",
+    "transport.test_slow_dns",
+    # Many starts of a program
+    "cli.test_foreground_job",
+    "cli.test_main",
+    "roles.server.test_etcd_tls",
+    "roles.server.test_process",
+    "test_invocation",
+    # Campaigns: many seeds, faults or combinations
+    "simulation.test_board_tier",
+    "simulation.test_campaign",
+    "simulation.test_log_tier",
+    "simulation.test_clocks",
+    "fuzzing.test_guided",
+    "fuzzing.test_targets",
+    "recorded.test_offline_commands",
+    "storage.test_failing_disk",
+    "storage.test_power_loss",
+    "storage.test_s3",
+    "core.etcd.test_log",
+    "core.server.test_claim",
+    "core.server.test_log_compaction",
+    "core.server.test_permissions",
+    "core.server.test_placement",
+    "core.server.test_privacy_leaks",
+    "core.server.test_snapshot_transfer",
+)
+"""The slow packages and modules, in the order in which they run."""
+
+QUICK_EXCEPTIONS = ("processes.test_failover",)
+
+
+def all_modules() -> Iterator[str]:
+    """Yield the names of all test modules, without the prefix ``tests.``."""
+    for path in sorted(ROOT.rglob("test_*.py")):
+        if path.with_name("__init__.py").exists():
+            yield ".".join(path.relative_to(ROOT).with_suffix("").parts)
+
+
+def slow_modules() -> list[str]:
+    modules = [name for name in all_modules() if name not in QUICK_EXCEPTIONS]
+    return [*dict.fromkeys(name for each in SLOW for name in modules if f"{name}.".startswith(f"{each}."))]
+
+
+def quick_modules() -> list[str]:
+    slow = set(slow_modules())
+    return [name for name in all_modules() if name not in slow]
+
+
+def load(modules: list[str]) -> TestSuite:
+    return TestLoader().loadByNames([f"tests.{name}" for name in modules])
