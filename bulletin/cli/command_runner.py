@@ -85,7 +85,7 @@ class CommandRunner(Job):
             await self._report_refusal(refused)
             return EXIT_REFUSED
         except NoAnswer as no_answer:
-            self.show.notice("{why}", why=explain_no_answer(self.link, self.show.language))
+            self.show.console.print_error(explain_no_answer(self.link, self.show.language))
             self._report_unknown_outcome(no_answer.write)
             return EXIT_NO_ANSWER
         except CancelledError:
@@ -153,7 +153,7 @@ class CommandRunner(Job):
             )
         elif advice := board_advice(self.link, show.language, refusal):
             if advice not in explanation:
-                show.notice("{why}", why=advice)
+                show.console.print_error(advice)
         elif suggestion is None and refusal.code in HINTS:
             self._show_hint(HINTS[refusal.code], refused)
         if refusal.code is Code.SIMILAR_NAME and not self.options["exact"]:
