@@ -85,6 +85,11 @@ def command(name: str, *arguments: str, data: Path | None = None, twistd_options
     return " ".join(filter(None, (SYSTEM.command_line(launcher), twistd_options, *parts)))
 
 
+def role_command(role: str) -> str:
+    """Return the command line that starts a single role, such as ``broker``, from this installation."""
+    return SYSTEM.command_line([installed_program(TWISTD), f"bulletin-{role}"])
+
+
 def usage_name(name: str) -> str:
     """Return the command that runs a twistd plugin, without a path or prefix, for use in a usage line."""
     return (

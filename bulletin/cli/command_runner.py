@@ -145,6 +145,7 @@ class CommandRunner(Job):
         retry_command = None if id_ is None else command_with_id(self.options, id_)
         explanation = describe_refusal(refusal, refused.sentence, show.language, retry_command, suggestion)
         show.refused(refusal, with_culprit(refused, explanation), id_)
+        names_missing_role = refusal.code is Code.NO_SERVERS and refusal.reason is not None
         if refusal.code is Code.FORBIDDEN and refusal.reason is None and self.link.caller.token is None:
             self._show_hint(N_("If you have a password, log in first: {login} --password"), refused)
         elif refusal.code is Code.MUTED:
@@ -152,9 +153,8 @@ class CommandRunner(Job):
                 self.board, show, self.options.parameters.get("channel") or "", self.now().wall
             )
         elif advice := board_advice(self.link, show.language, refusal):
-            if advice not in explanation:
-                show.console.print_error(advice)
-        elif suggestion is None and refusal.code in HINTS:
+            show.console.print_error(advice)
+        elif suggestion is None and refusal.code in HINTS and not names_missing_role:
             self._show_hint(HINTS[refusal.code], refused)
         if refusal.code is Code.SIMILAR_NAME and not self.options["exact"]:
             show.notice(N_("To use the name as you typed it, add --exact."))

@@ -9,7 +9,7 @@ from collections.abc import Callable
 from enum import Enum
 from typing import Final
 
-from bulletin.cli.start_advice import board_advice, explain_no_answer, proxy_advice
+from bulletin.cli.start_advice import board_advice, explain_no_answer, role_advice
 from bulletin.client.connection import BoardConnection
 from bulletin.core.client.caller import FinishedCall, Unreachable
 from bulletin.core.clocks import Instant
@@ -136,10 +136,15 @@ class OutageMonitor:
             self._report(kind)
         elif kind in self._reported and not self._has_answered:
             # While a board is being started role by role, name each role that is missing next.
-            advice = board_advice(self._link, self._language, self._refusal)
+            advice = self._current_advice()
             if advice and advice != self._advice:
                 self._advice = advice
                 self._notify("{why}", why=advice)
+
+    def _current_advice(self) -> str:
+        refusal = self._refusal
+        reason = "" if refusal is None or refusal.reason is None else refusal.sentence(self._language.code)
+        return f"{reason} {board_advice(self._link, self._language, refusal)}".strip()
 
     def _on_probe_finished(self, finished: FinishedCall) -> None:
         self._is_probing = False
@@ -165,9 +170,12 @@ class OutageMonitor:
             late = N_(
                 "New posts may arrive a few seconds late, because no proxy answers at {proxies} (--proxy)."
             )
-            sentences = [say(late, proxies=", ".join(link.settings.proxies)), proxy_advice(link, language)]
+            sentences = [
+                say(late, proxies=", ".join(link.settings.proxies)),
+                role_advice(link, language, "proxy"),
+            ]
         else:
-            self._advice = board_advice(link, language, self._refusal)
+            self._advice = self._current_advice()
             if self._refusal is not None:
                 # Drop the refusal's second sentence, which says to try again: the client retries by itself.
                 why = Refusal(self._refusal.code).sentence(language.code).partition(". ")[0].rstrip(".")

@@ -3,47 +3,53 @@
 import sys
 from typing import Final
 
+from bulletin import invocation
 from bulletin.client.connection import BoardConnection, unreachable_message
-from bulletin.core.errors import N_, Code, Refusal
+from bulletin.core.errors import N_, Code, Reason, Refusal
 from bulletin.i18n import Language
 
-_START_BROKER: Final = N_(
-    "To start a whole board, run 'bulletin start'. If you start the roles one by one, run "
-    "'twistd bulletin-broker'."
-)
-_START_PROXY: Final = N_("If you start the roles one by one, run 'twistd bulletin-proxy'.")
-_START_SERVERS: Final = {
-    Code.NO_SERVERS: N_(
-        "If you start the roles one by one, run 'twistd bulletin-server' three times, or for a board with a "
-        "single server, once with --expect 1."
+_START_ONE: Final = N_("If you start the roles one by one, run: {command}")
+
+_MISSING_ROLES: Final[dict[tuple[Code, Reason | None], tuple[str, str]]] = {
+    (Code.NO_SERVERS, Reason.NO_REFERENCE): ("reference", _START_ONE),
+    (Code.NO_SERVERS, Reason.TOO_FEW_SERVERS): (
+        "server",
+        N_("To use a single server, stop it and add --expect 1. To start another one, run: {command}"),
     ),
-    Code.NO_LEADER: N_(
-        "If you start the roles one by one, run 'twistd bulletin-server' for each server that has stopped."
+    (Code.NO_SERVERS, None): (
+        "server",
+        N_(
+            "If you start the roles one by one, run this three times, or for a single server, once with "
+            "--expect 1: {command}"
+        ),
+    ),
+    (Code.NO_LEADER, None): (
+        "server",
+        N_(
+            "If you start the roles one by one, run this for each stopped server, with the same directory "
+            "and options as before: {command}"
+        ),
     ),
 }
+"""The role whose absence explains a refusal, and the advice."""
 
 
 def board_advice(link: BoardConnection, language: Language, refusal: Refusal | None = None) -> str:
     """Return how to start the role whose absence explains a refusal or a timeout, or an empty string."""
     if refusal is None:
-        template = None if link.is_connected or link.has_wrong_key else _START_BROKER
-    elif refusal.code is Code.NO_SERVERS and refusal.reason is not None:  # the board has named the role
-        return refusal.sentence(language.code)
-    else:
-        template = _START_SERVERS.get(refusal.code)
-    return language.translate(template) if template and _can_start_roles(link) else ""
+        return "" if link.is_connected or link.has_wrong_key else role_advice(link, language, "broker")
+    missing = _MISSING_ROLES.get((refusal.code, refusal.reason))
+    return "" if missing is None else role_advice(link, language, *missing)
 
 
-def proxy_advice(link: BoardConnection, language: Language) -> str:
-    """Return how to start the proxy, or an empty string."""
-    return language.translate(_START_PROXY) if _can_start_roles(link) else ""
+def role_advice(link: BoardConnection, language: Language, role: str, template: str = _START_ONE) -> str:
+    """Return how to start a role, or an empty string if the board can't be running on this machine."""
+    if sys.platform == "linux" and link.is_local:
+        return language.translate(template, command=invocation.role_command(role))
+    return ""
 
 
 def explain_no_answer(link: BoardConnection, language: Language) -> str:
     """Return the likely reason that no broker has answered, and what to do."""
     reason = language.translate(unreachable_message(link), brokers=", ".join(link.settings.brokers))
     return f"{reason} {board_advice(link, language)}".rstrip()
-
-
-def _can_start_roles(link: BoardConnection) -> bool:
-    return sys.platform == "linux" and link.is_local

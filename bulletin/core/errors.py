@@ -382,18 +382,25 @@ class Reason(Enum):
     )
     NO_REFERENCE = (
         "sem_referencia",
-        "Os servidores esperam pelo serviço de referência. Inicie-o com 'twistd bulletin-reference'.",
-        "The servers are waiting for the reference service. Start it with 'twistd bulletin-reference'.",
+        "Os servidores esperam pelo serviço de referência (bulletin-reference).",
+        "The servers are waiting for the reference service (bulletin-reference).",
     )
     TOO_FEW_SERVERS = (
         "poucos_servidores",
+        "O novo mural espera por mais servidores: por padrão são três, todos com o mesmo --expect.",
+        "The new board is waiting for more servers: three by default, all with the same --expect.",
+    )
+    EMPTY_SERVERS = (
+        "servidores_vazios",
         (
-            "O novo mural espera por mais servidores: por padrão são três, todos com o mesmo --expect. Inicie "
-            "cada um com 'twistd bulletin-server'. Para usar um só, reinicie-o com --expect 1."
+            "Os servidores estão vazios, mas a referência pertence a um mural que já existe. Inicie os "
+            "servidores dele, com os seus dados. Para descartá-lo, encerre todos os serviços e apague os "
+            "diretórios bulletin-servers e bulletin-reference-data."
         ),
         (
-            "The new board is waiting for more servers: three by default, all with the same --expect. Start "
-            "each with 'twistd bulletin-server'. To use a single server, restart it with --expect 1."
+            "The servers are empty, but the reference belongs to an existing board. Start that board's "
+            "servers, with their data. To discard it instead, stop all roles, and delete the directories "
+            "bulletin-servers and bulletin-reference-data."
         ),
     )
     FRAMES = (

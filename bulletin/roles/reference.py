@@ -125,7 +125,8 @@ class Reference(Role):
         return Health(ready=True, reason=f"Ready. Servers running: {status.alive}.")
 
     def missing_roles(self) -> Iterable[str]:
-        if self._relay.active is None and not self._coordinator.status().alive:
+        status = self._coordinator.status()
+        if self._relay.active is None and (status.cluster is None or not status.alive):
             yield waiting_for("server", "the servers' --reference")
 
     def samples(self) -> Iterable[Sample]:

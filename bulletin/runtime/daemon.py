@@ -30,12 +30,13 @@ class Daemon:
 
     def _choose_files(self, name: str) -> None:
         twistd, stem = self._twistd, "twistd-" + "".join(each if each.isalnum() else "-" for each in name)
-        has_neighbours = any([_is_in_use(file) for file in Path().glob("twistd-*.pid")])  # noqa: C419 - visit all
-        for file in chain((DEFAULT_PID_FILE, f"{stem}.pid"), (f"{stem}-{n}.pid" for n in count(2))):
+        has_neighbours = _sweep_pid_files() > 0
+        own_files = chain([f"{stem}.pid"], (f"{stem}-{number}.pid" for number in count(2)))
+        for file in chain([] if has_neighbours else [DEFAULT_PID_FILE], own_files):
             self._reservation = _claim(Path(file))
             if self._reservation is not None:
                 break
-        if file == DEFAULT_PID_FILE and not has_neighbours:
+        if file == DEFAULT_PID_FILE:
             return
         twistd["pidfile"] = file
         self._announcement = f"{name} runs in the background. Its pid is in {file}"
@@ -49,17 +50,19 @@ class Daemon:
         with suppress(OSError):  # stderr is closed
             self._terminal = os.dup(2)
 
-    def detached(self) -> None:
-        """Finish the pid file, which twistd has just written."""
+    def finish_pid_file(self) -> None:
+        """End the pid file with a newline. Call this in the daemon, once twistd has written the file."""
         os.register_at_fork(after_in_child=self._release)  # the supervisor forks while it starts
         if self._twistd["pidfile"]:
             # Without a newline, `kill $(cat twistd*.pid)` would join the pids into one number.
             with Path(self._twistd["pidfile"]).open("a") as file:
                 file.write("\n")
 
-    def report(self, error: str | None = None) -> None:
+    def end_startup(self, error: str | None = None) -> None:
         """Print the startup error, or else the names of this daemon's files, and close the terminal."""
         message = error or self._announcement
+        if error and self._twistd["logfile"]:
+            message += f"\nThe log is in {self._twistd['logfile']}."
         if message and self._terminal is not None:
             with suppress(OSError):  # the terminal has hung up
                 os.write(self._terminal, f"{message}\n".encode(errors="backslashreplace"))
@@ -93,12 +96,16 @@ def _claim(file: Path) -> socket.socket | None:
     return None
 
 
-def _is_in_use(file: Path) -> bool:
-    """Return whether a daemon uses a pid file. A stale one is removed, so that nobody kills its pid."""
-    reservation = _claim(file)
-    if reservation is not None:
-        reservation.close()
-    return reservation is None
+def _sweep_pid_files() -> int:
+    """Remove the directory's stale pid files, so that nobody kills their pids. Return how many are in use."""
+    in_use = 0
+    for file in [*Path().glob(DEFAULT_PID_FILE), *Path().glob("twistd-*.pid")]:
+        reservation = _claim(file)
+        if reservation is None:
+            in_use += 1
+        else:
+            reservation.close()
+    return in_use
 
 
 def _remove_if_stale(file: Path) -> None:

@@ -215,6 +215,9 @@ class ProgramOptions(dict[str, Any]):
         typed = (word.partition("=")[0] for word in words if word.startswith("-") and name in word)
         as_typed = next(typed, f"--{name}")
         candidates = [name] if name in names else [known for known in names if known.startswith(name)]
+        if as_typed == "-n" and self.parent is not None:
+            template = N_("the option -n belongs before {command}")
+            return UsageError(template, command=self.parent.subCommand)
         if not candidates or not as_typed.startswith("--"):
             template = N_("unknown option {option}. {help} lists the options")
             return UsageError(template, option=quote_input(as_typed), help=self.help_command)

@@ -43,7 +43,7 @@ class Process(MultiService):
     def privilegedStartService(self) -> None:
         super().privilegedStartService()
         if self._daemon is not None:
-            self._daemon.detached()
+            self._daemon.finish_pid_file()
 
     def startService(self) -> None:
         """Start the service.
@@ -63,13 +63,15 @@ class Process(MultiService):
         notifier.send(EXTEND_TIMEOUT_USEC=3_600_000_000)  # a server may have a lot of data to load
         try:
             super().startService()
-        except StartError as error:
-            if self._daemon is None:
+        except Exception as error:
+            if self._daemon is not None:
+                self._daemon.end_startup(str(error) or repr(error))
+                raise StartError("see above") from error  # twistd prints only 100 bytes of this
+            if isinstance(error, StartError):
                 raise SystemExit(shutdown.EXIT_FAILURE) from None
-            self._daemon.report(str(error))
-            raise StartError("see above") from error  # twistd prints only 100 bytes of this
+            raise
         if self._daemon is not None:
-            self._daemon.report()
+            self._daemon.end_startup()
         if isinstance(self._service, Role):
             self._service.every(WAITING_CHECK_SECONDS, self._log_missing_roles)
         if notifier:

@@ -15,6 +15,7 @@ from twisted.internet.error import CannotListenError
 from twisted.internet.task import LoopingCall
 from twisted.logger import Logger
 
+from bulletin import invocation
 from bulletin.core.clocks import Instant
 from bulletin.monitoring.health import Health
 from bulletin.monitoring.metrics import Sample, counters, gauge
@@ -62,7 +63,9 @@ def waiting_for(role: str, option: str) -> str:
 
     :param option: the option that may have a wrong address instead, as worded in the message.
     """
-    return f"Waiting for a {role}. Start one with 'twistd bulletin-{role}', or check {option}."
+    count = " A new board needs three, or a single one with --expect 1." if role == "server" else ""
+    command = invocation.role_command(role)
+    return f"Waiting for a {role}.{count} If it is running, check {option}. Otherwise start it: {command}"
 
 
 class Probe(Protocol):

@@ -116,6 +116,14 @@ def has_board(pool: Path) -> bool:
     return find_board_id(path for path in pool.iterdir() if _DIRECTORY_NAME.match(path.name)) is not None
 
 
+def has_running_server(pool: Path) -> bool:
+    """Return whether any server of the pool is running. A pool that can't be read has none."""
+    try:
+        return any(map(_is_locked_exclusively, pool.glob(f"{DIRECTORY_PREFIX}*.lock")))
+    except PermissionError:
+        return False
+
+
 def _choose(pool: Path) -> PoolSlot:
     existing = {int(match[1]): path for path in pool.iterdir() if (match := _DIRECTORY_NAME.match(path.name))}
     known = [path for _, path in sorted(existing.items()) if path.is_dir()]

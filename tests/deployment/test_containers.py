@@ -132,11 +132,13 @@ class BoardTests(ContainerCase):
         self.addCleanup(self.sh, "docker compose --profile bot down --volumes --timeout 0")
         self.trust_mock_push_service()
         self.environment["BULLETIN_ADDRESS"] = "http://web:5559"
+        self.environment["BULLETIN_TRACE"] = "1"
         self.sh("docker compose up -d --build --wait")
         for service in ("broker", "servidor", "web", "cliente"):
             self.sh(f"docker compose exec -T {service} sh -ec '{CHECK_CONFINEMENT}'")
         self.sh("docker compose run --rm cliente create geral")
         self.post("um")
+        self.assertRegex(self.sh("docker compose logs servidor"), r"lamport=\d+ request: publish")
         self.assertEqual(
             [post["message"] for post in json.loads(self.http_get("api/history?channel=geral"))["messages"]],
             ["um"],

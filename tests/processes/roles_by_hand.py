@@ -40,11 +40,14 @@ def readme():
     shell(f"kill -9 $(cat twistd-{leader}.pid)")
     shell("twistd bulletin-client interactive", "/join geral\nboa tarde\n")
     shell(STOP, status=None)  # one pid is gone
+    # The servers may still be stopping. Their successors must wait for them, and not take new names.
+    until(lambda: names("twistd*.pid") == names("twistd-servidor-*.pid"), "the other roles have stopped")
 
     shell(START)
     history = shell("twistd bulletin-client history geral")
     assert re.findall("bom dia|boa tarde", history) == ["bom dia", "boa tarde"], history
     assert names("bulletin-servers/*/") == ["servidor-1", "servidor-2", "servidor-3"]
+    Path("bulletin-data").mkdir()  # as left by README's first command
     assert "servidor-3" in shell("bulletin servers", status=None)
     shell(STOP)
     until(lambda: not names("twistd*.pid"), "all roles have stopped")
@@ -54,7 +57,7 @@ def missing_roles():
     def advice(status):
         return shell("twistd bulletin-client --timeout 7 channels", status=status)
 
-    assert shell("twistd bulletin-server") == ""
+    assert "bulletin-servers/servidor-1" in shell("twistd bulletin-server")
     assert names("twistd*") == ["twistd.log", "twistd.pid"]
     assert "twistd bulletin-broker" in advice(3)
     wait_for_log("twistd.log", "twistd bulletin-reference", "twistd bulletin-broker", "twistd bulletin-proxy")

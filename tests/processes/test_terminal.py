@@ -119,7 +119,7 @@ class TerminalTests(SynchronousTestCase):
     def check_board_restart(self, ana, bia):
         """Check that outage and recovery are each reported once, and that creating a channel is queued."""
         for pane in (ana, bia):
-            pane.resize(200, HEIGHT)  # so that each message is one line
+            pane.resize(500, HEIGHT)  # so that each message is one line
             pane.press("C-l")
             pane.until(lambda lines: len(lines) == 1, "an empty screen")
         for role in self.board.roles:

@@ -17,7 +17,7 @@ class FileChoiceTests(SynchronousTestCase):
     def files_of(self, name, *options):
         twistd = ServerOptions()
         twistd.update(option.split("=") for option in options)
-        self.addCleanup(prepare_daemon(twistd, name).report)
+        self.addCleanup(prepare_daemon(twistd, name).end_startup)
         return twistd["pidfile"], twistd["logfile"]
 
     def test_daemons_that_start_at_once_get_different_files(self):

@@ -24,8 +24,9 @@ from bulletin.core.store.errors import StoreError
 from bulletin.i18n import UserError
 from bulletin.runtime.escape import escape_controls
 from bulletin.runtime.option_types import DIRECTORY, Option, real
-from bulletin.storage.data_pool import DEFAULT_POOL
+from bulletin.storage.data_pool import DEFAULT_POOL, has_running_server
 from bulletin.storage.offline_copy import ProgressCallback
+from bulletin.storage.offline_reader import is_in_use
 
 DEFAULT_DATA: Final = "bulletin-data"
 
@@ -58,13 +59,19 @@ class Options(CommandParser):
     )
 
     def store_values(self, values: Mapping[str, str], table: Sequence[Option]) -> None:
-        """Parse the options. Where only servers without options have run, ``--data`` defaults to their pool."""
+        """Parse the options. ``--data`` defaults to the pool of unnamed servers, if that is the board here."""
         assert self.command is not None, "the command line has been parsed"
-        if self.command.name != "restore" and Path(DEFAULT_POOL).is_dir() and not Path(DEFAULT_DATA).exists():
+        if self.command.name != "restore" and _is_pool_the_board():
             table = [
                 attrs.evolve(each, default=DEFAULT_POOL) if each.name == "data" else each for each in table
             ]
         super().store_values(values, table)
+
+
+def _is_pool_the_board() -> bool:
+    """Return whether the default pool is the only board in this directory, or the only one that is running."""
+    pool, data = Path(DEFAULT_POOL), Path(DEFAULT_DATA)
+    return pool.is_dir() and (not data.exists() or (has_running_server(pool) and not is_in_use(data)))
 
 
 class UnavailableError(UserError):

@@ -63,8 +63,7 @@ def bootstrap_blocker(candidates: Sequence[RankRequest]) -> str | None:
         return f"Only empty servers of an existing board have registered: {names}. Start a server that has its data."
     if len(initial) < expect:
         return (
-            f"A new cluster needs {expect} servers, and {len(initial)} registered: {names}. Start each with "
-            "'twistd bulletin-server'. To use a single server, restart it with --expect 1."
+            f"A new cluster needs {expect} servers, and {len(initial)} registered: {names}. Start the others."
         )
     if not all(request.endpoint for request in initial):
         return f"One of {names} registered without an address, so it runs an incompatible version. Stop it."

@@ -307,14 +307,15 @@ class Bootstrap:
                 "few servers",
                 "This server is empty, and its board exists already. Start a server that has the data."
                 if self._expect == JOIN_ONLY
-                else f"The board will be created once {self._expect} servers have registered (--expect). "
-                "Start each with 'twistd bulletin-server'. To use a single server, restart it with --expect 1.",
+                else f"The board will be created once {self._expect} servers have registered, all with this "
+                "--expect. "
+                "Start the others.",
                 now,
             )
         else:
             self._notices.add_rate_limited(
                 "no reference",
                 "The board cannot be created: the reference service does not answer. Start it "
-                "with 'twistd bulletin-reference', or check --reference.",
+                "(bulletin-reference), or check --reference.",
                 now,
             )

@@ -237,7 +237,7 @@ class RequestRouter:
             replica.peers.send(leader, ForwardedRequests(list(batch)))
             if (trace := self._context.trace) is not None:
                 for raw in batch:
-                    trace.request(read_request(raw.body), "forwarded unread to the leader")
+                    trace.request(read_request(raw.body), "forwarded to the leader")
         if len(batch) < len(unexpired):  # The rest does not fit into this frame.
             self.held = unexpired[len(batch) :]
             self._context.schedule_turn()

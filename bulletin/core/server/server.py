@@ -478,7 +478,7 @@ class ServerCore:
         if self._etcd is not None:
             self._tick_etcd(self._etcd)
         else:
-            self.brokers.waiting_reason = self.bootstrap.waiting_reason(self.now)
+            self.brokers.waiting_reason = self._status.waiting_reason(self.replica, self.now)
         self.router.derivations.tick(self.now)
         self.blobs.tick(self.now)
         if self.replica is not None:

@@ -4,7 +4,8 @@ from typing import TYPE_CHECKING, Final
 
 from bulletin.core.board.settings import POLICY
 from bulletin.core.clocks import Instant
-from bulletin.core.errors import N_
+from bulletin.core.errors import N_, Reason
+from bulletin.core.log.membership import BOOTSTRAP_INDEX
 from bulletin.core.server.bootstrap import REFUSED, Bootstrap
 from bulletin.core.server.clock_sync import ClockSync
 from bulletin.core.server.context import ServerContext
@@ -16,6 +17,9 @@ from bulletin.core.wire import reference as reference_wire
 
 if TYPE_CHECKING:
     from bulletin.core.etcd.backend import EtcdBackend
+
+JOIN_TIMEOUT_SECONDS: Final = 3.0
+"""A running leader contacts a new server within this time."""
 
 CATCHING_UP: Final = N_("The server is catching up with the others.")
 
@@ -94,6 +98,14 @@ class ServerStatus:
                 return reason
         return None
 
+    def waiting_reason(self, replica: Replica | None, now: Instant) -> Reason | None:
+        """Return what keeps a new server from becoming part of a board, for the clients that wait for it."""
+        if replica is None:
+            return self._bootstrap.waiting_reason(now)
+        is_stranded = replica.applied <= BOOTSTRAP_INDEX and replica.is_leaderless(JOIN_TIMEOUT_SECONDS, now)
+        is_member = replica.membership.find(self._context.member) is not None
+        return Reason.EMPTY_SERVERS if is_stranded and not is_member else None
+
     def not_ready_reason(self, replica: Replica | None, now: Instant) -> str | None:
         """Return why the server is not fully operational, or None if it is."""
         reason = self.unavailable_reason(replica)
@@ -143,6 +155,6 @@ class ServerStatus:
                 "that they can discover it."
             )
         return (
-            f"There is no leader: no answer from {', '.join(silent)}. Check that they are running "
-            f"(twistd bulletin-server), and that their machines can connect to {current}."
+            f"There is no leader: no answer from {', '.join(silent)}. Check that they are running, and that their machines can"
+            f" connect to {current}."
         )

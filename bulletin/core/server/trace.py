@@ -44,7 +44,8 @@ class Trace:
         self._log(f"replication: entry {entry.index} of term {entry.term} committed and applied")
 
     def round_requested(self, messages: int) -> None:
-        self._log(f"berkeley: round requested after {messages} messages")
+        cause = f"after {messages} messages" if messages else "at startup"
+        self._log(f"berkeley: round requested {cause}")
 
     def round_finished(self, adjustment: Adjustment) -> None:
         self._log(

@@ -34,10 +34,12 @@ from bulletin.runtime.option_types import (
 )
 from bulletin.runtime.options import HTTP, ProgramOptions, listening, read_variable
 from bulletin.runtime.reservations import is_port_reserved, reserve_port
+from bulletin.runtime.shutdown import print_error
 from bulletin.runtime.web_options import ADDRESS, CLOSED_UNTIL_SETUP, NO_PUSH, PUSH_ORIGINS
 from bulletin.storage.data_pool import DEFAULT_POOL, PoolSlot, claim_slot, has_board
 from bulletin.storage.s3_address import S3Address
 from bulletin.storage.s3_bucket import check_requirements
+from bulletin.storage.server_directory import DATABASE_FILE
 from bulletin.transport.endpoints import TCP, is_wildcard, parse_endpoint, parse_host_port
 
 DEFAULT_DATA_DIRECTORY: Final = "bulletin-server-data"
@@ -168,13 +170,15 @@ class Options(ProgramOptions):
     place: PoolSlot | None = None
     """The directory claimed from ``--data-pool``. It stays locked until the process exits."""
     _port_reservation: socket.socket | None = None
+    _given: set[str]
+    """The options that were set on the command line or by a variable."""
 
     table: ClassVar = (
         Option(
             "name",
             NAME,
-            "the server's unique name; without one, the server takes the first free name and directory "
-            f"in {DEFAULT_POOL}, and the first free port",
+            "the server's unique name; without one, the server takes a free name and directory "
+            f"in {DEFAULT_POOL}, and a free port",
         ),
         listening("listen", "the other servers", FIRST_SERVER_PORT),
         Option(
@@ -310,10 +314,17 @@ class Options(ProgramOptions):
         if "reference" not in self._given and is_port_reserved(REFERENCE_PORT):
             # The server would join that board, and this directory could then never start a board of its own.
             raise UsageError(
-                "a whole board (bulletin-board, or 'bulletin start') is using the default ports. Stop it "
+                "a whole board (bulletin-board) is using the default ports. Stop it "
                 "first. To add a server to it instead, give --name and --listen"
             )
+        if Path(DEFAULT_DATA_DIRECTORY).exists() and not Path(DEFAULT_POOL).exists():
+            raise UsageError(
+                f"there is a named server's data in {DEFAULT_DATA_DIRECTORY}. Give its --name, or use another "
+                "directory for a new board"
+            )
         place = self._claim_slot(DIRECTORY.parse(DEFAULT_POOL))
+        if self.parent is not None and not (place.directory / DATABASE_FILE).exists():
+            print_error(f"{place.name} is a new server. Its data is in {place.directory}.")
         if self._given.isdisjoint({"listen", "advertise"}):
             # Each name tries its own port first, so that it keeps its address whatever the order of starts.
             for port in range(FIRST_SERVER_PORT + place.number - 1, 65_536):

@@ -13,7 +13,7 @@ from twisted.logger import Logger
 from twisted.python.failure import Failure
 
 from bulletin import invocation
-from bulletin.core.errors import Code, Refusal
+from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.etcd.backend import EtcdBackend
 from bulletin.core.limits import MIB
 from bulletin.core.raft.node import TICK_SECONDS
@@ -281,6 +281,15 @@ class ServerRole(Role):
             for role in ("reference", "broker", "proxy"):
                 if role not in connected:
                     yield waiting_for(role, f"--{role}")
+        if self.core is None or self._etcd_client is not None:
+            return
+        if self.core.brokers.waiting_reason is Reason.TOO_FEW_SERVERS:
+            yield waiting_for("server", "its --reference and --expect")
+        elif self.core.replica is not None and self.core.leader is None:
+            yield (
+                "Waiting for a quorum. Start each stopped server with the same directory and options as "
+                f"before: {invocation.role_command('server')}"
+            )
 
     def samples(self) -> Iterable[Sample]:
         now = self.now()

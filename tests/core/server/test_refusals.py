@@ -46,3 +46,11 @@ class MissingRoleTests(BoardTestCase):
         self.assertEqual(refusal(), ("sem_servidores", "poucos_servidores"))
         cluster.start(cluster.servers[2])
         self.assertEqual(refusal(), (None, None))
+
+    def test_refusal_says_that_only_empty_servers_of_an_existing_board_run(self):
+        cluster = self.cluster()
+        for server in cluster.alive:
+            server.kill()
+        cluster.add()
+        cluster.run(5)
+        self.assertEqual(cluster.ask("channels")["motivo"], "servidores_vazios")

@@ -40,6 +40,10 @@ class UnnamedServerTests(SynchronousTestCase):
             [("servidor-1", self.base + 1), ("servidor-2", self.base + 3), ("servidor-3", self.base + 4)],
         )
 
+    def test_data_of_a_named_server_is_not_ignored(self):
+        Path("bulletin-server-data").mkdir()
+        self.assertIn("--name", str(self.assertRaises(usage.UsageError, self.start)))
+
     def test_explicit_port_is_kept(self):
         self.assertEqual(self.start(BULLETIN_LISTEN="127.0.0.1:5561"), ("servidor-1", 5561))
 
