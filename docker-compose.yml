@@ -67,6 +67,7 @@ services:
       BULLETIN_PUSH_ORIGINS: ${BULLETIN_PUSH_ORIGINS:-}
       BULLETIN_CLOSED_UNTIL_SETUP: ${BULLETIN_CLOSED_UNTIL_SETUP:-}
       BULLETIN_NO_PUSH: ${BULLETIN_NO_PUSH:-}
+      BULLETIN_HOLD_UPGRADE: ${BULLETIN_HOLD_UPGRADE:-}
       BULLETIN_TRACE: ${BULLETIN_TRACE:-}
       BULLETIN_PREFIX: docker compose exec servidor  # prefix for the commands that messages suggest
     deploy: {replicas: 3}

@@ -16,7 +16,8 @@ from pathlib import Path
 import attrs
 
 from benchmarks.search import SEARCHES, TextFiller, build
-from bulletin.core.board.commands import REVISION, Findings
+from bulletin.core.board.commands import Findings
+from bulletin.core.board.gates import REVISION
 from bulletin.core.board.mentions import find_mentions
 from bulletin.core.board.search import SearchQuery
 from bulletin.core.board.selections import ForUser

@@ -9,6 +9,7 @@ ROOT = Path(__file__).parent
 
 SLOW = (
     # The longest come first, so that no worker is left with one at the end.
+    "processes.test_rolling_upgrade",
     "processes.test_operator",
     "processes.test_machines",
     "recorded.test_commands",

@@ -36,7 +36,7 @@ START: Final = "start"
 LINUX_COMMANDS: Final = (
     *(START, "backup", "restore", "rescue", "keys", "doctor", "servers", "add", "remove", "replace"),
     *("add-machine", "remove-machine", "rename", "page", "limits", "webhooks", "setup", "invite", "user"),
-    *("policy", "channel-policy", "log", "import"),
+    *("policy", "channel-policy", "log", "import", "upgrade"),
 )
 """``start`` and the administration commands. Other systems can't import their declarations to learn the names."""
 

@@ -380,6 +380,11 @@ class Reason(Enum):
         "A busca demorou demais. Use menos palavras ou palavras mais raras, ou busque em um só canal.",
         "The search took too long. Use fewer or rarer words, or search in one channel.",
     )
+    UPGRADE_PENDING = (
+        "atualizacao_pendente",
+        "Isto só funciona depois que a atualização do mural terminar. Avise quem o administra.",
+        "This works only once the board's upgrade is finished. Tell the board's administrator.",
+    )
     NO_REFERENCE = (
         "sem_referencia",
         "Os servidores esperam pelo serviço de referência (bulletin-reference).",

@@ -10,6 +10,7 @@ import attrs
 
 from bulletin.core.board.accounts import LinkChange, NewToken
 from bulletin.core.board.commands import AuthMethod, Command, Findings, secret_hash
+from bulletin.core.board.gates import Gate
 from bulletin.core.board.marks import Pin
 from bulletin.core.board.setting_changes import SettingChange
 from bulletin.core.board.webhooks import WebhookChange
@@ -228,7 +229,9 @@ class Accounts:
         """Return whether a command comes from an administrator's own login."""
         is_hook = command.findings and Findings.unpack(command.findings).is_hook
         is_login = self.requester_of(command).auth is AuthMethod.TOKEN and not is_hook
-        return bool(command.revision >= 3 and is_login and command.user in self.administrators)
+        return bool(
+            command.revision >= Gate.ADMINISTRATOR_BADGE and is_login and command.user in self.administrators
+        )
 
     def can_manage_webhooks(self, requester: Requester, channel: str) -> bool:
         """Return whether the requester may manage a channel's webhooks. An empty ``channel`` means the board."""

@@ -14,6 +14,7 @@ import attrs
 from bulletin.core.board.accounts import ChannelKind, NewToken
 from bulletin.core.board.attachments import blob_hash, piece_count, references_to
 from bulletin.core.board.commands import AuthMethod, Command
+from bulletin.core.board.gates import Gate
 from bulletin.core.board.group_conversations import GroupMembers
 from bulletin.core.board.history import HistoryPage, PageQuery
 from bulletin.core.board.marks import Pin, Reaction, Vote
@@ -372,7 +373,7 @@ class BoardModel:
             return WriteOutcome(Code.FULL)
         self._register(name, StreamKind.CHANNEL)
         accounts.values |= {("grupo", name, ""): True, ("privado", name, ""): True}
-        if command.revision >= 4:
+        if command.revision >= Gate.GROUP_CREATOR_STORED:
             accounts.values["criador_grupo", name, ""] = requester.user
         accounts.values |= {("papel", name, member): "membro" for member in members}
         return WriteOutcome(channel=name)
@@ -489,7 +490,7 @@ class BoardModel:
         idle = [
             file
             for file in own
-            if command.revision
+            if command.revision >= Gate.IDLE_UPLOADS_EVICTED
             and file.size
             and not file.stream
             and file.touched + (600 if file.is_complete else 30) <= command.time
@@ -655,7 +656,7 @@ class BoardModel:
         """Return the error code with which a change of a setting must be refused, or None if it is allowed."""
         if refused := self._setting_access_refusal(requester, change):
             return refused
-        is_text = command.revision and change.setting in ("topico", "titulo")
+        is_text = command.revision >= Gate.TOPICS_RESTRICTED and change.setting in ("topico", "titulo")
         refused = self.accounts.text_refusal(requester, change.subject, command.time) if is_text else None
         return (
             refused

@@ -1,11 +1,28 @@
-"""The version of the installed package."""
+"""The version that this process runs, and the one that is installed. An upgrade changes only the latter."""
 
+from functools import cache
 from importlib import metadata
 
+from packaging.version import Version
 
-def version() -> str:
-    """Return the installed version of this package."""
+
+def installed_version() -> str:
+    """Read the version of the installed package from the disk."""
     try:
         return metadata.version("bulletinboard")
     except metadata.PackageNotFoundError:
         return "(not installed)"
+
+
+@cache
+def version() -> str:
+    """Return the running version. Every service logs it at its start, and forked roles inherit it."""
+    return installed_version()
+
+
+def version_order(text: str) -> Version:
+    """Return the sort key of a version. An invalid one counts as the oldest."""
+    try:
+        return Version(text)
+    except ValueError:
+        return Version("0.dev0")

@@ -15,6 +15,7 @@ import apsw
 import attrs
 
 from bulletin.core.errors import N_
+from bulletin.core.levels import FIRST_LEVEL
 from bulletin.core.store.blobs import Blobs
 from bulletin.core.store.errors import StoreBusy
 from bulletin.core.store.records import RowDamaged
@@ -124,6 +125,8 @@ def copy_server(
             if offline_data.unreadable_entries:
                 raise RowDamaged("invalid end of the log")
             connection, contents = copy_and_verify(offline_data, draft, progress, blob_bytes)
+            if (format_ := offline_data.connection.pragma("user_version")) < FIRST_LEVEL:
+                contents = attrs.evolve(contents, migrated_from=format_)
         with closing(connection):
             set_committed(connection, offline_data.last[0])
             has_started = freshness is Freshness.STOPPED and offline_data.is_running

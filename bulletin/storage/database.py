@@ -13,6 +13,7 @@ from typing import Final
 
 import apsw
 
+from bulletin.core.levels import FIRST_LEVEL, NEWEST_LEVEL
 from bulletin.core.limits import MIB
 from bulletin.core.raft.write_ahead_log import LogDamaged
 from bulletin.core.store.errors import StoreError
@@ -22,7 +23,7 @@ from bulletin.core.store.records import (
 )
 from bulletin.storage.filesystem import SYSTEM_FILES, Files, atomic_write
 from bulletin.storage.server_directory import JOURNAL_SUFFIXES, is_disk_full
-from bulletin.storage.tables import COMPATIBLE_VERSION, SCHEMA, SCHEMA_VERSION, transaction
+from bulletin.storage.tables import SCHEMA, transaction
 
 APPLICATION_ID: Final = 0x42756C42
 """This application id (``BulB``) distinguishes a server's database from other SQLite files."""
@@ -54,7 +55,7 @@ _READER_CACHE_KIB: Final = 2048
 
 
 def create(path: Path, member: bytes, name: str, files: Files) -> None:
-    """Create a new database, and sync it and its directory.
+    """Create a new database, and sync it and its directory. It has the oldest level until it joins a board.
 
     :param member: the server's id.
     :param name: the server's name.
@@ -72,11 +73,11 @@ def create(path: Path, member: bytes, name: str, files: Files) -> None:
             connection.pragma("synchronous", "full")
             with transaction(connection):
                 connection.pragma("application_id", APPLICATION_ID)
-                connection.pragma("user_version", SCHEMA_VERSION)
+                connection.pragma("user_version", FIRST_LEVEL)
                 for table in SCHEMA:
                     connection.execute(table)
                 connection.executemany(
-                    "INSERT INTO meta VALUES (?, ?)", (("compatible", COMPATIBLE_VERSION), ("name", name))
+                    "INSERT INTO meta VALUES (?, ?)", (("compatible", FIRST_LEVEL), ("name", name))
                 )
                 connection.execute("INSERT INTO state VALUES ('member', ?)", (encode_member(member),))
             # Closing also checkpoints, but would not report a failure.
@@ -225,11 +226,11 @@ def check_version(connection: apsw.Connection, path: Path) -> int:
     if version < OLDEST_VERSION:
         raise StoreError(
             f"{path} has a pre-release format (format {version}; this version reads {OLDEST_VERSION} to "
-            f"{SCHEMA_VERSION}), which cannot be upgraded. Start a new board with another --data."
+            f"{NEWEST_LEVEL}), which cannot be upgraded. Start a new board with another --data."
         )
-    if compatible > SCHEMA_VERSION:
+    if compatible > NEWEST_LEVEL:
         raise StoreError(
-            f"{path} was written by a newer version of the server (format {version}; this version reads up to {SCHEMA_VERSION}). Start"
+            f"{path} was written by a newer version of the server (format {version}; this version reads up to {NEWEST_LEVEL}). Start"
             " the newer version."
         )
     return version

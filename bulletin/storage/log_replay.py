@@ -21,12 +21,14 @@ class PostSummary:
     :param last: when the last post was received, in seconds since the epoch, or 0 if there is none.
     :param missing_files: describes each file that a copy of the board lacks in whole or in part.
     :param may_be_incomplete: whether the copy is of a running server that no quorum confirmed to be current.
+    :param migrated_from: the storage format of the original, if it predates levels and the copy has another.
     """
 
     posts: int
     last: float
     missing_files: tuple[str, ...] = ()
     may_be_incomplete: bool = False
+    migrated_from: int | None = None
 
 
 def summarise_posts(board: StateMachine) -> PostSummary:

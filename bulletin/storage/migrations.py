@@ -1,4 +1,6 @@
-"""Migrates data that earlier versions stored to the current format.
+"""Migrates data that earlier versions stored to format 18.
+
+From there on, the format follows the board's level; see :func:`bulletin.storage.tables.raise_format`.
 
 ::
 
@@ -29,6 +31,7 @@ import msgpack
 
 from bulletin.core.board.rows import SettingRow
 from bulletin.core.board.settings import FILE, PURGED
+from bulletin.core.levels import FIRST_LEVEL
 from bulletin.core.limits import MIB
 from bulletin.core.log.membership import BOOTSTRAP_INDEX, BOOTSTRAP_TERM
 from bulletin.core.raft.write_ahead_log import WriteAheadLog, pack_record
@@ -55,9 +58,8 @@ from bulletin.storage.legacy_log import (
 )
 from bulletin.storage.server_directory import ServerDirectory
 from bulletin.storage.tables import (
-    COMPATIBLE_VERSION,
     SCHEMA,
-    SCHEMA_VERSION,
+    raise_format,
     read_member,
     remove_posts,
     transaction,
@@ -158,12 +160,12 @@ def read_member_of_any_version(connection: apsw.Connection) -> bytes:
 
 
 def upgrade(connection: apsw.Connection) -> None:
-    """Migrate a database, or a backup of one, to the current schema version.
+    """Migrate a database, or a backup of one, to the format of the first level, if it is older.
 
     :raises RowDamaged: a row is damaged.
     """
     version: Any = connection.pragma("user_version")
-    if version == SCHEMA_VERSION:
+    if version >= FIRST_LEVEL:
         return
     with transaction(connection):
         if _read_state(connection, "founding") is not None:
@@ -189,8 +191,7 @@ def upgrade(connection: apsw.Connection) -> None:
             write_attachments(connection, _read_settings(connection, FILE))
         if version < 11:
             list_inline_pieces(connection)
-        connection.execute("UPDATE meta SET value = ? WHERE key = 'compatible'", (COMPATIBLE_VERSION,))
-        connection.pragma("user_version", SCHEMA_VERSION)
+        raise_format(connection, FIRST_LEVEL)
 
 
 def _read_state(connection: apsw.Connection, key: str) -> Any:

@@ -201,7 +201,9 @@ def require_empty_directory(directory: Path, apart_from: str = "") -> None:
 
 def _new_document(old: BootstrapDocument, name: str) -> BootstrapDocument:
     member = Member(os.urandom(ID_BYTES), name, "", 1)
-    return BootstrapDocument(os.urandom(ID_BYTES), (member,), old.users_max, old.channels_max)
+    return BootstrapDocument(
+        os.urandom(ID_BYTES), (member,), old.users_max, old.channels_max, level=old.level
+    )
 
 
 def _write_identity(connection: apsw.Connection, document: BootstrapDocument) -> None:

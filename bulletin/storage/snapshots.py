@@ -13,8 +13,10 @@ from typing import Final
 import apsw
 import attrs
 
+from bulletin.core.levels import NEWEST_LEVEL
 from bulletin.core.limits import MIB
 from bulletin.core.raft.divergence import FORKED_SNAPSHOT
+from bulletin.core.store.errors import StoreError
 from bulletin.core.store.records import RowDamaged
 from bulletin.core.store.snapshots import CHUNK_BYTES, ID_BYTES, SnapshotAssembler, SnapshotChunk
 from bulletin.storage import database
@@ -245,6 +247,7 @@ class SnapshotReceiver:
 
         :returns: None if it is sound, 0 to fetch it again, or `FORKED_SNAPSHOT`.
         :raises RowDamaged: this server's own tables are damaged.
+        :raises StoreError: the snapshot's format is too new.
         """
         chain_ends = set()
         # An older snapshot rightly lacks posts, and is never installed.
@@ -253,6 +256,11 @@ class SnapshotReceiver:
         try:
             snapshot = database.open_reader(self._path, self._files)
             with contextlib.closing(snapshot):
+                if (level := snapshot.pragma("user_version")) > NEWEST_LEVEL:
+                    raise StoreError(
+                        f"The board is at level {level}, and this version supports only {NEWEST_LEVEL}. "
+                        "Install the version that the other servers run. This server's data is unchanged."
+                    )
                 if read_applied_state(snapshot).applied != index:
                     return 0
                 return None if continues(snapshot, chain_ends) else FORKED_SNAPSHOT

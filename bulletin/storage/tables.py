@@ -86,15 +86,6 @@ from bulletin.core.store.records import (
     setting_key,
 )
 
-SCHEMA_VERSION: Final = 18
-"""The schema version is stored in the file's header (``user_version``).
-
-Increase it with every change to the tables or the log, and add a step to :mod:`bulletin.storage.migrations`.
-"""
-
-COMPATIBLE_VERSION: Final = 18
-"""Software needs at least this schema version to read these tables."""
-
 SCHEMA: Final = (
     "CREATE TABLE meta (key TEXT PRIMARY KEY, value ANY NOT NULL) STRICT, WITHOUT ROWID",
     "CREATE TABLE state (key TEXT PRIMARY KEY, body BLOB NOT NULL) STRICT, WITHOUT ROWID",
@@ -137,10 +128,22 @@ def transaction(connection: apsw.Connection) -> Iterator[None]:
 # Writing
 
 
+def raise_format(connection: apsw.Connection, level: int) -> None:
+    """Bring the tables to the format of a level, inside the transaction that stores that level.
+
+    The format is in the file's header (``user_version``). Level 19 needs no new table.
+    """
+    if connection.pragma("user_version") < level:
+        connection.execute("UPDATE meta SET value = ? WHERE key = 'compatible'", (level,))
+        connection.pragma("user_version", level)
+
+
 def write_bootstrap(connection: apsw.Connection, document: BootstrapDocument) -> None:
     """Store the bootstrap document in one transaction. It counts as log entry 1."""
     applied_state = attrs.evolve(
-        StoredState.empty(document.users_max, document.channels_max).applied_state, applied=BOOTSTRAP_INDEX
+        StoredState.empty(document.users_max, document.channels_max).applied_state,
+        applied=BOOTSTRAP_INDEX,
+        level=document.level,
     )
     rows = (
         ("founding", encode_bootstrap(document)),
@@ -150,6 +153,7 @@ def write_bootstrap(connection: apsw.Connection, document: BootstrapDocument) ->
     with transaction(connection):
         connection.executemany("INSERT OR REPLACE INTO state VALUES (?, ?)", rows)
         set_needs_new_raft_log(connection, needed=True)
+        raise_format(connection, document.level)
 
 
 def write_rows(
@@ -172,6 +176,7 @@ def write_rows(
         ("anchor", encode_last_entry(applied_state.applied, term)),
     ]
     with transaction(connection):
+        raise_format(connection, applied_state.level)
         rows.write(connection)
         connection.execute(
             "DELETE FROM operations WHERE number <= ?", (last_evicted_block(applied_state.ordinal, window),)

@@ -11,6 +11,7 @@ from attrs import evolve
 from bulletin.core import codec
 from bulletin.core.board import commands
 from bulletin.core.board.dedup import operation_record, pack_operations, pack_sessions
+from bulletin.core.board.gates import REVISION
 from bulletin.core.board.history import PageQuery
 from bulletin.core.board.links import LinkKind
 from bulletin.core.board.model import StreamKind
@@ -166,7 +167,7 @@ def _build_seeds() -> dict[str, Iterable[bytes]]:
         "journal": _raft_logs(),
         "command": [
             commands.encode(POST),
-            commands.encode(evolve(POST, revision=commands.REVISION, findings=FINDINGS.pack())),
+            commands.encode(evolve(POST, revision=REVISION, findings=FINDINGS.pack())),
             *(
                 commands.encode(evolve(command, kind=kind, payload=payload.pack()))
                 for command, kind, payload in PAYLOADS

@@ -20,6 +20,7 @@ import subprocess
 import sys
 import tempfile
 import time
+from contextlib import contextmanager
 from itertools import pairwise
 from pathlib import Path
 from threading import Event, Thread
@@ -164,6 +165,15 @@ class Site:
     def new_machine(self, name):
         self.machines.append(Machine(self, name))
         return self.machines[-1]
+
+    @contextmanager
+    def logs_on_failure(self):
+        try:
+            yield
+        except BaseException:
+            for log in sorted(self.directory.glob("*/bulletin-data/logs/*.log")):
+                print(f"==> {log}", *log.read_text().splitlines()[-12:], sep="\n")
+            raise
 
     def type(self, machine, *words):
         """Run a command as the operator."""
@@ -329,12 +339,8 @@ def main():
         site = Site(Path(directory), arguments.limit, post_interval=0.4 if arguments.short else 0.1)
         # A cut must come before the rule that delivers packets to this namespace.
         ip("rule add lookup local priority 1", "rule delete lookup local priority 0")
-        try:
+        with site.logs_on_failure():
             scenario(site, short=arguments.short)
-        except BaseException:
-            for log in sorted(site.directory.glob("*/bulletin-data/logs/*.log")):
-                print(f"==> {log}", *log.read_text().splitlines()[-12:], sep="\n")
-            raise
         report(site)
 
 

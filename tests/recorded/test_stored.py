@@ -25,6 +25,7 @@ VERSIONS = (
     "format-16",
     "format-17",
     "format-18",
+    "format-19",
 )
 """``deec4b4c`` has format 8, with attachments."""
 
@@ -57,6 +58,6 @@ for _version in VERSIONS:
     # Killed servers: one had replaced another, the last posts were only in the logs, and messages were unsent.
     _add_test("board", _version, TMUX)
     _add_test("backup", _version)
-for _version in ("2834dba", "deec4b4c", "format-15", "format-16", "format-17", "format-18"):
+for _version in ("2834dba", "deec4b4c", "format-15", "format-16", "format-17", "format-18", "format-19"):
     _add_test("etcd", _version, ETCD)
 _add_test("incremental", "format-11")

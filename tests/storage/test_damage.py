@@ -9,8 +9,8 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.board.history import PageQuery
 from bulletin.core.board.model import StreamKind
+from bulletin.core.levels import NEWEST_LEVEL
 from bulletin.core.store.errors import StoreDamaged, StoreError
-from bulletin.storage.tables import SCHEMA_VERSION
 from tests.storage.harness import SqliteHarness
 
 GENERAL = PageQuery(StreamKind.CHANNEL, "geral", None, None, None, 50)
@@ -153,7 +153,7 @@ class QuarantineTests(DamageTestCase):
         self.assertEqual(self.database.read_bytes(), before)
 
     def test_data_of_a_newer_version_is_refused_but_not_quarantined(self):
-        self.change("UPDATE meta SET value = ? WHERE key = 'compatible'", SCHEMA_VERSION + 1)
+        self.change("UPDATE meta SET value = ? WHERE key = 'compatible'", NEWEST_LEVEL + 1)
         self.assertIn("newer", str(self.assertRaises(StoreError, self.disk.start)))
         self.disk.store = None
         self.assertFalse(self.damaged.exists())

@@ -15,11 +15,12 @@ from twisted.trial.unittest import SynchronousTestCase
 from bulletin.core.board.history import PageQuery
 from bulletin.core.board.model import StreamKind
 from bulletin.core.board.state_machine import StateMachine
+from bulletin.core.levels import FIRST_LEVEL
 from bulletin.core.store.errors import StoreError
 from bulletin.storage import migrations
 from bulletin.storage.log_reader import read_entry
 from bulletin.storage.log_replay import apply_entry
-from bulletin.storage.tables import SCHEMA_VERSION, verify_tables
+from bulletin.storage.tables import verify_tables
 from tests.storage.harness import SqliteHarness
 
 WINDOW = 40
@@ -40,7 +41,7 @@ class UpgradeTests(SynchronousTestCase):
         path = str(disk.directory / "board.sqlite")
         connection = apsw.Connection(path, flags=apsw.SQLITE_OPEN_READONLY)
         self.addCleanup(connection.close)
-        self.assertEqual(connection.pragma("user_version"), SCHEMA_VERSION)
+        self.assertEqual(connection.pragma("user_version"), FIRST_LEVEL)
         verify_tables(connection, WINDOW)
 
     def test_migration_keeps_edits_deletions_and_removals(self):

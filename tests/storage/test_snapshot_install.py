@@ -1,11 +1,15 @@
 """Tests how a store sends, receives and installs snapshots."""
 
 import errno
+from pathlib import Path
 
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.raft.divergence import FORKED_SNAPSHOT
-from bulletin.core.store.errors import StoreDamaged
+from bulletin.core.store.errors import StoreDamaged, StoreError
+from bulletin.storage import snapshots
+from bulletin.storage.filesystem import SYSTEM_FILES
+from bulletin.storage.server_directory import ServerDirectory
 from tests.storage.harness import SqliteHarness
 
 
@@ -47,6 +51,13 @@ class InstallTests(SynchronousTestCase):
     def test_snapshot_that_has_removed_the_receivers_posts_is_no_fork(self):
         self.write(self.source_core.remove("geral", 2))
         self.assertIsNone(self.verdict_after(self.receiver_core.login("bia")))
+
+    def test_snapshot_of_an_unknown_level_is_refused_before_it_replaces_the_tables(self):
+        chunk = self.source.call(self.source.store.read_snapshot_chunk, 0)
+        self.patch(snapshots, "NEWEST_LEVEL", 17)
+        directory = ServerDirectory(Path(self.mktemp()), SYSTEM_FILES)
+        directory.path.mkdir()
+        self.assertRaises(StoreError, snapshots.SnapshotReceiver(directory, None).accept_chunk, chunk)
 
     def test_snapshot_older_than_the_tables_is_no_fork(self):
         core = self.receiver_core

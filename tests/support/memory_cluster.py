@@ -39,6 +39,8 @@ class MemoryServer:
         self.name = f"s{number}"
         self.endpoint = f"tcp://127.0.0.1:{5560 + number}"
         self.disk = SimulatedDisk(cluster.rng.randbytes(16))
+        self.settings: dict[str, Any] = {}
+        """Further `ServerSettings` for its next start."""
         self.life = 0
         self.running = False
         self.paused = False
@@ -79,6 +81,7 @@ class MemoryServer:
                 retain_seconds=self.cluster.retain_seconds,
                 requires_policy=self.cluster.requires_policy,
                 trace=self.cluster.trace,
+                **self.settings,
             ),
             self.store,
             opened,

@@ -165,6 +165,12 @@ def _report_backup(
         N_("Backup saved to {file}: {contents}."), file=path, contents=describe_contents(admin, contents)
     )
     admin.show.record(file=str(path), **json_fields(contents), missing=contents.missing_files, **fields)
+    if contents.migrated_from is not None:
+        template = N_(
+            "The data has storage format {format}, but the backup has a newer one, which the old version "
+            "cannot restore. To be able to go back, copy the data directory before you start this version."
+        )
+        admin.show.notice(template, format=contents.migrated_from)
     if behind is not None:
         template = N_(
             "The backup is incomplete: {file} has changes that this board lacks. No older backup was deleted. Back up "

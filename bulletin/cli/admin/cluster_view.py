@@ -11,12 +11,14 @@ from bulletin.cli.admin.control_client import ServerState, fetch_local_states
 from bulletin.client.cluster_status import ClusterStatus, find_leader
 from bulletin.core.clocks import LamportClock
 from bulletin.core.errors import N_
+from bulletin.core.levels import FIRST_LEVEL
 from bulletin.core.wire.reference import HEARTBEAT_TIMEOUT_SECONDS, ClocksReply, MemberRow
 from bulletin.i18n import Language, UserError
 from bulletin.roles.machine.roster import Roster
 from bulletin.roles.machine.roster_file import load_roster
 from bulletin.roles.supervisor.layout import HOST, LAYOUT_FILE
 from bulletin.runtime import key_options
+from bulletin.runtime.version import version
 from bulletin.transport.endpoints import host_of
 
 WRONG_KEYS: Final = N_(
@@ -45,6 +47,7 @@ class ServerRow:
     :param used: the size of its data without attachments, in bytes.
     :param files_missing: the number of attachments that it lacks.
     :param unreachable: the names of the peers to which it has no connection.
+    :param installed: like ``level`` and ``holds_upgrade``, see `ServerHealth`.
     """
 
     member: str
@@ -61,6 +64,9 @@ class ServerRow:
     used: int | None = None
     files_missing: int | None = None
     unreachable: tuple[str, ...] | None = ()
+    installed: str | None = None
+    level: int | None = None
+    holds_upgrade: bool = False
 
 
 @attrs.frozen
@@ -72,6 +78,7 @@ class ClusterView:
     :param clocks: the reference's clock report, or None if it does not answer.
     :param directory: the data directory of ``bulletin-board``, if that runs the servers.
     :param roster: the board's machines, or None if none was ever added.
+    :param reference_knows_levels: whether the reference passes on the levels that the servers report.
     """
 
     local_servers: list[ServerState]
@@ -80,6 +87,12 @@ class ClusterView:
     servers: list[ServerRow]
     directory: Path = Path()
     roster: Roster | None = None
+    reference_knows_levels: bool = True
+
+    @property
+    def level(self) -> int:
+        """The board's level."""
+        return max(state.get("board_level") or FIRST_LEVEL for state in self.local_servers)
 
     def machine_name(self, server: ServerRow) -> str:
         """Return the address of a server's machine. Without a roster, servers on one host share a machine."""
@@ -139,7 +152,8 @@ async def inspect_cluster(admin: Admin) -> ClusterView:
     retired = frozenset() if roster is None else roster.retired_servers
     servers = [server for server in servers if server.votes or server.name not in retired]
     servers.sort(key=lambda server: (server.name, not server.votes))
-    return ClusterView(local_servers, reference, clocks, servers, directory, roster)
+    knows_levels = any(row.condition and row.condition.level for row in rows)
+    return ClusterView(local_servers, reference, clocks, servers, directory, roster, knows_levels)
 
 
 def _server_row(
@@ -174,6 +188,10 @@ def _server_row(
             fields |= {"problem": None if state["ready"] else state["reason"], "version": state["version"]}
             fields["answers"] = fields["answers"] is not False
             fields["unreachable"] = tuple(state.get("unreachable", ()))
+            # A server of level 18 states none of these. It shares its installation with this command.
+            fields["installed"] = state.get("installed") or version()
+            fields["level"] = state.get("level", FIRST_LEVEL)
+            fields["holds_upgrade"] = state.get("holds_upgrade", False)
     return ServerRow(**fields)
 
 

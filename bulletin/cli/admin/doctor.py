@@ -19,6 +19,7 @@ from bulletin.cli.admin.cluster_view import (
 from bulletin.cli.admin.command_runner import Admin, command
 from bulletin.cli.admin.health_check import HealthReport, check_roles
 from bulletin.cli.admin.tolerance import LAG_ENTRIES_MAX, are_connected, say_tolerance
+from bulletin.cli.admin.upgrade_steps import Step, describe_step, next_step
 from bulletin.cli.output import format_time
 from bulletin.cli.parser import EXIT_OK, EXIT_REFUSED
 from bulletin.client.connection import NO_ANSWER_MESSAGE
@@ -109,6 +110,8 @@ async def doctor(admin: Admin, http: tuple[HostPort, ...] | None) -> int:
         _say_all_is_well(admin, cluster)
     say_tolerance(admin, cluster)
     say_last_backup(admin, backups)
+    if next_step(cluster)[0] not in (Step.NONE, Step.WAIT):  # the findings cover a server that is not ready
+        show.line(describe_step(admin, cluster))
     return EXIT_REFUSED if findings else EXIT_OK
 
 

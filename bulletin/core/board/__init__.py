@@ -9,6 +9,7 @@
 ``threads``                        the same for following, resolving and reading threads
 ``group_conversations``            the same for group conversations
 ``imports``                        the same for users, channels and posts from another service
+``gates``, ``level_changes``       the changes of the rules, by revision; the command that raises the board's level
 ``actor``, ``audit_log``           who issued a command; the record of what administrators and moderators did
 ``names``, ``mentions``            users by name and display name; whom a text mentions
 ``confusables``, ``lookalikes``    Unicode's skeletons (UTS 39); which names imitate each other
@@ -37,7 +38,7 @@ Pitfalls:
 
 - **A new rule also applies to old entries.** During an upgrade, one server may have applied an entry that another has not applied yet.
   So a command must have the same result in both versions. New behaviour needs a new command kind, payload or setting, or a
-  new ``REVISION`` (``commands``).
-- The digest covers all *outcomes*, including duplicates, which write no rows. Equal logs give equal digests, but equal tables may not.
+  new gate (``gates``), and must wait for its level (:mod:`bulletin.core.levels`).
+- The digest covers the changed settings and all *outcomes*, including duplicates, which write no rows. Equal logs give equal digests, but equal tables may not.
 - The size of the deduplication window decides which duplicates are detected, so it must be the same on all servers.
 """

@@ -6,6 +6,7 @@ from typing import Any, Final
 
 from bulletin.core.board.actor import Actor
 from bulletin.core.board.commands import AuthMethod
+from bulletin.core.board.gates import Gate
 from bulletin.core.board.settings import AUDIT_LOG
 from bulletin.core.board.settings_store import SettingsStore
 
@@ -29,7 +30,11 @@ def audit(settings: SettingsStore, actor: Actor, *entry: Any) -> None:
     if len(entries) >= AUDIT_LOG_ENTRIES_MAX:
         settings.set(AUDIT_LOG, "", _audit_entry_to_evict(entries), None)
     by = "" if actor.auth is AuthMethod.ADMINISTRATOR else actor.user
-    suffix = _BY_ADMINISTRATOR if actor.revision >= 5 and settings.is_administrator(by) else ""
+    suffix = (
+        _BY_ADMINISTRATOR
+        if actor.revision >= Gate.AUDIT_MARKS_ADMINISTRATORS and settings.is_administrator(by)
+        else ""
+    )
     settings.set(AUDIT_LOG, "", f"{actor.clock:014x}{suffix}", [actor.time, by, *entry])
 
 

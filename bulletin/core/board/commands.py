@@ -21,6 +21,7 @@ from typing import Any, Final, NamedTuple, Self
 import attrs
 import msgpack
 
+from bulletin.core.board.gates import REVISION
 from bulletin.core.limits import CLOCK_MAX
 from bulletin.core.value_class import value
 
@@ -134,24 +135,6 @@ FORMAT_WITH_REVISION: Final = 3
 FORMAT_WITH_FINDINGS: Final = 4
 """The format numbers of an encoded command. Each adds one field to the previous one."""
 
-REVISION: Final = 7
-"""The current version of the rules by which commands are applied.
-
-Each command records its revision and is applied under those rules, so replaying an old log entry gives the
-same result as before. Revision 1 changed three rules: a new upload evicts idle uploads, emojis that differ
-only in U+FE0F count as one reaction, and muting and archiving also restrict changes to topics and titles.
-Revision 2 records in a post whether its author was allowed to mention everyone. Revision 3 authenticates a command
-before it looks for an earlier attempt (see :mod:`bulletin.core.board.retries`), counts
-:mod:`~bulletin.core.board.shares`, extends mutes and removals to channel settings and webhooks, and records in a post
-its mentions, and whether its author was an administrator. Revision 4 records the creator of a group conversation, and
-lets a user have more read positions and notification levels. Revision 5 counts a channel's single values, such as its
-topic, for nobody's share, and marks administrators' entries in the audit log. Revision 6 ends revision 5's refund for a
-removed file. Revision 7 adds no piece for an upload whose blobs were not stored.
-
-The hash by which a retry is recognised excludes the revision, so a request that is retried after an upgrade
-still gets its original answer. Only an edit from before revision 3 is applied again, since its payload has changed.
-"""
-
 SALT_BYTES: Final = 16
 
 
@@ -209,7 +192,7 @@ class Command:
     :param bound: the error bound of ``time`` in seconds, or None if the clock was never synchronised.
     :param salt: random bytes that are hashed with the text.
     :param payload: the packed :class:`Payload`, or empty.
-    :param revision: see :data:`REVISION`.
+    :param revision: the revision of the rules; see :mod:`bulletin.core.board.gates`.
     :param findings: the packed :class:`Findings`, or empty.
     """
 

@@ -6,6 +6,7 @@ from typing import Final
 from bulletin.core.board.actor import Actor
 from bulletin.core.board.command_rules import BOARD, Access, CommandRule, Effect, anybody
 from bulletin.core.board.commands import AuthMethod, Command, Payload
+from bulletin.core.board.gates import Gate
 from bulletin.core.board.model import StreamKind
 from bulletin.core.board.settings import CHANNEL_SHARE, GROUP, GROUP_CREATOR, MEMBER, PRIVATE, ROLE
 from bulletin.core.board.shares import check_room, take_share
@@ -71,7 +72,7 @@ def _open_group(board: BoardState, actor: Actor, command: Command, group: GroupM
     take_share(settings, actor, CHANNEL_SHARE, "membros")
     board.create_stream(StreamKind.CHANNEL, name, actor.position)
     settings.set(GROUP, name, "", True)
-    if actor.revision >= 4:
+    if actor.revision >= Gate.GROUP_CREATOR_STORED:
         settings.set(GROUP_CREATOR, name, "", actor.user)
     settings.set(PRIVATE, name, "", True)
     for user in sorted(members):

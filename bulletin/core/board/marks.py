@@ -6,6 +6,7 @@ from bulletin.core.board.actor import Actor
 from bulletin.core.board.audit_log import audit
 from bulletin.core.board.command_rules import CHANNEL, POST, Access, CommandRule, Effect, anybody, in_channel
 from bulletin.core.board.commands import AuthMethod, Command, Payload
+from bulletin.core.board.gates import Gate
 from bulletin.core.board.model import post_key
 from bulletin.core.board.permissions import may_pin
 from bulletin.core.board.polls import VOTERS_WITHOUT_PASSWORD_MAX, StoredPoll
@@ -50,7 +51,7 @@ def _react(board: BoardState, actor: Actor, command: Command, reaction: Reaction
     """Add a reaction to a post, or remove it. Both are idempotent."""
     settings, post = board.settings, post_key(command.target, reaction.seq)
     reactions = settings.get_all(REACTION, post)
-    key_of = emoji_key if actor.revision >= 1 else str
+    key_of = emoji_key if actor.revision >= Gate.EMOJI_VARIANTS_MERGED else str
     present = emojis_of(reactions)
     emojis = present | {reaction.emoji}
     spellings = sorted(emoji for emoji in emojis if key_of(emoji) == key_of(reaction.emoji))
@@ -60,7 +61,7 @@ def _react(board: BoardState, actor: Actor, command: Command, reaction: Reaction
             settings.set(REACTION, post, which, None)
         return
     different = len(set(map(key_of, emojis)))
-    if actor.revision < 3:
+    if actor.revision < Gate.SHARES:
         is_full = different > EMOJIS_PER_USER_MAX or settings.size >= SETTINGS_MAX
     elif actor.owner:
         used = sum(StoredReaction(emoji, actor.user).which in reactions for emoji in emojis)

@@ -9,6 +9,7 @@ from bulletin.core.board.attachments import file_stream_name, piece_count
 from bulletin.core.board.audit_log import audit
 from bulletin.core.board.command_rules import BOARD, POST, Access, CommandRule, Effect, Target, anybody
 from bulletin.core.board.commands import AuthMethod, Command, Payload
+from bulletin.core.board.gates import Gate
 from bulletin.core.board.mentions import has_everyone_word
 from bulletin.core.board.model import Post, StreamHead, StreamKind, post_key
 from bulletin.core.board.permissions import has_admin_rights, may_edit, may_mention_all
@@ -69,7 +70,7 @@ def _is_administrator_in_person(settings: SettingsStore, actor: Actor) -> bool:
     return (
         actor.auth is _TOKEN
         and settings.is_administrator(actor.user)
-        and actor.revision >= 3
+        and actor.revision >= Gate.ADMINISTRATOR_BADGE
         and not actor.findings.is_hook
     )
 
@@ -123,10 +124,10 @@ def _mentions(
     settings: SettingsStore, actor: Actor, stream: StreamHead, text: str
 ) -> tuple[bool, tuple[str, ...] | None]:
     """Return the ``may_mention_all`` and ``mentions`` of a post that gets this text."""
-    if "@" not in text or stream.kind is not _CHANNEL or actor.revision < 2:
+    if "@" not in text or stream.kind is not _CHANNEL or actor.revision < Gate.MENTION_ALL_STORED:
         return _NO_MENTIONS
     is_allowed = may_mention_all(settings, actor.user, actor.auth, stream.name)
-    if actor.revision == 2:
+    if actor.revision < Gate.MENTIONS_STORED:
         return is_allowed and has_everyone_word(text), None
     return is_allowed and actor.findings.mentions_all, tuple(actor.findings.mentions)
 
@@ -177,7 +178,7 @@ def _may_edit(settings: SettingsStore, actor: Actor, command: Command, edit: Pos
     channel, deletes = "" if edit.inbox else command.target, not command.message
     if actor.findings.by_administrator and not (deletes or _is_administrator_in_person(settings, actor)):
         return False  # The new text would get the badge.
-    found = actor.findings if actor.revision >= 3 else edit
+    found = actor.findings if actor.revision >= Gate.EDIT_FINDINGS else edit
     return may_edit(
         settings, actor.user, actor.auth, channel, found.author, deletes=deletes, has_secret=found.has_secret
     )
@@ -189,7 +190,9 @@ def _edit(board: BoardState, actor: Actor, command: Command, edit: PostEdit) -> 
     if message and board.settings.get(POLL, post_key(stream.name, seq)):
         raise Refusal(Code.FORBIDDEN, "enquete")  # the votes would seem to be for the new text
     to_all, mentions = (
-        _mentions(board.settings, actor, stream, message) if actor.revision >= 3 else (None, None)
+        _mentions(board.settings, actor, stream, message)
+        if actor.revision >= Gate.MENTIONS_STORED
+        else (None, None)
     )
     board.rows.append(EditRow(stream.number, seq, message, actor.user, actor.time, mentions, to_all))
     if not message:

@@ -28,6 +28,7 @@ from bulletin.core.board.dedup import (
     operation_record,
     parse_session_id,
 )
+from bulletin.core.board.gates import Gate
 from bulletin.core.board.outcome import Answer
 from bulletin.core.board.rows import StoredState
 from bulletin.core.board.state import BoardState
@@ -84,7 +85,7 @@ class Retries:
         """
         scope, user, id_, content = command.scope, command.user, command.id, content_hash(command)
         session = parse_session_id(scope, user, id_) if ":" in id_ else None
-        if scope is not _USER or command.revision < 3:
+        if scope is not _USER or command.revision < Gate.AUTHENTICATED_RETRIES:
             return self._in_namespace(
                 operation_key(scope, user if scope is _USER else "", id_), id_, content, b"", session
             )

@@ -3,6 +3,7 @@
 from typing import Any, Final, Self
 
 from bulletin.core.board.model import Post, StreamHead, StreamKind
+from bulletin.core.levels import FIRST_LEVEL
 from bulletin.core.value_class import value
 
 INITIAL_DIGEST: Final = b"\0" * 32
@@ -127,6 +128,7 @@ class AppliedState:
         it has never changed. The state machine stores it without interpreting it.
     :param erased_index: the index of the last entry that deleted or replaced a text, or 0 if none has.
         Earlier entries may contain the old text, so they must be trimmed from the log soon.
+    :param level: the board's level (:mod:`bulletin.core.levels`).
     """
 
     applied: int
@@ -135,6 +137,7 @@ class AppliedState:
     digest: bytes
     membership: bytes = b""
     erased_index: int = 0
+    level: int = FIRST_LEVEL
 
 
 @value

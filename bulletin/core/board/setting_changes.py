@@ -7,6 +7,7 @@ from bulletin.core.board.actor import Actor
 from bulletin.core.board.audit_log import audit
 from bulletin.core.board.command_rules import Access, CommandRule, Draft, Target
 from bulletin.core.board.commands import AuthMethod, Command, Payload, Value
+from bulletin.core.board.gates import Gate
 from bulletin.core.board.links import LinkKind, drop_links, drop_unused_links
 from bulletin.core.board.permissions import (
     check_channel_kind,
@@ -116,7 +117,11 @@ def _may_change(settings: SettingsStore, actor: Actor, _command: Command, change
         return subject == user and (auth is not AuthMethod.UNAUTHENTICATED or writer is Writer.NAME)
     if writer is Writer.ADMINISTRATOR or not subject:
         return False
-    if actor.revision >= 3 and change.setting == MUTED and settings.is_administrator(change.which):
+    if (
+        actor.revision >= Gate.ADMINISTRATORS_UNMUTABLE
+        and change.setting == MUTED
+        and settings.is_administrator(change.which)
+    ):
         return False  # an owner could otherwise keep administrators from moderating the channel
     if _is_leaving(actor, change):
         return auth is not AuthMethod.UNAUTHENTICATED  # everybody may leave
@@ -133,11 +138,11 @@ def _is_leaving(actor: Actor, change: SettingChange) -> bool:
 
 
 def _change_setting(board: BoardState, actor: Actor, _command: Command, change: SettingChange) -> None:
-    if actor.revision >= 1 and change.setting in (TOPIC, TITLE):
+    if actor.revision >= Gate.TOPICS_RESTRICTED and change.setting in (TOPIC, TITLE):
         _check_topic_permission(board.settings, actor, change.subject)
-    if actor.revision >= 3 and _is_stopped_by_mute(board.settings, actor, change):
+    if actor.revision >= Gate.WIDER_SANCTIONS and _is_stopped_by_mute(board.settings, actor, change):
         raise Refusal(Code.MUTED, "user")
-    if actor.revision >= 3 and change.setting == REMOVED and change.value is None:
+    if actor.revision >= Gate.UNDELETE_IGNORED and change.setting == REMOVED and change.value is None:
         return  # The channel exists, so there is nothing to undo. Earlier revisions emptied it.
     if change.only_higher:
         stored = board.settings.get(change.setting, change.subject, change.which) or 0
@@ -147,7 +152,12 @@ def _change_setting(board: BoardState, actor: Actor, _command: Command, change: 
         _check_new_kind(board.settings, actor, change)
     _check_an_administrator_remains(board.settings, actor, change)
     _apply_change(board, actor, change)
-    if actor.revision >= 3 and change.setting == BANNED and change.value and not change.keeps_webhooks:
+    if (
+        actor.revision >= Gate.WIDER_SANCTIONS
+        and change.setting == BANNED
+        and change.value
+        and not change.keeps_webhooks
+    ):
         revoke_webhooks_of(board.settings, change.which)
 
 
@@ -365,7 +375,7 @@ def _store_value(board: BoardState, actor: Actor, change: SettingChange) -> Any:
         value += actor.time
         expired = [name for name, until in values.items() if until <= actor.time and name != which]
     values_max = VALUES_PER_SETTING_MAX
-    if actor.revision >= 4 and setting in (READ_MARKER, NOTIFY):
+    if actor.revision >= Gate.MORE_READ_POSITIONS and setting in (READ_MARKER, NOTIFY):
         values_max = CONVERSATIONS_PER_USER_MAX
         if which not in values and len(values) >= VALUES_PER_SETTING_MAX:
             expired = sorted(name for name in values if not (board.has_channel(name) or board.has_user(name)))

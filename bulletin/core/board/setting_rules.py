@@ -10,6 +10,7 @@ import attrs
 
 from bulletin.core.board.validation import CONTROL, check_length, is_blank
 from bulletin.core.errors import Code, Reason, Refusal, Subject
+from bulletin.core.levels import FIRST_LEVEL
 from bulletin.core.limits import CLOCK_MAX, NAME_BYTES_MAX
 
 
@@ -188,6 +189,7 @@ class SettingRule:
 
     :param restricts: whether a value can make the board refuse a write or a read that it would otherwise allow.
         While no such setting has a value, permissions are not checked. A `Closure` also is the restriction.
+    :param first_level: the lowest level of a board that may store it (:mod:`bulletin.core.levels`).
     """
 
     scope: Scope
@@ -198,6 +200,7 @@ class SettingRule:
     audit: Audit
     ends: Ends
     restricts: bool | Closure
+    first_level: int = FIRST_LEVEL
 
     def __attrs_post_init__(self) -> None:
         has_post = self.scope is Scope.POST or self.key in (Key.SEQ, Key.POST)

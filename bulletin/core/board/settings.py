@@ -28,6 +28,7 @@ from bulletin.core.board.setting_rules import (
     visible_name,
 )
 from bulletin.core.errors import Reason, Subject
+from bulletin.core.levels import FIRST_LEVEL
 from bulletin.core.limits import (
     FILE_BYTES_MAX,
     NAME_BYTES_MAX,
@@ -96,11 +97,12 @@ ANNOUNCING: Final[list[str]] = []
 def declare(
     name: str, scope: Scope, key: Key, values: Values,
     writer: Writer, reader: Reader, audit: Audit, ends: Ends, *, restricts: bool | Closure,
+    first_level: int = FIRST_LEVEL,
 ) -> str:  # fmt: skip
     """Add a setting to :data:`RULES`, and return its name."""
     if name in RULES:
         raise ValueError(f"the setting {name!r} is already declared")
-    RULES[name] = SettingRule(scope, key, values, writer, reader, audit, ends, restricts)
+    RULES[name] = SettingRule(scope, key, values, writer, reader, audit, ends, restricts, first_level)
     if restricts:
         RESTRICTING.add(name)
     if isinstance(restricts, Closure):

@@ -8,6 +8,7 @@ from collections import Counter
 from typing import Final
 
 from bulletin.core.board.actor import Actor
+from bulletin.core.board.gates import Gate
 from bulletin.core.board.permissions import has_admin_rights
 from bulletin.core.board.rows import SettingRow
 from bulletin.core.board.setting_rules import Scope
@@ -75,15 +76,15 @@ def count_items(settings: SettingsStore, actor: Actor) -> None:
         rule = RULES[row.setting]
         if rule.scope is Scope.BOARD or row.setting in (PASSWORD, TOKEN):
             continue  # these are bounded otherwise
-        if actor.revision >= 5 and rule.scope is Scope.CHANNEL and not row.which:
+        if actor.revision >= Gate.CHANNEL_VALUES_UNCOUNTED and rule.scope is Scope.CHANNEL and not row.which:
             continue  # a full share doesn't refuse these, so their removal would refund another user without end
-        if actor.revision >= 6 and row.setting == FILE and row.value is None:
+        if actor.revision >= Gate.NO_FILE_REFUND and row.setting == FILE and row.value is None:
             continue  # a removed file still counts towards the board's limit
         user = _user_of(row)
         if user or _is_counted(settings, actor):
             holder = (user if settings.has_password(user) else "") if user else actor.owner
             changes[holder] += -1 if row.value is None else 1
-    if actor.revision >= 3 and settings.by_subject(PASSWORD):
+    if actor.revision >= Gate.SHARES and settings.by_subject(PASSWORD):
         for holder, amount in sorted(changes.items()):
             if not settings.is_administrator(holder):
                 _add_usage(settings, ITEM_SHARE, holder, amount)
@@ -104,7 +105,7 @@ def _is_used_up(settings: SettingsStore, share: str, holder: str) -> bool:
 
 def _is_counted(settings: SettingsStore, actor: Actor) -> bool:
     return (
-        actor.revision >= 3
+        actor.revision >= Gate.SHARES
         and bool(settings.by_subject(PASSWORD))
         and not has_admin_rights(settings, actor.user, actor.auth)
     )

@@ -7,6 +7,7 @@ import attrs
 
 from bulletin.core.board.actor import Actor
 from bulletin.core.board.commands import Command
+from bulletin.core.board.gates import Gate
 from bulletin.core.board.hash_chain import chain_post, chain_start, text_hash
 from bulletin.core.board.model import Post, StreamHead, StreamKind
 from bulletin.core.board.names import NameIndex
@@ -25,6 +26,8 @@ class BoardState:
     """The users, channels, files and settings. Only the handlers of commands may change them."""
 
     def __init__(self, restored: StoredState) -> None:
+        self.level = restored.applied_state.level
+        """The board's level. It limits what may be proposed; handlers go by their command's revision."""
         self.rows: Final[list[Row]] = []
         """The rows produced so far by the command that is being applied."""
         self.names: Final = NameIndex()
@@ -113,7 +116,7 @@ class BoardState:
         was_group = self.settings.is_group(name) and self.settings.is_deleted(name)
         if is_title or was_group or (stream is not None and stream.kind is not _CHANNEL):
             raise Refusal(Code.NAME_IN_USE, "canal")
-        deleted = self.settings.by_subject(REMOVED) if revision >= 3 else ()
+        deleted = self.settings.by_subject(REMOVED) if revision >= Gate.DELETED_CHANNELS_UNCOUNTED else ()
         if (stream is None or name in deleted) and self.streams.is_full(
             _CHANNEL, deleted=len(deleted) + self.settings.count_orphaned_groups()
         ):
@@ -172,7 +175,12 @@ class BoardState:
             reply,
             secret,
         )
-        if mentions is None and "@" in command.message and actor.revision >= 3 and stream.kind is _CHANNEL:
+        if (
+            mentions is None
+            and "@" in command.message
+            and actor.revision >= Gate.MENTIONS_STORED
+            and stream.kind is _CHANNEL
+        ):
             mentions = ()  # whichever command adds it, it must not pass for a legacy post
         if may_mention_all or by_administrator or mentions is not None or thread:
             post = attrs.evolve(

@@ -23,11 +23,11 @@ from typing import Any, Final, Self
 
 import msgpack
 
-# Importing a module declares its commands.
 from bulletin.core.board import (  # noqa: F401
     accounts,
     group_conversations,
     imports,
+    level_changes,
     marks,
     posts,
     setting_changes,
@@ -45,12 +45,15 @@ from bulletin.core.board.command_rules import (
     stream_kind_of,
 )
 from bulletin.core.board.commands import NO_FINDINGS, AuthMethod, Command, Findings, decode
+
+# Importing a module declares its commands.
+from bulletin.core.board.gates import Gate
 from bulletin.core.board.legacy_mentions import freeze_names
 from bulletin.core.board.model import Post, StreamKind
 from bulletin.core.board.outcome import Answer, Outcome
 from bulletin.core.board.permissions import check_permission, may_read
 from bulletin.core.board.retries import Retries
-from bulletin.core.board.rows import AppliedState, EditRow, PurgeRow, StoredState, WriteBatch
+from bulletin.core.board.rows import AppliedState, EditRow, PurgeRow, Row, SettingRow, StoredState, WriteBatch
 from bulletin.core.board.settings import FROZEN_STREAMS, INVITE_ONLY, TOKEN
 from bulletin.core.board.shares import count_items
 from bulletin.core.board.state import BoardState
@@ -82,6 +85,13 @@ _TOKEN: Final = AuthMethod.TOKEN
 _WEBHOOK: Final = AuthMethod.WEBHOOK
 _FILE: Final = StreamKind.FILE
 # In Python 3.11, a global is ten times as fast to look up as an enum member.
+
+
+def _pack_settings(rows: Iterable[Row]) -> bytes:
+    """Encode the final values of the settings that one command has changed, for the digest."""
+    values = {(row.setting, row.subject, row.which): row.value for row in rows if type(row) is SettingRow}
+    # The order of the rows follows that of dictionaries, which a restart changes.
+    return _pack(sorted(values.items())) if values else b""
 
 
 class StateMachine(BoardState):
@@ -131,7 +141,7 @@ class StateMachine(BoardState):
         except ValueError as error:
             raise UnknownCommandError(position, str(error)) from error
         self._position = position
-        if not self._has_frozen_names and command.revision >= 3:
+        if not self._has_frozen_names and command.revision >= Gate.MENTIONS_STORED:
             freeze_names(self)
             self._has_frozen_names = True
         auth = (
@@ -147,7 +157,9 @@ class StateMachine(BoardState):
                 attempt.conflict.value.code, "id", command.id, False, 0, index, term, b"", self._clock
             )
         else:
-            is_recorded = not findings.refusal and (auth is not _INVALID_TOKEN or command.revision < 3)
+            is_recorded = not findings.refusal and (
+                auth is not _INVALID_TOKEN or command.revision < Gate.AUTHENTICATED_RETRIES
+            )
             if is_recorded:
                 self._clock = command.clock if command.clock > self._clock else self._clock + 1
             actor = Actor(command.user, auth, command.time, self._clock, command.revision, position, findings)
@@ -180,6 +192,7 @@ class StateMachine(BoardState):
                 len(self.streams.by_name),
             )
         )
+        digest_input += _pack_settings(rows) if command.revision >= Gate.DIGEST_COVERS_SETTINGS else b""
         self._digest = sha256(self._digest + digest_input).digest()
         if post is not None and post.kind is _FILE:
             post = None  # only the post that a file is attached to is published, not its pieces
@@ -208,6 +221,7 @@ class StateMachine(BoardState):
             self._digest,
             self._membership,
             self._erased,
+            self.level,
         )
 
     def write_batch(self, outcomes: Iterable[Outcome]) -> WriteBatch:
@@ -274,19 +288,21 @@ class StateMachine(BoardState):
     def _is_stranger(self, actor: Actor) -> bool:
         """Return whether a refusal must not tell the sender of a command which names exist."""
         is_outside = actor.auth is AuthMethod.UNAUTHENTICATED or actor.auth is _INVALID_TOKEN
-        return is_outside and actor.revision >= 3 and self.settings.policy == INVITE_ONLY
+        return is_outside and actor.revision >= Gate.DISCREET_REFUSALS and self.settings.policy == INVITE_ONLY
 
     def _is_creator_muted(self, command: Command) -> bool:
         """Return whether the creator of the webhook that sent a command is muted."""
         if not isinstance(command.auth, bytes):
             return False  # the command does not say which webhook sent it
         creator = self.settings.webhook_creator(command.target, command.auth.hex())
-        return command.revision >= 3 and self.settings.is_muted(creator, command.target, command.time)
+        return command.revision >= Gate.WIDER_SANCTIONS and self.settings.is_muted(
+            creator, command.target, command.time
+        )
 
     def _is_others_private_message(self, command: Command, payload: Any, actor: Actor) -> bool:
         """Return whether a command applies to a post in an inbox that its user may not read, and did not write."""
         return (
-            actor.revision >= 3
+            actor.revision >= Gate.DISCREET_REFUSALS
             and stream_kind_of(payload) is StreamKind.INBOX
             and actor.auth is not AuthMethod.ADMINISTRATOR
             and not (actor.user and actor.findings.author == actor.user)

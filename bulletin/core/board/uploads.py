@@ -8,6 +8,7 @@ from bulletin.core.board.actor import Actor
 from bulletin.core.board.attachments import StoredFile, file_stream_name, piece_count, split_references
 from bulletin.core.board.command_rules import BOARD, Access, CommandRule, Effect, anybody
 from bulletin.core.board.commands import Command, Payload
+from bulletin.core.board.gates import Gate
 from bulletin.core.board.model import Post, StreamHead, StreamKind
 from bulletin.core.board.settings import FILE, FILE_SIZE_LIMIT, SHARED_QUOTA, USER_QUOTA
 from bulletin.core.board.shares import check_room
@@ -18,7 +19,7 @@ from bulletin.core.value_class import value
 UPLOAD_IDLE_SECONDS: Final = 30.0
 """How long an unfinished upload must be idle before it may be deleted to make room for a new one.
 
-Changing this value requires incrementing ``commands.REVISION``, because old log entries must keep their
+Changing this value requires a new gate, because old log entries must keep their
 results when they are replayed.
 """
 
@@ -76,7 +77,11 @@ def _accept_piece(board: BoardState, actor: Actor, file: str, piece: UploadPiece
         raise Refusal(Code.TOO_LARGE, "tamanho")
     space = settings.get_or_default(USER_QUOTA if actor.owner else SHARED_QUOTA)
     shortfall = settings.files.bytes_used[actor.owner] + piece.size - space
-    evicted = _choose_evictions(board, actor, shortfall) if shortfall > 0 and actor.revision >= 1 else []
+    evicted = (
+        _choose_evictions(board, actor, shortfall)
+        if shortfall > 0 and actor.revision >= Gate.IDLE_UPLOADS_EVICTED
+        else []
+    )
     if shortfall > 0 and not evicted:
         raise Refusal(Code.NO_SPACE, "tamanho")
     if board.streams.is_full(StreamKind.FILE):

@@ -11,7 +11,8 @@ from typing import Final
 import attrs
 
 from bulletin.core.clocks import Instant, LamportClock
-from bulletin.core.errors import Code, Refusal
+from bulletin.core.errors import Code, Reason, Refusal
+from bulletin.core.levels import FIRST_LEVEL
 from bulletin.core.wire import replies, requests
 from bulletin.core.wire.requests import OPERATIONS_BY_NAME, Query, Write
 
@@ -232,7 +233,10 @@ class Caller:
                 self._retry(call, outcome.retry_after, is_overload=outcome.code is Code.OVERLOADED)
             return
         self._prefer(broker)
-        self._finish(call, FinishedCall(outcome, reply.message))
+        if _is_unknown_to_old_server(call.request, outcome):
+            self._finish(call, FinishedCall(Refusal(Code.UNKNOWN_OPERATION, reason=Reason.UPGRADE_PENDING)))
+        else:
+            self._finish(call, FinishedCall(outcome, reply.message))
 
     def tick(self) -> None:
         """Resend the requests that are due, and give up those that have timed out."""
@@ -322,3 +326,15 @@ class Caller:
         if self._calls.pop(call.id, None) is not None:  # None if the caller was closed in the meantime
             self._reads -= isinstance(call.request, Query)
             call.callback(finished)
+
+
+def _is_unknown_to_old_server(request: Write | Query, outcome: replies.Result | Refusal) -> bool:
+    """Return whether a server of an earlier level has refused a new operation or setting as unknown."""
+    return (
+        isinstance(outcome, Refusal)
+        and (
+            outcome.code is Code.UNKNOWN_OPERATION
+            or (outcome.field == "ajuste" and outcome.reason is Reason.UNKNOWN_VALUE)
+        )
+        and requests.first_level_of(request) > FIRST_LEVEL
+    )

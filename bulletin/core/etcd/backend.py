@@ -19,6 +19,7 @@ from bulletin.core.etcd.keys import (
 from bulletin.core.etcd.leases import NEEDS_SNAPSHOT, POLL_SECONDS, ServerRegistry
 from bulletin.core.etcd.node import EtcdNode
 from bulletin.core.etcd.requests import EtcdRequest, RequestFailed, RequestScheduler
+from bulletin.core.levels import NEWEST_LEVEL
 from bulletin.core.log.membership import BOOTSTRAP_INDEX, BOOTSTRAP_TERM, ID_BYTES, BootstrapDocument, Member
 
 if TYPE_CHECKING:
@@ -115,7 +116,7 @@ class EtcdBackend:
         lease expires soon.
         """
         local_member = self._registry.local_member
-        document = BootstrapDocument(self._cluster_id, (local_member,)).encode()
+        document = BootstrapDocument(self._cluster_id, (local_member,), level=NEWEST_LEVEL).encode()
         request = self._scheduler.keys.bootstrap(LogStart(document, BOOTSTRAP_TERM, BOOTSTRAP_INDEX))
         if not may_create:
             request["success"] = []

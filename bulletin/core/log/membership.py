@@ -12,6 +12,7 @@ from typing import Final, Self
 import attrs
 import msgpack
 
+from bulletin.core.levels import FIRST_LEVEL, NEWEST_LEVEL
 from bulletin.core.limits import (
     CHANNELS_MAX,
     ENDPOINT_BYTES_MAX,
@@ -64,6 +65,7 @@ class BootstrapDocument:
     :param members: the initial members, sorted by rank.
     :param users_max: the maximum number of users on the board.
     :param channels_max: the maximum number of channels on the board.
+    :param level: the level at which the board began (:mod:`bulletin.core.levels`).
     """
 
     cluster: bytes
@@ -72,12 +74,12 @@ class BootstrapDocument:
     channels_max: int = CHANNELS_MAX
     epoch: int = 1
     group: int = 0
+    level: int = FIRST_LEVEL
 
     def encode(self) -> bytes:
         members = [[m.id, m.name, m.endpoint, m.rank] for m in self.members]
-        packed: bytes = msgpack.packb(
-            [FORMAT, self.cluster, self.epoch, self.group, members, self.users_max, self.channels_max]
-        )
+        fields = [FORMAT, self.cluster, self.epoch, self.group, members, self.users_max, self.channels_max]
+        packed: bytes = msgpack.packb(fields if self.level == FIRST_LEVEL else [*fields, self.level])
         return packed
 
     @classmethod
@@ -87,7 +89,7 @@ class BootstrapDocument:
         :raises ValueError: :meth:`encode` would not have produced these bytes.
         """
         try:
-            format_, cluster, epoch, group, members, users_max, channels_max = msgpack.unpackb(
+            format_, cluster, epoch, group, members, users_max, channels_max, *level = msgpack.unpackb(
                 data, max_array_len=256, max_map_len=0, max_ext_len=0
             )
             document = cls(
@@ -97,6 +99,7 @@ class BootstrapDocument:
                 channels_max=channels_max,
                 epoch=epoch,
                 group=group,
+                level=level[0] if level else FIRST_LEVEL,
             )
             if format_ != FORMAT or not document._is_valid() or document.encode() != data:
                 raise ValueError("the bootstrap document has an unsupported format")
@@ -115,6 +118,7 @@ class BootstrapDocument:
             )
             and all(_is_number(value, 1) for value in (self.users_max, self.channels_max, self.epoch))
             and _is_number(self.group, 0)
+            and _is_number(self.level, FIRST_LEVEL, NEWEST_LEVEL)
         )
 
 

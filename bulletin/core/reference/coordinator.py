@@ -6,6 +6,7 @@ import attrs
 
 from bulletin.core.clocks import Instant, LamportClock
 from bulletin.core.errors import Code, Reason, Refusal
+from bulletin.core.levels import FIRST_LEVEL, NEWEST_LEVEL
 from bulletin.core.limits import MEMBERS_MAX
 from bulletin.core.log.membership import BootstrapDocument, Member, Membership
 from bulletin.core.reference.clock_sync import ClockRounds, Participant, Route
@@ -322,7 +323,10 @@ class Coordinator:
             request, alive = server.request, server.is_alive(self._now)
             joins = alive and server.member is not None and not server.is_empty
             if request.endpoint and (joins or self._is_member(name, server.member)):
-                listed.append(ListedServer(name, self._ranks[name], request.endpoint, server.member, alive))
+                row = ListedServer(name, self._ranks[name], request.endpoint, server.member, alive)
+                if (health := server.health) is not None:
+                    row = attrs.evolve(row, level=health.level, holds_upgrade=health.holds_upgrade)
+                listed.append(row)
         return listed
 
     def _list_live_servers(self) -> list[ListedServer]:
@@ -350,9 +354,7 @@ class Coordinator:
             name, rank, server.is_alive(self._now), self._now.monotonic - server.heard_at, server.heartbeats
         )
         heartbeat = server.last_heartbeat
-        return (
-            row if heartbeat is None else attrs.evolve(row, log=heartbeat.log, condition=heartbeat.condition)
-        )
+        return row if heartbeat is None else attrs.evolve(row, log=heartbeat.log, condition=server.health)
 
     def _clocks(self) -> ClocksReply:
         rounds, now = self.rounds, self._now
@@ -468,7 +470,9 @@ class Coordinator:
             Member(request.member or b"", request.user, request.endpoint, self._ranks[request.user])
             for request in candidates[:expect]
         )
-        document = BootstrapDocument(cluster=self._rng.randbytes(16), members=tuple(members))
+        reports = [self._servers[request.user].health for request in candidates]
+        level = min(NEWEST_LEVEL, *((health and health.level) or FIRST_LEVEL for health in reports))
+        document = BootstrapDocument(self._rng.randbytes(16), tuple(members), level=level)
         self._adopt(document)
         self._log_messages.append(
             f"New cluster {document.cluster.hex()}. Its members are {_names_of(document)}."

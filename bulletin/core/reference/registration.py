@@ -8,8 +8,14 @@ import attrs
 from bulletin.core.clocks import Instant
 from bulletin.core.codec import pack, unpack
 from bulletin.core.errors import Refusal
+from bulletin.core.levels import FIRST_LEVEL
 from bulletin.core.limits import MEMBERS_MAX
-from bulletin.core.wire.reference import HEARTBEAT_TIMEOUT_SECONDS, HeartbeatRequest, RankRequest
+from bulletin.core.wire.reference import (
+    HEARTBEAT_TIMEOUT_SECONDS,
+    HeartbeatRequest,
+    RankRequest,
+    ServerHealth,
+)
 
 
 @attrs.define
@@ -37,6 +43,12 @@ class Registration:
         """Whether the server has no data yet, and is waiting to be told which cluster it belongs to."""
         has_data = self.request.document or (self.last_heartbeat and self.last_heartbeat.cluster)
         return self.member is not None and not has_data
+
+    @property
+    def health(self) -> ServerHealth | None:
+        """What the server has last reported about itself, with the level filled in if it stated none."""
+        health = None if self.last_heartbeat is None else self.last_heartbeat.condition
+        return health if health is None or health.level else attrs.evolve(health, level=FIRST_LEVEL)
 
     def is_alive(self, now: Instant) -> bool:
         """Return whether the server has been heard from recently."""

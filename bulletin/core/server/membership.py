@@ -17,6 +17,7 @@ from bulletin.core.board.attachments import file_id_of
 from bulletin.core.board.model import StreamKind
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.clocks import Instant
+from bulletin.core.levels import NEWEST_LEVEL
 from bulletin.core.limits import MEMBERS_MAX
 from bulletin.core.log.interface import FollowerStatus, Log
 from bulletin.core.log.membership import Member, Membership
@@ -28,6 +29,7 @@ from bulletin.core.server.membership_messages import (
     QUESTIONS,
     Answer,
     FileAtRisk,
+    FinishUpgrade,
     ListServers,
     NumberReserved,
     Question,
@@ -84,6 +86,8 @@ class MembershipManager:
         self._listed_at = float("-inf")
         self._layout = MachineLayout()
         self._administered_at = -inf
+        self.finish_requested_at = -inf
+        """When an operator last asked this leader to finish an upgrade."""
         self._reservations: dict[tuple[int, bytes], int] = {}
         """The server numbers that this leader has proposed, by term and request id."""
         self._change: tuple[bytes, bool] | None = None
@@ -145,9 +149,9 @@ class MembershipManager:
             )
             if known is not None:
                 member = attrs.evolve(member, rank=known.rank)
-            is_possible = (
-                len(membership.members) < MEMBERS_MAX if known is None else known.name == member.name
-            )
+            is_outdated = server.level is not None and server.level < self._board.level
+            may_join = len(membership.members) < MEMBERS_MAX and not is_outdated
+            is_possible = may_join if known is None else known.name == member.name
             if member != known and is_possible and member.is_valid():
                 membership = membership.with_member(member, as_voter=before.is_voter(member_id))
         return membership
@@ -201,6 +205,10 @@ class MembershipManager:
             return self._servers(now)
         if isinstance(question, ReserveNumber):
             return self._reserve_number(question)
+        if isinstance(question, FinishUpgrade):
+            self.finish_requested_at = now.monotonic
+            is_done = self._board.level == NEWEST_LEVEL
+            return VoterChangeReply(VoterChangeOutcome.DONE if is_done else VoterChangeOutcome.WAIT)
         self._administered_at = now.monotonic
         return VoterChangeReply(
             self._set_vote(question.member, votes=question.votes, pins=question.pins, now=now)

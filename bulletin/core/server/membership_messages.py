@@ -59,6 +59,11 @@ class ReserveNumber:
 
 
 @value
+class FinishUpgrade:
+    """A request to raise the board's level although the upgrade is held. Repeat it until it is done."""
+
+
+@value
 class NumberReserved:
     """The answer to :class:`ReserveNumber`, once the reservation is committed."""
 
@@ -151,11 +156,12 @@ class VoterChangeReply:
     outcome: Annotated[VoterChangeOutcome, Field("resultado", OneOf(VoterChangeOutcome))]
 
 
-Question = ListServers | ChangeVoter | ReserveNumber
+Question = ListServers | ChangeVoter | ReserveNumber | FinishUpgrade
 Answer = ServerList | VoterChangeReply | NumberReserved
 
 QUESTIONS: Final = MessageCodec[Question](
-    {"list": ListServers, "vote": ChangeVoter, "number": ReserveNumber}, bytes_max=MESSAGE_BYTES_MAX
+    {"list": ListServers, "vote": ChangeVoter, "number": ReserveNumber, "finish": FinishUpgrade},
+    bytes_max=MESSAGE_BYTES_MAX,
 )
 ANSWERS: Final = MessageCodec[Answer](
     {"list": ServerList, "vote": VoterChangeReply, "number": NumberReserved}, bytes_max=MESSAGE_BYTES_MAX

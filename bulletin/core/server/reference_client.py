@@ -10,6 +10,7 @@ from bulletin.core.server.clock_sync import ClockSync
 from bulletin.core.server.context import ServerContext
 from bulletin.core.server.interfaces import ServerTransport
 from bulletin.core.server.replica import Replica
+from bulletin.core.server.upgrades import Upgrades
 from bulletin.core.wire.envelope import Dialect
 from bulletin.core.wire.reference import (
     Adjustment,
@@ -36,6 +37,7 @@ class ReferenceClient:
         bootstrap: Bootstrap,
         clock_sync: ClockSync,
         time: CorrectedClock,
+        upgrades: Upgrades,
         *,
         uses_etcd: bool,
     ) -> None:
@@ -43,7 +45,9 @@ class ReferenceClient:
         self._bootstrap: Final = bootstrap
         self._clock_sync: Final = clock_sync
         self._time: Final = time
+        self._upgrades: Final = upgrades
         self._uses_etcd: Final = uses_etcd
+        self.installed_version: str | None = None
         self._outbox: list[ReferenceMessage] = []
         """The requests to send to the reference at the end of this iteration of the event loop."""
 
@@ -66,8 +70,9 @@ class ReferenceClient:
                 self._clock_sync.apply_adjustment(adjustment, now)
             case _:
                 self._bootstrap.receive(message, now)
-        listed = () if self._uses_etcd else self._bootstrap.drain_listed()
-        if listed and replica is not None:
+        if listed := self._bootstrap.drain_listed():
+            self._upgrades.update_from_reference(listed, now)
+        if listed and replica is not None and not self._uses_etcd:
             self._context.addresses.update_from_reference(listed)
             replica.membership_manager.update_from_reference(listed, now)
 
@@ -84,6 +89,9 @@ class ReferenceClient:
             context.disk.free,
             context.disk.used,
             context.addresses.unreachable_names(),
+            self.installed_version,
+            context.settings.newest_level,
+            context.settings.holds_upgrade,
         )
         if replica is not None:
             log, status = replica.log, replica.log.status()

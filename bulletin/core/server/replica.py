@@ -228,7 +228,7 @@ class Replica:
         context = self._context
         if self.applied >= self.log.commit or context.store.backlog > BACKLOG_BYTES_MAX:
             return
-        budget = COMMANDS_PER_TURN
+        budget, level = COMMANDS_PER_TURN, self.board.level
         for entry in self.log.drain_committed():
             if entry.kind is EntryKind.OPERATIONS:
                 budget -= self._apply_commands(entry, now)
@@ -245,6 +245,8 @@ class Replica:
             if budget <= 0:
                 context.schedule_turn()
                 break
+        if self.board.level != level:
+            context.notices.add(f"The upgrade is finished: the board is at level {self.board.level} now.")
         if self._unwritten_since is None:
             self._unwritten_since = now.monotonic
         context.lamport.restore(self.board.applied_state().clock)

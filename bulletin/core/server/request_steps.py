@@ -12,11 +12,13 @@ from bulletin.core.board.commands import (
 from bulletin.core.board.search import SearchQuery
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.value_class import value
+from bulletin.core.wire.envelope import Dialect, Encoding, Header
 from bulletin.core.wire.replies import Result
 from bulletin.core.wire.requests import (
     DecodedRequest,
     Query,
     ReadLevel,
+    SetSetting,
     Write,
 )
 
@@ -140,3 +142,12 @@ class Request:
         return Refusal(
             code, definite=isinstance(self.operation, Query) or (had_no_effect and self.attempt == 1)
         )
+
+
+def internal_request(deadline: float = 0.0) -> Request:
+    """Return a request with all permissions, for steps that a server runs on its own behalf."""
+    operation = SetSetting(
+        "", "", "", "", None
+    )  # any write without a user will do: the steps draft the commands
+    incoming = DecodedRequest(Header(Dialect.SERVICE, Encoding.MSGPACK, ""), None, None, None, operation)
+    return Request(b"", 1, deadline, incoming, operation, AuthMethod.ADMINISTRATOR)

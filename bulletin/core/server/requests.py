@@ -18,7 +18,6 @@ from bulletin.core.board.accounts import LOGIN
 from bulletin.core.board.command_rules import POST, Draft, stream_kind_of
 from bulletin.core.board.commands import (
     NO_FINDINGS,
-    REVISION,
     SALT_BYTES as COMMAND_SALT_BYTES,
     AuthMethod,
     Command,
@@ -29,6 +28,7 @@ from bulletin.core.board.commands import (
 )
 from bulletin.core.board.confusables import load_prototypes
 from bulletin.core.board.dedup import hash_request
+from bulletin.core.board.gates import REVISION_OF_LEVEL
 from bulletin.core.board.mentions import find_mentions
 from bulletin.core.board.model import StreamKind
 from bulletin.core.board.permissions import check_permission, closures_of, may_read
@@ -39,6 +39,7 @@ from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.board.uploads import UPLOAD
 from bulletin.core.clocks import CorrectedClock, Instant, LamportClock
 from bulletin.core.errors import Code, Reason, Refusal
+from bulletin.core.levels import NEWEST_LEVEL
 from bulletin.core.server.feed.journal import Journal
 from bulletin.core.server.feed.query import list_changes
 from bulletin.core.server.file_requests import download, upload
@@ -61,6 +62,7 @@ from bulletin.core.wire.requests import (
     Query,
     Upload,
     Write,
+    first_level_of,
     read,
 )
 
@@ -158,6 +160,8 @@ class Requests:
             return operation
         if board is None:
             return request.refusal(Code.NO_SERVERS)
+        if board.level < NEWEST_LEVEL and board.level < first_level_of(operation):
+            return Refusal(Code.UNKNOWN_OPERATION, reason=Reason.UPGRADE_PENDING)
         if incoming.token is None and isinstance(operation, PublishByWebhook):
             return Refusal(Code.NOT_AUTHORIZED)
         is_authenticated = (
@@ -290,8 +294,8 @@ class Requests:
             draft.payload,
         )
         assert isinstance(operation, Write)
+        assert self.board is not None
         if "@" in message:
-            assert self.board is not None
             findings = _with_mentions(self.board, request, draft, findings)
         if request.finding is not None or request.token:
             findings = _with_findings_of(request, findings)
@@ -322,7 +326,7 @@ class Requests:
                     self._time.error_bound(now),
                     self._salts[start:end],
                     b"" if payload is None else payload.pack(),
-                    REVISION,
+                    REVISION_OF_LEVEL[self.board.level],
                     b"" if findings is NO_FINDINGS else findings.pack(),
                 )
             )

@@ -6,7 +6,6 @@ The leader decides what to remove. Its commands go through the log, so all serve
 from typing import Final
 
 from bulletin.core.board.command_rules import Draft
-from bulletin.core.board.commands import AuthMethod
 from bulletin.core.board.history import HistoryPage, PageQuery
 from bulletin.core.board.model import StreamKind
 from bulletin.core.board.setting_changes import draft_change
@@ -15,11 +14,10 @@ from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.clocks import CorrectedClock, Instant
 from bulletin.core.limits import PAGE_POSTS_MAX
 from bulletin.core.server.login import DAY
-from bulletin.core.server.request_steps import Read, Request
+from bulletin.core.server.request_steps import Read, Request, internal_request
 from bulletin.core.server.requests import Requests
-from bulletin.core.wire.envelope import Dialect, Encoding, Header
 from bulletin.core.wire.replies import Noted, Result
-from bulletin.core.wire.requests import DecodedRequest, History, ReadLevel, SetSetting
+from bulletin.core.wire.requests import History, ReadLevel
 
 SCAN_INTERVAL_SECONDS: Final = 5.0
 """The pause between two scans of all channels."""
@@ -53,9 +51,7 @@ class Retention:
         """Return a request that runs the next scan, if one is due. Only the leader may call this."""
         if self._current_scan is not None or now.monotonic - self._ended_at < self._interval:
             return None
-        operation = SetSetting("", PURGED, "", "", None)
-        incoming = DecodedRequest(Header(Dialect.SERVICE, Encoding.MSGPACK, ""), None, None, None, operation)
-        self._current_scan = Request(b"", 1, 0.0, incoming, operation, AuthMethod.ADMINISTRATOR)
+        self._current_scan = internal_request()
         self._current_scan.steps = self._scan(self._current_scan, board)
         return self._current_scan
 

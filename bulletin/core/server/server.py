@@ -51,6 +51,7 @@ from bulletin.core.server.router import RequestRouter
 from bulletin.core.server.settings import JOIN_ONLY, ServerSettings
 from bulletin.core.server.status import STALE_DATA_DIRECTORY, ServerStatus, describe_fork
 from bulletin.core.server.trace import Trace
+from bulletin.core.server.upgrades import Upgrades
 from bulletin.core.store.errors import StoreError
 from bulletin.core.store.interface import OpenedStore, Store
 from bulletin.core.wire import broker as broker_wire, peers as peer_wire, reference as reference_wire
@@ -188,8 +189,14 @@ class ServerCore:
         self.blobs: Final = BlobService(self._context, self.requests)
         self.router: Final = RequestRouter(self._context, self.requests, self.clock_sync, derive, self.blobs)
         self.pusher: Final = None if push is None else Pusher(self._context, self.time, self.requests, push)
+        self._upgrades: Final = Upgrades(self._context, self.requests)
         self._reference: Final = ReferenceClient(
-            self._context, self.bootstrap, self.clock_sync, self.time, uses_etcd=etcd is not None
+            self._context,
+            self.bootstrap,
+            self.clock_sync,
+            self.time,
+            self._upgrades,
+            uses_etcd=etcd is not None,
         )
         self._status: Final = ServerStatus(self._context, self.bootstrap, self.clock_sync, etcd)
         self.replica: Replica | None = None
@@ -368,6 +375,10 @@ class ServerCore:
         """Record the free bytes on the disk and the size of the data directory."""
         self.disk.update(free, used)
 
+    def update_installed_version(self, version: str) -> None:
+        """Record the version that this server would run after a restart."""
+        self._reference.installed_version = version
+
     def disk_failed(self, error: StoreError) -> None:
         """Stop the server because the disk has failed or returned corrupt data."""
         self.fail(str(error))
@@ -526,14 +537,16 @@ class ServerCore:
         self.brokers.advertise(accepts_requests, log.term if log.is_leader else 0)
         self.publisher.tick(now, leads=log.is_leader)
         if log.is_leader:
-            request = self._retention.start_if_due(replica.board, now)
-            if request is not None:
-                self.router.run_step(request, self.requests.resume(request, None), now)
-        if self.pusher is not None and (request := self.pusher.tick(now)) is not None:
-            self.router.run_step(request, self.requests.resume(request, None), now)
-        if (request := self.blobs.claim.start_if_due(replica, now)) is not None:
-            self.router.run_step(request, self.requests.resume(request, None), now)
+            self._start_internal(self._retention.start_if_due(replica.board, now))
+            self._start_internal(self._upgrades.start_if_due(replica, now))
+        if self.pusher is not None:
+            self._start_internal(self.pusher.tick(now))
+        self._start_internal(self.blobs.claim.start_if_due(replica, now))
         replica.trim_if_due(now)
+
+    def _start_internal(self, request: Request | None) -> None:
+        if request is not None:
+            self.router.run_step(request, self.requests.resume(request, None), self.now)
 
     # Creating and replacing the replica
 

@@ -4,6 +4,7 @@ from typing import Final
 
 import attrs
 
+from bulletin.core.levels import NEWEST_LEVEL
 from bulletin.core.limits import (
     DEDUP_WINDOW_OPERATIONS,
     ENTRIES_RETAINED,
@@ -38,6 +39,8 @@ class ServerSettings:
     :param admin_command: how the operator types the admin command for this server, for use in messages.
     :param requires_policy: whether to accept no client requests while the board has no stored access policy.
     :param trace: whether to log each request, replication and clock round.
+    :param holds_upgrade: whether the board's level may rise only at the operator's request.
+    :param newest_level: the highest level that the server offers. Tests lower it.
     """
 
     name: str
@@ -50,7 +53,7 @@ class ServerSettings:
     retained: int = ENTRIES_RETAINED
     retain_seconds: float = LOG_RETENTION_SECONDS
     free_bytes_min: int = 64 * MIB
-    version: str = ""
+    version: str = "(unknown)"
     dedup_window: int = DEDUP_WINDOW_OPERATIONS
     retention_scan_seconds: float = SCAN_INTERVAL_SECONDS
     blob_pin_seconds: float = 15.0
@@ -58,3 +61,5 @@ class ServerSettings:
     admin_command: str = "bulletin"
     requires_policy: bool = False
     trace: bool = False
+    holds_upgrade: bool = False
+    newest_level: int = NEWEST_LEVEL

@@ -25,6 +25,7 @@ from bulletin.core.board.dedup import operation_count
 from bulletin.core.board.hash_chain import HASH_BYTES as TEXT_HASH_BYTES, chain_start, text_hash
 from bulletin.core.board.model import Post, StreamHead, StreamKind
 from bulletin.core.board.rows import AppliedState, OperationBlock, SessionsRow, SettingRow, StreamRow
+from bulletin.core.levels import FIRST_LEVEL
 from bulletin.core.limits import MENTIONS_MAX
 from bulletin.core.log.membership import BootstrapDocument
 
@@ -362,9 +363,11 @@ def decode_sessions(key: str, body: Any) -> SessionsRow:
 def applied_state_values(state: AppliedState) -> tuple[int | bytes, ...]:
     """Return the fields of an `AppliedState` as a tuple, in the order in which they are stored.
 
-    ``membership`` and ``erased_index`` are omitted if both are unset.
+    ``membership`` and ``erased_index`` are omitted if both are unset, and so is the first level.
     """
     values = state.applied, state.clock, state.ordinal, state.digest
+    if state.level != FIRST_LEVEL:
+        return (*values, state.membership, state.erased_index, state.level)
     return (
         (*values, state.membership, state.erased_index) if state.membership or state.erased_index else values
     )

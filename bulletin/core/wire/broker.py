@@ -151,7 +151,7 @@ class ServerHeartbeat:
     verdict: Annotated[ReferenceVerdict, Field("referencia", OneOf(ReferenceVerdict))] = (
         ReferenceVerdict.UNKNOWN
     )
-    waiting_reason: Annotated[str, Field("motivo", string)] = ""
+    waiting_reason: Annotated[str, Field("motivo", string, "", is_extension=True)] = ""
 
 
 @value

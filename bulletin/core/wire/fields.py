@@ -42,6 +42,7 @@ class Field:
     :param number: whether the field holds a number, so that text from a form or query string must be
         converted.
     :param always: whether the field is sent even if it has its default value.
+    :param is_extension: whether the previous release lacks the field; see :class:`MessageCodec`.
     """
 
     def __init__(
@@ -53,6 +54,7 @@ class Field:
         pack: Callable[[Any], Any] | None = None,
         number: bool = False,
         always: bool = False,
+        is_extension: bool = False,
     ) -> None:
         self.names = tuple(names.split(" "))
         self.name, *self.aliases = self.names
@@ -62,6 +64,7 @@ class Field:
         self.pack = pack
         self.number = number
         self.always = always or self.required
+        self.is_extension = is_extension
 
     def read(self, fields: Fields) -> Any:
         """Read and validate the field's value.
@@ -293,7 +296,8 @@ TIMESTAMP: Final = Field("timestamp", Real(-1e12, 1e12))
 class MessageCodec(Generic[Message]):
     """A codec for the messages in one direction between two roles.
 
-    Each message is sent as an array: its name, then its fields in order.
+    Each message is sent as an array: its name, then its fields in order. The previous release drops an array of
+    another length. So a new field goes last, as an *extension*, and is omitted while it has its default.
 
     :param messages: the classes by their names on the wire.
     """
@@ -309,6 +313,10 @@ class MessageCodec(Generic[Message]):
         for name, field in fields_of(cls):
             value = getattr(message, name)
             parts.append(value if field.pack is None else field.pack(value))
+        for name, field in reversed(fields_of(cls)):
+            if not (field.is_extension and getattr(message, name) == field.default):
+                break
+            parts.pop()
         return codec.pack(parts)
 
     def decode(self, frame: bytes) -> Message:
@@ -323,8 +331,10 @@ class MessageCodec(Generic[Message]):
         if cls is None:
             raise Refusal(Code.UNKNOWN_OPERATION)
         schema = fields_of(cls)
-        if len(parts) != len(schema) + 1:
+        if len(parts) > len(schema) + 1 or not all(
+            field.is_extension for _, field in schema[len(parts) - 1 :]
+        ):
             raise Refusal(Code.MALFORMED)
         return cls(
-            *[field.check(part, field.name) for (_, field), part in zip(schema, parts[1:], strict=True)]
+            *[field.check(part, field.name) for (_, field), part in zip(schema, parts[1:], strict=False)]
         )

@@ -9,6 +9,7 @@ from typing import Annotated, Any, Final
 from bulletin.core.board.validation import Text
 from bulletin.core.clocks import SECONDS_MAX, RoundResult, SyncState
 from bulletin.core.errors import ENGLISH, N_, Code, Reason, Refusal
+from bulletin.core.levels import FIRST_LEVEL
 from bulletin.core.limits import ENDPOINT_BYTES_MAX, KIB, MEMBERS_MAX, NAME_BYTES_MAX, RANK_MAX
 from bulletin.core.log.membership import ID_BYTES
 from bulletin.core.value_class import value
@@ -77,6 +78,8 @@ _PROBE: Final = Field("sonda", Integer(1, PROBES_MAX))
 _LEFT: Final = Field("resta", _SECONDS, 0.0, always=True)
 _RATE: Final = Field("taxa", Real(-1e6, 1e6), 0.0, always=True)
 _STATE: Final = Field("estado", OneOf(SyncState))
+_LEVEL: Final = Field("nivel", Integer(FIRST_LEVEL, COUNT_MAX), None)
+_HOLDS_UPGRADE: Final = Field("retem", FLAG, default=False)
 _NONCE: Final = Field("pedido", _COUNT, None)
 
 
@@ -133,6 +136,10 @@ class ServerHealth:
     :param free: the free bytes on its disk.
     :param used: the size of its data directory, in bytes.
     :param unreachable: the names of the peers to which it has no connection.
+    :param installed: the version that it would run after a restart.
+    :param level: the highest level that it supports (:mod:`bulletin.core.levels`). Level 18 sends none of the
+        last three fields, and its reference drops them.
+    :param holds_upgrade: whether it runs with ``--hold-upgrade``.
     """
 
     version: Annotated[str, Field("versao", Text(64))]
@@ -140,6 +147,9 @@ class ServerHealth:
     free: Annotated[int | None, Field("livres", _COUNT, None)] = None
     used: Annotated[int | None, Field("ocupados", _COUNT, None)] = None
     unreachable: Annotated[tuple[str, ...], Field("inalcancaveis", _read_names, (), pack="\n".join)] = ()
+    installed: Annotated[str | None, Field("instalada", Text(64), None)] = None
+    level: Annotated[int | None, _LEVEL] = None
+    holds_upgrade: Annotated[bool, _HOLDS_UPGRADE] = False
 
 
 @value
@@ -174,13 +184,18 @@ class ListRequest(ReferenceRequest):
 
 @value
 class ListedServer:
-    """One server in a list. ``member`` and ``alive`` are sent only to members of the cluster."""
+    """One server in a list. The fields from ``member`` on are sent only to members of the cluster.
+
+    :param level: the highest level that it supports, or None if that is unknown.
+    """
 
     name: Annotated[str, Field("name", _NAME)]
     rank: Annotated[int, _RANK]
     endpoint: Annotated[str, Field("endereco", Text(ENDPOINT_BYTES_MAX), "", always=True)]
     member: Annotated[bytes | None, _MEMBER] = None
     alive: Annotated[bool, Field("vivo", FLAG, default=True)] = True
+    level: Annotated[int | None, _LEVEL] = None
+    holds_upgrade: Annotated[bool, _HOLDS_UPGRADE] = False
 
 
 @value

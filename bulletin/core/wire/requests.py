@@ -27,6 +27,7 @@ from bulletin.core.board.outcome import Answer
 from bulletin.core.board.setting_rules import Key, Scope
 from bulletin.core.board.settings import BANNED, BOARD_NAME, DISPLAY_NAME, INVITE, READ_MARKER, RULES, TOPIC
 from bulletin.core.errors import CODE_BY_WIRE_NAME, Code, Reason, Refusal
+from bulletin.core.levels import FIRST_LEVEL
 from bulletin.core.limits import (
     CLOCK_MAX,
     FILES_PER_POST,
@@ -267,6 +268,7 @@ class Operation:
     :param read: builds the request from its fields.
     :param safe: whether the operation may be requested with HTTP GET.
     :param numbers: the names of the fields that hold numbers.
+    :param first_level: the lowest level of a board that offers the operation (:mod:`bulletin.core.levels`).
     """
 
     names: tuple[str, ...]
@@ -274,6 +276,7 @@ class Operation:
     read: Callable[[Fields], Write | Query]
     safe: bool
     numbers: frozenset[str]
+    first_level: int
 
     def name_in(self, dialect: Dialect) -> str:
         """Return the operation's canonical name in an envelope format."""
@@ -298,6 +301,7 @@ def operation(
     safe: bool | None = None,
     extra_fields: Schema = (),
     has_steps: bool = False,
+    first_level: int = FIRST_LEVEL,
 ) -> Callable[[type[Request]], type[Request]]:
     """Return a class decorator that adds a request to the table of operations.
 
@@ -320,6 +324,7 @@ def operation(
             read or partial(from_fields, cls),
             issubclass(cls, Query) if safe is None else safe,
             frozenset(name for field in fields if field.number for name in field.names),
+            first_level,
         )
         OPERATIONS_BY_NAME.update(dict.fromkeys(names, cls.operation))
         RESULTS.update(dict.fromkeys(names, result))
@@ -909,6 +914,13 @@ def may_be_query(body: bytes) -> bool:
     """Guess whether a body is a read-only request from the operation name at its start, without decoding it."""
     match = _OPERATION_PREFIX.match(body)
     return match is not None and match[1] in _QUERIES
+
+
+def first_level_of(request: Write | Query) -> int:
+    """Return the lowest level of a board that can execute a request."""
+    if isinstance(request, SetSetting):
+        return RULES[request.what].first_level
+    return operation_of(request).first_level
 
 
 def operation_of(request: Write | Query) -> Operation:

@@ -22,6 +22,7 @@ from zmq.utils import z85
 
 from bulletin.core.board.validation import Text
 from bulletin.core.errors import N_, Refusal
+from bulletin.core.levels import NEWEST_LEVEL, SUPPORTED_LEVELS
 from bulletin.core.limits import KIB, NAME_BYTES_MAX
 from bulletin.core.wire.fields import (
     Field,
@@ -67,6 +68,8 @@ TOKEN_BYTES: Final = 18
 
 REQUEST_BYTES_MAX: Final = KIB
 
+_LEVELS: Final = " (levels "
+
 
 @attrs.frozen
 class Secret:
@@ -98,13 +101,24 @@ class Secret:
 
 @attrs.frozen
 class JoinRequest:
-    """A new machine's request to join, with the address at which the others will reach it."""
+    """A new machine's request to join, with the address at which the others will reach it.
+
+    :param version: see :func:`version_with_levels`.
+    """
 
     token: Annotated[bytes, Field("token", Octets(TOKEN_BYTES, TOKEN_BYTES))] = attrs.field(repr=False)
     machine: Annotated[str, Field("machine", Text(NAME_BYTES_MAX))] = attrs.field()
     host: Annotated[str, Field("host", check_host)] = attrs.field()
     base_port: Annotated[int, Field("base_port", Integer(1, BASE_PORT_MAX))] = attrs.field()
     version: Annotated[str, Field("version", string)] = attrs.field()
+
+    def supports(self, level: int) -> bool:
+        return str(level) in re.findall("[0-9]+", self.version.partition(_LEVELS)[2])
+
+
+def version_with_levels() -> str:
+    """Describe this program for a join. Level 18 can't decode a field for the levels, but refuses this clearly."""
+    return f"{version()}{_LEVELS}{', '.join(map(str, SUPPORTED_LEVELS))})"
 
 
 @attrs.frozen
@@ -198,8 +212,8 @@ def admit(directory: Path, request: JoinRequest, keys: CurveKeys, now: float) ->
         machine = attrs.evolve(machine, replaces=tuple(id_ for id_ in replaced if id_ != machine.id))
         if (reason := _reason_to_reject(roster, invitation, machine, now)) is not None:
             return Rejected(reason)
-        if request.version != version():  # its server would get a vote, and might apply the log differently
-            return Rejected(Rejection.VERSION, version())
+        if not request.supports(NEWEST_LEVEL):  # the board has that level, or may reach it at any moment
+            return Rejected(Rejection.VERSION, version_with_levels())
         _store(directory, attrs.evolve(invitation, used_by=machine.id))
         if all(each.id != machine.id for each in roster.records):  # unless the join is repeated
             roster = roster.with_machine(machine)

@@ -6,6 +6,7 @@
     POST /vote?member=ID&votes=yes|no    promote or demote a member; repeat until the outcome is ``done``
          &pins=yes                       and pin it
     POST /number?request=ID&above=N      reserve a server number; repeat until the reply has a ``number``
+    POST /finish                         finish a held upgrade; repeat until the outcome is ``done``
     POST /barrier                        answer once the tables have every write that was acknowledged before
     POST /request                        a client request in JSON, run with all permissions
     POST /requests                       several of them, one on each line, started in order; one reply on each line
@@ -28,9 +29,11 @@ from twisted.logger import Logger
 from twisted.web.resource import Resource
 from twisted.web.server import NOT_DONE_YET
 
+from bulletin.core.levels import NEWEST_LEVEL
 from bulletin.core.server.membership_messages import (
     Answer,
     ChangeVoter,
+    FinishUpgrade,
     ListServers,
     ReserveNumber,
     ServerList,
@@ -39,7 +42,7 @@ from bulletin.core.server.membership_messages import (
 from bulletin.monitoring.control_socket import CONTROL_SOCKET_NAME, ControlSocketPath
 from bulletin.monitoring.site import make_bounded_site
 from bulletin.roles.server.service import ServerRole
-from bulletin.runtime.version import version
+from bulletin.runtime.version import installed_version, version
 
 _log = Logger()
 
@@ -53,6 +56,8 @@ lists those that it has met, each with its id (``board``), the ``address`` of th
 or reports it, and in that case the name of its ``server``. ``unreachable`` names the peers to which it has no
 connection. ``placed`` and ``pinned`` are as in `ServerList`. ``keys``
 is the path of the board's key file. ``push_failures`` gives the reason for each push service whose latest push failed.
+
+``installed``, ``level`` and ``holds_upgrade`` are as in `ServerHealth`. ``board_level`` is None without data.
 
 ``files_missing`` maps the members that have reported to the number of files that they lack. ``files_at_risk``
 counts the attachments with fewer copies than a quorum, and ``examples_at_risk`` lists the worst, each with the
@@ -79,6 +84,10 @@ def describe_server(server: ServerRole, answer: Answer) -> ServerState:
     return {
         "name": server.options["name"],
         "version": version(),
+        "installed": installed_version(),
+        "level": NEWEST_LEVEL,
+        "holds_upgrade": server.options["hold-upgrade"],
+        "board_level": server.core.replica.board.level if server.core and server.core.replica else None,
         "ready": health.ready,
         "reason": health.reason,
         "servers": servers,
@@ -156,6 +165,8 @@ class _ControlResource(Resource):
                 server.administer(
                     ReserveNumber(bytes.fromhex(argument(b"request")), int(argument(b"above"))), answered
                 )
+            case b"POST", b"/finish":
+                server.administer(FinishUpgrade(), answered)
             case b"POST", b"/barrier":
                 server.await_tables(lambda is_current: respond(_json({"current": is_current})))
             case _:

@@ -252,6 +252,11 @@ class Options(ProgramOptions):
         Option(
             "push-relay", HOST_PORT, "HOST:PORT of bulletin-push or another HTTP proxy, for the push services"
         ),
+        Option(
+            "hold-upgrade",
+            FLAG,
+            "keep the board usable by the previous version, until the command 'upgrade --finish' is run",
+        ),
         Option("trace", FLAG, "log each request, replication and clock round, with the Lamport clock"),
         Option("clock-offset", CLOCK_OFFSET, "for tests: the clock offset, in seconds", "0"),
         Option("clock-drift", CLOCK_DRIFT, "for tests: the clock drift, in microseconds per second", "0"),

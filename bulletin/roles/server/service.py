@@ -38,7 +38,7 @@ from bulletin.roles.server.sockets import ServerSockets
 from bulletin.runtime import shutdown
 from bulletin.runtime.escape import escape_controls
 from bulletin.runtime.service import Role, StartError, waiting_for
-from bulletin.runtime.version import version
+from bulletin.runtime.version import installed_version, version
 from bulletin.storage.s3_bucket import Bucket
 from bulletin.storage.store import SqliteStore, StoreTuning
 from bulletin.transport.endpoints import EndpointError, with_bound_port
@@ -204,6 +204,7 @@ class ServerRole(Role):
             admin_command=admin_command,
             requires_policy=options["closed-until-setup"],
             trace=options["trace"],
+            holds_upgrade=options["hold-upgrade"],
         )
         if not options["no-push"]:
             self._push = WebPushGateway(self.reactor, options["push-origins"] or (), options["push-relay"])
@@ -229,6 +230,7 @@ class ServerRole(Role):
         _log.info("The name of this server is {name}.", name=options["name"])
         self._last_tick = self.now().monotonic
         self.every(DISK_CHECK_INTERVAL_SECONDS, self._measure_disk)
+        self.every(DISK_CHECK_INTERVAL_SECONDS, lambda: server.update_installed_version(installed_version()))
         self.every(TICK_SECONDS, self._tick)
 
     def drain(self) -> Deferred[None] | None:

@@ -1,6 +1,7 @@
 """Runs roles as forks of the supervisor.
 
 The supervisor imports the modules of all roles first, so the children share that memory and start quickly.
+A role that it restarts after an installation of another version therefore still runs the version of the rest.
 """
 
 import ctypes
@@ -18,9 +19,12 @@ from twisted.logger import globalLogPublisher
 
 from bulletin.core.board.confusables import load_prototypes
 from bulletin.roles.supervisor import logs
+from bulletin.roles.web.service import PAGE_DIRECTORY
+from bulletin.roles.web.static_files import load_page
 
 PRELOADED_MODULES: Final = (
     "bulletin.roles.broker",
+    "bulletin.roles.machine.service",
     "bulletin.roles.proxy",
     "bulletin.roles.reference",
     "bulletin.roles.server.control",
@@ -31,10 +35,13 @@ PRELOADED_MODULES: Final = (
 )
 
 
-def import_all() -> None:
-    """Import the modules of all roles before forking."""
+def import_all(*, uses_etcd: bool = False, has_laboratory: bool = False) -> None:
+    """Load the modules of all roles, and the page, before forking."""
     for module in PRELOADED_MODULES:
         import_module(module)
+    if uses_etcd:
+        import_module("bulletin.roles.server.etcd_client")
+    load_page(PAGE_DIRECTORY, laboratory=has_laboratory)
     load_prototypes()  # so that the servers share the table
     gc.freeze()  # a collection writes to every object, which would defeat copy-on-write
 

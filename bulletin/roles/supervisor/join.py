@@ -26,6 +26,7 @@ from bulletin.roles.machine.invitations import (
     Rejected,
     Rejection,
     Secret,
+    version_with_levels,
 )
 from bulletin.roles.machine.roster import MACHINES_MAX, Port
 from bulletin.roles.machine.roster_file import save_roster, save_shared_options, write_private
@@ -33,7 +34,6 @@ from bulletin.roles.supervisor import layout
 from bulletin.runtime.errors import UsageError
 from bulletin.runtime.key_options import write_key_file
 from bulletin.runtime.option_types import HostPort
-from bulletin.runtime.version import version
 from bulletin.storage.directory_lock import sync
 from bulletin.transport.curve import CurveKeys
 
@@ -69,7 +69,7 @@ def join(directory: Path, inviter: HostPort, secret: Secret, host: str | None, b
     is_first_attempt = not marker.exists()
     if is_first_attempt:
         write_private(marker, token_hex(16).encode())
-    request = JoinRequest(secret.token, marker.read_text(), host, base_port, version())
+    request = JoinRequest(secret.token, marker.read_text(), host, base_port, version_with_levels())
     reply = exchange(inviter, secret, request)
     if not isinstance(reply, Admitted):
         if is_first_attempt:  # the board has no trace of this machine
@@ -77,7 +77,7 @@ def join(directory: Path, inviter: HostPort, secret: Secret, host: str | None, b
         elif reply.reason is Rejection.USED:  # this id may have been removed, and would be refused for ever
             write_private(marker, token_hex(16).encode())
         template = _REJECTIONS[reply.reason]
-        raise UsageError(template, inviter=inviter.host, theirs=reply.version, ours=version())
+        raise UsageError(template, inviter=inviter.host, theirs=reply.version, ours=request.version)
     try:
         write_key_file(CurveKeys(secret.board_key, reply.secret_key, directory / layout.KEYS_FILE))
         save_shared_options(directory, reply.options)

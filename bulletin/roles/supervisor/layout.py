@@ -133,9 +133,8 @@ def plan_roles(options: Mapping[str, Any], machine: Machine | None = None) -> li
             for skew in ("clock-offset", "clock-drift")
             if number in (options[skew] or {})
         }
-        return RoleSpec(
-            name, own | others | cluster | log | common | passed_on(*_SERVER_OPTIONS, "trace") | skews
-        )
+        passed = passed_on(*_SERVER_OPTIONS, "trace", "hold-upgrade")
+        return RoleSpec(name, own | others | cluster | log | common | passed | skews)
 
     broker = {"clients": at(public_host, Port.CLIENTS), "servers": at(internal_host, Port.SERVERS)}
     proxy = {

@@ -118,7 +118,7 @@ class Options(ProgramOptions):
         *(
             attrs.evolve(option, default=None)
             for option in ServerOptions.table
-            if option.name in {"retain-seconds", "files", "trace"}
+            if option.name in {"retain-seconds", "files", "trace", "hold-upgrade"}
         ),
         Option(
             "laboratory",

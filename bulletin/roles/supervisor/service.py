@@ -380,6 +380,9 @@ class Supervisor(Service):
                     f"The data of {child.role.name} was damaged and has been moved to {damaged}. To check "
                     f"whether the server must be made a voter again, run: {doctor}\n"
                 )
+        if self._options.get("hold-upgrade"):
+            upgrade = invocation.command(invocation.ADMIN, "upgrade", data=self._data)
+            self.report(f"With --hold-upgrade, an upgrade waits for you. For the next step, run: {upgrade}\n")
         phones_can_connect = bool(addresses or self._options.get("address"))
         if phones_can_connect:
             self._write(banner.qr_code(link))
@@ -432,7 +435,7 @@ class Supervisor(Service):
 
 def make_supervisor(options: Options) -> Process:
     """Create the supervisor service, which forks a child process for each server, broker and other role."""
-    import_all()
+    import_all(uses_etcd=options["log"] is not None, has_laboratory=bool(options["laboratory"]))
     target = partial(run_role, options.release)
     return make_process_service(
         Supervisor(options, partial(get_context("fork").Process, target=target, daemon=True)), options

@@ -3,7 +3,6 @@
 from collections.abc import Awaitable, Callable
 from functools import partial
 from io import BytesIO
-from pathlib import Path
 from typing import Final
 
 import attrs
@@ -14,6 +13,7 @@ from twisted.web.server import NOT_DONE_YET
 
 from bulletin.client.cluster_status import ClusterStatus
 from bulletin.client.connection import BoardConnection
+from bulletin.core.clocks import Instant
 from bulletin.core.codec import pack_json
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.limits import REQUEST_BYTES_MAX
@@ -32,11 +32,12 @@ from bulletin.roles.web.errors import (
 )
 from bulletin.roles.web.http_channel import StreamingRequest
 from bulletin.roles.web.origins import OriginCheck
+from bulletin.roles.web.page_builds import ReloadAdvice
 from bulletin.roles.web.people_list import PeopleList
 from bulletin.roles.web.push import handle_push
 from bulletin.roles.web.qr_codes import draw_qr_code
 from bulletin.roles.web.readers import Readers
-from bulletin.roles.web.static_files import load_static_files, without_version
+from bulletin.roles.web.static_files import Page, without_version
 from bulletin.roles.web.stream_routes import StreamRoutes
 from bulletin.roles.web.uploads import Uploads
 from bulletin.roles.web.webhooks import handle_webhook
@@ -82,10 +83,10 @@ READ_METHODS: Final = ("GET", "HEAD")
 WRITE_METHODS: Final = ("POST",)
 
 
-def static_routes(directory: Path, *, laboratory: bool = False) -> dict[str, Route]:
-    """Return a route for each file in a directory tree. HTML files are also served without ``.html``."""
+def static_routes(page: Page) -> dict[str, Route]:
+    """Return a route for each file of the page. HTML files are also served without ``.html``."""
     routes = {}
-    for url_path, file in load_static_files(directory, laboratory).items():
+    for url_path, file in page.files.items():
         route = Route(READ_METHODS, file.serve, public=True)
         routes[url_path] = routes[url_path.removesuffix(".html")] = route
     if "/index" in routes:
@@ -96,8 +97,7 @@ def static_routes(directory: Path, *, laboratory: bool = False) -> dict[str, Rou
 class RootResource(Resource):
     """Dispatches every request to the route for its path.
 
-    :param page: the directory with the web page's static files.
-    :param now: returns the time in seconds since the epoch.
+    :param now: returns the current time.
     """
 
     isLeaf = True
@@ -109,21 +109,22 @@ class RootResource(Resource):
         streams: StreamRoutes,
         readers: Readers,
         cluster: ClusterStatus,
-        page: Path,
+        page: Page,
         *,
-        now: Callable[[], float],
+        now: Callable[[], Instant],
     ) -> None:
         super().__init__()
         self._origin_check = origin_check
         self._readers = readers
         self._cluster = cluster
-        self._page = page
+        reload_advice = ReloadAdvice(page.build, cluster, lambda: now().monotonic)
         self._routes = {
             **static_routes(page),
             # Not under /api/, because browsers scope the cookie to the request's path.
             "/remember": Route(WRITE_METHODS, self._store_read_positions),
             "/api/events": Route(("GET",), streams.open_events),
             "/api/feed": Route(("GET",), streams.open_feed),
+            "/api/reload": Route(READ_METHODS, reload_advice.serve),
             "/api/qr": Route(WRITE_METHODS, partial(draw_qr_code, link)),
             "/api/push": Route(READ_METHODS + WRITE_METHODS, partial(handle_push, link)),
             "/api/cluster": Route(READ_METHODS + WRITE_METHODS, self._cluster_state),
@@ -138,7 +139,7 @@ class RootResource(Resource):
         self._routes["/api/people"] = Route(READ_METHODS + WRITE_METHODS, PeopleList(link).serve)
         self._prefix_routes = {
             "/api/file/": Route(READ_METHODS, partial(download, link)),
-            "/api/files/": Route(("PUT",), Uploads(link, now).put, streams_body=True),
+            "/api/files/": Route(("PUT",), Uploads(link, lambda: now().wall).put, streams_body=True),
             "/hooks/": Route(WRITE_METHODS, partial(handle_webhook, link), skip_origin_check=True),
         }
         """Routes that match every path with the given prefix."""
@@ -150,7 +151,7 @@ class RootResource(Resource):
                 path: to for path, to in self._routes.items() if not path.startswith("/laboratory")
             }
         else:
-            self._routes |= static_routes(self._page, laboratory=True) | routes
+            self._routes |= routes
 
     def render(self, request: StreamingRequest) -> int:
         Deferred.fromCoroutine(self._respond(request))

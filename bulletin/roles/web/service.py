@@ -18,7 +18,9 @@ from bulletin.roles.web.http_channel import StreamingChannel, StreamingRequest
 from bulletin.roles.web.origins import OriginCheck
 from bulletin.roles.web.readers import Readers
 from bulletin.roles.web.routes import RootResource, Route
+from bulletin.roles.web.static_files import load_page
 from bulletin.roles.web.stream_routes import StreamRoutes
+from bulletin.roles.web.streams import encode_event
 from bulletin.roles.web.twisted_check import check_twisted
 from bulletin.roles.web.visitor_connection import VisitorConnection
 from bulletin.runtime.option_types import HostPort
@@ -93,14 +95,10 @@ class Web(Role):
         self._connect_subscriber()
         self.link.on_proxies_change = self._replace_subscriber
         cluster = ClusterStatus(self, self._reference, self.link.clock)
+        page = load_page(PAGE_DIRECTORY, laboratory=self.laboratory_routes is not None)
+        self.streams.build_event = encode_event("build", str(page.build))
         root = RootResource(
-            self._origin_check,
-            self.link,
-            self.streams,
-            self.readers,
-            cluster,
-            PAGE_DIRECTORY,
-            now=lambda: self.now().wall,
+            self._origin_check, self.link, self.streams, self.readers, cluster, page, now=self.now
         )
         root.set_laboratory(self.laboratory_routes)
         factory = make_bounded_site(

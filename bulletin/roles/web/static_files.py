@@ -10,14 +10,20 @@ import hashlib
 import mimetypes
 import re
 from functools import cache, cached_property
+from html import escape
 from pathlib import Path
 from typing import Final
 
+import attrs
+
+from bulletin.core.levels import NEWEST_LEVEL
 from bulletin.roles.web.bundles import with_bundles
 from bulletin.roles.web.compression import accepts_gzip, compressed
 from bulletin.roles.web.errors import HttpResponse
 from bulletin.roles.web.http_channel import StreamingRequest
+from bulletin.roles.web.page_builds import Build
 from bulletin.roles.web.push import STATIC_HEADERS
+from bulletin.runtime.version import version
 
 _VERSION_PREFIX: Final = re.compile(r"^/assets/[0-9a-f]{16}(?=/.+\.(?:js|css)$)")
 _ASSET_REFERENCE: Final = re.compile(rb'\b((?:src|href)=")(?=[\w/.-]+\.(?:js|css)")')
@@ -34,10 +40,11 @@ def without_version(url_path: str) -> str:
 class StaticFile:
     """A file of the page, held in memory."""
 
-    def __init__(self, url_path: str, content: bytes, version: str) -> None:
-        prefix = f"assets/{version}"
+    def __init__(self, url_path: str, content: bytes, build: Build) -> None:
+        prefix = f"assets/{build.assets}"
         if url_path.endswith(".html"):
             content = _ASSET_REFERENCE.sub(rf"\1{prefix}/".encode(), content)
+            content = content.replace(b"<html ", f'<html data-build="{escape(str(build))}" '.encode(), 1)
         self._content = content
         self._type = mimetypes.guess_type(url_path)[0] or "application/octet-stream"
         self._is_text = self._type.startswith("text/") or url_path.endswith((".js", ".svg"))
@@ -60,9 +67,17 @@ class StaticFile:
         return compressed(request, response, lambda _: self._compressed) if self._is_text else response
 
 
+@attrs.frozen
+class Page:
+    """The page's files and their bundles, by their URL paths."""
+
+    files: dict[str, StaticFile]
+    build: Build
+
+
 @cache
-def load_static_files(directory: Path, laboratory: bool = False) -> dict[str, StaticFile]:
-    """Return the files of a directory tree, and their bundles, by their URL paths.
+def load_page(directory: Path, *, laboratory: bool) -> Page:
+    """Read the page from a directory tree.
 
     :param laboratory: whether the board has a laboratory, which the main page learns from an attribute.
     """
@@ -77,5 +92,5 @@ def load_static_files(directory: Path, laboratory: bool = False) -> dict[str, St
     digest = hashlib.sha256()
     for url_path, content in contents.items():
         digest.update(url_path.encode() + hashlib.sha256(content).digest())
-    version = digest.hexdigest()[:16]
-    return {url_path: StaticFile(url_path, content, version) for url_path, content in contents.items()}
+    build = Build(NEWEST_LEVEL, version(), digest.hexdigest()[:16])
+    return Page({path: StaticFile(path, content, build) for path, content in contents.items()}, build)

@@ -36,6 +36,9 @@ class StreamRoutes:
     subscriber: Any
     """The subscriber socket, which delivers publications to :meth:`publication_received`."""
 
+    build_event: bytes
+    """The event that names the build of the page. It is repeated, since a page may have to postpone its reload."""
+
     def __init__(
         self,
         link: BoardConnection,
@@ -62,7 +65,7 @@ class StreamRoutes:
         stream = self._open(request, account or "")
         if stream is not None:
             self._subscribe(request, Subscription(credential, stream, wants_events=True))
-            stream.write(self._online.initial_event())
+            stream.write(self._online.initial_event(), self.build_event)
 
     async def open_events(self, request: StreamingRequest) -> HttpResponse | None:
         user, token = _credentials(request)
@@ -134,6 +137,7 @@ class StreamRoutes:
 
     def keep_alive(self) -> None:
         self.streams.broadcast(encode_event("alive", {}))
+        self.feed.broadcast(self.build_event)
 
 
 def _credentials(request: StreamingRequest) -> tuple[str, str]:

@@ -7,7 +7,8 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.board.accounts import ChannelKind, LinkChange, NewToken
 from bulletin.core.board.command_rules import decode_payload
-from bulletin.core.board.commands import REVISION, AuthMethod, IdScope, decode, encode
+from bulletin.core.board.commands import AuthMethod, IdScope, decode, encode
+from bulletin.core.board.gates import REVISION
 from bulletin.core.board.group_conversations import GroupMembers
 from bulletin.core.board.marks import Pin, Reaction, Vote
 from bulletin.core.board.posts import PostEdit, PostExtras, RecentPosts

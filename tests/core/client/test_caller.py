@@ -2,12 +2,14 @@
 
 import itertools
 
+import attrs
 from hypothesis import given, settings, strategies as st
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.client.caller import CALLS_MAX, RESEND_TIMEOUT_SECONDS, Caller, FinishedCall, Unreachable
 from bulletin.core.clocks import Instant
 from bulletin.core.errors import Code, Reason, Refusal
+from bulletin.core.levels import FIRST_LEVEL, NEWEST_LEVEL
 from bulletin.core.limits import CLOCK_MAX
 from bulletin.core.wire import replies, requests
 from bulletin.core.wire.replies import ChannelCreated, LoggedIn
@@ -52,6 +54,16 @@ class Harness:
     @property
     def outcomes(self):
         return [finished.outcome for finished in self.finished]
+
+
+class MixedVersionTests(SynchronousTestCase):
+    def test_old_servers_refusal_of_a_new_operation_names_the_upgrade(self):
+        harness = Harness()
+        for level in (FIRST_LEVEL, NEWEST_LEVEL):
+            self.patch(Login, "operation", attrs.evolve(Login.operation, first_level=level))
+            harness.call()
+            harness.answer(Refusal(Code.UNKNOWN_OPERATION))
+        self.assertEqual([each.reason for each in harness.outcomes], [None, Reason.UPGRADE_PENDING])
 
 
 class RequestIdTests(SynchronousTestCase):

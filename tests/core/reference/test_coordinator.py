@@ -502,7 +502,13 @@ class MembersTests(CoordinatorCase):
             (
                 MemberRow("a", 1, alive=False, age=3.5, beats=1, log=LogState(2, 9, 8, "a")),
                 MemberRow(
-                    "b", 2, True, 1.0, 2, LogState(3, 8, 7), ServerHealth("0.2", "The disk is full.", 5, 9)
+                    "b",
+                    2,
+                    True,
+                    1.0,
+                    2,
+                    LogState(3, 8, 7),
+                    ServerHealth("0.2", "The disk is full.", 5, 9, level=18),
                 ),
                 MemberRow("c", 3, alive=False),
             ),

@@ -4,7 +4,8 @@ import attrs
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.board import audit_log, marks
-from bulletin.core.board.commands import REVISION, AuthMethod
+from bulletin.core.board.commands import AuthMethod
+from bulletin.core.board.gates import REVISION
 from bulletin.core.board.reactions import EMOJIS_MAX, EMOJIS_PER_USER_MAX, StoredReaction
 from bulletin.core.board.setting_changes import SET, SettingChange
 from bulletin.core.board.settings import REACTION, REMOVED

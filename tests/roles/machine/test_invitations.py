@@ -4,12 +4,20 @@ from pathlib import Path
 import attrs
 from twisted.trial.unittest import SynchronousTestCase
 
+from bulletin.core.levels import NEWEST_LEVEL
 from bulletin.i18n import UserError
-from bulletin.roles.machine.invitations import JOIN_REPLIES, JoinRequest, Rejection, Secret, admit, invite
+from bulletin.roles.machine.invitations import (
+    JOIN_REPLIES,
+    JoinRequest,
+    Rejection,
+    Secret,
+    admit,
+    invite,
+    version_with_levels,
+)
 from bulletin.roles.machine.roster import MACHINES_MAX, Machine, Roster, Stage
 from bulletin.roles.machine.roster_file import ROSTER_FILE, load_roster, save_roster, save_shared_options
 from bulletin.runtime.key_options import create_key_file
-from bulletin.runtime.version import version
 
 FIRST = Machine("first", 1, "10.0.0.1", 5555, (1, 2, 3), Stage.SETTLED)
 
@@ -23,7 +31,9 @@ class InvitationTests(SynchronousTestCase):
         self.secret = invite(self.data, self.keys.public, 4, expires=100.0)
 
     def admit(self, machine="second", host="10.0.0.2", token=None, now=0.0, release=None):
-        request = JoinRequest(token or self.secret.token, machine, host, 5555, release or version())
+        request = JoinRequest(
+            token or self.secret.token, machine, host, 5555, release or version_with_levels()
+        )
         return JOIN_REPLIES.decode(JOIN_REPLIES.encode(admit(self.data, request, self.keys, now)))
 
     def test_new_machine_gets_the_keys_the_options_and_the_reserved_server_name(self):
@@ -53,8 +63,12 @@ class InvitationTests(SynchronousTestCase):
         self.assertEqual((own.servers, own.replaces, own.invitation), ((7,), ("second",), secret.digest))
 
     def test_only_the_holder_of_a_secret_learns_the_version(self):
-        self.assertEqual(self.admit(release="0.0.1").version, version())
+        self.assertEqual(self.admit(release="0.0.1").version, version_with_levels())
         self.assertEqual(self.admit(release="0.0.1", token=bytes(18)).version, "")
+
+    def test_another_version_is_admitted_only_if_it_supports_the_level(self):
+        self.assertEqual(self.admit(release=f"{NEWEST_LEVEL} (levels 98, 99)").reason, Rejection.VERSION)
+        self.assertEqual(self.admit(release=f"9.9 (levels {NEWEST_LEVEL}, 99)").roster.own_id, "second")
 
     def test_full_board_admits_no_machine(self):
         records = tuple(attrs.evolve(FIRST, id=str(n), number=n + 1) for n in range(MACHINES_MAX))

@@ -45,7 +45,9 @@ def fake_server(name, *, has_leader=True, refusal=None):
     (peer,) = members = (Member(b"m" * 16, name, "", 1),)
     core = SimpleNamespace(
         pusher=None,
-        replica=SimpleNamespace(membership=Membership(members), cluster=b"c" * 16),
+        replica=SimpleNamespace(
+            membership=Membership(members), cluster=b"c" * 16, board=SimpleNamespace(level=19)
+        ),
         addresses=SimpleNamespace(endpoint={peer.id: "tcp://10.0.0.1:5561"}.get, unreachable_names=tuple),
     )
     rows = ServerList((ServerRow(b"m" * 16, name, "tcp://10.0.0.1:5561", True, True, 0, 0.0),))
@@ -70,7 +72,7 @@ def fake_server(name, *, has_leader=True, refusal=None):
         done(write(heading, Noted(), 0, 0.0) if refusal is None else refuse(heading, refusal, 0, 0.0))
 
     return SimpleNamespace(
-        options={"name": name},
+        options={"name": name, "hold-upgrade": False},
         reactor=reactor,
         health=lambda: Health(True, "Ready."),
         core=core,

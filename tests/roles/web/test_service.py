@@ -11,6 +11,7 @@ from bulletin.client.connection import ConnectionSettings
 from bulletin.roles.web.origins import OriginCheck
 from bulletin.roles.web.routes import static_routes
 from bulletin.roles.web.service import REQUEST_TIMEOUT_SECONDS, TCP_USER_TIMEOUT_SECONDS, Web
+from bulletin.roles.web.static_files import load_page
 from bulletin.runtime.option_types import HostPort
 from tests.support.fake_board import FakeBoard, MemorySockets
 
@@ -37,7 +38,9 @@ class StaticRouteTests(TestCase):
         (page / "media").mkdir(parents=True)
         for name in ("index.html", "media/photos.js", "media/types.d.ts"):
             (page / name).touch()
-        self.assertEqual(set(static_routes(page)), {"/", "/index.html", "/media/photos.js"})
+        self.assertEqual(
+            set(static_routes(load_page(page, laboratory=False))), {"/", "/index.html", "/media/photos.js"}
+        )
 
     def test_page_changes_when_a_module_that_it_imports_indirectly_changes(self):
         request = SimpleNamespace(path=b"/", setETag=lambda _: None, getHeader=lambda _: None)
@@ -49,6 +52,10 @@ class StaticRouteTests(TestCase):
             (page / "start.js").write_text("import { first } from './first.js';\n")
             (page / "first.js").write_text("import { text } from './last.js';\nexport const first = text;\n")
             (page / "last.js").write_text(f"export const text = '{source}';\n")
-            bodies.append(self.successResultOf(static_routes(page)["/"].handler(request)).body)
+            bodies.append(
+                self.successResultOf(
+                    static_routes(load_page(page, laboratory=False))["/"].handler(request)
+                ).body
+            )
         self.assertNotEqual(bodies[0], bodies[1])
         self.assertEqual(bodies[0], bodies[2])

@@ -15,19 +15,16 @@ from typing import Any, Final, cast
 
 import attrs
 
-from bulletin.core.board.commands import AuthMethod
 from bulletin.core.board.setting_changes import draft_change
 from bulletin.core.board.settings import STORE_CLAIM
 from bulletin.core.clocks import Instant
 from bulletin.core.errors import N_
 from bulletin.core.server.context import ServerContext
 from bulletin.core.server.replica import Replica
-from bulletin.core.server.request_steps import CATCH_UP, Request, Step
+from bulletin.core.server.request_steps import CATCH_UP, Request, Step, internal_request
 from bulletin.core.server.requests import Requests
 from bulletin.core.store.blobs import Blobs, BlobsUnavailable, SharedBlobs
-from bulletin.core.wire.envelope import Dialect, Encoding, Header
 from bulletin.core.wire.replies import Noted, Result
-from bulletin.core.wire.requests import DecodedRequest, SetSetting
 
 RENEWAL_SECONDS: Final = 60.0
 
@@ -87,9 +84,7 @@ class Claim:
         if now.monotonic < self._due_at:
             return None
         self._due_at = now.monotonic + RETRY_SECONDS
-        operation = SetSetting("", STORE_CLAIM, "", "", None)
-        incoming = DecodedRequest(Header(Dialect.SERVICE, Encoding.MSGPACK, ""), None, None, None, operation)
-        request = Request(b"", 1, self._due_at, incoming, operation, AuthMethod.ADMINISTRATOR)
+        request = internal_request(self._due_at)
         request.steps = self._renew(request, replica, now.monotonic)
         return request
 

@@ -11,7 +11,6 @@ from typing import Final
 
 import attrs
 
-from bulletin.core.board.commands import AuthMethod
 from bulletin.core.board.history import HistoryPage, PageQuery
 from bulletin.core.board.model import Post, StreamKind
 from bulletin.core.board.notifications import recipients
@@ -25,11 +24,10 @@ from bulletin.core.server.push.gateway import PushGateway
 from bulletin.core.server.push.operations import PushOperations
 from bulletin.core.server.push.outbox import Audience
 from bulletin.core.server.push.payload import conversation_of
-from bulletin.core.server.request_steps import Read, Request
+from bulletin.core.server.request_steps import Read, Request, internal_request
 from bulletin.core.server.requests import Requests
-from bulletin.core.wire.envelope import Dialect, Encoding, Header
 from bulletin.core.wire.replies import Noted, Result
-from bulletin.core.wire.requests import DecodedRequest, History, Query, ReadLevel, SetSetting
+from bulletin.core.wire.requests import History, Query, ReadLevel
 
 DELAY_SECONDS: Final = 5.0
 """The time that a user has to read a post before it is pushed. It is also the least time between a stream's rounds."""
@@ -121,9 +119,7 @@ class Pusher:
         stale = dispatcher.outbox.stale_audiences(now.monotonic)
         if not (streams or stale or dispatcher.gone):
             return None
-        operation = SetSetting("", PUSH, "", "", None)
-        incoming = DecodedRequest(Header(Dialect.SERVICE, Encoding.MSGPACK, ""), None, None, None, operation)
-        self._round = request = Request(b"", 1, 0.0, incoming, operation, AuthMethod.ADMINISTRATOR)
+        self._round = request = internal_request()
         request.steps = self._run_round(streams, horizon, stale)
         return request
 

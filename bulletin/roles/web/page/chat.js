@@ -20,6 +20,7 @@ import { Inbox } from './inbox/inbox.js';
 import { address, parseAddress, postAddress } from './links/address.js';
 import { navigate, onNavigation } from './links/navigation.js';
 import { publicUrl } from './links/page-url.js';
+import { noteServedBuild } from './loading/new-build.js';
 import { Log } from './log.js';
 import { captionOf } from './media/caption.js';
 import { isPermanent } from './mutes/durations.js';
@@ -192,6 +193,7 @@ export class Chat {
 
   #receive({ kind, data }) {
     if (kind === 'opened') this.board.here.clear();
+    else if (kind === 'build') noteServedBuild(data);
     else if (kind === 'lost') this.#lost();
     else if (kind === 'present') this.board.apply({ event: 'present', ...data });
     else if (kind === 'changes') {

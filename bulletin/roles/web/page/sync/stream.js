@@ -14,7 +14,7 @@ const FIRST_RETRY_SECONDS = 0.5;
 
 /**
  * `lost` means that the stream has failed, or that the web role can't reach the servers. The next `changes` ends that.
- * @typedef {{kind: 'changes', data: Batch} | {kind: 'present', data: {here: string[], gone: string[]}} | {kind: 'opened' | 'alive' | 'lost' | 'left'}} Message
+ * @typedef {{kind: 'changes', data: Batch} | {kind: 'present', data: {here: string[], gone: string[]}} | {kind: 'build', data: string} | {kind: 'opened' | 'alive' | 'lost' | 'left'}} Message
  */
 
 export class Stream {
@@ -52,7 +52,7 @@ export class Stream {
       this.#born = Date.now() + Math.random();
       this.#share({ kind: 'opened' });
     };
-    for (const kind of /** @type {const} */ (['changes', 'present', 'alive', 'lost'])) {
+    for (const kind of /** @type {const} */ (['changes', 'present', 'build', 'alive', 'lost'])) {
       source.addEventListener(kind, ({ data }) => {
         this.#heard = Date.now();
         if (kind === 'alive') this.#failures = 0; // not before: a full web role may close the stream again

@@ -1,0 +1,81 @@
+"""Works out the next step of a rolling upgrade, for ``upgrade`` and ``doctor``."""
+
+from enum import Enum
+
+from bulletin.cli.admin.cluster_view import ClusterView, ServerRow
+from bulletin.cli.admin.command_runner import Admin
+from bulletin.cli.admin.tolerance import LAG_ENTRIES_MAX
+from bulletin.core.errors import N_
+from bulletin.core.levels import FIRST_LEVEL
+from bulletin.runtime.escape import escape_controls
+from bulletin.runtime.version import version_order
+
+
+class Step(Enum):
+    """The steps, with their messages. The JSON output has the names, in lower case."""
+
+    WAIT = N_(
+        "{server} on {machine} is not ready. Start it, or wait for it, before you stop another machine. For "
+        "details, run: {doctor}"
+    )
+    RESTART = N_("{machine} runs version {running}, but has {installed} installed. Restart the board there.")
+    INSTALL = N_("Next, upgrade {machine}: stop the board there, install the new version, and start it.")
+    REFERENCE = N_(
+        "The upgrade waits for the reference service, which is outdated or does not answer. Run the new "
+        "version of it; with 'start', that means on every machine."
+    )
+    FINISH = N_(
+        "All servers run the new version. The upgrade is held, so you can still go back, and new features "
+        "are off. To finish it for good, run: {finish}"
+    )
+    FINISHING = N_(
+        "All servers run the new version, and the upgrade finishes within seconds. If it keeps waiting for a "
+        "server that is gone for good, run: {finish}"
+    )
+    NONE = N_("No upgrade is in progress. The board is at level {level}.")
+
+
+def next_step(cluster: ClusterView) -> tuple[Step, ServerRow | None]:
+    """Return what the operator should do next, and the server that it concerns."""
+    servers = cluster.servers
+    newest_level = max((server.level or FIRST_LEVEL for server in servers), default=FIRST_LEVEL)
+    newest_version = version_order(
+        max((each.version or "" for each in servers), key=version_order, default="")
+    )
+    replaced = [server for server in servers if server.installed not in (None, server.version)]
+    outdated = [
+        server
+        for server in servers
+        if (server.level is not None and server.level < newest_level)
+        or (server.version is not None and version_order(server.version) < newest_version)
+    ]
+    if not (replaced or outdated or cluster.level < newest_level):
+        return Step.NONE, None
+    for step, concerned in (
+        (Step.WAIT, [server for server in servers if not _is_ready(server)]),
+        (Step.RESTART, replaced),
+        (Step.INSTALL, outdated),
+    ):
+        if concerned:
+            return step, concerned[0]
+    if not cluster.reference_knows_levels:
+        return Step.REFERENCE, None
+    return Step.FINISH if any(server.holds_upgrade for server in servers) else Step.FINISHING, None
+
+
+def _is_ready(server: ServerRow) -> bool:
+    return bool(server.answers) and server.problem is None and (server.behind or 0) <= LAG_ENTRIES_MAX
+
+
+def describe_step(admin: Admin, cluster: ClusterView) -> str:
+    """Return the translated message for the next step."""
+    step, server = next_step(cluster)
+    values: dict[str, object] = {
+        "level": cluster.level,
+        "doctor": admin.command("doctor"),
+        "finish": admin.command("upgrade", "--finish"),
+    }
+    if server is not None:
+        values |= {"server": server.name, "machine": cluster.machine_name(server)}
+        values |= {"running": server.version, "installed": server.installed}
+    return escape_controls(admin.show.language.translate(step.value, **values))

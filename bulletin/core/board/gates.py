@@ -1,0 +1,69 @@
+"""The *gates*: every change to the rules, with the first revision in which it applies.
+
+Each command records a revision, and is applied under those rules. So a log entry has the same result on every
+server and in every later version. Never change or remove a gate.
+
+The hash by which a retry is recognised excludes the revision, so a request that is retried after an upgrade
+still gets its original answer. Only an edit from before `Gate.EDIT_FINDINGS` is applied again, since its
+payload has changed.
+"""
+
+from typing import Final
+
+from bulletin.core.levels import NEWEST_LEVEL
+
+REVISION_OF_LEVEL: Final = {18: 7, 19: 8}
+"""The revision that a leader puts into commands, by the board's level."""
+
+REVISION: Final = REVISION_OF_LEVEL[NEWEST_LEVEL]
+"""The newest revision that this program can apply."""
+
+
+class Gate:
+    """The table of gates. A rule applies if ``revision >= Gate.NAME``.
+
+    It is no enum, because gates share values, and every post looks some up.
+    """
+
+    IDLE_UPLOADS_EVICTED: Final = 1
+    EMOJI_VARIANTS_MERGED: Final = 1
+    """Emojis that differ only in U+FE0F count as one reaction."""
+    TOPICS_RESTRICTED: Final = 1
+    """Muting and archiving also restrict changes to topics and titles."""
+
+    MENTION_ALL_STORED: Final = 2
+    """A post records whether its author was allowed to mention everyone."""
+
+    MENTIONS_STORED: Final = 3
+    ADMINISTRATOR_BADGE: Final = 3
+    AUTHENTICATED_RETRIES: Final = 3
+    """A command is authenticated before an earlier attempt is looked up (:mod:`bulletin.core.board.retries`)."""
+    EDIT_FINDINGS: Final = 3
+    """The author of the post to edit is in the command's findings instead of its payload."""
+    SHARES: Final = 3
+    """Limits are divided among users (:mod:`bulletin.core.board.shares`), and so are a post's emojis."""
+    DELETED_CHANNELS_UNCOUNTED: Final = 3
+    """Deleted channels don't count towards the board's limit."""
+    UNDELETE_IGNORED: Final = 3
+    """Removing the deletion mark of a channel that exists no longer empties it."""
+    WIDER_SANCTIONS: Final = 3
+    """Mutes and removals extend to channel settings and webhooks."""
+    ADMINISTRATORS_UNMUTABLE: Final = 3
+    """A channel's owners and moderators can't mute an administrator."""
+    DISCREET_REFUSALS: Final = 3
+    """A refusal doesn't reveal whether a name or a private message exists."""
+
+    GROUP_CREATOR_STORED: Final = 4
+    MORE_READ_POSITIONS: Final = 4
+    """A user may have more read positions and notification levels than values of other settings."""
+
+    CHANNEL_VALUES_UNCOUNTED: Final = 5
+    """A channel's single values, such as its topic, count for nobody's share."""
+    AUDIT_MARKS_ADMINISTRATORS: Final = 5
+
+    NO_FILE_REFUND: Final = 6
+    """A removed file still counts for its owner's share."""
+
+    # Revision 7 has no gate. It only introduced `Findings.lacks_blobs`.
+
+    DIGEST_COVERS_SETTINGS: Final = 8

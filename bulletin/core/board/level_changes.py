@@ -1,0 +1,35 @@
+"""The command that raises the board's level (see :mod:`bulletin.core.levels`)."""
+
+from typing import Final, Self
+
+from bulletin.core.board.actor import Actor
+from bulletin.core.board.command_rules import BOARD, Access, CommandRule
+from bulletin.core.board.commands import AuthMethod, Command, Payload
+from bulletin.core.board.state import BoardState
+from bulletin.core.levels import SUPPORTED_LEVELS
+from bulletin.core.value_class import value
+
+
+@value
+class NewLevel(Payload):
+    """The payload of a command that raises the board's level."""
+
+    level: int
+
+    @classmethod
+    def unpack(cls, data: bytes) -> Self:
+        """Decode the payload, and raise ``ValueError`` if this version doesn't support the level."""
+        new = super().unpack(data)
+        if type(new.level) is not int or new.level not in SUPPORTED_LEVELS:
+            raise ValueError(f"unsupported level {new.level!r}")
+        return new
+
+
+def _raise_level(board: BoardState, _actor: Actor, _command: Command, new: NewLevel) -> None:
+    board.level = max(board.level, new.level)
+
+
+RAISE_LEVEL: Final = CommandRule(
+    kind=22, payload=NewLevel, handler=_raise_level, applies_to=BOARD, needs=Access.NONE, when_muted=True,
+    who=lambda _settings, actor, *_: actor.auth is AuthMethod.ADMINISTRATOR,
+)  # fmt: skip

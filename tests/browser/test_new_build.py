@@ -1,0 +1,49 @@
+"""An open page reloads once when the board's version changes."""
+
+from tests.browser.base import BrowserCase
+from tests.browser.test_loading import COUNT_LOADS
+
+ASKED = "return performance.getEntriesByType('resource').some(({ name }) => name.includes('api/reload'))"
+
+
+class NewBuildTests(BrowserCase):
+    def start_as(self, role, version):
+        """Restart a role as if another version were installed, or with None, the real one."""
+        role.environment = {}
+        if version is not None:
+            metadata = self.board.folder / version / f"bulletinboard-{version}.dist-info"
+            metadata.mkdir(parents=True, exist_ok=True)
+            (metadata / "METADATA").write_text(f"Name: bulletinboard\nVersion: {version}\n")
+            role.environment = {"PYTHONPATH": str(metadata.parent)}
+        role.stop()
+        role.start()
+        role.wait_ready()
+
+    def test_page_follows_an_upgrade_and_a_rollback_but_not_an_outdated_machine(self):
+        web, server = self.page.role, self.board.servers[0]
+        self.page.write("channel", channel="geral")
+        ana = self.person("ana")
+        ana.driver.execute_cdp_cmd("Page.addScriptToEvaluateOnNewDocument", {"source": COUNT_LOADS})
+        ana.log_in()
+        ana.find("#text")
+
+        def loads():
+            return ana.run("return Number(sessionStorage.loads)")
+
+        ana.driver.execute_cdp_cmd("Network.enable", {})
+        ana.driver.execute_cdp_cmd("Network.setBlockedURLs", {"urls": ["*/api/publish*"]})
+        ana.find("#text").send_keys("na caixa de saída\num rascunho")
+        self.start_as(server, "99")
+        self.start_as(web, "99")
+        ana.wait_until(lambda: loads() == 2, "a reload for the upgrade")
+        ana.driver.execute_cdp_cmd("Network.setBlockedURLs", {"urls": []})
+        ana.wait_until(lambda: ana.post_numbers() == [1], "the post from the outbox")
+
+        self.start_as(web, None)
+        ana.wait_until(lambda: ana.run(ASKED), "a request for advice")
+        self.assertEqual(loads(), 2)
+
+        self.start_as(server, None)
+        ana.wait_until(lambda: loads() == 3, "a reload for the rollback")
+        ana.wait_for_posts(["na caixa de saída"])
+        self.assertEqual(ana.find("#text").get_property("value"), "um rascunho")

@@ -1,0 +1,33 @@
+import attrs
+from twisted.trial.unittest import SynchronousTestCase
+
+from bulletin.cli.admin.cluster_view import ClusterView
+from bulletin.cli.admin.upgrade_steps import Step, next_step
+from tests.cli.admin.test_doctor import CLOCKS, SERVERS
+
+OLD = {"version": "0.9", "level": 18}
+NEW = {"version": "0.10", "installed": "0.10", "level": 19}
+UNKNOWN_LEVEL = {"level": None, "installed": None}
+
+
+class NextStepTests(SynchronousTestCase):
+    def test_each_state_has_its_step(self):
+        for level, states, expected in (
+            (18, (OLD, OLD, OLD), (Step.NONE, None)),
+            (18, (OLD | {"installed": "0.10"}, OLD, OLD), (Step.RESTART, "a")),
+            (18, (NEW, NEW, OLD), (Step.INSTALL, "c")),
+            (18, (NEW, NEW | {"level": 18}, NEW), (Step.INSTALL, "b")),
+            (18, (NEW, NEW | UNKNOWN_LEVEL, OLD | UNKNOWN_LEVEL), (Step.INSTALL, "c")),
+            (18, (NEW, NEW | UNKNOWN_LEVEL, NEW | UNKNOWN_LEVEL), (Step.REFERENCE, None)),
+            (18, (NEW, NEW | {"answers": False}, OLD), (Step.WAIT, "b")),
+            (18, (NEW | {"problem": "It is catching up."}, OLD, OLD), (Step.WAIT, "a")),
+            (18, (NEW, NEW | {"holds_upgrade": True}, NEW), (Step.FINISH, None)),
+            (18, (NEW, NEW, NEW), (Step.FINISHING, None)),
+            (19, (NEW, NEW | {"holds_upgrade": True}, NEW), (Step.NONE, None)),
+            (19, (NEW, NEW, NEW | {"version": "0.11", "installed": "0.11"}), (Step.INSTALL, "a")),
+        ):
+            servers = [attrs.evolve(server, **state) for server, state in zip(SERVERS, states, strict=True)]
+            knows = all(server.level for server in servers)
+            cluster = ClusterView([{"board_level": level}], "", CLOCKS, servers, reference_knows_levels=knows)
+            step, server = next_step(cluster)
+            self.assertEqual((step, server and server.name), expected, states)

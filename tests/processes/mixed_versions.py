@@ -1,0 +1,127 @@
+"""Helpers for boards whose servers run two releases: the previous release, a workload, and the tables."""
+
+import os
+import subprocess
+import sys
+from contextlib import closing
+from pathlib import Path
+
+import apsw
+
+from bulletin.core.board.commands import token_id
+from bulletin.core.wire.replies import TOKEN_PREFIX
+from tests.recorded.sample_data import ADMINISTRATOR, SampleUsers
+from tests.support.optional import commit, require
+
+PREVIOUS_RELEASE = "b3dc2e5d"
+PREVIOUS_VERSION = "0.1.dev1"
+
+
+def install_previous_release(folder):
+    """Install the previous release with pip, and return the directory to put into ``PYTHONPATH``."""
+    require(commit(PREVIOUS_RELEASE))
+    source, target = folder / "source", folder / "installed"
+    source.mkdir(parents=True)
+    paths = "bulletin", "twisted", "setup.cfg", "pyproject.toml", "README.md"
+    archive = subprocess.check_output(
+        ["git", "archive", PREVIOUS_RELEASE, *paths], cwd=Path(__file__).parents[2]
+    )
+    subprocess.run(["tar", "-xC", source], input=archive, check=True)
+    subprocess.run(
+        [sys.executable, "-m", "pip", "install", "--no-deps", "--no-compile", "--target", target, source],
+        env=os.environ | {"SETUPTOOLS_SCM_PRETEND_VERSION_FOR_BULLETINBOARD": PREVIOUS_VERSION},
+        capture_output=True,
+        check=True,
+    )
+    return target
+
+
+def read_tables(server_directory):
+    """Return the storage format and all replicated rows of a server, which may be running."""
+    path = str(server_directory / "board.sqlite")
+    with closing(apsw.Connection(path, flags=apsw.SQLITE_OPEN_READONLY)) as database, database:
+        database.set_busy_timeout(5000)
+        names = database.execute("SELECT name FROM sqlite_schema WHERE type = 'table' AND name != 'meta'")
+        tables = {name: sorted(database.execute(f"SELECT * FROM {name}")) for (name,) in names.fetchall()}
+        tables["state"] = [row for row in tables["state"] if row[0] not in ("member", "anew")]
+        return tables | {"format": database.pragma("user_version")}
+
+
+class Workload(SampleUsers):
+    """Users who make every kind of write that the previous release has, any number of times.
+
+    :param administer: runs an administration command.
+    """
+
+    def __init__(self, board, administer, folder):
+        super().__init__(board)
+        self.administer, self.folder, self.rounds = administer, folder, 0
+        for user in ("ana", "bia", ADMINISTRATOR):
+            self.log_in(user)
+        administer("users", ADMINISTRATOR, "admin")
+
+    def log_in(self, user):
+        self.notes["tokens"][user] = self.call(user, "login", password="a long password")["token"]
+
+    def write_every_kind(self):
+        self.rounds += 1
+        channel, guest = f"sala-{self.rounds}", f"visita-{self.rounds}"
+        self.log_in(guest)
+        self.write("ana", "channel", channel=channel, threads=True)
+        self._converse(guest, channel=channel)
+        self._attach(channel)
+        self._manage(guest, channel)
+
+    def _converse(self, guest, **here):
+        self.write("ana", "poll", question="Quando?", options=["sexta", "sábado"], **here)
+        self.write("bia", "vote", seq=1, options=[2], **here)
+        self.write("bia", "publish", message="@ana @all", reply=1, **here)
+        self.write("bia", "edit", seq=2, message="@ana, sábado", **here)
+        self.write("ana", "react", seq=2, emoji="👍", **here)
+        for operation in ("pin", "resolve", "follow"):
+            self.write("ana", operation, seq=1, **here)
+        self.write("ana", "mark_thread", thread=1, seq=2, **here)
+        for position in (2, 1):
+            self.set("bia", "lido", position, which=here["channel"])
+        self.write("bia", "message", dst="ana", message="só para ti")
+        group = self.write("ana", "group", members=["bia", guest])["channel"]
+        self.write("bia", "publish", channel=group, message="a três")
+        self.call(guest, "publish", message="spam", **here)
+        self.write("bia", "delete", seq=2, **here)
+        assert self.call("bia", "publish", channel="não existe", message="recusado")["status"] == "erro"
+
+    def _attach(self, channel):
+        kept, cancelled = f"a{self.rounds:031}", f"b{self.rounds:031}"
+        for file in (kept, cancelled):
+            self.write("ana", "upload", file=file, size=3, part=1, data=f"QU{self.rounds:02}")
+        self.write("ana", "cancel_upload", file=cancelled)
+        self.write("ana", "publish", channel=channel, message="anexo", files=[{"id": kept, "name": "a"}])
+
+    def _manage(self, guest, channel):
+        hook, hook_key, link_key = (
+            f"ci-{self.rounds}",
+            f"{TOKEN_PREFIX}{self.rounds:032}",
+            f"{self.rounds:024}",
+        )
+        self.write("ana", "create_webhook", channel=channel, name=hook, key=hook_key)
+        assert self.call(hook, "hook", channel=channel, message="verde", token=hook_key)["seq"]
+        self.write("ana", "revoke_webhook", channel=channel, webhook=token_id(hook_key))
+        self.write(ADMINISTRATOR, "create_link", kind="invite", key=link_key)
+        self.write(ADMINISTRATOR, "revoke_link", link=token_id(link_key))
+        self.write("ana", "push_key")
+        self.write("ana", "subscribe_push")
+        self.set("ana", "topico", "Dúvidas", channel)
+        self.set("ana", "papel", "moderador", channel, "bia")
+        self.set("ana", "silenciado", 60, channel, guest)
+        self.set("bia", "apelido", f"Beatriz {self.rounds}")
+        self.write(ADMINISTRATOR, "delete_recent", which=guest)
+        self.set(ADMINISTRATOR, "banido", True, which=guest)
+        chat = self.folder / "chat.txt"
+        chat.write_text(f"25/12/2024 19:02 - Gabi {self.rounds}: Feliz Natal, @bia\n")
+        self.administer("import", str(chat), "--channel", f"importado-{self.rounds}", "--yes")
+
+    def check_nothing_is_lost(self):
+        """Repeat every write with its id. Only one that the board has kept gets its original reply."""
+        for user, operation, fields, reply in self.notes["requests"]:
+            again = self.call(user, operation, **fields)
+            assert reply.items() <= again.items(), (operation, fields, reply, again)

@@ -1,0 +1,207 @@
+"""Upgrades three machines one at a time from the previous release, goes back, and upgrades again.
+
+Each machine is a network namespace that this program creates::
+
+    python -m tests.processes.rolling_upgrade
+
+It prints the longest pause of a writer in each phase. It fails if an acknowledged write is lost, if the
+servers' tables differ, or if a pause exceeds ``--limit`` seconds.
+"""
+
+import argparse
+import json
+import os
+import signal
+import subprocess
+import sys
+import tempfile
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import contextmanager
+from pathlib import Path
+from types import SimpleNamespace
+
+from bulletin.client import run
+from bulletin.core.levels import NEWEST_LEVEL
+from bulletin.torture.cluster import parse_metrics
+from tests.processes.machines import (
+    BULLETIN,
+    TIMEOUT_SECONDS,
+    Site,
+    in_own_namespaces,
+    isolate_clients,
+    longest_pause,
+    wait_for,
+)
+from tests.processes.mixed_versions import PREVIOUS_VERSION, Workload, install_previous_release, read_tables
+
+HOLD = "--hold-upgrade"
+PREVIOUS_LEVEL = NEWEST_LEVEL - 1
+
+
+def server_directory(machine):
+    (directory,) = machine.data.glob("server?")
+    return directory
+
+
+def metric(machine, name):
+    """Return a metric of a machine's server, or 0 while that doesn't answer."""
+    port = json.loads((machine.data / "pages.json").read_text())[server_directory(machine).name]
+    curl = "curl", "--silent", "--noproxy", "*", f"http://127.0.0.1:{port}/metrics"
+    command = [*machine.site.network.prefix(machine.name), *curl]
+    page = subprocess.run(command, capture_output=True, text=True, check=False).stdout
+    return parse_metrics(page).get(f"bulletin_{name}", 0)
+
+
+def stop(machine):
+    machine.process.terminate()
+    assert machine.process.wait(TIMEOUT_SECONDS) == 0
+
+
+def upgrade_state(machine, *words):
+    return json.loads(machine.command("--json", "upgrade", *words))
+
+
+def doctor_codes(machine):
+    return {json.loads(line)["code"] for line in machine.run("--json", "doctor").stdout.splitlines()}
+
+
+class Operator:
+    """Runs the scenario on three machines.
+
+    :param previous: the directory in which the previous release is installed.
+    """
+
+    def __init__(self, site, previous):
+        self.site = site
+        self.old = ["env", f"PYTHONPATH={previous}", sys.executable, str(previous / "bin" / "bulletin")]
+        self.new = [BULLETIN]
+        self.pauses = {}
+        self.machines = one, two, three = [*map(site.new_machine, ("one", "two", "three"))]
+        for machine in self.machines:
+            self.install(machine, self.old)
+        self.start(one, self.old, "--open", "--servers=1", "--retain-seconds=1")
+        site.join(two, one)
+        site.join(three, one)
+        wait_for(lambda: "any 1 machine" in one.command("servers", status=None), "three voters")
+        broker = SimpleNamespace(broker_endpoint=f"tcp://{one.address}:5555")
+        self.workload = Workload(broker, one.command, site.directory)
+
+    def install(self, machine, program):
+        machine.program = [*self.site.network.prefix(machine.name), *program]
+
+    def start(self, machine, program, *options):
+        self.install(machine, program)
+        machine.start(*options)
+        machine.wait_until_it_says("All roles are ready")
+
+    def restart(self, machine, program, *options):
+        stop(machine)
+        self.start(machine, program, *options)
+
+    def leader(self):
+        leading = 'log_role{role="leader"}'
+        return wait_for(
+            lambda: next((each for each in self.machines if metric(each, leading)), None), "a leader"
+        )
+
+    def make_leader(self, machine):
+        """Have other leaders hand over, by stopping their servers, which their supervisors restart."""
+        while (leader := self.leader()) is not machine:
+            restarts = leader.terminal.count("is ready again")
+            (pid,) = (pid for pid in leader.role_pids() if "server" in Path(f"/proc/{pid}/comm").read_text())
+            os.kill(pid, signal.SIGTERM)
+            wait_for(lambda at=leader, n=restarts: at.terminal.count("is ready again") > n, "the restart")
+
+    def restart_with_snapshot(self, machine, program, *options):
+        """Keep a machine down until the leader has trimmed what it lacks. A deletion makes it trim soon."""
+        stop(machine)
+        leader = self.leader()
+        last = metric(leader, "log_last_index")
+        self.workload.write_every_kind()
+        wait_for(lambda: metric(leader, "log_first_index") > last + 2, "a trimmed log")
+        self.start(machine, program, *options)
+        assert metric(machine, 'log_events_total{event="snapshots_installed"}')
+        assert metric(leader, "server_snapshot_bytes_sent_total")
+
+    @contextmanager
+    def phase(self, name, level=PREVIOUS_LEVEL):
+        """Run a step, then write, and compare the tables before a snapshot can hide a difference."""
+        first = len(self.site.acknowledged_at)
+        yield
+        self.workload.write_every_kind()
+
+        def equal_tables():
+            tables = [read_tables(server_directory(machine)) for machine in self.machines]
+            return tables[0] if tables[0] == tables[1] == tables[2] else None
+
+        assert wait_for(equal_tables, f"equal tables after: {name}")["format"] == level, name
+        # Each machine has its own broker, so posts get through even if old and new roles can't talk.
+        wait_for(lambda: doctor_codes(self.machines[1]) <= {"versions"}, f"a healthy board after: {name}")
+        self.pauses[name] = longest_pause(self.site.acknowledged_at[first - 1 :])
+
+    def operate(self):
+        one, two, three = self.machines
+        wait_for(lambda: self.site.acknowledged_at, "the first post")
+        with self.phase("upgrade one machine, with a snapshot from an old leader"):
+            self.install(two, self.new)
+            assert upgrade_state(two)["step"] == "restart"
+            self.restart_with_snapshot(two, self.new)
+            assert [row["running"] for row in upgrade_state(two)["servers"]].count(PREVIOUS_VERSION) == 2
+            two.command("upgrade", "--finish", status=1)
+        with self.phase("make it the leader"):
+            self.make_leader(two)
+        with self.phase("send an old server a snapshot from it"):
+            self.restart_with_snapshot(three, self.old)
+            assert self.leader() is two
+        with self.phase("upgrade the others, and hold"):
+            for machine in (one, three):
+                self.restart(machine, self.new, HOLD)
+            wait_for(lambda: upgrade_state(two)["step"] == "finish", "a held upgrade")
+        with self.phase("go back"):
+            two.command("backup", "held.backup")
+            for machine in self.machines:
+                self.restart(machine, self.old)
+            two.command("--data", "restored", "restore", "held.backup")
+        with self.phase("upgrade all, and finish", NEWEST_LEVEL):
+            for machine in self.machines:
+                self.restart(machine, self.new, HOLD)
+            wait_for(lambda: upgrade_state(two)["step"] == "finish", "a held upgrade")
+            follower = next(machine for machine in self.machines if machine is not self.leader())
+            assert upgrade_state(follower, "--finish")["level"] == NEWEST_LEVEL
+        self.workload.check_nothing_is_lost()
+
+
+def scenario(site, previous):
+    operator = Operator(site, previous)
+    with ThreadPoolExecutor() as threads:
+        work = threads.submit(operator.operate)
+        work.add_done_callback(lambda _: site.is_over.set())
+        run(site.write_and_read, "dora", broker=site.machines[0].address, timeout=str(TIMEOUT_SECONDS))
+        work.result()
+    history = site.machines[0].history("geral")
+    assert history == sorted(site.acknowledged.items()), "the history differs from the acknowledged posts"
+    delivered = [(post.seq, post.message) for post in site.delivered]
+    assert delivered == history[: len(delivered)], "the reader saw other posts"
+    for name, seconds in operator.pauses.items():
+        print(f"{name}: paused {seconds - site.post_interval:.2f} s")
+    print(f"All {len(history) + len(operator.workload.notes['requests'])} acknowledged writes were kept.")
+    assert max(operator.pauses.values()) <= site.limit, f"a pause exceeded {site.limit} s"
+
+
+def main():
+    parser = argparse.ArgumentParser(description=__doc__.partition("\n")[0])
+    parser.add_argument("--limit", type=float, default=2.0, help="the longest acceptable pause, in seconds")
+    parser.add_argument("--inside", type=Path, help=argparse.SUPPRESS)
+    arguments = parser.parse_args()
+    with tempfile.TemporaryDirectory(ignore_cleanup_errors=True) as directory:
+        if arguments.inside is None:  # pip needs the network, which the namespaces lack
+            previous = install_previous_release(Path(directory))
+            sys.exit(subprocess.call(in_own_namespaces(__spec__.name, f"--inside={previous}", *sys.argv[1:])))
+        isolate_clients(directory)
+        site = Site(Path(directory), arguments.limit, post_interval=0.2)
+        with site.logs_on_failure():
+            scenario(site, arguments.inside)
+
+
+if __name__ == "__main__":
+    main()

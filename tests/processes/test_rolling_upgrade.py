@@ -1,0 +1,99 @@
+"""This version and the previous release run one board together."""
+
+import json
+import tempfile
+from pathlib import Path
+
+from twisted.trial.unittest import SynchronousTestCase
+
+from bulletin.core.board.settings import RULES
+from bulletin.core.levels import NEWEST_LEVEL
+from bulletin.core.wire.requests import OPERATIONS_BY_NAME
+from bulletin.torture.cluster import ProcessCluster
+from bulletin.torture.etcd import EtcdCluster
+from bulletin.torture.waiting import until
+from tests.processes.mixed_versions import Workload, install_previous_release, read_tables
+from tests.processes.test_machines import WAIT_SECONDS_MAX
+from tests.recorded.sample_data import TIMEOUT_SECONDS, checkout_environment, command
+from tests.support.optional import CURL, ETCD, IP, NAMESPACES, require
+from tests.transport.namespaces import run_in_namespaces
+
+PRINT_DECLARATIONS = """
+import json
+from bulletin.core.board.settings import RULES
+from bulletin.core.wire.requests import OPERATIONS_BY_NAME
+print(json.dumps([list(RULES), list(OPERATIONS_BY_NAME)]))
+"""
+
+
+class RollingUpgradeTests(SynchronousTestCase):
+    def install(self):
+        self.folder = Path(self.enterContext(tempfile.TemporaryDirectory(prefix="bulletin-rolling-")))
+        return install_previous_release(self.folder)
+
+    def check_new_declarations_state_their_level(self, previous):
+        settings, operations = json.loads(command(program=PRINT_DECLARATIONS, checkout=previous))
+        self.assertCountEqual(
+            [name for name, rule in RULES.items() if rule.first_level < NEWEST_LEVEL], settings
+        )
+        self.assertEqual(
+            {each for each in OPERATIONS_BY_NAME.values() if each.first_level < NEWEST_LEVEL},
+            {OPERATIONS_BY_NAME[name] for name in operations},
+        )
+
+    def test_three_machines_upgrade_go_back_and_finish_without_losing_a_write(self):
+        require(NAMESPACES, IP, CURL)
+        previous = self.install()
+        self.check_new_declarations_state_their_level(previous)
+        report = run_in_namespaces(
+            "tests.processes.rolling_upgrade", f"--inside={previous}", f"--limit={WAIT_SECONDS_MAX}"
+        )
+        self.assertIn("were kept", report)
+
+    def test_board_on_etcd_goes_back_and_then_finishes_by_itself(self):
+        require(ETCD)
+        old = checkout_environment(self.install())
+        board = ProcessCluster(self.folder, servers=2, log=EtcdCluster(self.folder, members=1))
+        self.addCleanup(board.destroy)
+        one, two = board.servers
+        for role in (board.reference, board.broker, one, two):
+            role.environment = old
+        board.start()
+        workload = Workload(
+            board, lambda *words: command("bulletin-admin", "--data", board.data(one), *words), self.folder
+        )
+        self.addCleanup(workload.close)
+
+        def restart(role, environment):
+            role.stop()
+            role.environment = environment
+            role.start()
+            board.wait_ready()
+
+        def write_and_compare(level):
+            workload.write_every_kind()
+            until(
+                lambda: (
+                    (tables := read_tables(board.data(one))) == read_tables(board.data(two))
+                    and tables["format"] == level
+                ),
+                f"equal tables of level {level}",
+                TIMEOUT_SECONDS,
+            )
+
+        restart(board.reference, {})
+        restart(one, {})
+        write_and_compare(NEWEST_LEVEL - 1)
+        two.stop()
+        # etcd forgets a stopped server, which must not finish the upgrade.
+        until(lambda: two.name not in workload.administer("servers"), "one server", TIMEOUT_SECONDS)
+        two.start()
+        two.wait_ready()
+        self.assertIs(board.leader(), one)
+        write_and_compare(NEWEST_LEVEL - 1)
+        restart(one, old)
+        write_and_compare(NEWEST_LEVEL - 1)
+        restart(one, {})
+        restart(two, {})
+        write_and_compare(NEWEST_LEVEL)
+        workload.check_nothing_is_lost()
