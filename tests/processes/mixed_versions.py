@@ -58,7 +58,7 @@ class Workload(SampleUsers):
         self.administer, self.folder, self.rounds = administer, folder, 0
         for user in ("ana", "bia", ADMINISTRATOR):
             self.log_in(user)
-        administer("users", ADMINISTRATOR, "admin")
+        administer("user", ADMINISTRATOR, "admin")
 
     def log_in(self, user):
         self.notes["tokens"][user] = self.call(user, "login", password="a long password")["token"]

@@ -14,7 +14,7 @@ from bulletin.torture.etcd import EtcdCluster
 from bulletin.torture.waiting import until
 from tests.processes.mixed_versions import Workload, install_previous_release, read_tables
 from tests.processes.test_machines import WAIT_SECONDS_MAX
-from tests.recorded.sample_data import TIMEOUT_SECONDS, checkout_environment, command
+from tests.recorded.sample_data import RUN_SHORT, TIMEOUT_SECONDS, checkout_environment, command
 from tests.support.optional import CURL, ETCD, IP, NAMESPACES, require
 from tests.transport.namespaces import run_in_namespaces
 
@@ -60,7 +60,7 @@ class RollingUpgradeTests(SynchronousTestCase):
             role.environment = old
         board.start()
         workload = Workload(
-            board, lambda *words: command("bulletin-admin", "--data", board.data(one), *words), self.folder
+            board, lambda *words: command("--data", board.data(one), *words, program=RUN_SHORT), self.folder
         )
         self.addCleanup(workload.close)
 

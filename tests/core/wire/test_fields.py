@@ -34,7 +34,8 @@ class ProtocolTests(SynchronousTestCase):
         parts = codec.unpack(
             protocol.encode(data.draw(messages(cls))), bytes_max=10**7, nesting_max=9, items_max=10**5
         )
-        self.assertRaises(Refusal, protocol.decode, codec.pack(parts[:-1]))
+        required = sum(not field.is_extension for _, field in fields_of(protocol.messages[parts[0]]))
+        self.assertRaises(Refusal, protocol.decode, codec.pack(parts[:required]))
         parts[data.draw(st.integers(1, len(parts) - 1))] = data.draw(
             st.sampled_from([{}, float("nan"), None])
         )
