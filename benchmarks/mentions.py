@@ -17,7 +17,7 @@ import attrs
 
 from benchmarks.search import SEARCHES, TextFiller, build
 from bulletin.core.board.commands import Findings
-from bulletin.core.board.gates import REVISION
+from bulletin.core.board.gates import REVISION, Gate
 from bulletin.core.board.mentions import find_mentions
 from bulletin.core.board.search import SearchQuery
 from bulletin.core.board.selections import ForUser
@@ -47,7 +47,9 @@ class MentionFiller(TextFiller):
         text = f"@{'all' if chance > 0.12 else self._random.choice(NAMESAKES)} {command.message}"
         found = find_mentions(text, self.board.names)
         findings = Findings(mentions=found.stored, mentions_all=found.everyone).pack()
-        return attrs.evolve(command, message=text, findings=findings if self.revision >= 3 else b"")
+        return attrs.evolve(
+            command, message=text, findings=findings if self.revision >= Gate.MENTIONS_STORED else b""
+        )
 
 
 def fill(directory, posts, *, legacy):

@@ -20,6 +20,7 @@
 
     Offline commands
       backup.py, restore.py, rescue.py   one command each; ``offline_copy.py`` copies the tables for them
+      upgrade_hold.py       remembers ``--hold-upgrade``
       backup_directory.py   incremental backups; ``backup_file.py`` opens a backup of either kind
       backup_blobs.py       copies the contents of files; ``blob_sources.py`` finds where they are
       offline_reader.py     opens a server's data read-only; ``log_reader.py`` reads its log

@@ -164,7 +164,7 @@ class Operator:
             two.command("--data", "restored", "restore", "held.backup")
         with self.phase("upgrade all, and finish", NEWEST_LEVEL):
             for machine in self.machines:
-                self.restart(machine, self.new, HOLD)
+                self.restart(machine, self.new)  # the hold is remembered
             wait_for(lambda: upgrade_state(two)["step"] == "finish", "a held upgrade")
             follower = next(machine for machine in self.machines if machine is not self.leader())
             assert upgrade_state(follower, "--finish")["level"] == NEWEST_LEVEL

@@ -25,6 +25,19 @@ from bulletin.core.wire.requests import OPERATIONS_BY_NAME
 print(json.dumps([list(RULES), list(OPERATIONS_BY_NAME)]))
 """
 
+PRINT_LOG_SCHEMA = """
+import attrs
+from bulletin.core.board.commands import Findings
+from bulletin.core.board.state_machine import COMMAND_RULES
+for kind, payload in {"findings": Findings, **{k: rule.payload for k, rule in COMMAND_RULES.items()}}.items():
+    print(kind, *(f"{kind}.{field.name}" for field in (attrs.fields(payload) if payload else ())))
+"""
+
+LOG_ADDITIONS = {
+    "22": "raises the level",
+}
+"""The command kinds and payload fields that would crash the previous release, and why it never gets them."""
+
 
 class RollingUpgradeTests(SynchronousTestCase):
     def install(self):
@@ -32,6 +45,11 @@ class RollingUpgradeTests(SynchronousTestCase):
         return install_previous_release(self.folder)
 
     def check_new_declarations_state_their_level(self, previous):
+        old, new = (
+            set(command(program=PRINT_LOG_SCHEMA, checkout=each).split()) for each in (previous, None)
+        )
+        added = {name for name in new - old if "." not in name or name.split(".")[0] in old}
+        self.assertEqual(added, set(LOG_ADDITIONS))
         settings, operations = json.loads(command(program=PRINT_DECLARATIONS, checkout=previous))
         self.assertCountEqual(
             [name for name, rule in RULES.items() if rule.first_level < NEWEST_LEVEL], settings

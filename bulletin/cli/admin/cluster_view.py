@@ -185,7 +185,9 @@ def _server_row(
             fields |= {"problem": None, "unreachable": None}  # a stopped server's last report is stale
     for state in local_servers:
         if state["name"] == name and (is_unique or fields["answers"] is not False):
-            fields |= {"problem": None if state["ready"] else state["reason"], "version": state["version"]}
+            fields["problem"] = None if state["ready"] else state["reason"]
+            if "level" in state or not fields.get("version"):  # at level 18, it states the installed version
+                fields["version"] = state["version"]
             fields["answers"] = fields["answers"] is not False
             fields["unreachable"] = tuple(state.get("unreachable", ()))
             # A server of level 18 states none of these. It shares its installation with this command.

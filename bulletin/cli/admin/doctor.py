@@ -426,7 +426,7 @@ def _check_versions(roles: Iterable[HealthReport | ServerRow]) -> Iterator[Findi
             f"{version}: {', '.join(sorted(names))}" for version, names in sorted(running.items())
         )
         template = N_(
-            "Not all services run the same version ({versions}). Finish the upgrade, and restart the "
-            "outdated ones."
+            "Not all services run the same version ({versions}). Install the same version everywhere, and "
+            "restart the outdated ones."
         )
         yield Finding("versions", "board", template, {"versions": versions})

@@ -34,7 +34,7 @@ async def upgrade(admin: Admin, finish: bool) -> None:
         {
             "machine": cluster.machine_name(server),
             "server": server.name,
-            "running": server.version,
+            "running": server.version if server.answers else None,
             "installed": server.installed,
         }
         for server in cluster.servers

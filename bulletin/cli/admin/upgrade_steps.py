@@ -39,18 +39,13 @@ def next_step(cluster: ClusterView) -> tuple[Step, ServerRow | None]:
     """Return what the operator should do next, and the server that it concerns."""
     servers = cluster.servers
     newest_level = max((server.level or FIRST_LEVEL for server in servers), default=FIRST_LEVEL)
-    newest_version = version_order(
-        max((each.version or "" for each in servers), key=version_order, default="")
-    )
     replaced = [server for server in servers if server.installed not in (None, server.version)]
-    outdated = [
-        server
-        for server in servers
-        if (server.level is not None and server.level < newest_level)
-        or (server.version is not None and version_order(server.version) < newest_version)
-    ]
-    if not (replaced or outdated or cluster.level < newest_level):
-        return Step.NONE, None
+    outdated = [server for server in servers if (server.level or newest_level) < newest_level]
+    can_finish = cluster.level < newest_level and all(server.level == newest_level for server in servers)
+    if not outdated and not can_finish:  # levels come first: a build without git has no useful version
+        versions = {server.name: version_order(server.version) for server in servers if server.version}
+        newest = max(versions.values(), default=None)
+        outdated = [server for server in servers if versions.get(server.name, newest) != newest]
     for step, concerned in (
         (Step.WAIT, [server for server in servers if not _is_ready(server)]),
         (Step.RESTART, replaced),
@@ -58,6 +53,8 @@ def next_step(cluster: ClusterView) -> tuple[Step, ServerRow | None]:
     ):
         if concerned:
             return step, concerned[0]
+    if cluster.level >= newest_level:
+        return Step.NONE, None
     if not cluster.reference_knows_levels:
         return Step.REFERENCE, None
     return Step.FINISH if any(server.holds_upgrade for server in servers) else Step.FINISHING, None

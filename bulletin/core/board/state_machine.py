@@ -23,7 +23,7 @@ from typing import Any, Final, Self
 
 import msgpack
 
-from bulletin.core.board import (  # noqa: F401
+from bulletin.core.board import (  # noqa: F401 - importing a module declares its commands
     accounts,
     group_conversations,
     imports,
@@ -45,8 +45,6 @@ from bulletin.core.board.command_rules import (
     stream_kind_of,
 )
 from bulletin.core.board.commands import NO_FINDINGS, AuthMethod, Command, Findings, decode
-
-# Importing a module declares its commands.
 from bulletin.core.board.gates import Gate
 from bulletin.core.board.legacy_mentions import freeze_names
 from bulletin.core.board.model import Post, StreamKind

@@ -262,6 +262,8 @@ class Coordinator:
         holder = self._servers.get(name)
         if holder is not None and holder.member == request.member:
             holder.request, holder.heard_at = request, self._now.monotonic
+            if holder.last_heartbeat is not None:  # the server may have restarted with another version
+                holder.last_heartbeat = attrs.evolve(holder.last_heartbeat, condition=None)
         elif holder is None or self._may_replace(holder, request):
             self._servers[name] = Registration(request, self._now.monotonic)
         self._try_bootstrap()

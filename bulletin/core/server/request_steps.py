@@ -146,8 +146,7 @@ class Request:
 
 def internal_request(deadline: float = 0.0) -> Request:
     """Return a request with all permissions, for steps that a server runs on its own behalf."""
-    operation = SetSetting(
-        "", "", "", "", None
-    )  # any write without a user will do: the steps draft the commands
+    # Any write without a user will do, because the steps draft the commands.
+    operation = SetSetting("", "", "", "", None)
     incoming = DecodedRequest(Header(Dialect.SERVICE, Encoding.MSGPACK, ""), None, None, None, operation)
     return Request(b"", 1, deadline, incoming, operation, AuthMethod.ADMINISTRATOR)

@@ -86,7 +86,7 @@ def describe_server(server: ServerRole, answer: Answer) -> ServerState:
         "version": version(),
         "installed": installed_version(),
         "level": NEWEST_LEVEL,
-        "holds_upgrade": server.options["hold-upgrade"],
+        "holds_upgrade": server.holds_upgrade,
         "board_level": server.core.replica.board.level if server.core and server.core.replica else None,
         "ready": health.ready,
         "reason": health.reason,

@@ -41,6 +41,7 @@ from bulletin.runtime.service import Role, StartError, waiting_for
 from bulletin.runtime.version import installed_version, version
 from bulletin.storage.s3_bucket import Bucket
 from bulletin.storage.store import SqliteStore, StoreTuning
+from bulletin.storage.upgrade_hold import remember_hold
 from bulletin.transport.endpoints import EndpointError, with_bound_port
 
 if TYPE_CHECKING:
@@ -101,6 +102,7 @@ class ServerRole(Role):
         self._push: WebPushGateway | None = None
         self._last_tick = 0.0
         self._tick_gap = RecentMaximum()
+        self.holds_upgrade = False
         self.bucket: Bucket | None = None
         self._store: Store | None = None
         self.core: core.ServerCore | None = None
@@ -179,6 +181,10 @@ class ServerRole(Role):
         mismatch = check_identity(opened, options["name"])
         if mismatch is not None:
             raise StartError(mismatch)
+        try:
+            self.holds_upgrade = remember_hold(options["data"], is_requested=options["hold-upgrade"])
+        except OSError as error:
+            raise StartError(f"--hold-upgrade could not be saved ({error}). Check the disk.") from None
         admin_command = invocation.command(invocation.ADMIN, data=options["data"])
         etcd = None
         if address is not None:
@@ -204,7 +210,7 @@ class ServerRole(Role):
             admin_command=admin_command,
             requires_policy=options["closed-until-setup"],
             trace=options["trace"],
-            holds_upgrade=options["hold-upgrade"],
+            holds_upgrade=self.holds_upgrade,
         )
         if not options["no-push"]:
             self._push = WebPushGateway(self.reactor, options["push-origins"] or (), options["push-relay"])

@@ -382,7 +382,7 @@ class Supervisor(Service):
                 )
         if self._options.get("hold-upgrade"):
             upgrade = invocation.command(invocation.ADMIN, "upgrade", data=self._data)
-            self.report(f"With --hold-upgrade, an upgrade waits for you. For the next step, run: {upgrade}\n")
+            self.report(f"To see whether an upgrade is held, and its next step, run: {upgrade}\n")
         phones_can_connect = bool(addresses or self._options.get("address"))
         if phones_can_connect:
             self._write(banner.qr_code(link))

@@ -1,8 +1,8 @@
 """Decides whether an open page must reload because the web role serves another *build* of it.
 
 A page learns the web role's build from its event stream, and asks here if its own differs. During a rolling
-upgrade, a load balancer may move it between old and new machines. So it reloads for a newer release at once,
-but for an older one only when no server runs its own any more.
+upgrade, a load balancer may move it between old and new machines. So of two releases, all web roles prefer the
+same: the newer one, unless no server runs it.
 """
 
 from collections.abc import Callable
@@ -55,7 +55,7 @@ class Build:
         return self.level, version_order(self.version)
 
 
-def is_rolled_back(page: Build, reply: MembersReply | None) -> bool:
+def is_ahead_of_servers(page: Build, reply: MembersReply | None) -> bool:
     """Return whether every server is known to run an older release than a page's."""
     reports = [] if reply is None else [row.condition for row in reply.members]
     return bool(reports) and all(
@@ -79,9 +79,11 @@ class ReloadAdvice:
 
     async def serve(self, request: StreamingRequest) -> HttpResponse:
         page = Build.parse(dict(query_fields(request)).get("build", ""))
-        must_reload = page != self._served and (
-            page.release <= self._served.release or is_rolled_back(page, await self._fetch_members())
-        )
+        must_reload = page != self._served
+        if page.release != self._served.release:
+            older, newer = sorted((page, self._served), key=lambda build: build.release)
+            preferred = older if is_ahead_of_servers(newer, await self._fetch_members()) else newer
+            must_reload = preferred == self._served
         return HttpResponse(200, pack_json({"reload": must_reload, "build": str(self._served)}) + b"\n")
 
     async def _fetch_members(self) -> MembersReply | None:

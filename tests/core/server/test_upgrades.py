@@ -66,6 +66,21 @@ class LevelTests(BoardTestCase):
         self.finish()
         self.assert_level(NEW)
 
+    def test_report_from_before_a_rollback_does_not_count(self):
+        first, second, third = self.board.servers
+        self.restart(first, second)
+        self.board.run(2)
+        first.kill()
+        self.board.run(5)
+        self.restart(third)
+        first.settings = {"newest_level": OLD}
+        for step in range(10):  # at every phase of the leader's heartbeats
+            self.board.run(5 + step / 10)
+            first.start()
+            self.board.run(0.3)
+            first.kill()
+        self.assert_level(OLD)
+
     def test_stopped_member_blocks_the_finish(self):
         self.restart(*self.board.servers, holds_upgrade=True)
         self.board.run(2)
