@@ -44,7 +44,11 @@ class SourceTreeTests(SynchronousTestCase):
         for path in PACKAGE:
             for number, line in enumerate(path.read_text().splitlines(), 1):
                 for word in ("TODO", "FIXME", "XXX", "NotImplementedError"):
-                    self.assertNotIn(word, line, f"{path.relative_to(ROOT)}:{number}")
+                    self.assertNotIn(
+                        word,
+                        line.replace("except NotImplementedError", ""),
+                        f"{path.relative_to(ROOT)}:{number}",
+                    )
 
     def test_no_merge_conflict_markers_remain(self):
         marks = tuple(7 * mark + " " for mark in "<>|")

@@ -50,15 +50,23 @@ TEXT_COLUMNS: Final = 3
 COLUMN_GAP: Final = "  "
 
 
+def _default_reference(client: CommandRunner) -> str:
+    broker = client.options["broker"][0]
+    if client.link.settings.uses_web:
+        url = f"{broker}/cluster"
+        raise UsageError(
+            N_("this command needs the reference's own port. Add --reference, or open {url}"), url=url
+        )
+    return endpoint_at_offset(broker, REFERENCE_PORT_OFFSET, "--reference")
+
+
 async def clocks(client: CommandRunner, reference: str | None, *, once: bool, watch: bool, **_: Any) -> int:
     """Show the accuracy of the servers' clocks, once or every second."""
     if once and watch:
         raise UsageError(N_("use either --once or --watch, not both"))
     client.run_until_interrupted()
     show, timeout = client.show, client.options["timeout"]
-    endpoint = reference or endpoint_at_offset(
-        client.options["broker"][0], REFERENCE_PORT_OFFSET, "--reference"
-    )
+    endpoint = reference or _default_reference(client)
     repeat = watch or (show.console.out.isatty() and not once and not show.json)
     answer: Deferred[ClocksReply] = Deferred()
 

@@ -80,6 +80,8 @@ class CommandRunner(Job):
 
     async def run(self) -> int:
         try:
+            if self.options.token_names_user:
+                await self._identify()
             return await self.options.run(self)
         except Refused as refused:
             await self._report_refusal(refused)
@@ -91,6 +93,16 @@ class CommandRunner(Job):
         except CancelledError:
             self._report_unknown_outcome(self._posting)
             raise
+
+    async def _identify(self) -> None:
+        """Act as the token's user. An invalid token must not keep anybody from logging in again."""
+        options = self.options
+        try:
+            options["user"] = await self.board.identify()
+        except Refused as refused:
+            needs_user = options.command is not None and options.command.needs_user and not options["user"]
+            if needs_user or refused.refusal.code is not Code.NOT_AUTHORIZED:
+                raise
 
     # Helpers for commands
 
@@ -145,7 +157,7 @@ class CommandRunner(Job):
         retry_command = None if id_ is None else command_with_id(self.options, id_)
         explanation = describe_refusal(refusal, refused.sentence, show.language, retry_command, suggestion)
         show.refused(refusal, with_culprit(refused, explanation), id_)
-        names_missing_role = refusal.code is Code.NO_SERVERS and refusal.reason is not None
+        has_advice = refusal.code in {Code.NO_SERVERS, Code.UNKNOWN_OPERATION} and refusal.reason is not None
         if refusal.code is Code.FORBIDDEN and refusal.reason is None and self.link.caller.token is None:
             self._show_hint(N_("If you have a password, log in first: {login} --password"), refused)
         elif refusal.code is Code.MUTED:
@@ -154,7 +166,7 @@ class CommandRunner(Job):
             )
         elif advice := board_advice(self.link, show.language, refusal):
             show.console.print_error(advice)
-        elif suggestion is None and refusal.code in HINTS and not names_missing_role:
+        elif suggestion is None and refusal.code in HINTS and not has_advice:
             self._show_hint(HINTS[refusal.code], refused)
         if refusal.code is Code.SIMILAR_NAME and not self.options["exact"]:
             show.notice(N_("To use the name as you typed it, add --exact."))

@@ -10,6 +10,7 @@ import attrs
 
 from bulletin import invocation
 from bulletin.cli import (
+    bots,
     finding,
     login,
     members,
@@ -717,6 +718,19 @@ command(
     ),
 )(webhooks.webhook)
 
+command(
+    "bot",
+    N_("add, list or revoke your bots"),
+    N_(
+        "'add NAME' creates a bot account, and prints a program with its token. 'list' shows your bots, and "
+        "'revoke NAME' ends a token. Administrators can 'reserve' adding bots to themselves, and 'allow' it "
+        "again."
+    ),
+    Argument(N_("ACTION"), "action", optional=True),
+    Argument(N_("NAME"), "name", optional=True),
+    needs_user=True,
+)(bots.bot)
+
 
 @command(
     "channel",
@@ -841,7 +855,8 @@ class Options(CommandParser):
             if sys.stdin is None:
                 raise stdin_closed_error()
             needs_user = not (is_terminal(sys.stdin) and is_terminal(sys.stdout))
-        if needs_user:
+        self.token_names_user = bool(self["token"]) and self["user"] is None
+        if needs_user and not self.token_names_user:
             self.require_user()
 
     def require_user(self) -> None:

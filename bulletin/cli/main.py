@@ -6,7 +6,6 @@ and the token for later commands; see `bulletin.client.config`.
 
 import getopt
 import os
-import re
 import sys
 from collections.abc import Mapping, Sequence
 from importlib import import_module
@@ -19,17 +18,18 @@ from bulletin import invocation
 from bulletin.cli import parser as table
 from bulletin.cli.command_runner import CommandRunner
 from bulletin.cli.commands import COMMANDS, Options as ClientOptions
+from bulletin.cli.connect_address import broker_address
 from bulletin.cli.login import LoginPrompt, TerminalPrompter
 from bulletin.cli.parser import Argument, Command, CommandParser
 from bulletin.client.config import SAVED_OPTIONS, Config
 from bulletin.client.connection import Refused
+from bulletin.client.options import has_token_but_no_user
 from bulletin.core.errors import N_, Code
-from bulletin.runtime.errors import UsageError
 from bulletin.runtime.help_text import format_columns, wrap_paragraph
 from bulletin.runtime.linux_only import LINUX_ONLY, require_linux
 from bulletin.runtime.option_types import Option
+from bulletin.runtime.options import read_variable
 from bulletin.system import SYSTEM
-from bulletin.transport.endpoints import WEB_PORT_OFFSET
 
 START: Final = "start"
 
@@ -49,8 +49,6 @@ COMMON_COMMANDS: Final = (
     *("tail", "search", "channel"),
 )
 """The commands that get their own line in the help. The others are only named, so that it fits one screen."""
-
-_URL: Final = re.compile(r"(tcp|http)://([^/,]+?)(?::([0-9]+))?(?:/.*)?", re.IGNORECASE)
 
 LOGIN: Final = next(each for each in COMMANDS if each.name == "login")
 
@@ -82,7 +80,7 @@ async def connect(client: CommandRunner, address: str | None) -> None:
         options.save_board()
         if options["user"] is not None:
             result = await LoginPrompt(client.board, TerminalPrompter(client)).log_in()
-            options.save_login(client.board.user, result.token)
+            options.save_login(client.board.user, result.token or client.link.caller.token or "")
     say, saved, current_broker = (
         client.show.language.translate,
         options.config.load(),
@@ -105,30 +103,6 @@ async def connect(client: CommandRunner, address: str | None) -> None:
     )
 
 
-def broker_address(address: str) -> str:
-    """Return the broker's address for an address that the user gave.
-
-    A URL, such as that of the board's web page, is reduced to its host and port. For ``http``, the port is
-    lowered by `WEB_PORT_OFFSET` to get the broker's port. Any other address is returned unchanged.
-
-    :raises UsageError: the URL is an HTTPS one. Using its host would send the password unencrypted.
-    """
-    if address.strip().lower().startswith("https://"):
-        raise UsageError(
-            N_(
-                "an https:// address works only in a browser or with the HTTP API. Ask the board's administrator "
-                "whether it accepts terminal clients, and for its host name and --board-key"
-            )
-        )
-    match = _URL.fullmatch(address.strip())
-    if match is None:
-        return address
-    scheme, host, port = match.groups()
-    if port is None:
-        return host
-    return f"{host}:{int(port) - (WEB_PORT_OFFSET if scheme.lower() == 'http' else 0)}"
-
-
 class Options(ClientOptions):
     """The options of ``bulletin`` for the client's commands."""
 
@@ -144,9 +118,11 @@ class Options(ClientOptions):
     def store_values(self, values: Mapping[str, str], table: Sequence[Option]) -> None:
         """Convert the options, and use the saved values as defaults."""
         if self.parameters.get("address"):
-            values = {**values, "broker": broker_address(self.parameters["address"])}
+            has_key = bool(values.get("board-key") or read_variable(self.environment, "BULLETIN_BOARD_KEY"))
+            values = {**values, "broker": broker_address(self.parameters["address"], has_board_key=has_key)}
         self.has_options_to_save = any(name in values for name in SAVED_OPTIONS)
         super().store_values(self.config.with_saved_options(values, table), table)
+        self.token_names_user = has_token_but_no_user(values, self.environment)  # a saved name doesn't count
 
     def check(self) -> None:
         super().check()

@@ -166,7 +166,11 @@ class OutageMonitor:
 
     def _report(self, kind: OutageKind) -> None:
         link, language, say = self._link, self._language, self._language.translate
-        if kind is OutageKind.PROXY:
+        if kind is OutageKind.PROXY and link.settings.uses_web:
+            sentences = [
+                say(N_("New posts may arrive a few seconds late, because the event stream is down."))
+            ]
+        elif kind is OutageKind.PROXY:
             late = N_(
                 "New posts may arrive a few seconds late, because no proxy answers at {proxies} (--proxy)."
             )

@@ -348,7 +348,7 @@ def crash_message(language: Language, program: str = invocation.CLIENT) -> str:
 
 
 BOARD_RESET_NOTICE: Final = N_(
-    "The board was reset or restored from a backup, so its posts are shown from the beginning."
+    "The board was reset or restored from a backup, so its history may differ from what you have seen."
 )
 
 

@@ -193,6 +193,8 @@ class CommandParser(ProgramOptions):
     epilog: ClassVar[str]
     """The text that the program's help shows below the options."""
     command: Command | None = None
+    token_names_user = False
+    """Whether the command acts as whoever holds ``--token``, because no ``--user`` was given."""
 
     def __init__(self, environment: Mapping[str, str] = os.environ, called: str = "") -> None:
         super().__init__(environment, called)

@@ -4,7 +4,7 @@ import sys
 from typing import Final
 
 from bulletin import invocation
-from bulletin.client.connection import BoardConnection, unreachable_message
+from bulletin.client.connection import BoardConnection
 from bulletin.core.errors import N_, Code, Reason, Refusal
 from bulletin.i18n import Language
 
@@ -51,5 +51,5 @@ def role_advice(link: BoardConnection, language: Language, role: str, template: 
 
 def explain_no_answer(link: BoardConnection, language: Language) -> str:
     """Return the likely reason that no broker has answered, and what to do."""
-    reason = language.translate(unreachable_message(link), brokers=", ".join(link.settings.brokers))
+    reason = language.translate_error(link.problem)
     return f"{reason} {board_advice(link, language)}".rstrip()

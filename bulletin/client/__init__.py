@@ -2,24 +2,26 @@
 
 ::
 
-    from bulletin.client import Board, run
+    from bulletin.client import connect
 
-    async def main(board: Board) -> None:
-        async for post in board.follow("geral"):
+    async with connect("https://board.example.org", token=TOKEN) as board:
+        async for post in board.updates(cursor_file="robo.cursor"):
             if post.message == "!hora":
-                await board.publish("geral", f"{datetime.now():%H:%M}")
-
-    run(main, user="robo")
+                await board.reply(post, "12:00")
 
 This package also exports the exceptions of `Board`, the types that it returns or yields, and the types of
 their fields. Its modules are internal:
 
 ::
 
-    api, runner               `Board`; `run`
+    api, runner               `Board`; `connect` and `run`
+    program, loop_reactor     a connection inside another program's event loop
+    bots, cursor_file         the methods of `Board` for bots; ``activity`` wakes their stream
+    mistakes                  warnings
+    web                       the transport over HTTP
     group, links              the methods of `Board` for running a group; the keys and URLs of links
     conversations, polls      its methods for threads, votes, groups and read positions; refused poll options
-    connection, reactor       sockets and timers; the event loop
+    connection, reactor       sockets and timers; the chat's event loop
     broker_pool               the connections to brokers; ``known_machines`` remembers their addresses
     config, options           saved settings and tokens; the connection options
     attachments, downloads    uploading files; saving them
@@ -30,14 +32,15 @@ their fields. Its modules are internal:
 from bulletin.client.api import Board, NewWebhook
 from bulletin.client.connection import NoAnswer, Refused
 from bulletin.client.links import NewLink
-from bulletin.client.runner import run
+from bulletin.client.runner import connect, run
 from bulletin.core.board.links import LinkKind
 from bulletin.core.board.model import File, Poll, StreamKind
-from bulletin.core.board.search import TypedFilter
+from bulletin.core.board.search import FilterProblem, TypedFilter
 from bulletin.core.client.caller import Unreachable
 from bulletin.core.client.reader import Caught, Delivered, Event, Failed, Revised, WasReset
 from bulletin.core.client.streams import Stream
 from bulletin.core.errors import Character, Code, Reason, Refusal, Subject
+from bulletin.core.wire.bot_requests import Bot
 from bulletin.core.wire.group_replies import About, Link, LinkChecked, MentionReport, Person, Unread
 from bulletin.core.wire.publications import Published
 from bulletin.core.wire.replies import LoggedIn, Posted, PublishedPage, Receipt, Webhook
@@ -46,6 +49,7 @@ from bulletin.core.wire.thread_requests import ThreadList, ThreadSummary
 __all__ = [
     "About",
     "Board",
+    "Bot",
     "Caught",
     "Character",
     "Code",
@@ -53,6 +57,7 @@ __all__ = [
     "Event",
     "Failed",
     "File",
+    "FilterProblem",
     "Link",
     "LinkChecked",
     "LinkKind",
@@ -81,5 +86,6 @@ __all__ = [
     "Unread",
     "WasReset",
     "Webhook",
+    "connect",
     "run",
 ]

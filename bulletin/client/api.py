@@ -27,6 +27,7 @@ from bulletin.client.attachments import (
     download,
     upload,
 )
+from bulletin.client.bots import BotOperations
 from bulletin.client.connection import (
     SESSION_BYTES,
     AnyResult,
@@ -35,8 +36,8 @@ from bulletin.client.connection import (
     Refused,
     as_definite,
 )
-from bulletin.client.conversations import ConversationOperations
 from bulletin.client.downloads import save
+from bulletin.client.mistakes import log, warn_of_invalid_reply, warn_of_unknown_arguments
 from bulletin.client.polls import refused_option
 from bulletin.client.suggestions import closest_match
 from bulletin.core.board.commands import Value
@@ -44,12 +45,13 @@ from bulletin.core.board.history import PageQuery
 from bulletin.core.board.model import StreamKind
 from bulletin.core.board.settings import ADMINISTRATOR, LEGACY_WEBHOOK_DEVICE, PAGE_URL, PASSWORD
 from bulletin.core.board.validation import visible_form
-from bulletin.core.client.reader import Delivered, Event, Failed
+from bulletin.core.client.reader import Delivered, Event, Failed, WasReset
 from bulletin.core.client.streams import Stream
-from bulletin.core.errors import Code, Refusal
+from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.formatting.captions import split_attachment_lines
 from bulletin.core.limits import CHANNELS_MAX, NAME_BYTES_MAX, PAGE_POSTS_DEFAULT, USERS_MAX
 from bulletin.core.wire import replies, requests
+from bulletin.core.wire.english import english_settings, wire_setting
 from bulletin.core.wire.poll_requests import CreatePoll
 from bulletin.core.wire.publications import Published
 from bulletin.core.wire.replies import LoggedIn, Posted, PublishedPage
@@ -112,7 +114,7 @@ class NewWebhook:
     address: str
 
 
-class Board(ConversationOperations):
+class Board(BotOperations):
     """A client that acts as one user of a board, with a coroutine for each operation.
 
     :param link: the open connection to the board.
@@ -128,10 +130,14 @@ class Board(ConversationOperations):
         self, link: BoardConnection, user: str = "", *, careful: bool = True, default_secret: str = ""
     ) -> None:
         self.link = link
+        link.user = lambda: self.user
         self._user = user
+        self._reply_counts = {}
+        self._has_invalid_token = False
         self._careful = careful
         self._spellings: dict[str, str] = {}
-        self._followers: dict[Stream, DeferredQueue[Event]] = {}
+        self._followers: dict[Stream, DeferredQueue[Event | None]] = {}
+        """The queue of the loop that follows each stream. None says that another loop has taken one over."""
         self._default_secret = default_secret
         self.secret = ""
         """A string sent with each post, to prove authorship later.
@@ -189,8 +195,10 @@ class Board(ConversationOperations):
         :param device: a label for this login. The default is this machine's host name.
         """
         if password is None:
+            if new_password is not None or invite is not None:
+                log.warning("A login without a password ignores new_password and invite.")
             return await self.ask(requests.Login(self.user, careful=self._careful), LoggedIn)
-        device = device or _default_device_name()
+        device = device or default_device_name()
         request = requests.PasswordLogin(
             self.user, password, new_password, invite, device, careful=self._careful
         )
@@ -202,7 +210,7 @@ class Board(ConversationOperations):
                 if refused.refusal.code is not Code.OVERLOADED or not attempts_left:
                     raise
                 await self.link.sleep(refused.refusal.retry_after or 0.0)
-        self.link.caller.token = result.token
+        self.link.caller.token, self._has_invalid_token = result.token, False
         return result
 
     async def has_password(self) -> bool:
@@ -280,13 +288,14 @@ class Board(ConversationOperations):
         The protocol reference lists the settings.
         """
         request = requests.ShowSettings(ReadLevel.LINEARIZABLE, self.user, channel)
-        return (await self.ask(request, replies.SettingsShown)).settings
+        return english_settings((await self.ask(request, replies.SettingsShown)).settings)
 
     async def set(self, setting: str, value: Value, *, channel: str = "", which: str = "") -> None:
         """Change a setting, or remove it if the value is None.
 
         :param which: for a per-user setting, the user that it applies to.
         """
+        setting, value = wire_setting(setting, value)
         await self.ask(requests.SetSetting(self.user, setting, channel, which, value), replies.Noted)
 
     # Webhooks
@@ -325,6 +334,8 @@ class Board(ConversationOperations):
             with the same id take effect once. ``progress=…`` is called with a file's name, its size, and the
             number of bytes sent so far.
         """
+        warn_of_unknown_arguments(extras, {"reply", *PostOptions.__annotations__})
+        warn_of_invalid_reply(reply)
         if "files" in extras:
             await self._check_channel(channel)
         request = requests.Publish(self.user, channel, text, self._careful, reply)
@@ -347,6 +358,7 @@ class Board(ConversationOperations):
         :param reply: the number of the message from that user that this one replies to.
         :param extras: as for `publish`.
         """
+        warn_of_unknown_arguments(extras, {"reply", *PostOptions.__annotations__})
         if "files" in extras:
             await self.inbox(user, limit=1)
         clock = (await self.received(user, reply)).clock if reply else 0
@@ -365,6 +377,7 @@ class Board(ConversationOperations):
 
         :param multiple: whether a voter may choose several options.
         """
+        warn_of_invalid_reply(reply)
         request = CreatePoll(
             self.user, channel, question, options, multiple, self._careful, reply, self._secret_for(id)
         )
@@ -381,7 +394,9 @@ class Board(ConversationOperations):
             return await self.ask(request, Posted, id=id_)
         self.last_id = id_ = id_ or self.link.caller.next_id()
         page = (await self.settings()).get(PAGE_URL) or ""
-        attached = await self._upload_all(id_, extras["files"], extras.get("progress", lambda *_: None))
+        files: Any = extras["files"]
+        paths = [files] if isinstance(files, str | Path) else files
+        attached = await self._upload_all(id_, paths, extras.get("progress", lambda *_: None))
         lines = (attachment_line(page, file.id, file.name) for file in attached)
         request = attrs.evolve(
             request, message="\n".join(filter(None, (request.message, *lines))), files=attached
@@ -576,6 +591,7 @@ class Board(ConversationOperations):
         self, stream: Stream, partner: str | None = None, **page: Unpack[PageOptions]
     ) -> PublishedPage:
         """Return a page of posts of a channel or an inbox; see `history` and `inbox`."""
+        warn_of_unknown_arguments(page, PageOptions.__annotations__)
         cursor = page.get("since"), page.get("before"), page.get("limit", PAGE_POSTS_DEFAULT)
         query = PageQuery(stream.kind, stream.name, partner, *cursor)
         return await self.ask(
@@ -618,6 +634,17 @@ class Board(ConversationOperations):
                     yield post
                 case Failed(stream, Refusal(retry_after=None) as why):
                     raise Refused(as_definite(why), "", stream.name)
+                case Failed(stream):
+                    log.warning(
+                        "The board is unavailable. Following %r resumes when it answers.", stream.name
+                    )
+                case WasReset(stream, cursor, head):
+                    log.warning(
+                        "Post %d of %r is not on this board, as after a restore. Continuing after post %d.",
+                        cursor,
+                        stream.name,
+                        head,
+                    )
 
     async def events(
         self, *channels: str, since: int | None = None, last: int = 0
@@ -626,17 +653,8 @@ class Board(ConversationOperations):
 
         The parameters are as for `follow`. :class:`~bulletin.core.client.reader.Reader` describes the events.
         """
-        events: DeferredQueue[Event] = DeferredQueue()
-
-        def subscribe(kind: StreamKind, name: str) -> None:
-            stream = Stream(kind, self.spelled(name))
-            if self._followers.get(stream) is not events:
-                self._unfollow(
-                    stream
-                )  # Python may finalize an abandoned loop only after the next one has started
-                self._followers[stream] = events
-                self.link.follow(stream, since=since, last=last)
-
+        events: DeferredQueue[Event | None] = DeferredQueue()
+        subscribe = partial(self._subscribe, events, since, last)
         for name in channels:
             subscribe(StreamKind.CHANNEL, name)
         if not channels:
@@ -644,6 +662,13 @@ class Board(ConversationOperations):
         try:
             while True:
                 event = await self.link.wait(events.get())
+                if event is None:
+                    log.warning(
+                        "A second loop follows the same channel, so the first no longer gets its posts."
+                    )
+                    if events not in self._followers.values():
+                        return
+                    continue
                 if isinstance(event, Failed) and isinstance(event.why, Refusal):
                     kind, name = event.stream.kind, event.stream.name
                     if self._recover_from(Refused(event.why, "", name)):
@@ -654,6 +679,19 @@ class Board(ConversationOperations):
         finally:
             for stream in [each for each, queue in self._followers.items() if queue is events]:
                 self._unfollow(stream)
+
+    def _subscribe(
+        self, events: DeferredQueue[Event | None], since: int | None, last: int, kind: StreamKind, name: str
+    ) -> None:
+        stream = Stream(kind, self.spelled(name))
+        if (previous := self._followers.get(stream)) is not events:
+            self._unfollow(
+                stream
+            )  # Python may finalize an abandoned loop only after the next one has started
+            if previous is not None:
+                previous.put(None)
+            self._followers[stream] = events
+            self.link.follow(stream, since=since, last=last)
 
     def _unfollow(self, stream: Stream) -> None:
         if self._followers.pop(stream, None) is not None and not self.link.is_closed:
@@ -684,8 +722,12 @@ class Board(ConversationOperations):
                 )
             except Refused as refused:
                 refused.name = _refused_name(corrected, refused.refusal.field)
-                if not self._recover_from(refused):
-                    raise
+                if self._recover_from(refused):
+                    continue
+                if refused.refusal.code is Code.NOT_AUTHORIZED and self._has_invalid_token:
+                    refusal = attrs.evolve(refused.refusal, reason=Reason.INVALID_TOKEN)
+                    raise Refused(refusal, refused.sentence, refused.name) from None
+                raise
 
     def _recover_from(self, refused: Refused) -> bool:
         """Try to fix the cause of a refusal, and return whether the request is worth retrying.
@@ -695,6 +737,7 @@ class Board(ConversationOperations):
         """
         if refused.refusal.code is Code.NOT_AUTHORIZED and self.link.caller.token is not None:
             self.link.caller.token = None  # if an administrator has freed the name, it needs no token
+            self._has_invalid_token = True
             return True
         return self.learn(refused)
 
@@ -720,13 +763,13 @@ class Board(ConversationOperations):
         return attrs.evolve(request, **{field: self.spelled(name) for field, name in names.items() if name})
 
 
-def _default_device_name() -> str:
+def default_device_name(suffix: str = "") -> str:
     """Return the default device name, which is the host name.
 
     A host named ``webhook`` gets a suffix, because the board treats a device with that name as a webhook,
     whose token can only post.
     """
-    name = socket.gethostname()[:NAME_BYTES_MAX]
+    name = socket.gethostname()[: NAME_BYTES_MAX - len(suffix)] + suffix
     return f"{name} (computer)" if name == LEGACY_WEBHOOK_DEVICE else name
 
 

@@ -2,7 +2,6 @@
 
 import os
 from collections.abc import Awaitable, Callable, Mapping, Sequence
-from contextlib import suppress
 from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, Final, TypeVar
@@ -11,14 +10,16 @@ import attrs
 from twisted.internet.defer import Deferred, DeferredList, TimeoutError as WaitTimeout
 from twisted.internet.task import LoopingCall, deferLater
 
+from bulletin.client.activity import Activity
 from bulletin.client.broker_pool import BrokerPool, is_loopback
 from bulletin.client.config import state_folder
 from bulletin.client.known_machines import KnownMachinesFile
 from bulletin.client.request_window import RequestWindow, UploadWindow
+from bulletin.client.web.address import is_web_address
 from bulletin.core.client.caller import TICK_SECONDS, Caller, FinishedCall, Unreachable
-from bulletin.core.client.reader import Event, Reader
+from bulletin.core.client.reader import IDLE_POLL_SECONDS, Event, Reader
 from bulletin.core.client.streams import Stream
-from bulletin.core.errors import ENGLISH, N_, Code, Refusal
+from bulletin.core.errors import ENGLISH, N_, Code, Reason, Refusal
 from bulletin.core.wire import publications
 from bulletin.core.wire.publications import (
     CHANGES_TOPIC,
@@ -28,10 +29,13 @@ from bulletin.core.wire.publications import (
 )
 from bulletin.core.wire.replies import Result
 from bulletin.core.wire.requests import Query, Upload, Write, oversized_text_refusal, with_invalid_character
+from bulletin.i18n import UserError
 from bulletin.transport.curve import encrypted_endpoint
 from bulletin.transport.endpoints import PROXY_PORT_OFFSET, is_port_above
 
 if TYPE_CHECKING:
+    from bulletin.client.web.events import WebEvents
+    from bulletin.client.web.pool import WebPool
     from bulletin.runtime.service import Role
     from bulletin.transport.sockets import Subscriber
 
@@ -39,6 +43,12 @@ SESSION_BYTES: Final = 8
 
 IDLE_TICK_SECONDS: Final = 1.0
 """The timer's interval while no request is pending and no stream is followed."""
+
+WEB_IDLE_POLL_SECONDS: Final = 120.0
+"""An event stream, unlike a proxy, loses no post while it is connected, so polls can be rare."""
+
+ALL_TOPICS: Final = b""
+"""The empty prefix, which subscribes to every topic."""
 
 NO_ANSWER_MESSAGE: Final = N_(
     "The board does not answer. Check that it is running and that --broker is correct."
@@ -69,8 +79,8 @@ class NoAnswer(Exception):
     :param write: whether the request was a write, which may still have taken effect.
     """
 
-    def __init__(self, *, write: bool) -> None:
-        super().__init__("The board did not answer in time.")
+    def __init__(self, *, write: bool, why: str = "") -> None:
+        super().__init__(why or "The board did not answer in time.")
         self.write = write
 
 
@@ -86,7 +96,7 @@ def as_definite(refusal: Refusal) -> Refusal:
 class ConnectionSettings:
     """The endpoints of a board, with the client's timeout and token.
 
-    :param brokers: the endpoints at which the brokers accept clients.
+    :param brokers: the endpoints at which the brokers accept clients, or the URLs of web roles.
     :param proxies: the endpoints at which the proxies accept subscribers.
     :param timeout: the request timeout, in seconds.
     :param token: the token from a login with a password, or None.
@@ -99,11 +109,15 @@ class ConnectionSettings:
     token: str | None = None
     state: Path | None = None
 
+    @property
+    def uses_web(self) -> bool:
+        return is_web_address(self.brokers[0])
+
 
 def connection_settings(options: Mapping[str, Any], timeout: float) -> ConnectionSettings:
     """Build the connection settings from parsed options. A board key selects the encrypted ports."""
     brokers, proxies = options["broker"], options["proxy"]
-    if options["board-key"] is not None:
+    if options["board-key"] is not None and not is_web_address(brokers[0]):
         brokers, proxies = tuple(map(encrypted_endpoint, brokers)), tuple(map(encrypted_endpoint, proxies))
     # Only a user's programs have a state folder. Services discover the machines again at each start.
     state = state_folder(getattr(options, "environment", os.environ)) if "user" in options else None
@@ -140,11 +154,18 @@ class BoardConnection:
         self.on_proxies_change: Callable[[], object] | None = None
         self.wait: Callable[[Deferred[Any]], Awaitable[Any]] = lambda deferred: deferred
         """The function that makes a Deferred awaitable by the application, e.g. as an asyncio future."""
+        self.check_usable: Callable[[], object] = lambda: None
+        """Raises an exception if the application must not use the connection here and now."""
+        self.user: Callable[[], str] = str
+        """Returns the user whose private messages an event stream includes."""
+        self.activity: Final = Activity()
         self._role = role
         self._label = "broker"
         self._upload_window = UploadWindow(lambda: role.now().monotonic)
         self._on_presence: Callable[[str], object] | None = None
-        self._pool: BrokerPool | None = None
+        self._pool: BrokerPool | WebPool | None = None
+        self._web_pool: WebPool | None = None
+        self._web_events: WebEvents | None = None
         self._topics: dict[bytes, None] = {}
         self._learned_proxies: tuple[str, ...] = ()
         self._subscribers: dict[tuple[str, ...], Subscriber] = {}
@@ -166,10 +187,15 @@ class BoardConnection:
         """Connect to the brokers, and set the callbacks :attr:`on_event` and :attr:`on_link_change`."""
         self.on_event, self.on_link_change = on_event, on_link_change
         role, brokers, state = self._role, self.settings.brokers, self.settings.state
-        memory = None if state is None else KnownMachinesFile(state, brokers)
-        self._pool = BrokerPool(
-            role, self.caller, brokers, memory, self._on_link_changed, self._use_proxies, self._label
-        )
+        if self.settings.uses_web:
+            from bulletin.client.web.pool import WebPool  # noqa: PLC0415 - lazy, for a faster start
+
+            self._pool = self._web_pool = WebPool(role, self.caller, brokers, self._on_link_changed)
+        else:
+            memory = None if state is None else KnownMachinesFile(state, brokers)
+            self._pool = BrokerPool(
+                role, self.caller, brokers, memory, self._on_link_changed, self._use_proxies, self._label
+            )
         self._timer = role.every(IDLE_TICK_SECONDS, self._tick)
 
     def open_beside(self, main: "BoardConnection", label: str) -> None:
@@ -186,6 +212,16 @@ class BoardConnection:
     def close(self) -> None:
         """Drop all pending requests. The role closes the sockets."""
         self.caller.close()
+        for part in (self._web_pool, self._web_events):
+            if part is not None:
+                part.close()
+
+    @property
+    def problem(self) -> UserError:
+        """The likely reason that a request has timed out."""
+        if self._web_pool is not None:
+            return self._web_pool.problem
+        return UserError(_unreachable_message(self), brokers=", ".join(self.settings.brokers))
 
     @property
     def has_wrong_key(self) -> bool:
@@ -223,6 +259,7 @@ class BoardConnection:
         :raises Refused: the board refused the request.
         :raises NoAnswer: the request timed out.
         """
+        self.check_usable()
         if refusal := oversized_text_refusal(request):
             raise Refused(refusal, refusal.sentence(ENGLISH))
         call = partial(self._call, request, id, token, retries_overload=retries_overload)
@@ -231,9 +268,11 @@ class BoardConnection:
         outcome = finished.outcome
         write = isinstance(request, Write)
         if isinstance(outcome, Unreachable):
-            raise NoAnswer(write=write)
+            raise NoAnswer(write=write, why=str(self.problem))
         if isinstance(outcome, Refusal):
             outcome = with_invalid_character(outcome, request)
+            if outcome.code is Code.NOT_AUTHORIZED and (token or self.caller.token):
+                outcome = attrs.evolve(outcome, reason=Reason.INVALID_TOKEN)  # servers ignore a malformed one
             raise Refused(outcome if write else as_definite(outcome), finished.message)
         assert isinstance(outcome, expected), "Caller has checked the type of the reply"
         return outcome
@@ -284,6 +323,19 @@ class BoardConnection:
     async def sleep(self, seconds: float) -> None:
         await self.wait(deferLater(self._role.reactor, seconds))
 
+    async def wait_for_activity(self, seen: int) -> None:
+        """Wait until the board may have new posts.
+
+        :param seen: the count of `activity` before the caller last looked.
+        """
+        self.check_usable()
+        if ALL_TOPICS not in self._topics:
+            self._subscribe(ALL_TOPICS)
+        if self.activity.count == seen:
+            is_lossless = self._web_events is not None and self._connected_subscribers
+            seconds = WEB_IDLE_POLL_SECONDS if is_lossless else IDLE_POLL_SECONDS
+            await self.wait(self.activity.next_sign(seconds, self._role.reactor))
+
     def follow(self, stream: Stream, *, since: int | None = None, last: int = 0) -> None:
         """Start delivering the posts of a channel or an inbox, each once and in order.
 
@@ -292,6 +344,7 @@ class BoardConnection:
         :param since: start after the post with this sequence number.
         :param last: without ``since``, start with this many of the latest posts.
         """
+        self.check_usable()
         self._subscribe(HEADS_TOPIC, CHANGES_TOPIC, topic_of(stream.name))
         self.reader.follow(stream, since=since, last=last)
 
@@ -327,6 +380,9 @@ class BoardConnection:
 
     def _connect_subscribers(self) -> None:
         """Subscribe at the configured proxies and at the learned ones, as soon as there is anything to follow."""
+        if self._web_pool is not None:
+            self._connect_web_events()
+            return
         role, learned = self._role, self._learned_proxies
         wanted = [self.proxies, *((endpoint,) for endpoint in learned)] if self._topics else []
         for endpoints in self._subscribers.keys() - wanted:
@@ -345,29 +401,48 @@ class BoardConnection:
                 for topic in self._topics:
                     subscriber.subscribe(topic)
 
+    def _connect_web_events(self) -> None:
+        """Open the event stream, or reopen it after a login or a logout."""
+        from bulletin.client.web.events import WebEvents  # noqa: PLC0415 - lazy, for a faster start
+
+        credentials, addresses = (self.user(), self.caller.token), self.settings.brokers
+        if self._web_events is not None:
+            if self._web_events.credentials == credentials or self.is_closed:
+                return
+            self._web_events.close()
+        linked = partial(self._on_subscriber_linked, addresses)
+        self._web_events = WebEvents(
+            addresses, credentials, self._role.reactor.callFromThread, self._handle_publication, linked
+        )
+
     def _on_subscriber_linked(self, endpoints: tuple[str, ...], up: bool) -> None:
         (self._connected_subscribers.add if up else self._connected_subscribers.discard)(endpoints)
         self._on_link_changed(None, bool(self._connected_subscribers))
+        self.activity.wake()
 
     def _on_publication(self, topic: bytes, body: bytes) -> None:
-        if topic != PRESENCE_TOPIC:
-            self.reader.receive(topic, body)
-            if not (
-                (topic == CHANGES_TOPIC and self.on_change_notice) or (topic == HEADS_TOPIC and self.on_heads)
-            ):
-                return
-        with suppress(Refusal):  # ignore a malformed publication, as the reader does
+        try:
             publication = publications.read(topic, body)
-            if self._on_presence is not None and isinstance(publication, publications.Presence):
-                self._on_presence(publication.user)
-            elif self.on_change_notice is not None and isinstance(publication, publications.ChangeNotice):
-                self.on_change_notice(publication)
-            elif self.on_heads is not None and isinstance(publication, publications.Heads):
-                self.on_heads(publication)
+        except Refusal:
+            return  # a format that this version does not know
+        self._handle_publication(publication)
+
+    def _handle_publication(self, publication: publications.Publication) -> None:
+        self.reader.handle_publication(publication)
+        if ALL_TOPICS in self._topics:
+            self.activity.handle_publication(publication)
+        if self._on_presence is not None and isinstance(publication, publications.Presence):
+            self._on_presence(publication.user)
+        elif self.on_change_notice is not None and isinstance(publication, publications.ChangeNotice):
+            self.on_change_notice(publication)
+        elif self.on_heads is not None and isinstance(publication, publications.Heads):
+            self.on_heads(publication)
 
     def _tick(self) -> None:
         assert self._pool is not None
         self._pool.tick()
+        if self._web_events is not None:
+            self._connect_web_events()
         self.caller.tick()
         self.reader.tick()
         if self._timer is not None and not self.caller and not self.reader.streams:
@@ -389,7 +464,7 @@ class BoardConnection:
         self._pool.send(broker, body)
 
 
-def unreachable_message(link: BoardConnection) -> str:
+def _unreachable_message(link: BoardConnection) -> str:
     """Return the likely reason that no broker has answered, as a template with the placeholder ``brokers``."""
     if link.has_sent:  # a broker without servers takes some seconds to report that
         return N_(

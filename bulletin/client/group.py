@@ -7,9 +7,18 @@ from bulletin.client.connection import AnyResult, BoardConnection
 from bulletin.client.links import NewLink, link_url, new_link_key
 from bulletin.core.board.commands import Value
 from bulletin.core.board.links import LinkKind
-from bulletin.core.board.settings import ANNOUNCEMENTS, AUDIT_LOG, BANNED, DISPLAY_NAME, NOTIFY, PAGE_URL
+from bulletin.core.board.settings import (
+    ANNOUNCEMENTS,
+    BANNED,
+    CHANNEL_POLICY,
+    DISPLAY_NAME,
+    NOTIFY,
+    PAGE_URL,
+    POLICY,
+)
 from bulletin.core.limits import PAGE_POSTS_DEFAULT, USERS_MAX
 from bulletin.core.wire import group_replies as replies, group_requests as requests
+from bulletin.core.wire.english import english_settings, wire_value
 from bulletin.core.wire.replies import Amended, LoggedIn, Noted, PublishedPage, SettingsShown
 from bulletin.core.wire.requests import Query, ReadLevel, ShowSettings, Write
 
@@ -74,7 +83,7 @@ class GroupOperations(ABC):
     async def audit_log(self) -> list[dict[str, Any]]:
         """Return what administrators and moderators have done, oldest first."""
         shown = await self.ask(ShowSettings(_LEVEL, self.user, "", audit_log=True), SettingsShown)
-        return list(shown.settings[AUDIT_LOG])
+        return list(english_settings(shown.settings)["log"])
 
     # Links
 
@@ -120,10 +129,11 @@ class GroupOperations(ABC):
         """Use a setup link: log in, and become an administrator and the owner of ``channel``.
 
         :param password: the user's password. A name without one gets this password.
-        :param policy: who may join: ``aberto``, ``contas`` or ``convite``.
-        :param channel_policy: the public channels that members may create: ``todos``, ``sem_anuncios`` or ``nenhum``.
+        :param policy: who may join: ``open``, ``accounts`` or ``invite``.
+        :param channel_policy: the public channels that members may create: ``all``, ``no_announcements`` or ``none``.
             By default, that stays as it is.
         """
+        policy, channel_policy = wire_value(POLICY, policy), wire_value(CHANNEL_POLICY, channel_policy)
         return await self._log_in(
             requests.SetUp(
                 self.user, key, password, device, board_name, policy, channel, channel_policy=channel_policy
@@ -192,5 +202,5 @@ class GroupOperations(ABC):
         return await self.ask(requests.CheckMentions(_LEVEL, self.user, channel, text), replies.MentionReport)
 
     async def set_notifications(self, channel: str, level: str | None) -> None:
-        """Choose what notifies the user in a channel: ``tudo``, ``mencoes``, ``nada``, or None for the default."""
+        """Choose what notifies the user in a channel: ``all``, ``mentions``, ``none``, or None for the default."""
         await self.set(NOTIFY, level, which=channel)

@@ -5,6 +5,7 @@ from collections.abc import Mapping, Sequence
 from typing import Any, ClassVar, Final
 
 from bulletin.client.config import Config
+from bulletin.client.web.address import is_web_address, parse_board_addresses
 from bulletin.core.client.naming import normalize_name
 from bulletin.core.errors import N_
 from bulletin.i18n import LANGUAGES
@@ -12,7 +13,7 @@ from bulletin.runtime import text_input
 from bulletin.runtime.errors import UsageError
 from bulletin.runtime.key_options import BOARD_KEY
 from bulletin.runtime.option_types import FLAG, Option, OptionType, choice, endpoints, real
-from bulletin.runtime.options import ProgramOptions, requested_language
+from bulletin.runtime.options import ProgramOptions, read_variable, requested_language
 from bulletin.transport.endpoints import default_proxy_endpoints
 
 
@@ -36,8 +37,8 @@ TEXT: Final = OptionType(decode_argument)
 CONNECTION_OPTIONS: Final = (
     Option(
         "broker",
-        endpoints(listen=False),
-        N_("the board's address, such as 10.0.0.1; several are tried in turn: 10.0.0.1,10.0.0.2"),
+        OptionType(parse_board_addresses, endpoints=True),
+        N_("the board's address, such as 10.0.0.1 or its URL; several are tried in turn: 10.0.0.1,10.0.0.2"),
         "tcp://127.0.0.1:5555",
     ),
     Option(
@@ -48,7 +49,11 @@ CONNECTION_OPTIONS: Final = (
     ),
     BOARD_KEY,
     Option("user", TEXT, N_("your name")),
-    Option("token", TEXT, N_("the access token from login --password; safer to set BULLETIN_TOKEN")),
+    Option(
+        "token",
+        OptionType(lambda text: decode_argument(text).strip()),
+        N_("the token of a bot or of login --password; safer to set BULLETIN_TOKEN"),
+    ),
     Option("timeout", real(0.1, 3600), N_("request timeout, in seconds"), "5"),
 )
 
@@ -61,8 +66,23 @@ def complete_connection_options(options: dict[str, Any], *, needs_proxy: bool) -
     """Normalize the user name unless ``--exact`` is set, and derive the default proxies from the brokers."""
     if options["user"] and not options["exact"]:
         options["user"] = normalize_name(options["user"])
-    if options["proxy"] is None:
+    if is_web_address(options["broker"][0]):
+        if options["board-key"] is not None and options["broker"][0].startswith("http:"):
+            raise UsageError(
+                N_("--board-key does not encrypt http://. Use https://, or the broker's address")
+            )
+        options["proxy"], options["board-key"] = (), None
+    elif options["proxy"] is None:
         options["proxy"] = default_proxy_endpoints(options["broker"]) if needs_proxy else ()
+
+
+def has_token_but_no_user(values: Mapping[str, str], environment: Mapping[str, str]) -> bool:
+    """Return whether only a token was given. It then decides who the user is, whatever name is saved."""
+
+    def is_given(name: str) -> bool:
+        return bool(values.get(name) or read_variable(environment, f"BULLETIN_{name.upper()}"))
+
+    return is_given("token") and not is_given("user")
 
 
 class LibraryOptions(ProgramOptions):
@@ -71,6 +91,7 @@ class LibraryOptions(ProgramOptions):
     table: ClassVar = (*CONNECTION_OPTIONS, LANG, EXACT)
 
     _flags: Mapping[str, str] = {}
+    token_names_user = False
 
     def parse_keywords(self, keywords: Mapping[str, object]) -> None:
         """Parse options that were given as keyword arguments. A value of None selects the default."""
@@ -86,6 +107,7 @@ class LibraryOptions(ProgramOptions):
 
     def store_values(self, values: Mapping[str, str], table: Sequence[Option]) -> None:
         values = {**values, **self._flags}
+        self.token_names_user = has_token_but_no_user(values, self.environment)
         super().store_values(Config(self.environment).with_saved_options(values, table), table)
 
     def check(self) -> None:

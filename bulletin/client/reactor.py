@@ -1,4 +1,4 @@
-"""Runs Twisted on asyncio's event loop, which `bulletin.client.run` and the chat session's terminal need."""
+"""Runs Twisted on asyncio's event loop, which the chat session's terminal needs."""
 
 import asyncio
 import sys

@@ -1,28 +1,61 @@
-"""The function `run`, which connects to a board, logs in, and runs a program's coroutine."""
+"""The entry points for programs: the context manager `connect`, and `run` for simple scripts."""
 
 import asyncio
-import atexit
 import os
-from collections.abc import Callable, Coroutine
-from functools import cache
-from secrets import token_hex
-from typing import Any, TypeVar
+from collections.abc import AsyncIterator, Callable, Coroutine, Mapping
+from contextlib import AsyncExitStack, asynccontextmanager
+from typing import Any, Final, TypeVar
 
-from bulletin.client.api import Board
-from bulletin.client.config import Config
-from bulletin.client.connection import (
-    BoardConnection,
-    NoAnswer,
-    Refused,
-    connection_settings,
-    unreachable_message,
-)
+from bulletin.client.api import Board, default_device_name
+from bulletin.client.connection import NoAnswer, Refused
 from bulletin.client.options import LibraryOptions
-from bulletin.client.reactor import install_asyncio_reactor
-from bulletin.runtime.clock import monotonic_reactor
-from bulletin.runtime.service import Role
+from bulletin.client.program import Program, running_loop
+from bulletin.core.board.commands import token_id
+from bulletin.core.board.settings import TOKEN
+from bulletin.core.wire.requests import SetSetting
+from bulletin.runtime.errors import CommandLineError
 
 T = TypeVar("T")
+
+LOGOUT_TIMEOUT_SECONDS: Final = 2.0
+
+
+@asynccontextmanager
+async def connect(
+    address: str | None = None,
+    *,
+    token: str | None = None,
+    user: str = "",
+    password: str | None = None,
+    **options: str | float | bool | None,
+) -> AsyncIterator[Board]:
+    """Connect to a board and log in, for the duration of an ``async with`` block.
+
+    It works in any asyncio loop, and in a coroutine that Twisted runs. Each loop needs its own connection.
+
+    :param address: the board's URL, or a broker's address.
+    :param token: a bot's token, or a login's. It identifies the user.
+    :param user: the user name, for a login without a token.
+    :param password: needed only if the name has a password and ``bulletin login`` has not saved a token for
+        it on this machine. Such a login ends with the block.
+    :param options: other connection options of the ``bulletin`` command, such as ``timeout=30``. Whatever is
+        missing or None defaults to its ``BULLETIN_…`` variable, and then to what ``bulletin`` has saved.
+    :raises ValueError: an argument is invalid.
+    :raises Refused: the login failed.
+    :raises NoAnswer: the board can't be reached.
+    """
+    if token is not None and not token.strip():
+        raise ValueError("The token is empty. Check where the program reads it from.")
+    try:
+        parsed = _parse({"broker": address, "token": token, "user": user or None, **options})
+    except CommandLineError as error:
+        raise ValueError(str(error)) from None
+    if password is not None and not parsed["user"]:
+        raise ValueError("A password needs a user. Add user=NAME.")
+    async with _open_board(parsed, password) as board:
+        if not board.user:
+            await board.about()  # without a login, nothing has checked the address yet
+        yield board
 
 
 def run(
@@ -31,85 +64,51 @@ def run(
     password: str | None = None,
     **options: str | float | bool | None,
 ) -> T:
-    """Log in, run a coroutine to completion, and return its result or raise its exception.
+    """Log in, run a coroutine in a new asyncio loop, and return its result or raise its exception.
 
     Ctrl-C exits the process. A failed login does too, and prints the reason.
 
-    The coroutine runs on asyncio's event loop, so it can use asyncio's functions and libraries.
-
     :param main: a coroutine function that receives the `Board`.
-    :param user: the user name. The default is the name that the ``bulletin`` command has saved.
-    :param password: needed only if the name has a password and ``bulletin login`` has not saved a token for
-        it on this machine.
-    :param options: connection options of the ``bulletin`` command, such as ``broker="10.0.0.1"`` or
-        ``exact=True``. Those that are missing or None default to the ``BULLETIN_…`` variables, and then to
-        the board that ``bulletin connect`` has saved.
+    :param options: like ``user`` and ``password``, as for `connect`. The address is ``broker``.
     """
-    error = install_asyncio_reactor()
-    if error is not None:
-        raise RuntimeError(error)
-    if user:
-        options["user"] = user
-    parsed = LibraryOptions(os.environ)
-    parsed.parse_keywords(options)
-    program = _Program(parsed)
-    board = program.board
+    if running_loop() is not None:
+        raise RuntimeError("An event loop is already running, as in Jupyter. Use: async with connect(…)")
+    parsed = _parse({**options, "user": user or None})
 
     async def run_connected() -> T:
-        program.startService()
-        try:
-            if board.user:
-                await _log_in(board, password)
+        async with AsyncExitStack() as stack:
+            try:
+                board = await stack.enter_async_context(_open_board(parsed, password))
+            except (Refused, NoAnswer) as error:
+                raise SystemExit(str(error)) from None
             return await main(board)
-        finally:
-            await program.stopService().asFuture(asyncio.get_running_loop())
 
     try:
-        return _asyncio_runner().run(run_connected())
+        # The default loop of Windows would have to poll ZeroMQ's sockets.
+        with asyncio.Runner(loop_factory=asyncio.SelectorEventLoop) as runner:
+            return runner.run(run_connected())
     except KeyboardInterrupt:  # the normal way to stop a bot, so print no traceback
         raise SystemExit from None
 
 
-@cache
-def _asyncio_runner() -> asyncio.Runner:
-    """Return the process's only runner. It is shared because Twisted's reactor can't be restarted."""
-    monotonic_reactor().startRunning(installSignalHandlers=False)
-    runner = asyncio.Runner(loop_factory=asyncio.get_event_loop)
-    atexit.register(runner.close)
-    return runner
+def _parse(keywords: Mapping[str, object]) -> LibraryOptions:
+    parsed = LibraryOptions(os.environ)
+    parsed.parse_keywords(keywords)
+    return parsed
 
 
-async def _log_in(board: Board, password: str | None) -> None:
-    try:
-        await board.login(password)
-    except Refused as refused:
-        raise SystemExit(str(refused)) from None
-    except NoAnswer:
-        brokers = ", ".join(board.link.settings.brokers)
-        raise SystemExit(unreachable_message(board.link).format(brokers=brokers)) from None
-
-
-class _Program(Role):
-    """Owns the sockets and timers of one call of `run`."""
-
-    label = "program"
-
-    def __init__(self, options: LibraryOptions) -> None:
-        super().__init__(keys=options["board-key"])
-        link = BoardConnection(self, connection_settings(options, options["timeout"]))
-        link.wait = lambda deferred: deferred.asFuture(asyncio.get_running_loop())
-        user = options["user"] or ""
-        # Prefer the saved secret, which survives a restart. It is empty if it can't be stored.
-        secret = (Config(options.environment).secret(user, options["broker"]) if user else "") or token_hex()
-        self.board = Board(link, user, careful=not options["exact"], default_secret=secret)
-
-    def open(self) -> None:
-        self.board.link.open(on_event=self.board.heard)
-
-    def close(self) -> None:
-        """Close the connection to the board.
-
-        This keeps an unfinished `Board.follow` generator from using the connection when it is cleaned up
-        later.
-        """
-        self.board.link.close()
+@asynccontextmanager
+async def _open_board(options: LibraryOptions, password: str | None) -> AsyncIterator[Board]:
+    async with Program(options) as board:
+        token = ""
+        if options.token_names_user and password is None:
+            await board.identify()
+        elif board.user:
+            # With a device name of their own, the logins of killed programs evict each other.
+            token = (await board.login(password, device=default_device_name(" (script)"))).token
+        logout = SetSetting(board.user, TOKEN, "", token_id(token), None)
+        try:
+            yield board
+        finally:
+            if token:
+                await board.link.send_best_effort([logout], LOGOUT_TIMEOUT_SECONDS, token=token)

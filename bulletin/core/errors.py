@@ -9,7 +9,7 @@ from typing import Final, Self
 
 import attrs
 
-from bulletin.core.limits import ITEMS_MAX, MIB, NESTING_MAX, REQUEST_BYTES_MAX
+from bulletin.core.limits import BOTS_PER_OWNER_MAX, ITEMS_MAX, MIB, NESTING_MAX, REQUEST_BYTES_MAX
 
 ENGLISH: Final = "en"
 PORTUGUESE: Final = "pt"
@@ -379,6 +379,36 @@ class Reason(Enum):
         "busca_demorada",
         "A busca demorou demais. Use menos palavras ou palavras mais raras, ou busque em um só canal.",
         "The search took too long. Use fewer or rarer words, or search in one channel.",
+    )
+    INVALID_TOKEN = (
+        "ficha_invalida",
+        "O token está errado, expirou, foi revogado ou é de outro usuário. Entre de novo, ou obtenha um novo.",
+        "The token is wrong, has expired, was revoked, or is another user's. Log in again, or get a new one.",
+    )
+    NOT_FOR_BOTS = (
+        "robo",
+        "Um bot não pode votar, criar bots, ter senha nem ser administrador. Use a conta de uma pessoa.",
+        "A bot cannot vote, add bots, have a password or be an administrator. Use a person's account.",
+    )
+    BOTS_RESERVED = (
+        "robos_reservados",
+        "Neste mural, só administradores podem criar bots. Peça a um deles.",
+        "Only administrators can add bots on this board. Ask one of them.",
+    )
+    BOT_EXISTS = (
+        "robo_existente",
+        "Você já tem um bot com este nome. Para obter um novo token, revogue-o e crie-o de novo.",
+        "You already have a bot with this name. For a new token, revoke it, and add it again.",
+    )
+    TOO_MANY_BOTS = (
+        "robos_demais",
+        f"Você já criou {BOTS_PER_OWNER_MAX} bots. Revogue um deles e use o nome dele de novo.",
+        f"You have already added {BOTS_PER_OWNER_MAX} bots. Revoke one of them, and use its name again.",
+    )
+    NO_SUCH_BOT = (
+        "robo_inexistente",
+        "Não existe um bot com este nome. Confira a lista de bots.",
+        "There is no bot with this name. Check the list of bots.",
     )
     UPGRADE_PENDING = (
         "atualizacao_pendente",

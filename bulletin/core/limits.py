@@ -93,6 +93,9 @@ USERS_MAX: Final = 100_000
 CHANNELS_MAX: Final = 10_000
 """Default for the maximum number of channels. Each board stores its own maximum when it is created."""
 
+BOTS_PER_OWNER_MAX: Final = 20
+"""Maximum number of bots that a member can add. Revoked ones count, since their names stay taken."""
+
 PAGE_POSTS_DEFAULT: Final = 50
 """Number of posts in a page of history if the request has no ``limite``."""
 

@@ -27,6 +27,9 @@ It is about four times the message size limit, because a CRLF in UTF-16 shrinks 
 _UNLIKELY: Final = re.compile("[^\0-\x7fÀÁÂÃÇÉÊÍÓÔÕÚÜàáâãçéêíóôõúüñÑªº°§€«»‘’“”–—…]")
 """Matches characters which suggest that text was decoded with the wrong encoding."""
 
+_TERMINAL_SEQUENCE: Final = re.compile(r"\x1b(?:\[[0-?]*+[ -/]*+[@-~]|\][^\a\x1b]*+(?:\a|\x1b\\)|\(B)")
+"""Matches the colours, cursor movements and hyperlinks in a program's output."""
+
 _UTF_16: Final = (codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE)
 
 
@@ -100,12 +103,12 @@ def text_from_argument(argument: str) -> str:
 
 
 def read_standard_input() -> str:
-    """Read and decode standard input, and strip its final line break."""
+    """Read and decode standard input, and strip its colours and its final line break."""
     if sys.stdin is None:
         raise stdin_closed_error()
     data = sys.stdin.buffer.read(STDIN_BYTES_MAX)
     try:
-        text = decode(data)
+        text = _TERMINAL_SEQUENCE.sub("", decode(data))
     except UnicodeDecodeError as error:
         raise UsageError(
             N_("standard input is not valid {encoding}. Save the text as UTF-8"),

@@ -5,6 +5,7 @@
     A running server
       store.py              the store and its threads; ``worker.py`` runs one thread
       tables.py             the schema, and reading and writing rows; ``history.py`` reads pages of posts
+      clock_order.py        merges streams by Lamport clock, for ``updates``
       database.py           creates, checks and opens the SQLite file
       migrations.py         converts the data of earlier versions; ``legacy_log.py`` reads their log
       blob_directory.py     the contents of files; ``blob_worker.py`` runs its thread, ``blob_tables.py`` finds their users

@@ -24,6 +24,7 @@ from bulletin.core.board.search import (
     text_matches,
 )
 from bulletin.core.board.selections import (
+    ClockRange,
     ForUser,
     Listed,
     ReceivedSince,
@@ -36,10 +37,11 @@ from bulletin.core.board.selections import (
 from bulletin.core.limits import CLOCK_MAX
 from bulletin.core.store.records import SEQ_BITS, SEQ_MAX, post_key
 from bulletin.storage import recipient_index, thread_index
+from bulletin.storage.clock_order import posts_in_range
 from bulletin.storage.history import add_quoted, unread_by_sender
 from bulletin.storage.legacy_mentions import LegacyMentions
 from bulletin.storage.search_index import IndexEntry, SearchIndex
-from bulletin.storage.tables import read_posts, read_searchable_text, read_stream
+from bulletin.storage.tables import read_posts, read_searchable_text, read_stream, transaction
 from bulletin.storage.uncounted import uncounted_posts
 
 _ROOTS_PER_READ: Final = 200
@@ -64,7 +66,7 @@ def index_entries(tables: apsw.Connection, keys: Iterable[int], legacy: LegacyMe
 
 def needs_index(query: SearchQuery) -> bool:
     """Return whether a query is for :func:`run_query`, rather than for :func:`run_without_index`."""
-    return not isinstance(query.selection, Listed | UnreadMessages)
+    return not isinstance(query.selection, Listed | UnreadMessages | ClockRange)
 
 
 def run_query(
@@ -113,7 +115,7 @@ def run_query(
             uncounted = uncounted_posts(index, selection.user, dict(selection.uncounted_after))
             roots = {key: root & SEQ_MAX for key, root in unread.items()}
             return _counts(tables, dict.fromkeys(uncounted, 0) | roots)
-        case Listed() | UnreadMessages():
+        case Listed() | UnreadMessages() | ClockRange():
             return run_without_index(tables, query)
         case WithFiles() | None:
             return build_search_page(_matching_posts(index, tables, query, hidden), query)
@@ -121,8 +123,11 @@ def run_query(
 
 
 def run_without_index(tables: apsw.Connection, query: SearchQuery) -> HistoryPage:
-    """Answer a query for listed posts or unread messages, which needs no index. Any other query finds nothing."""
+    """Answer a query that needs no index. Any other query finds nothing."""
     match query.selection:
+        case ClockRange():
+            with transaction(tables):
+                return build_search_page(posts_in_range(tables, query.selection), query)
         case Listed(listed):
             posts = read_posts(tables, [post_key(stream, seq) for stream, seq in listed])
             return build_search_page((post for _, post in posts if not post.deleted), query)
@@ -229,4 +234,4 @@ def _replied_to(tables: apsw.Connection, key: int, post: Post) -> str:
     """Return the user whose post a channel's post replies to, or an empty string."""
     parent_key = _parent_key(key, post)
     parents = [] if parent_key is None else read_posts(tables, [parent_key])
-    return next((parent.user for _, parent in parents if not parent.bot), "")
+    return next((parent.user for _, parent in parents if not parent.by_webhook), "")

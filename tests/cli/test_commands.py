@@ -456,12 +456,13 @@ class TailTests(CommandTestCase):
             self.pass_time(seconds)
         self.assertEqual(len(self.screen.stderr_lines), 2)
 
-    def test_tail_reports_a_reset_board_and_reads_it_from_the_start(self):
+    def test_tail_reports_a_reset_board_and_continues_from_its_end(self):
         self.board.write("geral", "um", "dois")
         self.begin("tail", "--since", "40", "geral")
         self.pass_time(0.2)
         self.assertEqual(len(self.screen.stderr_lines), 1)
-        self.assertEqual(self.texts(), ["um", "dois"])
+        self.sockets.publish(*self.board.write("geral", "novo"))
+        self.assertEqual(self.texts(), ["novo"])
 
     def test_tail_prints_posts_as_json(self):
         self.board.write("geral", "um")

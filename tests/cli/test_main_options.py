@@ -9,8 +9,8 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.cli.admin import Options as AdminOptions
 from bulletin.cli.main import Options, broker_address
+from bulletin.client.web.address import parse_board_addresses
 from bulletin.i18n import UserError
-from bulletin.runtime.errors import UsageError
 
 
 class SavedConfigTests(SynchronousTestCase):
@@ -107,10 +107,19 @@ class AddressTests(SynchronousTestCase):
             ("tcp://a:1,tcp://b:2", "tcp://a:1,tcp://b:2"),
             ("ipc://A", "ipc://A"),
         ):
-            self.assertEqual(broker_address(pasted), address)
+            self.assertEqual(broker_address(pasted, has_board_key=True), address)
 
     def test_https_address_is_not_downgraded_to_plaintext(self):
-        self.assertRaises(UsageError, broker_address, " HTTPS://board.example.org/#invite=key")
+        for pasted in (" HTTPS://Board.example.org/#invite=key", "https://board.example.org:443/api/"):
+            self.assertEqual(parse_board_addresses(broker_address(pasted)), ("https://board.example.org",))
+        for text in (
+            "https://a,http://b",
+            "https://a,tcp://b:1",
+            "https://ana:x@a",
+            "https://",
+            "https://a:0",
+        ):
+            self.assertRaises(ValueError, parse_board_addresses, text)
 
 
 class HelpTests(SynchronousTestCase):

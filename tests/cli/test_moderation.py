@@ -14,6 +14,7 @@ from bulletin.core.board.settings import (
     TOPIC,
 )
 from bulletin.core.wire import requests
+from bulletin.core.wire.english import english_settings
 from tests.support.canned_accounts import AccountTestCase
 from tests.support.fake_board import WALL_TIME
 
@@ -63,7 +64,7 @@ class ModerationTests(AccountTestCase):
         self.assertIn("30", " ".join(lines))
         self.assertEqual([name in " ".join(lines) for name in ("eva", "ivo", "leo")], [True, False, True])
         (line,) = self.run_command("channel", "geral", "--json")
-        self.assertEqual(json.loads(line), {"channel": "geral", **self.board.settings})
+        self.assertEqual(json.loads(line), {"channel": "geral", **english_settings(self.board.settings)})
         del self.board.settings[ROLE]["ana"]  # the line about a missing owner replaces the list of owners
         self.assertEqual(len(self.run_command("channel", "geral")), len(lines))
 

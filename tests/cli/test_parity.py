@@ -34,6 +34,10 @@ ENTRY_POINTS = {
     "create_webhook": ("create_webhook", "webhook", None),  # a one-time setup, done from a shell
     "webhooks": ("webhooks", "webhook", None),
     "revoke_webhook": ("revoke_webhook", "webhook", None),
+    "add_bot": ("add_bot", "bot", None),
+    "bots": ("bots", "bot", None),
+    "revoke_bot": ("revoke_bot", "bot", None),
+    "updates": ("updates", None, None),  # for programs
     "people": ("people", "people", "users"),
     "pin": ("pin", "pin", "pin"),
     "pins": ("pins", "pin", "pin"),

@@ -33,6 +33,10 @@ DEVELOPER_CALLS = {
     "debug",
     "info",
     "warn",
+    "warning",
+    "RuntimeError",
+    "TypeError",
+    "ValueError",
     "error",
     "failure",
 }  # exception constructors and log calls, which are not translated

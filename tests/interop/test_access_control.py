@@ -118,7 +118,8 @@ class AccessControlTests(BoardTestCase):
             "thread": ({"channel": private, "seq": 1},),
             "check_mentions": ({"channel": private, "text": "@all"},),
             **dict.fromkeys(
-                ("mentions", "unread", "changes", "subscribe_push", "test_push"), ({"user": ana},)
+                ("mentions", "unread", "changes", "updates", "bots", "subscribe_push", "test_push"),
+                ({"user": ana},),
             ),
             "pin": ({"user": ana, "channel": public, "seq": 1}, {"user": caio, "channel": public, "seq": 1}),
             "resolve": (
@@ -148,6 +149,8 @@ class AccessControlTests(BoardTestCase):
             "import_channel": ({"channel": "antiga", "source": "s", "total": 1},),
             "import_post": ({"user": ana, "channel": public, "source": "s", "number": 1, "message": "oi"},),
             "imports": ({"source": "s"},),
+            "add_bot": ({"user": ana, "name": "falso", "key": "bib_" + "k" * 32},),
+            "revoke_bot": ({"user": ana, "name": "falso"},),
             "links": ({},),
             "revoke_link": ({"link": "0" * 32},),
             "check_link": ({"key": key},),

@@ -35,6 +35,8 @@ for kind, payload in {"findings": Findings, **{k: rule.payload for k, rule in CO
 
 LOG_ADDITIONS = {
     "22": "raises the level",
+    "23": "only from add_bot",
+    "24": "only from revoke_bot",
 }
 """The command kinds and payload fields that would crash the previous release, and why it never gets them."""
 

@@ -171,9 +171,9 @@ class Subscriptions:
                 case Caught() if not caught_up.called:
                     self._last_shown.setdefault(channel, (0, ""))
                     caught_up.callback(None)
-                case WasReset():
+                case WasReset(_, _, head, head_id):
                     first = None
-                    self._on_reset(channel)
+                    self._on_reset(channel, head, head_id)
                 case Revised(_, post) if first is not None and post.seq >= first:
                     # Not for reactions and votes, which would repeat the post each time.
                     if (
@@ -220,8 +220,11 @@ class Subscriptions:
         stream, (since, id_) = self._stream(channel), last or (0, "")
         newest = await self._board.page(stream, limit=1)
         if since and not await self.has_landmark((stream.kind, stream.name, since, id_)):
-            self._on_reset(channel)
-            return 0
+            # A person gets the history, without a bell. A script could not tell it from new posts.
+            skips = newest.posts and not self._board.is_interactive
+            since, id_ = (newest.head, newest.posts[-1].id) if skips else (0, "")
+            self._on_reset(channel, since, id_)
+            return since
         if marker is not None:  # posts that were shown while the user was away are shown again
             since = marker if last else max(0, min(marker, newest.head - INITIAL_POSTS))
         missed = newest.head - max(since, newest.gone)
@@ -327,12 +330,15 @@ class Subscriptions:
         # A post that retention has removed can't be compared, so assume the same board.
         return page.gone >= seq or [(post.seq, post.id) for post in page.posts] == [(seq, id_)]
 
-    def _on_reset(self, channel: str | None) -> None:
+    def _on_reset(self, channel: str | None, head: int, head_id: str) -> None:
         """Clear a channel's read position because the board has lost the history that was read.
 
         The user gets one notice, however many channels are affected.
         """
-        self._last_shown[channel] = 0, ""
+        self._last_shown[channel] = head, head_id
+        for stream, seq in tuple(self._awaited):
+            if stream == self._stream(channel) and seq <= head:
+                self._awaited.pop((stream, seq)).callback(None)
         if not self._reset_channels or channel in self._reset_channels:
             self._reset_channels.clear()
             for markers in (

@@ -6,6 +6,7 @@
 ``posts``, ``marks``               declare and handle commands: posts and edits; reactions, pins and votes
 ``accounts``, ``uploads``          the same for logins, new channels and links; for files
 ``setting_changes``, ``webhooks``  the same for settings; for webhooks
+``bots``                           the same for bots
 ``threads``                        the same for following, resolving and reading threads
 ``group_conversations``            the same for group conversations
 ``imports``                        the same for users, channels and posts from another service

@@ -1,5 +1,6 @@
 """The commands that register users and channels, log users in, and create and revoke links."""
 
+from collections import Counter
 from typing import Final
 
 import attrs
@@ -8,6 +9,7 @@ from bulletin.core.board.actor import Actor
 from bulletin.core.board.audit_log import audit
 from bulletin.core.board.command_rules import BOARD, Access, CommandRule, Effect, Target, anybody
 from bulletin.core.board.commands import AuthMethod, Command, Payload
+from bulletin.core.board.gates import Gate
 from bulletin.core.board.links import (
     LinkKind,
     StoredLink,
@@ -22,6 +24,7 @@ from bulletin.core.board.settings import (
     ADMINISTRATOR,
     ANNOUNCEMENTS,
     BOARD_NAME,
+    BOT,
     CHANNEL_POLICY,
     CHANNEL_SHARE,
     INVITE,
@@ -46,7 +49,7 @@ from bulletin.core.errors import Code, Refusal
 from bulletin.core.value_class import value
 
 TOKENS_MAX: Final = 32
-"""Maximum number of tokens per user. Beyond that, a new token replaces the oldest."""
+"""Maximum number of tokens per user. Beyond that, the device with the most loses its oldest."""
 
 _SECONDS_PER_DAY: Final = 86_400
 
@@ -177,7 +180,7 @@ def _issue_token(settings: SettingsStore, actor: Actor, new_token: NewToken) -> 
 
 def login_refusal(settings: SettingsStore, user: str) -> Refusal | None:
     """Return why nobody can log in under a name, whatever the password, or None."""
-    if settings.is_webhook_name(user):
+    if settings.is_webhook_name(user) or settings.owner_of(user):
         return Refusal(Code.NAME_IN_USE, "user")
     return Refusal(Code.USER_REMOVED, "user") if settings.is_banned(user) else None
 
@@ -213,6 +216,9 @@ def _store_token(settings: SettingsStore, actor: Actor, new_token: NewToken) -> 
         revoked = [id_ for id_, token in tokens.items() if token.expires_at <= actor.time]
         # Sort by age, because the dictionary's order differs after a restart.
         remaining = sorted((token.issued_at, id_) for id_, token in tokens.items() if id_ not in revoked)
+        if actor.revision >= Gate.BUSIEST_DEVICE_EVICTED:
+            logins = Counter(tokens[id_].device for _, id_ in remaining)
+            remaining.sort(key=lambda entry: -logins[tokens[entry[1]].device])
         revoked += [id_ for _, id_ in remaining[: max(0, len(remaining) - TOKENS_MAX + 1)]]
     for id_ in revoked:
         settings.set(TOKEN, user, id_, None)
@@ -278,6 +284,8 @@ def _change_link(board: BoardState, actor: Actor, _command: Command, change: Lin
         return
     if change.kind == LinkKind.RESET and not board.has_user(change.user):
         raise Refusal(Code.NO_SUCH_USER, "qual")
+    if settings.owner_of(change.user):
+        raise Refusal(Code.FORBIDDEN, BOT)
     if settings.is_banned(change.user):
         raise Refusal(Code.USER_REMOVED, "qual")
     current = [id_ for id_, link in stored_links(settings).items() if link.expires_at > actor.time]

@@ -18,7 +18,7 @@ from bulletin.core.board.reactions import (
     emoji_key,
     emojis_of,
 )
-from bulletin.core.board.settings import PINNED, POLL, REACTION, SETTINGS_MAX, VOTE
+from bulletin.core.board.settings import BOT, PINNED, POLL, REACTION, SETTINGS_MAX, VOTE
 from bulletin.core.board.settings_store import SettingsStore
 from bulletin.core.board.shares import check_room
 from bulletin.core.board.state import BoardState
@@ -123,6 +123,8 @@ def _vote(board: BoardState, actor: Actor, command: Command, vote: Vote) -> Effe
     stored = settings.get(POLL, post)
     if stored is None:
         raise Refusal(Code.NO_SUCH_POST, "enquete")
+    if settings.owner_of(actor.user):
+        raise Refusal(Code.FORBIDDEN, BOT)
     poll, votes = StoredPoll(*stored), settings.get_all(VOTE, post)
     if not all(1 <= choice <= poll.options for choice in vote.choices):
         raise Refusal(Code.INVALID_FIELD, "opcoes")

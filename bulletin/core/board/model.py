@@ -100,6 +100,7 @@ class Post:
     :param files: the attachments. Like the fields after it, they are stored as settings, not in the post's row.
     :param resolved: whether the thread that the post begins is resolved.
     :param reaction_counts: empty, unless ``reactions`` is a summary with only a few names.
+    :param owner: the owner of the bot that wrote it, or empty.
     """
 
     kind: StreamKind
@@ -130,11 +131,16 @@ class Post:
     poll: Poll | None = None
     resolved: bool = False
     reaction_counts: ReactionCounts = ()
+    owner: str = ""
+
+    @property
+    def by_webhook(self) -> bool:
+        return self.auth is _WEBHOOK
 
     @property
     def bot(self) -> bool:
-        """Whether a webhook wrote the post."""
-        return self.auth is _WEBHOOK
+        """Whether a webhook or a bot wrote the post."""
+        return self.auth is _WEBHOOK or self.owner != ""
 
     @property
     def imported(self) -> bool:

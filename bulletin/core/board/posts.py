@@ -94,8 +94,10 @@ def _post(board: BoardState, actor: Actor, command: Command, extras: PostExtras 
         _mentions(settings, actor, stream, command.message) if "@" in command.message else _NO_MENTIONS
     )
     has_badge = _is_administrator_in_person(settings, actor)
+    is_bot = actor.auth is _TOKEN and settings.owner_of(actor.user)
     if extras is None:
-        return board.append(actor, command, stream, 0, b"", to_all, has_badge, mentions)
+        post = board.append(actor, command, stream, 0, b"", to_all, has_badge, mentions)
+        return settings.complete_post(post) if is_bot else post
     thread = actor.findings.thread
     if thread:
         follow_on_reply(board, actor, stream)
@@ -106,7 +108,7 @@ def _post(board: BoardState, actor: Actor, command: Command, extras: PostExtras 
     if extras.poll_options:
         poll = StoredPoll(extras.poll_options, extras.poll_multiple)
         settings.set(POLL, post_key(stream.name, post.seq), "", list(poll))
-    return settings.complete_post(post) if extras.files or extras.poll_options else post
+    return settings.complete_post(post) if extras.files or extras.poll_options or is_bot else post
 
 
 PUBLISH: Final[CommandRule[PostExtras | None]] = CommandRule(

@@ -105,4 +105,23 @@ class UnreadMessages:
     markers: dict[str, int] = attrs.field(eq=False)
 
 
-Selection = UnreadMessages | WithFiles | Listed | Thread | ThreadSizes | ThreadRoots | ReceivedSince | ForUser
+@value
+class ClockRange:
+    """Selects the posts of some streams whose Lamport clock is above ``after`` and at most ``last``, oldest first."""
+
+    streams: frozenset[int]
+    after: int
+    last: int
+
+
+Selection = (
+    ClockRange
+    | UnreadMessages
+    | WithFiles
+    | Listed
+    | Thread
+    | ThreadSizes
+    | ThreadRoots
+    | ReceivedSince
+    | ForUser
+)

@@ -25,6 +25,7 @@ from bulletin.core.board.settings import (
     ANNOUNCING,
     BANNED,
     BOARD_NAME,
+    BOT,
     DISPLAY_NAME,
     FILE,
     GROUP_CREATOR,
@@ -150,6 +151,10 @@ def _change_setting(board: BoardState, actor: Actor, _command: Command, change: 
             return
     if change.setting in (PRIVATE, THREADED, *ANNOUNCING):
         _check_new_kind(board.settings, actor, change)
+    if change.setting in (ADMINISTRATOR, PASSWORD) and board.settings.owner_of(
+        change.which or change.subject
+    ):
+        raise Refusal(Code.FORBIDDEN, BOT)
     _check_an_administrator_remains(board.settings, actor, change)
     _apply_change(board, actor, change)
     if (
@@ -262,12 +267,15 @@ def _delete_group(board: BoardState, group: str) -> None:
 
 
 def _revoke_access(board: BoardState, event: Ends, user: str) -> None:
-    """End a user's logins and roles, and revoke the links that they issued or that reset their password."""
+    """End a user's logins, roles and bots, and revoke the links that they issued or that reset their password."""
     settings = board.settings
     groups = settings.groups_of(user)
     settings.remove_with(event, user)
     _delete_abandoned(board, groups)
     drop_links(settings, lambda link: user in (link.user, link.creator))
+    for bot in settings.bots_of(user):
+        _revoke_access(board, event, bot)
+        revoke_webhooks_of(settings, bot)
 
 
 def _check_an_administrator_remains(settings: SettingsStore, actor: Actor, change: SettingChange) -> None:

@@ -124,6 +124,10 @@ CHANNEL_POLICY: Final = declare("criar_canais", Scope.BOARD, Key.NONE,
     Writer.ADMINISTRATOR, Reader.MEMBERS, Audit.VALUE, Ends.NEVER, restricts=True)
 """The public channels that users other than administrators may create."""
 
+BOTS_RESERVED: Final = declare("robos_reservados", Scope.BOARD, Key.NONE, TRUE,
+    Writer.ADMINISTRATOR, Reader.MEMBERS, Audit.VALUE, Ends.NEVER, restricts=False, first_level=19)
+"""Only administrators may add bots."""
+
 INVITE: Final = declare("convite", Scope.BOARD, Key.NONE, line(SECRET_BYTES_MAX, Subject.INVITE),
     Writer.ADMINISTRATOR, Reader.NOBODY, Audit.REDACTED, Ends.NEVER, restricts=True)
 """The hash of the code that a new account needs."""
@@ -273,6 +277,10 @@ WEBHOOK: Final = declare("gancho", Scope.CHANNEL, Key.OTHER, INTERNAL,
 PASSWORD: Final = declare("senha", Scope.USER, Key.NONE, INTERNAL,
     Writer.ADMINISTRATOR, Reader.NOBODY, Audit.REDACTED, Ends.NEVER, restricts=True)
 """The password's verifier."""
+
+BOT: Final = declare("robo", Scope.USER, Key.NONE, INTERNAL,
+    Writer.HANDLER, Reader.NOBODY, Audit.BY_HANDLER, Ends.NEVER, restricts=False, first_level=19)
+"""The owner of a bot; see :mod:`bulletin.core.board.bots`."""
 
 IMPORTED_USER: Final = declare("origem", Scope.USER, Key.NONE, INTERNAL,
     Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_PASSWORD, restricts=False)

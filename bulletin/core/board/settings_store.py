@@ -19,6 +19,7 @@ from bulletin.core.board.settings import (
     ANNOUNCING,
     ARCHIVED,
     BANNED,
+    BOT,
     CLOSURES,
     DISPLAY_NAME,
     FILE,
@@ -100,6 +101,7 @@ class SettingsStore:
         self._channels_by_user: Final[defaultdict[str, set[str]]] = defaultdict(set)
         self._webhook_names: Final[Counter[str]] = Counter()
         """The number of webhooks that post under each name."""
+        self._bots_by_owner: Final[defaultdict[str, set[str]]] = defaultdict(set)
         for row in stored:
             self._put(row)
 
@@ -182,10 +184,10 @@ class SettingsStore:
             self.files.put(row.subject, values.get(""), row.value)
         elif row.setting == REACTION:
             self._reactions.put(row.subject, values, row.which, row.value)
-        elif row.setting == TOKEN and row.value is None:
-            self._tokens.pop(row.which, None)
         elif row.setting == TOKEN:
-            self._tokens[row.which] = StoredToken(row.subject, *row.value)
+            self._index_token(row)
+        elif row.setting == BOT:
+            self._bots_by_owner[row.value].add(row.subject)
         elif row.setting == TITLE:
             self._index_title(row.subject, values.get(""), row.value)
         elif row.setting == DISPLAY_NAME:
@@ -198,6 +200,12 @@ class SettingsStore:
         elif row.setting == WEBHOOK:
             self._count_webhook(values.get(row.which), -1)
             self._count_webhook(row.value, 1)
+
+    def _index_token(self, row: SettingRow) -> None:
+        if row.value is None:
+            self._tokens.pop(row.which, None)
+        else:
+            self._tokens[row.which] = StoredToken(row.subject, *row.value)
 
     def _index_title(self, channel: str, old: str | None, new: str | None) -> None:
         if old is not None:
@@ -255,6 +263,18 @@ class SettingsStore:
     def is_banned(self, user: str) -> bool:
         """Return whether an administrator has removed a user from the board."""
         return user in self.get_all(BANNED)
+
+    def owner_of(self, user: str) -> str:
+        """Return the owner of a bot, or an empty string if the user is no bot."""
+        return self.get(BOT, user) or ""
+
+    def bots_of(self, user: str) -> list[str]:
+        """Return a user's bots, sorted. Revoked ones are included."""
+        return sorted(self._bots_by_owner.get(user, ()))
+
+    def account_of(self, user: str) -> str:
+        """Return whose limits and mutes apply to a user: a bot's owner, or else the user."""
+        return self.owner_of(user) or user
 
     def display_name(self, user: str) -> str:
         """Return a user's display name, or else their name."""
@@ -383,6 +403,8 @@ class SettingsStore:
 
         For ``voter``, see `read_poll`; for ``summary_for``, `ReactionIndex.read`.
         """
+        if self._bots_by_owner and not post.by_webhook and (owner := self.owner_of(post.user)):
+            post = attrs.evolve(post, owner=owner)
         key = post_key(post.stream, post.seq)
         ids, reactions = self.files.of_post(post.stream, post.seq), self.get_all(REACTION, key)
         poll, resolved = self.get(POLL, key), self.is_resolved(post.stream, post.seq)
@@ -404,11 +426,14 @@ class SettingsStore:
         )
 
     def is_muted(self, user: str, channel: str, time: float) -> bool:
-        """Return whether a user is muted on the whole board, or in ``channel`` if that is not empty."""
+        """Return whether a user, or a bot's owner, is muted on the whole board or in ``channel``."""
         mutes = self._values.get(MUTED)
         if mutes is None:
             return False
-        return any(mutes.get(place, _EMPTY).get(user, time) > time for place in ("", channel))
+        names = {user, self.account_of(user)}
+        return any(
+            mutes.get(place, _EMPTY).get(name, time) > time for place in ("", channel) for name in names
+        )
 
 
 def _ascii_lowercase(name: str) -> bytes:

@@ -1,6 +1,6 @@
 """Each user's share of the board's limits, so that nobody can use them up for everybody else.
 
-Usage is counted per *holder*: an account, an invitation, or all names without a password together. Nothing is counted
+Usage is counted per *holder*: an account with its bots, an invitation, or all names without a password together. Nothing is counted
 for administrators, or on a board without accounts.
 """
 
@@ -13,6 +13,7 @@ from bulletin.core.board.permissions import has_admin_rights
 from bulletin.core.board.rows import SettingRow
 from bulletin.core.board.setting_rules import Scope
 from bulletin.core.board.settings import (
+    BOT,
     FILE,
     ITEM_SHARE,
     PASSWORD,
@@ -74,7 +75,7 @@ def count_items(settings: SettingsStore, actor: Actor) -> None:
     changes: Counter[str] = Counter()
     for row in settings.added_or_removed:
         rule = RULES[row.setting]
-        if rule.scope is Scope.BOARD or row.setting in (PASSWORD, TOKEN):
+        if rule.scope is Scope.BOARD or row.setting in (PASSWORD, TOKEN, BOT):
             continue  # these are bounded otherwise
         if actor.revision >= Gate.CHANNEL_VALUES_UNCOUNTED and rule.scope is Scope.CHANNEL and not row.which:
             continue  # a full share doesn't refuse these, so their removal would refund another user without end
@@ -100,7 +101,7 @@ def _user_of(row: SettingRow) -> str:
 
 def _is_used_up(settings: SettingsStore, share: str, holder: str) -> bool:
     allowed: int = settings.get_or_default(share) * (1 if holder else SHARES_WITHOUT_PASSWORD)
-    return (settings.get(USAGE, "", f"{share} {holder}") or 0) >= allowed
+    return (settings.get(USAGE, "", f"{share} {settings.account_of(holder)}") or 0) >= allowed
 
 
 def _is_counted(settings: SettingsStore, actor: Actor) -> bool:
@@ -117,7 +118,7 @@ def _check_share(settings: SettingsStore, actor: Actor, share: str, field: str, 
 
 
 def _add_usage(settings: SettingsStore, share: str, holder: str, amount: int) -> None:
-    key = f"{share} {holder}"
+    key = f"{share} {settings.account_of(holder)}"
     used = settings.get(USAGE, "", key) or 0
     if max(0, used + amount) != used:
         settings.set(USAGE, "", key, max(0, used + amount) or None)

@@ -25,6 +25,7 @@ import msgpack
 
 from bulletin.core.board import (  # noqa: F401 - importing a module declares its commands
     accounts,
+    bots,
     group_conversations,
     imports,
     level_changes,

@@ -76,7 +76,9 @@ def _accept_piece(board: BoardState, actor: Actor, file: str, piece: UploadPiece
     if piece.size > settings.get_or_default(FILE_SIZE_LIMIT):
         raise Refusal(Code.TOO_LARGE, "tamanho")
     space = settings.get_or_default(USER_QUOTA if actor.owner else SHARED_QUOTA)
-    shortfall = settings.files.bytes_used[actor.owner] + piece.size - space
+    account = settings.account_of(actor.owner)
+    used = sum(settings.files.bytes_used[each] for each in (account, *settings.bots_of(account)))
+    shortfall = used + piece.size - space
     evicted = (
         _choose_evictions(board, actor, shortfall)
         if shortfall > 0 and actor.revision >= Gate.IDLE_UPLOADS_EVICTED

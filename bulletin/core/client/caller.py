@@ -145,6 +145,9 @@ class Caller:
     def __len__(self) -> int:
         return len(self._calls)
 
+    def is_pending(self, id_: str) -> bool:
+        return id_ in self._calls
+
     def close(self) -> None:
         """Drop all pending requests without calling their callbacks, and send no more."""
         self.closed = True

@@ -61,15 +61,19 @@ class Caught:
 
 @attrs.frozen
 class WasReset:
-    """The board was reset: it has fewer or different posts than were delivered. The stream restarts from post 1.
+    """The board was reset: it has fewer or different posts than were delivered.
+
+    The stream continues after the new board's last post, so that its old posts don't pass for new ones.
 
     :param cursor: the ``seq`` of the last post delivered from the old board.
     :param head: the ``seq`` of the new board's last post.
+    :param head_id: that post's id, or empty.
     """
 
     stream: Stream
     cursor: int
     head: int
+    head_id: str = attrs.field(default="", eq=False)
 
 
 @attrs.frozen
@@ -310,9 +314,9 @@ class Reader:
             progress.failures, progress.refused = 0, False
             self._schedule_fetch(progress, IDLE_POLL_SECONDS)
             if progress.reset_at is not None:
-                head = page.posts[-1].seq if page.posts else page.gone
-                self._events.append(WasReset(stream, progress.reset_at, head))
-                progress.reset_at, progress.next, progress.id = None, 1, ""
+                progress.next, progress.id = page.head + 1, page.posts[-1].id if page.posts else ""
+                self._events.append(WasReset(stream, progress.reset_at, page.head, progress.id))
+                progress.reset_at = None
                 self._fetch(stream, progress)
             elif progress.next is not None and _is_reset(anchor, page):
                 progress.reset_at = anchor[0]

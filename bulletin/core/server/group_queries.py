@@ -161,13 +161,15 @@ def _list_people(board: StateMachine, request: Request, query: ListPeople) -> Pe
 
 def describe_person(board: StateMachine, name: str, time: float) -> Person:
     settings = board.settings
+    muted_until = settings.get(MUTED, "", name) or 0.0
     return Person(
         name,
         settings.get(DISPLAY_NAME, name) or "",
         settings.has_password(name),
         settings.is_administrator(name),
         settings.is_banned(name),
-        settings.get(MUTED, "", name) if settings.is_muted(name, "", time) else 0.0,
+        muted_until if muted_until > time else 0.0,
+        settings.owner_of(name),
     )
 
 

@@ -64,7 +64,7 @@ async def _find_thread(request: Request, post: Post) -> Findings:
         if parent is None or len(chain) == ANCESTORS_MAX:
             return NO_FINDINGS
         chain.append(post := parent)
-    authors = dict.fromkeys(one.user for one in chain if not one.bot)
+    authors = dict.fromkeys(one.user for one in chain if not one.by_webhook)
     return Findings(thread=post.thread or post.seq, thread_authors=tuple(authors))
 
 
@@ -81,7 +81,7 @@ async def _inspect_thread(request: Request, post: Post | None, *, needs_first_po
     if post is None or not root or post.deleted:
         request.finding = request.finding or Refusal(Code.NO_SUCH_POST, "seq")
         return NO_FINDINGS
-    return Findings(author="" if post.bot else post.user, thread=root)
+    return Findings(author="" if post.by_webhook else post.user, thread=root)
 
 
 async def inspect_reply(request: Request, board: StateMachine, channel: str, parent_seq: int) -> Findings:

@@ -41,7 +41,7 @@ from bulletin.core.clocks import Instant
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.limits import PAGE_BYTES_MAX
 from bulletin.core.log.interface import Log
-from bulletin.core.server import import_queries  # noqa: F401 - declares its resolver
+from bulletin.core.server import bot_queries, import_queries  # noqa: F401 - they declare their resolvers
 from bulletin.core.server.group_queries import count_reply
 from bulletin.core.server.queries import resolve
 from bulletin.core.server.read_access import TableQuery

@@ -104,7 +104,10 @@ class Replica:
         self.log: Final = self._open_log(opened, etcd)
         self.board: Final = StateMachine(tables, context.settings.dedup_window)
         self.journal: Final = Journal(
-            self.board.streams, f"{document.cluster.hex()[:12]}{document.epoch}", self.applied
+            self.board.streams,
+            f"{document.cluster.hex()[:12]}{document.epoch}",
+            self.applied,
+            tables.applied_state.clock,
         )
         self.reads: Final = Reads(self.log, self.board, context.finished)
         self.table_barriers: Final = TableBarriers(self.log)

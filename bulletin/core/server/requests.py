@@ -34,7 +34,7 @@ from bulletin.core.board.model import StreamKind
 from bulletin.core.board.permissions import check_permission, closures_of, may_read
 from bulletin.core.board.posts import DELETE_RECENT, EDIT, PUBLISH
 from bulletin.core.board.setting_changes import draft_change
-from bulletin.core.board.settings import ANNOUNCEMENTS, OPEN, PRIVATE, PUSH, TITLE
+from bulletin.core.board.settings import ANNOUNCEMENTS, BOT, BOTS_RESERVED, OPEN, PRIVATE, PUSH, TITLE
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.board.uploads import UPLOAD
 from bulletin.core.clocks import CorrectedClock, Instant, LamportClock
@@ -42,6 +42,7 @@ from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.levels import NEWEST_LEVEL
 from bulletin.core.server.feed.journal import Journal
 from bulletin.core.server.feed.query import list_changes
+from bulletin.core.server.feed.updates import list_updates
 from bulletin.core.server.file_requests import download, upload
 from bulletin.core.server.login import PasswordLogins
 from bulletin.core.server.passwords import SALT_BYTES
@@ -51,6 +52,7 @@ from bulletin.core.server.request_steps import CATCH_UP, Propose, Read, Request,
 from bulletin.core.server.similar_names import check_new_names, check_shown_name
 from bulletin.core.server.trace import Trace
 from bulletin.core.wire import broker as wire
+from bulletin.core.wire.bot_requests import ListUpdates
 from bulletin.core.wire.feed import ListChanges
 from bulletin.core.wire.group_requests import DeleteRecent, LinkLogin, PinPost, SubscribePush
 from bulletin.core.wire.replies import Noted, Result, refuse, write
@@ -81,6 +83,11 @@ _RETRY_ELSEWHERE: Final = frozenset((Code.TIMED_OUT, Code.NO_LEADER, Code.NO_SER
 _REASONS: Final[dict[tuple[Code, str | None], Reason]] = {
     (Code.FORBIDDEN, PRIVATE): Reason.NO_PUBLIC_CHANNELS,
     (Code.FORBIDDEN, ANNOUNCEMENTS): Reason.NO_ANNOUNCEMENT_CHANNELS,
+    (Code.FORBIDDEN, BOT): Reason.NOT_FOR_BOTS,
+    (Code.FORBIDDEN, BOTS_RESERVED): Reason.BOTS_RESERVED,
+    (Code.NAME_IN_USE, BOT): Reason.BOT_EXISTS,
+    (Code.FULL, BOT): Reason.TOO_MANY_BOTS,
+    (Code.NO_SUCH_USER, BOT): Reason.NO_SUCH_BOT,
     (Code.FORBIDDEN, "enquete"): Reason.POLL_NOT_EDITABLE,
     (Code.NO_SUCH_POST, "enquete"): Reason.NOT_A_POLL,
     (Code.INVALID_FIELD, "opcoes"): Reason.NO_SUCH_OPTION,
@@ -239,6 +246,8 @@ class Requests:
             # The suggestion would reveal which private channel has a guessed title.
             return attrs.evolve(refusal, similar=None)
         operation = request.operation
+        if refusal.code is Code.NOT_AUTHORIZED and request.token:
+            return attrs.evolve(refusal, reason=Reason.INVALID_TOKEN)
         if isinstance(operation, PinPost) and refusal.code is Code.FULL:
             return attrs.evolve(refusal, reason=Reason.TOO_MANY_PINS)
         if refusal.reason is None and (reason := _REASONS.get((refusal.code, refusal.field))):
@@ -269,7 +278,7 @@ class Requests:
         if holder is None or getattr(operation, "user", "") not in ("", holder):
             return False
         request.user, request.auth_method = holder, AuthMethod.TOKEN
-        if isinstance(operation, Write) and not operation.user:
+        if isinstance(operation, Write | Present) and not operation.user:
             request.operation = attrs.evolve(operation, user=holder)
         return True
 
@@ -349,16 +358,19 @@ class Requests:
             code = check_permission(board.settings, UPLOAD, user, auth, operation.file, time)
             return await upload(request, operation, self.command, self.now, seems_permitted=code is None)
         if isinstance(operation, Query):
-            request.time = self._time.read(self.now())
-            if isinstance(operation, ListChanges):
-                assert self.journal is not None
-                announce = partial(self._publisher.publish_presence, now=self.now())
-                return await list_changes(
-                    request, operation, board, self.journal, announce, lambda: self.now().monotonic
-                )
-            return await Read(operation)
+            return await self._run_query(request, operation, board)
         assert isinstance(operation, Write)
         return await self._run_write(request, operation, board)
+
+    async def _run_query(self, request: Request, query: Query, board: StateMachine) -> Result:
+        request.time = self._time.read(self.now())
+        if not isinstance(query, ListUpdates | ListChanges):
+            return await Read(query)
+        assert self.journal is not None
+        if isinstance(query, ListUpdates):
+            return await list_updates(request, query, board, self.journal)
+        announce = partial(self._publisher.publish_presence, now=self.now())
+        return await list_changes(request, query, board, self.journal, announce, lambda: self.now().monotonic)
 
     async def _run_write(self, request: Request, operation: Write, board: StateMachine) -> Result:
         request.finding = check_new_names(board, operation)

@@ -21,6 +21,7 @@ from bulletin.core.board.settings import ADMINISTRATOR, BOARD_NAME, DISPLAY_NAME
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.board.validation import visible_form
 from bulletin.core.errors import Code, Reason, Refusal, Subject
+from bulletin.core.wire.bot_requests import AddBot
 from bulletin.core.wire.group_requests import CreateLink, LinkLogin, SetUp
 from bulletin.core.wire.poll_requests import CastVote, CreatePoll
 from bulletin.core.wire.requests import (
@@ -37,7 +38,7 @@ from bulletin.core.wire.requests import (
 from bulletin.core.wire.thread_requests import MarkThread
 
 _LOGINS: Final = (Login, PasswordLogin, SetUp)
-_CREATIONS: Final = (CreateChannel, CreateWebhook, SetUp)
+_CREATIONS: Final = (CreateChannel, CreateWebhook, SetUp, AddBot)
 
 
 def check_new_names(board: StateMachine, request: Write) -> Refusal | None:
@@ -86,7 +87,7 @@ def _check_setting(board: StateMachine, request: SetSetting, text: str) -> Refus
 
 def _check_stream_names(board: StateMachine, request: Write) -> Refusal | None:
     """Check the names of the users and channels that a write creates or addresses."""
-    careful = getattr(request, "careful", isinstance(request, SetSetting))
+    careful = getattr(request, "careful", isinstance(request, SetSetting | AddBot))
     if not careful and not isinstance(request, _CREATIONS) and board.has_user(request.user):
         return None  # This is the common case: the write creates no name.
     for kind, name, field, creates in _names_in(request):
@@ -205,8 +206,8 @@ def _names_in(request: Write) -> tuple[tuple[StreamKind, str, str, bool], ...]:
     Each is (stream kind, name, request field that holds the name, whether the request may create the name).
     """
     match request:
-        case Login(user) | PasswordLogin(user):
-            return ((StreamKind.INBOX, user, "user", True),)
+        case Login(user) | PasswordLogin(user) | AddBot(name=user):
+            return ((StreamKind.INBOX, user, "nome" if isinstance(request, AddBot) else "user", True),)
         case SetUp():
             return (StreamKind.INBOX, request.user, "user", True), (
                 StreamKind.CHANNEL,

@@ -12,6 +12,7 @@
 * :mod:`~bulletin.core.wire.group_requests`, :mod:`~bulletin.core.wire.group_replies`: the operations for setup, people, links,
   pins, threads and mentions; :mod:`~bulletin.core.wire.push_requests`: those for Web Push; :mod:`~bulletin.core.wire.feed`: the change feed.
 * :mod:`~bulletin.core.wire.thread_requests`, :mod:`~bulletin.core.wire.poll_requests`: the operations for threaded channels and for polls.
+* :mod:`~bulletin.core.wire.bot_requests`: those for bots. :mod:`~bulletin.core.wire.english`: the names for HTTP and Python.
 * :mod:`~bulletin.core.wire.fields`: declarative encoding and validation of attributes;
   :mod:`~bulletin.core.wire.request_fields`: the fields that many requests share.
 * :mod:`~bulletin.core.wire.texts`, :mod:`~bulletin.core.wire.timestamps`: the line breaks and timestamps that clients send.
@@ -35,6 +36,7 @@ Pitfalls:
 
 # The table of operations must be complete, whichever module is imported first.
 from bulletin.core.wire import (  # noqa: F401
+    bot_requests,
     feed,
     group_requests,
     import_requests,

@@ -85,7 +85,7 @@ class ListChanges(Query):
     cursor: Annotated[str, Field("cursor", validation.name, "")] = ""
     listeners: Annotated[tuple[str, ...], Field("ouvintes listeners", _listeners, (), pack="\n".join)] = ()
     present: Annotated[int, number_field("presentes present", 0, PRESENT_MAX, 0)] = 0
-    only_read: Annotated[bool, Field("so_lido only_read", FLAG, default=False)] = False
+    only_read: Annotated[bool, Field("so_lido only_read", is_true, default=False)] = False
     reaction_counts: Annotated[bool, Field("contagens_reacoes reaction_counts", is_true, default=False)] = (
         False
     )

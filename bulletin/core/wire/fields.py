@@ -41,6 +41,7 @@ class Field:
     :param pack: converts the value to its wire form, if that differs.
     :param number: whether the field holds a number, so that text from a form or query string must be
         converted.
+    :param minimum: the lowest number that ``check`` accepts, for the description of the API.
     :param always: whether the field is sent even if it has its default value.
     :param is_extension: whether the previous release lacks the field; see :class:`MessageCodec`.
     """
@@ -53,6 +54,7 @@ class Field:
         *,
         pack: Callable[[Any], Any] | None = None,
         number: bool = False,
+        minimum: int | None = None,
         always: bool = False,
         is_extension: bool = False,
     ) -> None:
@@ -63,6 +65,7 @@ class Field:
         self.required = default is _REQUIRED
         self.pack = pack
         self.number = number
+        self.minimum = minimum
         self.always = always or self.required
         self.is_extension = is_extension
 

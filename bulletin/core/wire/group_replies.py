@@ -20,6 +20,8 @@ from bulletin.core.wire.fields import (
 )
 from bulletin.core.wire.replies import Reply
 
+ENGLISH_POLICIES: Final = {"aberto": "open", "contas": "accounts", "convite": "invite"}
+
 _COUNT: Final = Integer(0, CLOCK_MAX)
 _TIME: Final = Real(-1e18, 1e18)
 _NAMES: Final = list_of(validation.name)
@@ -52,6 +54,11 @@ class About(Reply):
     policy: Annotated[str, Field("politica policy", validation.name)]
     has_administrator: Annotated[bool, Field("administrado has_administrator", FLAG)]
 
+    @property
+    def access(self) -> str:
+        """The policy in English: ``open``, ``accounts`` or ``invite``."""
+        return ENGLISH_POLICIES.get(self.policy, self.policy)
+
 
 @value
 class Person:
@@ -59,6 +66,7 @@ class Person:
 
     :param display_name: empty if the user has not chosen one.
     :param muted_until: when the user's mute on the whole board ends, in seconds since the epoch; or 0.
+    :param owner: the owner of a bot, or empty for a person.
     """
 
     name: Annotated[str, Field("nome name", validation.name)]
@@ -67,6 +75,7 @@ class Person:
     is_administrator: Annotated[bool, Field("administrador administrator", FLAG)]
     is_removed: Annotated[bool, Field("banido removed", FLAG)]
     muted_until: Annotated[float, Field("silenciado muted_until", _TIME)]
+    owner: Annotated[str, Field("dono owner", validation.name, "")] = ""
 
 
 @value

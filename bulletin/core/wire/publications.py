@@ -73,7 +73,7 @@ def _original_timestamp(raw: object, _field: str) -> object:
 
 def _file(raw: object, field: str) -> File:
     file = of_type(dict, raw, field)
-    return File(*(part.read(file) for _, part in _FILE))
+    return File(*(part.read(file) for _, part in FILE_FIELDS))
 
 
 def _reactions(raw: object, field: str) -> Reactions:
@@ -91,7 +91,7 @@ def _reaction_counts(raw: object, field: str) -> ReactionCounts:
 
 def _poll(raw: object, field: str) -> Poll:
     poll = of_type(dict, raw, field)
-    return Poll(*(part.read(poll) for _, part in _POLL))
+    return Poll(*(part.read(poll) for _, part in POLL_FIELDS))
 
 
 def _votes(raw: object, field: str) -> Votes:
@@ -107,7 +107,7 @@ _TIME: Final = Real(-1e18, 1e18)
 _CLOCK: Final = Field("clock", _clock)
 _TIMESTAMP: Final = Field("timestamp", _TIME)
 _SIZE: Final = Integer(0, CLOCK_MAX)
-_FILE: Final = (
+FILE_FIELDS: Final = (
     ("id", Field("id", string)),
     ("name", Field("nome", string)),
     ("type", Field("tipo", string, "")),
@@ -115,7 +115,7 @@ _FILE: Final = (
     ("width", Field("largura", _SIZE, 0)),
     ("height", Field("altura", _SIZE, 0)),
 )
-_POLL: Final = (
+POLL_FIELDS: Final = (
     ("question", Field("pergunta", validation.message)),
     ("options", Field("opcoes", list_of(validation.message), pack=list)),
     ("multiple", Field("varias", FLAG)),
@@ -191,12 +191,18 @@ class Published:
     imported: Annotated[bool, Field("importada imported", lambda raw, _: raw is True, default=False)] = False
     thread: Annotated[int, Field("fio thread", _COUNT, 0)] = 0
     resolved: Annotated[bool, Field("resolvido resolved", lambda raw, _: raw is True, default=False)] = False
-    poll: Annotated[Poll | None, Field("enquete", _poll, None, pack=lambda poll: to_fields(poll, _POLL))] = (
-        None
-    )
+    poll: Annotated[
+        Poll | None, Field("enquete", _poll, None, pack=lambda poll: to_fields(poll, POLL_FIELDS))
+    ] = None
     reaction_counts: Annotated[
         ReactionCounts, Field("contagens_reacoes", _reaction_counts, (), pack=dict)
     ] = ()
+    owner: Annotated[str, Field("dono", validation.name, "")] = ""
+
+    @property
+    def channel(self) -> str | None:
+        """The post's channel, or None for a private message."""
+        return self.stream if self.kind is _CHANNEL else None
 
     @property
     def written(self) -> float:

@@ -120,7 +120,7 @@ def _token(raw: object, field: str) -> str:
 
 _COUNT: Final = Integer(0, CLOCK_MAX)
 _EXISTING: Final = Field("existente", FLAG)
-_MORE: Final = Field("mais more", FLAG)
+MORE: Final = Field("mais more", FLAG)
 _SEQ: Final = Field("seq", _COUNT)
 _NAMES: Final = list_of(validation.name)
 _SEQS: Final = list_of(lambda seq, field: None if seq is None else _COUNT(seq, field))
@@ -169,7 +169,7 @@ class UserNames(Reply):
     """
 
     names: Annotated[tuple[str, ...], Field("users lista", _NAMES)]
-    more: Annotated[bool, _MORE] = False
+    more: Annotated[bool, MORE] = False
     accounts: Annotated[tuple[str, ...], Field("contas", _NAMES, ())] = ()
     administrators: Annotated[tuple[str, ...], Field("administradores", _NAMES, ())] = ()
 
@@ -186,7 +186,7 @@ class ChannelNames(Reply):
     """
 
     names: Annotated[tuple[str, ...], Field("channels users lista", _NAMES)]
-    more: Annotated[bool, _MORE] = False
+    more: Annotated[bool, MORE] = False
     seqs: Annotated[tuple[int | None, ...], Field("seqs", _SEQS, ())] = ()
     titles: Annotated[dict[str, str], Field("titulos titles", _settings, {})] = attrs.Factory(dict)
     archived: Annotated[tuple[str, ...], Field("arquivados archived", _NAMES, ())] = ()
@@ -218,15 +218,15 @@ class Posted(Reply):
     receipt: Annotated[Receipt, Field("recibo", object_of(Receipt), pack=to_fields)]
 
 
-_TYPED_FILTER: Final = (("text", Field("filtro", string)), ("problem", Field("problema", string, "")))
+TYPED_FILTER_FIELDS: Final = (("text", Field("filtro", string)), ("problem", Field("problema", string, "")))
 
 
 def _read_filter(raw: object, name: str) -> TypedFilter:
-    return TypedFilter(*(field.read(of_type(dict, raw, name)) for _, field in _TYPED_FILTER))
+    return TypedFilter(*(field.read(of_type(dict, raw, name)) for _, field in TYPED_FILTER_FIELDS))
 
 
 def _pack_filters(filters: tuple[TypedFilter, ...]) -> list[dict[str, Any]]:
-    return [to_fields(each, _TYPED_FILTER) for each in filters]
+    return [to_fields(each, TYPED_FILTER_FIELDS) for each in filters]
 
 
 _read_posts: Final = list_of(lambda post, _: read_flat(post))
@@ -236,12 +236,15 @@ def _pack_posts(posts: tuple[Published, ...]) -> list[dict[str, Any]]:
     return list(map(to_flat_fields, posts))
 
 
+POSTS: Final = Field("messages", _read_posts, pack=_pack_posts)
+
+
 @value
 class PublishedPage(Reply):
-    """A page of history as a client receives it: a :class:`~bulletin.core.board.history.HistoryPage` without internal fields."""
+    """A page of posts, as a client receives it."""
 
-    posts: Annotated[tuple[Published, ...], Field("messages", _read_posts, pack=_pack_posts)]
-    more: Annotated[bool, _MORE]
+    posts: Annotated[tuple[Published, ...], POSTS]
+    more: Annotated[bool, MORE]
     gone: Annotated[int, Field("apagado_ate", _COUNT, 0)] = 0
     filters: Annotated[
         tuple[TypedFilter, ...], Field("filtros", list_of(_read_filter), (), pack=_pack_filters)
@@ -272,7 +275,7 @@ class FileRead(Reply):
     type: Annotated[str, Field("tipo type", _text, "", always=True)]
     size: Annotated[int, Field("tamanho size", _COUNT)]
     pieces: Annotated[tuple[str | bytes, ...], Field("partes parts", list_of(_piece))]
-    more: Annotated[bool, _MORE]
+    more: Annotated[bool, MORE]
 
 
 @value
@@ -330,7 +333,7 @@ class WebhookList(Reply):
             pack=lambda webhooks: [to_fields(webhook, aliases=True) for webhook in webhooks],
         ),
     ]
-    more: Annotated[bool, _MORE] = False
+    more: Annotated[bool, MORE] = False
 
 
 Result = Reply | HistoryPage

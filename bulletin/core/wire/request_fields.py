@@ -41,7 +41,7 @@ def number_field(
             raise Refusal(Code.INVALID_FIELD, field, Reason.OUT_OF_RANGE)
         return min(raw, maximum)
 
-    return Field(names, check, number=True) if required else Field(names, check, default, number=True)
+    return Field(names, check, *(() if required else (default,)), number=True, minimum=minimum)
 
 
 CAREFUL: Final = Field("conferir", is_true, default=False)

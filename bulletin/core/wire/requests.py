@@ -13,7 +13,7 @@ from base64 import b64decode
 from collections.abc import Callable
 from enum import StrEnum
 from functools import partial
-from typing import Annotated, Any, ClassVar, Final, TypeVar
+from typing import Annotated, Any, ClassVar, Final, TypeVar, cast
 
 import attrs
 
@@ -165,7 +165,7 @@ _WEBHOOK_KEY: Final = re.compile(f"{TOKEN_PREFIX}[A-Za-z0-9_-]{{32,128}}")
 
 
 def _webhook_key(raw: object, field: str) -> str:
-    """Validate a webhook's key, which must be URL-safe and too long to guess."""
+    """Validate a new webhook's key or a new bot's token, which must be URL-safe and too long to guess."""
     key = string(raw, field)
     if _WEBHOOK_KEY.fullmatch(key) is None:
         raise Refusal(Code.INVALID_FIELD, field, Reason.UNKNOWN_VALUE)
@@ -179,6 +179,7 @@ def _setting(raw: object, field: str) -> str:
     return str(raw)
 
 
+NEW_KEY: Final = Field("chave key", _webhook_key)
 _LEVEL: Final = Field("leitura", OneOf(ReadLevel), ReadLevel.LINEARIZABLE)
 _SENDER: Final = Field("user src from", validation.writable_name)
 _EDITING_USER: Final = Field("user src from", validation.name)
@@ -269,6 +270,8 @@ class Operation:
     :param safe: whether the operation may be requested with HTTP GET.
     :param numbers: the names of the fields that hold numbers.
     :param first_level: the lowest level of a board that offers the operation (:mod:`bulletin.core.levels`).
+    :param request: the class whose annotations and docstring describe the operation.
+    :param summary: replaces that docstring, where operations share a class.
     """
 
     names: tuple[str, ...]
@@ -277,6 +280,9 @@ class Operation:
     safe: bool
     numbers: frozenset[str]
     first_level: int
+    request: type
+    fields: Schema
+    summary: str
 
     def name_in(self, dialect: Dialect) -> str:
         """Return the operation's canonical name in an envelope format."""
@@ -300,6 +306,9 @@ def operation(
     read: Callable[[Fields], Write | Query] | None = None,
     safe: bool | None = None,
     extra_fields: Schema = (),
+    omits: str = "",
+    described_by: type | None = None,
+    summary: str = "",
     has_steps: bool = False,
     first_level: int = FIRST_LEVEL,
 ) -> Callable[[type[Request]], type[Request]]:
@@ -307,7 +316,9 @@ def operation(
 
     :param read: builds the request from its fields; needed if they depend on each other.
     :param safe: whether the operation may be requested with HTTP GET; by default, true for queries only.
-    :param extra_fields: fields that are not attributes of the request.
+    :param extra_fields: fields that are not attributes of the request, or that replace an attribute's.
+    :param omits: an attribute that this operation doesn't read.
+    :param described_by: the class with all of the operation's fields, if it is not the decorated one.
     :param has_steps: whether it is a write without a ``draft``, which :mod:`bulletin.core.server.requests` runs in steps.
     """
 
@@ -317,14 +328,18 @@ def operation(
                 raise TypeError(f"{cls.__name__} needs a method draft")
             if cls.result is Write.result and result not in (Noted, *_RESULT_OF_ANSWER):
                 raise TypeError(f"{cls.__name__} needs a method result, which builds its {result.__name__}")
-        fields = [field for _, field in (*extra_fields, *fields_of(cls))]
+        fields = dict((*fields_of(described_by or cls), *extra_fields))
+        fields.pop(omits, None)
         cls.operation = Operation(
             names,
             result,
             read or partial(from_fields, cls),
             issubclass(cls, Query) if safe is None else safe,
-            frozenset(name for field in fields if field.number for name in field.names),
+            frozenset(name for field in fields.values() if field.number for name in field.names),
             first_level,
+            described_by or cls,
+            tuple(fields.items()),
+            summary,
         )
         OPERATIONS_BY_NAME.update(dict.fromkeys(names, cls.operation))
         RESULTS.update(dict.fromkeys(names, result))
@@ -369,7 +384,8 @@ def _read_login(fields: Fields) -> Write:
     "register_user",
     result=LoggedIn,
     read=_read_login,
-    extra_fields=fields_of(PasswordLogin),
+    described_by=PasswordLogin,
+    summary="Log in, and register a new name. With `password`, get a token; the first such login sets it.",
 )
 @value
 class Login(Write):
@@ -407,7 +423,7 @@ def _read_new_channel(fields: Fields) -> "CreateChannel":
 @operation("cadastrar canal", "channel", "cadastrarCanal", result=ChannelCreated, read=_read_new_channel)
 @value
 class CreateChannel(Write):
-    """A request to create a channel. ``user`` is empty if the request names none."""
+    """A request to create a channel. ``private``, and one of ``announcements`` and ``threads``, need a token."""
 
     user: Annotated[str, OPTIONAL_USER]
     channel: Annotated[str, CHANNEL]
@@ -585,11 +601,11 @@ def _read_history(fields: Fields) -> "History":
     "history_messages",
     result=PublishedPage,
     read=_read_history,
-    extra_fields=_PAGE,
+    extra_fields=(("channel", OPTIONAL_CHANNEL), ("user", OPTIONAL_USER), *_PAGE),
 )
 @value
 class History(Query):
-    """A request for one page of a channel, an inbox or a private conversation."""
+    """A request for one page of ``channel``, of the inbox of ``user``, or of their conversation ``with`` another."""
 
     query: PageQuery
     voter: Annotated[str, VOTER] = ""
@@ -615,6 +631,9 @@ class Search(Query):
     summary_for: Annotated[str, SUMMARY_FOR] = ""
 
 
+_PLACE_OF_POST: Final = (("channel", OPTIONAL_CHANNEL), ("receiver", _OPTIONAL_RECEIVER))
+
+
 def _read_edit(message: Field | None, fields: Fields) -> "EditPost":
     text = "" if message is None else message.read(fields)
     user = _EDITING_USER.read(fields)
@@ -624,8 +643,24 @@ def _read_edit(message: Field | None, fields: Fields) -> "EditPost":
     return EditPost(user, not stream, stream or receiver, SEQ.read(fields), text, SECRET.read(fields))
 
 
-@operation("apagar", "delete", result=Amended, read=partial(_read_edit, None))
-@operation("editar", "edit", result=Amended, read=partial(_read_edit, MESSAGE))
+@operation(
+    "apagar",
+    "delete",
+    result=Amended,
+    read=partial(_read_edit, None),
+    extra_fields=_PLACE_OF_POST,
+    omits="message",
+    summary="Delete a post in `channel`, or a private message to `dst`.",
+)
+@operation(
+    "editar",
+    "edit",
+    result=Amended,
+    read=partial(_read_edit, MESSAGE),
+    extra_fields=(*_PLACE_OF_POST, ("text", MESSAGE)),
+    omits="message",
+    summary="Edit a post in `channel`, or a private message to `dst`.",
+)
 @value
 class EditPost(Write):
     """A request to edit or delete a post.
@@ -653,10 +688,10 @@ def _read_reaction(fields: Fields) -> "React":
     return React(user, not stream, receiver, seq, emoji, removes)
 
 
-@operation("reagir", "react", result=Amended, read=_read_reaction)
+@operation("reagir", "react", result=Amended, read=_read_reaction, extra_fields=_PLACE_OF_POST)
 @value
 class React(Write):
-    """A request to add or remove an emoji reaction.
+    """A request to add or remove an emoji reaction, in ``channel`` or on a private message to ``dst``.
 
     :param inbox: whether ``stream`` is a recipient's inbox rather than a channel.
     """
@@ -755,7 +790,7 @@ class ShowSettings(Query):
 @operation("presente", "present", result=Noted, safe=False)
 @value
 class Present(Query):
-    """A request to show a user as online. It is not stored, so clients repeat it every :data:`PRESENCE_INTERVAL_SECONDS`."""
+    """A request to show a user as online. It is not stored, so repeat it every 20 s."""
 
     user: Annotated[str, USER]
     level: ReadLevel = ReadLevel.LOCAL
@@ -773,7 +808,7 @@ class CreateWebhook(Write):
     user: Annotated[str, OPTIONAL_USER]
     channel: Annotated[str, Field("canal channel", validation.name)]
     name: Annotated[str, Field("nome name", lambda raw, _: validation.writable_name(raw, "nome"))]
-    key: Annotated[str, Field("chave key", _webhook_key)]
+    key: Annotated[str, NEW_KEY]
 
     def draft(self) -> Draft:
         change = webhooks.WebhookChange(token_id(self.key), self.name)
@@ -855,7 +890,20 @@ class DecodedRequest:
     token: str | None = None
 
 
-def _read_request(envelope: Envelope, inner: Fields) -> Write | Query:
+def _read_as_token_holder(operation: Operation, fields: Fields) -> Write | Query:
+    """Read a request that has a token, and may therefore omit its user. The server then fills that in."""
+    try:
+        return operation.read(fields)
+    except Refusal as refusal:
+        if refusal.field != "user" or fields.get("user") not in (None, ""):
+            raise
+        request: Any = operation.read({**fields, "user": "placeholder"})
+        if hasattr(request, "password") or isinstance(request, PublishByWebhook):
+            raise  # the token is not the user's
+    return cast("Write | Query", attrs.evolve(request, user=""))
+
+
+def _read_request(envelope: Envelope, inner: Fields, *, has_token: bool) -> Write | Query:
     of_type(dict, envelope.inner, envelope.inner_key)
     for claim in (inner.get("replicado"), envelope.outer.get("replicado")):
         if claim is not None and claim is not False:
@@ -863,7 +911,7 @@ def _read_request(envelope: Envelope, inner: Fields) -> Write | Query:
     name = envelope.name
     operation = OPERATIONS_BY_NAME.get(name) if isinstance(name, str) else None
     if operation is not None:
-        return operation.read(inner)
+        return _read_as_token_holder(operation, inner) if has_token else operation.read(inner)
     if name is None or name == "":
         field = envelope.dialect.value[0]
         raise Refusal(Code.INVALID_FIELD, field, Reason.MISSING if name is None else Reason.EMPTY)
@@ -882,6 +930,9 @@ def read(body: bytes) -> DecodedRequest:
 def read_envelope(envelope: Envelope) -> DecodedRequest:
     """Read the request from a decoded envelope."""
     outer, inner = envelope.outer, envelope.inner or {}
+    token = inner.get("ficha") or inner.get("token")
+    if token is not None and not (type(token) is str and token.startswith(TOKEN_PREFIX) and token.isascii()):
+        token = None
     id_ = clock = None
     request: Write | Query | Refusal
     try:
@@ -894,7 +945,7 @@ def read_envelope(envelope: Envelope) -> DecodedRequest:
             raw = inner.get("id")
             if raw is not None and raw != "":
                 id_ = validation.operation_id(raw, "id")
-        request = _read_request(envelope, inner)
+        request = _read_request(envelope, inner, has_token=token is not None)
     except Refusal as refusal:
         request = locate_invalid_character(refusal.as_value(), inner)
     timestamp, sent = parse_first_timestamp(
@@ -903,9 +954,6 @@ def read_envelope(envelope: Envelope) -> DecodedRequest:
     name = envelope.name
     if type(name) is not str or name not in OPERATIONS_BY_NAME:
         name = echoable_name(name)
-    token = inner.get("ficha") or inner.get("token")
-    if token is not None and not (type(token) is str and token.startswith(TOKEN_PREFIX) and token.isascii()):
-        token = None
     header = Header(envelope.dialect, envelope.encoding, name, id_)
     return DecodedRequest(header, clock, timestamp, sent, request, token)
 

@@ -9,10 +9,11 @@ from urllib.parse import unquote_to_bytes
 import attrs
 
 from bulletin.client.connection import BoardConnection, NoAnswer, Refused
-from bulletin.core.codec import pack_json, unpack_json
+from bulletin.core.codec import unpack_json
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.limits import ITEMS_MAX, NESTING_MAX, REQUEST_BYTES_MAX
 from bulletin.core.wire import replies, requests
+from bulletin.core.wire.english import with_wire_names
 from bulletin.core.wire.envelope import Dialect, Encoding, Envelope
 from bulletin.core.wire.group_requests import OpenGroup
 from bulletin.core.wire.poll_requests import CastVote, CreatePoll
@@ -25,7 +26,7 @@ from bulletin.roles.web.cookies import (
     set_device_key_cookie,
     set_token_cookie,
 )
-from bulletin.roles.web.errors import HttpResponse, refusal_response
+from bulletin.roles.web.errors import HttpResponse, json_body, refusal_response
 from bulletin.roles.web.http_channel import StreamingRequest
 from bulletin.runtime.text_input import decode
 
@@ -125,6 +126,19 @@ def request_fields(request: StreamingRequest, name: str) -> dict[str, Any]:
     return fields
 
 
+def _read_operation(name: str, fields: dict[str, Any], bearer: str | None) -> requests.DecodedRequest:
+    token = fields.get("token") or bearer  # with a token, the request need not name its user
+    incoming = requests.read_envelope(
+        Envelope(Dialect.SERVICE, Encoding.JSON, name, fields | {"token": token}, {})
+    )
+    match incoming.request:
+        case Refusal(field="user", reason=Reason.MISSING) if token and not incoming.token:
+            return attrs.evolve(incoming, request=Refusal(Code.NOT_AUTHORIZED, reason=Reason.INVALID_TOKEN))
+        case requests.Download() as download:  # JSON has no bytes
+            return attrs.evolve(incoming, request=attrs.evolve(download, binary=False))
+    return incoming
+
+
 async def call_operation(
     link: BoardConnection, name: str, request: StreamingRequest, fields: dict[str, Any] | None = None
 ) -> HttpResponse:
@@ -134,8 +148,8 @@ async def call_operation(
 
     :param fields: used instead of the fields in the HTTP request.
     """
-    fields = request_fields(request, name) if fields is None else fields
-    incoming = requests.read_envelope(Envelope(Dialect.SERVICE, Encoding.JSON, name, fields, {}))
+    fields = with_wire_names(request_fields(request, name) if fields is None else fields)
+    incoming = _read_operation(name, fields, bearer := bearer_token(request))
     board_request, header = incoming.request, incoming.header
     if isinstance(board_request, Refusal):
         return refusal_response(request, board_request, header.id)
@@ -153,7 +167,7 @@ async def call_operation(
     )
     try:
         try:
-            token = incoming.token or from_cookie or bearer_token(request)
+            token = incoming.token or from_cookie or bearer
             result = await ask(token=token)
         except Refused as error:
             if from_cookie is None or error.refusal.code is not Code.NOT_AUTHORIZED:
@@ -166,4 +180,4 @@ async def call_operation(
         expire_oldest_logins(request)
         set_token_cookie(request, user, result.token)
         set_device_key_cookie(request, user, result.device_key)
-    return HttpResponse(200, pack_json(replies.fields_of_result(header, result)) + b"\n")
+    return HttpResponse(200, json_body(request, replies.fields_of_result(header, result)))

@@ -1,7 +1,7 @@
 """HTTP error responses. Each has a status, an error code for programs and a translated message for people."""
 
 from html import escape
-from typing import Final
+from typing import Any, Final
 
 import attrs
 from twisted.web.server import Request
@@ -10,6 +10,7 @@ from bulletin.client.connection import NoAnswer, Refused, as_definite
 from bulletin.core.codec import pack_json
 from bulletin.core.errors import ENGLISH, N_, PORTUGUESE, Code, Reason, Refusal
 from bulletin.core.wire import replies
+from bulletin.core.wire.english import NAMES_HEADER, WIRE_NAMES, with_english_names
 from bulletin.core.wire.envelope import UNREADABLE_OPERATION, Dialect, Encoding, Header
 from bulletin.i18n import Language
 
@@ -164,9 +165,17 @@ def preferred_language(request: Request) -> str:
     return ENGLISH
 
 
+def json_body(request: Request, fields: dict[str, Any]) -> bytes:
+    """Encode a reply's fields, with their English names unless the client declines those."""
+    return (
+        pack_json(fields if header(request, NAMES_HEADER) == WIRE_NAMES else with_english_names(fields))
+        + b"\n"
+    )
+
+
 def _error_json(refusal: Refusal, message: str, id_: str | None = None) -> bytes:
     header = Header(Dialect.SERVICE, Encoding.JSON, UNREADABLE_OPERATION, id_)
-    return pack_json(replies.fields_of_refusal(header, refusal, message)) + b"\n"
+    return pack_json(with_english_names(replies.fields_of_refusal(header, refusal, message))) + b"\n"
 
 
 def error_response(request: Request, error: HttpError, **values: str) -> HttpResponse:

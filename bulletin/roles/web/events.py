@@ -1,8 +1,8 @@
-"""Sends new posts and other changes to scripts, as the documented server-sent events of ``/api/events``.
+"""Sends new posts and other changes to clients without a token, as the documented events of ``/api/events``.
 
 A single subscription receives the publications of all channels. The board's channel list says which channels
 exist and where each one currently ends. The web role has no credentials, so for private channels and inboxes
-it receives only sequence numbers. It forwards those, and each listener fetches the posts with its own token.
+it receives only sequence numbers. It forwards those, so that a listener can fetch the posts with a token.
 """
 
 from collections.abc import Callable, Collection
@@ -19,6 +19,7 @@ from bulletin.core.client.caller import FinishedCall
 from bulletin.core.client.reader import Caught, Delivered, Event, Failed, Revised, WasReset
 from bulletin.core.client.streams import Stream
 from bulletin.core.errors import Code, Refusal
+from bulletin.core.wire.english import with_english_names
 from bulletin.core.wire.publications import ChangeNotice, Heads, Publication, Published, to_flat_fields
 from bulletin.core.wire.replies import ChannelNames
 from bulletin.core.wire.requests import ListChannels, ReadLevel
@@ -199,9 +200,9 @@ class EventHub:
             case Delivered(_, post) if post.imported:
                 pass  # An import would flood every page. A `settings` event follows its last post.
             case Delivered(_, post):
-                self._send_event(stream, "post", to_flat_fields(post))
+                self._send_event(stream, "post", with_english_names(to_flat_fields(post)))
             case Revised(_, post):
-                self._send_event(stream, "changed", to_flat_fields(post))
+                self._send_event(stream, "changed", with_english_names(to_flat_fields(post)))
             case Caught():
                 self.refresh_channels()  # a listener is waiting for the head of its inbox
             case Failed(_, Refusal(code=Code.NOT_AUTHORIZED)):

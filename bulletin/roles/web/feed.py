@@ -35,6 +35,10 @@ CURSOR_SECONDS: Final = 10.0
 """A page that gets no events is told the cursor this often, so that it has little to ask for after a reconnect."""
 
 
+FeedEvents = list[dict[str, Any]] | None
+"""One listener's events from one poll, or None if some are missing."""
+
+
 def board_of(cursor: str) -> str:
     """Return the id of the board that issued a cursor."""
     return cursor.partition(":")[0]
@@ -44,13 +48,13 @@ def board_of(cursor: str) -> str:
 class Subscription:
     """A stream whose credential is checked at every poll. It is closed when the board refuses that.
 
-    :param wants_events: false for a stream in the documented format, whose events `EventHub` sends.
+    :param consumer: gets the events after every poll. Without one, the stream is a page's.
     :param cursor: the last cursor that the stream was sent, or empty.
     """
 
     credential: str
     stream: EventStream
-    wants_events: bool
+    consumer: Callable[[FeedEvents], object] | None = None
     cursor: str = ""
     written_at: float = float("-inf")
     present_until: float = float("-inf")
@@ -97,7 +101,8 @@ class ChangeFeed:
 
     def add(self, subscription: Subscription) -> None:
         self._subscriptions[subscription] = None
-        if subscription.wants_events:
+        subscription.cursor = self._cursor
+        if subscription.consumer is None:
             self._send(subscription, self._cursor, b"")
         self._poll_at(self._seconds())  # to announce its user
 
@@ -107,7 +112,7 @@ class ChangeFeed:
     def broadcast(self, event: bytes) -> None:
         """Send an encoded event to all pages."""
         for subscription in tuple(self._subscriptions):
-            if subscription.wants_events:
+            if subscription.consumer is None:
                 subscription.stream.write(event)
 
     def stop(self) -> None:
@@ -148,7 +153,7 @@ class ChangeFeed:
             self._heads.clear()
             return
         self._is_polling, self._polled_at = True, now
-        due = [one for one in self._subscriptions if one.wants_events and one.present_until <= now]
+        due = [one for one in self._subscriptions if one.consumer is None and one.present_until <= now]
         due = sorted(due, key=attrgetter("present_until"))[:PRESENT_MAX]
         for subscription in due:
             subscription.present_until = now + PRESENCE_INTERVAL_SECONDS
@@ -158,7 +163,7 @@ class ChangeFeed:
             *(one.credential for one in subscriptions),
             *(credential for credential, _ in admissions),
         )
-        cursor = self._cursor if any(one.wants_events for one in subscriptions) else ""
+        cursor = self._cursor if subscriptions else ""
         request = ListChanges(ReadLevel.LINEARIZABLE, "", cursor, credentials, len(due), reaction_counts=True)
         self._link.call(
             request, partial(self._polled, subscriptions, [admitted for _, admitted in admissions])
@@ -195,22 +200,32 @@ class ChangeFeed:
 
     def _deliver(self, changes: Changes, subscriptions: list[Subscription]) -> None:
         """Write to each stream once, with all of its events."""
-        self._cursor, now = changes.cursor, self._seconds()
-        events: list[list[bytes]] = [[] for _ in changes.users]
-        for delivery in changes.deliveries:
-            encoded = pack_json(delivery.events)[1:-1]
+        since, self._cursor, now = self._cursor, changes.cursor, self._seconds()
+        events: list[list[int]] = [[] for _ in changes.users]
+        for number, delivery in enumerate(changes.deliveries):
             for position in range(len(events)) if delivery.to is None else delivery.to:
-                events[position].append(encoded)
-        join = cache(b",".join)  # streams with the same events share one copy
+                events[position].append(number)
+        encoded = [pack_json(delivery.events)[1:-1] for delivery in changes.deliveries]
+        # Streams with the same events share one copy.
+        join = cache(lambda numbers: b",".join([encoded[number] for number in numbers]))
         for subscription, user, own in zip(subscriptions, changes.users, events, strict=False):
-            if user is None:
+            if subscription not in self._subscriptions:
+                continue
+            consumer = subscription.consumer
+            if user is None or (
+                consumer and board_of(subscription.cursor) not in {"", board_of(self._cursor)}
+            ):
                 self.remove(subscription)
                 subscription.stream.end()
-            elif subscription.wants_events and subscription in self._subscriptions:
-                if not changes.is_complete:
-                    self._send(subscription, changes.cursor, b"")  # the page sees the gap
-                elif own or now - subscription.written_at >= CURSOR_SECONDS:
-                    self._send(subscription, subscription.cursor, join(tuple(own)))
+            elif consumer is not None:
+                is_complete = changes.is_complete and subscription.cursor == since
+                subscription.cursor = self._cursor
+                batch = [event for number in own for event in changes.deliveries[number].events]
+                consumer(batch if is_complete else None)
+            elif not changes.is_complete:
+                self._send(subscription, changes.cursor, b"")  # the page sees the gap
+            elif own or now - subscription.written_at >= CURSOR_SECONDS:
+                self._send(subscription, subscription.cursor, join(tuple(own)))
 
     def _send(self, subscription: Subscription, since: str, events: bytes) -> None:
         """Send all events of a page between the cursor ``since`` and the current one."""

@@ -26,7 +26,7 @@ from bulletin.roles.web.errors import (
 
 _CORS_HEADERS: Final = {
     "Access-Control-Allow-Methods": "GET, POST",
-    "Access-Control-Allow-Headers": "Authorization, Content-Type, Bulletin-Board",
+    "Access-Control-Allow-Headers": "Authorization, Content-Type, Bulletin-Board, Last-Event-ID",
     "Access-Control-Expose-Headers": "Retry-After",
     "Access-Control-Max-Age": "3600",
 }

@@ -31,6 +31,7 @@ from bulletin.roles.web.errors import (
     refusal_response,
 )
 from bulletin.roles.web.http_channel import StreamingRequest
+from bulletin.roles.web.openapi import serve_openapi
 from bulletin.roles.web.origins import OriginCheck
 from bulletin.roles.web.page_builds import ReloadAdvice
 from bulletin.roles.web.people_list import PeopleList
@@ -125,6 +126,7 @@ class RootResource(Resource):
             "/api/events": Route(("GET",), streams.open_events),
             "/api/feed": Route(("GET",), streams.open_feed),
             "/api/reload": Route(READ_METHODS, reload_advice.serve),
+            "/api/openapi.json": Route(READ_METHODS, serve_openapi),
             "/api/qr": Route(WRITE_METHODS, partial(draw_qr_code, link)),
             "/api/push": Route(READ_METHODS + WRITE_METHODS, partial(handle_push, link)),
             "/api/cluster": Route(READ_METHODS + WRITE_METHODS, self._cluster_state),
@@ -136,6 +138,7 @@ class RootResource(Resource):
             text_field = "message" if row in _TEXT_OPERATIONS else None
             handler = partial(call_on_expected_board, link, streams.feed, name)
             self._routes[f"/api/{name}"] = Route(methods, handler, text_field=text_field)
+        self._routes["/api/updates"] = Route(READ_METHODS + WRITE_METHODS, streams.serve_updates)
         self._routes["/api/people"] = Route(READ_METHODS + WRITE_METHODS, PeopleList(link).serve)
         self._prefix_routes = {
             "/api/file/": Route(READ_METHODS, partial(download, link)),

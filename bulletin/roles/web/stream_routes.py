@@ -1,26 +1,27 @@
-"""Opens event streams: ``/api/events`` in the documented format for scripts, and ``/api/feed`` for the page."""
+"""Opens event streams: ``/api/events`` and ``/api/updates`` for scripts, and ``/api/feed`` for the page."""
 
 from collections.abc import Callable
 from typing import Any, Final
 
-from bulletin.client.connection import BoardConnection
+from bulletin.client.connection import ALL_TOPICS, BoardConnection, NoAnswer, Refused
 from bulletin.core.board import validation
-from bulletin.core.errors import Code, Refusal
+from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.wire import publications
+from bulletin.core.wire.bot_requests import ListUpdates, Updates, valid_cursor
 from bulletin.core.wire.feed import NAME_PREFIX
 from bulletin.core.wire.replies import TOKEN_PREFIX
+from bulletin.core.wire.requests import ReadLevel
 from bulletin.roles.web.api import call_operation, query_fields
 from bulletin.roles.web.cookies import bearer_token, set_token_cookie
 from bulletin.roles.web.downloads import user_and_token
-from bulletin.roles.web.errors import HttpResponse
+from bulletin.roles.web.errors import HttpResponse, header, refusal_response
 from bulletin.roles.web.events import EventHub, Listener
 from bulletin.roles.web.feed import ChangeFeed, Subscription
 from bulletin.roles.web.http_channel import StreamingRequest
+from bulletin.roles.web.member_events import MemberEvents
 from bulletin.roles.web.presence import OnlineUsers
 from bulletin.roles.web.streams import EventStream, OpenStreams, encode_event
-
-ALL_TOPICS: Final = b""
-"""The empty prefix, which subscribes to every topic."""
+from bulletin.roles.web.update_stream import UpdateStream
 
 _TOKEN_LENGTH_MAX: Final = 128
 
@@ -51,6 +52,8 @@ class StreamRoutes:
         self.streams: Final = OpenStreams()
         self.events: Final = EventHub(link, self._online)
         self.feed: Final = ChangeFeed(poll_link, seconds, call_later)
+        self._members: Final[set[Listener]] = set()
+        """The listeners of ``/api/events`` that the feed serves, instead of ``events``."""
 
     async def open_feed(self, request: StreamingRequest) -> None:
         user, token = _credentials(request)
@@ -64,7 +67,7 @@ class StreamRoutes:
             raise Refusal(Code.NOT_AUTHORIZED)
         stream = self._open(request, account or "")
         if stream is not None:
-            self._subscribe(request, Subscription(credential, stream, wants_events=True))
+            self._subscribe(request, Subscription(credential, stream))
             stream.write(self._online.initial_event(), self.build_event)
 
     async def open_events(self, request: StreamingRequest) -> HttpResponse | None:
@@ -80,15 +83,43 @@ class StreamRoutes:
         except Refusal:
             account = ""  # these streams also open without a quorum; a later poll checks the token
         if account is None and token and self.events.requires_login:
-            raise Refusal(Code.NOT_AUTHORIZED)
+            raise Refusal(Code.NOT_AUTHORIZED, reason=Reason.INVALID_TOKEN)
         stream = self._open(request, account or "")
-        if stream is not None:
-            channels = frozenset(text for name, text in query_fields(request) if name == "channel")
-            listener = Listener(user or None, channels, stream.write, stream.abort)
+        if stream is None:
+            return None
+        channels = frozenset(text for name, text in query_fields(request) if name == "channel")
+        listener = Listener(user or None, channels, stream.write, stream.abort)
+        if account is None or (account and user not in {"", account}):  # the token is not this user's
             request.notifyFinish().addBoth(lambda _: self.events.remove(listener))
             self.events.add(listener)
             if account is not None:
-                self._subscribe(request, Subscription(token, stream, wants_events=False))
+                self._subscribe(request, Subscription(token, stream, lambda _: None))
+        else:
+            request.notifyFinish().addBoth(lambda _: self._members.discard(listener))
+            self._members.add(listener)
+            events = MemberEvents(self._link, stream, listener, token, self._online.initial_event)
+            self._subscribe(request, Subscription(token, stream, events.receive))
+            events.receive(None)
+        return None
+
+    async def serve_updates(self, request: StreamingRequest) -> HttpResponse | None:
+        """Answer with one page of updates, or with a stream if the client accepts one."""
+        if request.method != b"GET" or "text/event-stream" not in (header(request, "accept") or ""):
+            return await call_operation(self._link, "updates", request)
+        user, token = _credentials(request)
+        if bearer_token(request) and not token:
+            raise Refusal(Code.NOT_AUTHORIZED, reason=Reason.INVALID_TOKEN)
+        cursor = header(request, "last-event-id") or dict(query_fields(request)).get("cursor", "")
+        query = ListUpdates(ReadLevel.LINEARIZABLE, user, cursor and valid_cursor(cursor, "cursor"))
+        try:
+            first = await self._link.ask(query, Updates, token=token or None)
+        except (Refused, NoAnswer) as error:
+            return refusal_response(request, error)
+        stream = self._open(request, (token and await self.feed.admit(token)) or "")
+        if stream is not None:
+            updates = UpdateStream(self._link, stream, query, token or None)
+            self._subscribe(request, Subscription(token or NAME_PREFIX + user, stream, updates.receive))
+            updates.start(first)
         return None
 
     def _open(self, request: StreamingRequest, account: str) -> EventStream | None:
@@ -134,6 +165,9 @@ class StreamRoutes:
         if event := self._online.change_event():
             self.events.broadcast(event)
             self.feed.broadcast(event)
+            for listener in tuple(self._members):
+                if listener.has_heads:
+                    listener.write(event)
 
     def keep_alive(self) -> None:
         self.streams.broadcast(encode_event("alive", {}))

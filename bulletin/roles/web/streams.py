@@ -4,6 +4,7 @@ from collections import Counter, deque
 from collections.abc import Iterator
 from typing import Final
 
+from twisted.internet.defer import Deferred
 from twisted.internet.interfaces import IPushProducer
 from zope.interface import implementer
 
@@ -23,9 +24,10 @@ RETRY_FIELD: Final = b"retry: 500\n\n"
 """The server-sent events field that tells browsers to reconnect after 500 ms."""
 
 
-def encode_event(name: str, data: object) -> bytes:
+def encode_event(name: str, data: object, id_: str = "") -> bytes:
     """Encode a server-sent event with JSON data."""
-    return b"event: %s\ndata: %s\n\n" % (name.encode(), pack_json(data))
+    id_line = b"id: %s\n" % id_.encode() if id_ else b""
+    return b"event: %s\n%sdata: %s\n\n" % (name.encode(), id_line, pack_json(data))
 
 
 @implementer(IPushProducer)
@@ -43,13 +45,28 @@ class EventStream:
         """The bytes that were added since the client last kept up."""
         self._backlog: Final[deque[memoryview]] = deque()
         """What waits for the connection to drain. Other streams share these bytes."""
+        self._drained: Deferred[None] | None = None
         request.setHeader("content-type", "text/event-stream; charset=utf-8")
         request.setHeader("x-accel-buffering", "no")  # stops nginx from buffering events
         request.registerProducer(self, True)
         request.write(RETRY_FIELD)
 
+    @property
+    def is_open(self) -> bool:
+        return self._request.channel is not None and not self._request.finished
+
+    async def write_when_drained(self, *parts: bytes) -> None:
+        """Wait until the client keeps up, and then write. Only one coroutine may wait at a time."""
+        if self._paused and self.is_open:
+            self._drained = Deferred()
+            await self._drained
+        if parts:
+            self.write(*parts)
+
     def write(self, *parts: bytes) -> None:
         """Send the concatenation of some parts. A long part is not copied until the connection can take it."""
+        if not self.is_open:
+            return
         size = sum(map(len, parts))
         if self._paused:
             self._unread += size
@@ -91,6 +108,9 @@ class EventStream:
         self._write_backlog()
         if not self._backlog:
             self._unread = 0
+        if not self._paused and self._drained is not None:
+            drained, self._drained = self._drained, None
+            drained.callback(None)
 
     def stopProducing(self) -> None:
         """Do nothing: the stream is removed when its request finishes."""

@@ -29,6 +29,8 @@ from bulletin.core.board.settings import (
 from bulletin.core.codec import pack_json
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.limits import PIECE_BYTES, REQUEST_BYTES_MAX
+from bulletin.core.wire.english import with_english_names
+from bulletin.core.wire.feed import Changes, ListChanges
 from bulletin.core.wire.replies import TOKEN_PREFIX, PieceStored, Posted, SettingsShown
 from bulletin.core.wire.requests import UNKNOWN_TYPE, Attachment, Publish, ReadLevel, ShowSettings
 from bulletin.roles.web.api import query_fields
@@ -64,6 +66,13 @@ class Uploads:
         """Upload the body as a file, and post it if the query string names a channel."""
         fields = dict(query_fields(request))
         user, token = user_and_token(request)
+        if token and not user:
+            try:
+                user = (await self._link.ask(ListChanges(ReadLevel.LOCAL), Changes, token=token)).users[
+                    0
+                ] or ""
+            except (Refused, NoAnswer) as error:
+                return refusal_response(request, error)
         validation.writable_name(user or None, "user")
         channel, name, id_ = fields.get("channel", ""), _file_name(request), os.urandom(16).hex()
         try:
@@ -86,7 +95,7 @@ class Uploads:
                 raise
         except (Refused, NoAnswer) as error:
             return refusal_response(request, error)
-        return HttpResponse(200, pack_json(result) + b"\n")
+        return HttpResponse(200, pack_json(with_english_names(result)) + b"\n")
 
     async def _check_permission(
         self, user: str, token: str | None, channel: str

@@ -597,8 +597,9 @@ class FailureTests(SessionTestCase):
         self.type("/join geral")
         before = len(self.notices)
         self.board.posts.clear()
-        self.board.write("geral", "novo")
+        self.board.write("geral", "antigo")
         self.pass_time(12)
+        self.sockets.publish(*self.board.write("geral", "novo"))
         self.assertEqual(len(self.notices), before + 1)
         self.assertEqual(self.texts(), ["um", "dois", "novo"])
 

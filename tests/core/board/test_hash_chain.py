@@ -24,6 +24,7 @@ CHANGES = {
     "auth": AuthMethod.TOKEN,
 }
 NOT_COVERED = {
+    "owner",
     "kind",
     "stream",
     "position",

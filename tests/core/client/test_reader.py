@@ -414,11 +414,14 @@ class ResetTests(SynchronousTestCase):
         self.harness = Harness()
         self.harness.write(20)
 
-    def test_resuming_beyond_the_last_post_emits_a_was_reset_event_and_restarts_from_post_1(self):
+    def test_resuming_beyond_the_last_post_emits_a_was_reset_event_and_continues_from_the_end(self):
         self.harness.follow(since=50)
         self.harness.answer_all_pages()
         self.assertEqual(self.harness.other_events(), [WasReset(GERAL, 50, 20), Caught(GERAL)])
-        self.assertEqual(self.harness.seqs(), list(range(1, 21)))
+        self.harness.write(1)
+        self.harness.advance(IDLE_POLL_SECONDS + 0.1)
+        self.harness.answer_all_pages()
+        self.assertEqual(self.harness.seqs(), [21])
 
     def replace(self, count):
         """Replace the history with ``count`` posts of another board."""
@@ -432,7 +435,7 @@ class ResetTests(SynchronousTestCase):
         self.harness.advance(IDLE_POLL_SECONDS + 0.1)
         self.harness.answer_all_pages()
         self.assertEqual(self.harness.other_events()[1:], [WasReset(GERAL, 20, 20)])
-        self.assertEqual(len(self.harness.seqs()), 25)
+        self.assertEqual(len(self.harness.seqs()), 5)
 
     def test_wiped_board_is_detected_if_refilled_with_fewer_posts_than_before(self):
         self.harness.follow(last=5)
@@ -442,7 +445,7 @@ class ResetTests(SynchronousTestCase):
         self.harness.advance(IDLE_POLL_SECONDS + 0.1)
         self.harness.answer_all_pages()
         self.assertEqual(self.harness.other_events()[1:], [WasReset(GERAL, 20, 3)])
-        self.assertEqual(self.harness.seqs()[5:], [1, 2, 3])
+        self.assertEqual(self.harness.seqs()[5:], [])
 
     def test_beacon_that_announces_an_already_delivered_seq_causes_no_fetch(self):
         self.harness.follow(last=1)

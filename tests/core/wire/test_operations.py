@@ -1,22 +1,15 @@
 """Tests that the table of operations matches the protocol's documentation."""
 
-import re
-from pathlib import Path
-
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.wire.envelope import echoable_name
 from bulletin.core.wire.requests import OPERATIONS_BY_NAME
-
-PROTOCOL = Path(__file__).parents[3] / "docs/reference/protocol.md"
+from tests.operations_page import PAGE, render
 
 
 class OperationTableTests(SynchronousTestCase):
-    def test_operation_names_match_the_protocol_documentation(self):
-        _, _, table = PROTOCOL.read_text("utf-8").partition("| operation | native; service; other names |")
-        rows = [line.split("|")[2] for line in table.partition("\n\n")[0].splitlines()[2:]]
-        documented = {tuple(re.findall("`(.+?)`", names)) for names in rows}
-        self.assertEqual({operation.names for operation in OPERATIONS_BY_NAME.values()}, documented)
+    def test_reference_is_current(self):
+        self.assertEqual(PAGE.read_text("utf-8"), render(), "run: python -m tests.operations_page")
 
     def test_operation_names_are_safe_to_echo(self):
         for name in OPERATIONS_BY_NAME:

@@ -16,6 +16,7 @@ from bulletin.core.board.outcome import Answer
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.limits import CLOCK_MAX
 from bulletin.core.wire import replies, requests
+from bulletin.core.wire.bot_requests import Bot, BotList, Updates
 from bulletin.core.wire.envelope import Dialect, Encoding, Header, fallback_header
 from bulletin.core.wire.feed import Changes, Delivery
 from bulletin.core.wire.group_replies import (
@@ -106,6 +107,8 @@ EXAMPLES = {
         more=True,
         threads=(ThreadSummary(5, 2, 9, ("bia",), is_answered=True),),
     ),
+    Updates: Updates((), "ab-12", more=True, was_reset=True),
+    BotList: BotList((Bot("robo", "ana", is_revoked=True),)),
     PushKey: PushKey("BAAA"),
     PushTested: PushTested(410, "gone"),
     MentionReport: MentionReport(("ana",), ("bia",), ("caio",), all_denied=True),

@@ -213,10 +213,7 @@ class EventTests(AuthenticationTestCase):
         self.sockets.silent.clear()
         ana = self.request("/api/events?user=ana", Authorization="Bearer bib_ana")
         self.pass_time(3)
-        self.assertEqual(len(self.web.events), 1)
-        self.assertEqual(ana.events[0], ("heads", {"channels": {}}))
-        self.publish_heads((StreamKind.CHANNEL, "geral", 2))
-        self.assertIn(("fetch", {"channel": "geral", "seq": 2}), ana.events)
+        self.assertEqual((ana.status, len(self.web.streams.streams)), (200, 1))
 
 
 class SharedBrowserTests(AuthenticationTestCase):

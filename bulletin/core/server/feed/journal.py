@@ -2,6 +2,7 @@
 
 from collections import OrderedDict, deque
 from enum import Enum, auto
+from itertools import takewhile
 from typing import Final, NamedTuple
 
 from bulletin.core.board.model import StreamKind, split_post_key
@@ -68,9 +69,10 @@ class Journal:
 
     :param board_id: tells this board's log indexes from those of another board, such as one that was restored.
     :param applied: the last log index that is applied already.
+    :param clock: the Lamport clock at that index.
     """
 
-    def __init__(self, streams: StreamIndex, board_id: str, applied: int) -> None:
+    def __init__(self, streams: StreamIndex, board_id: str, applied: int, clock: int) -> None:
         self._streams: Final = streams
         self.board_id: Final = board_id
         self.horizon = applied
@@ -78,9 +80,15 @@ class Journal:
         self._changes: Final[OrderedDict[Change, int]] = OrderedDict()
         self._post_indexes: Final[dict[str, deque[int]]] = {}
         """For each channel, the log indexes of its latest posts."""
+        self._first_clock: Final = clock
+        self._last_clocks: Final[OrderedDict[str, int]] = OrderedDict()
+        """The Lamport clock of each stream's latest post, in ascending order."""
 
     def record(self, index: int, outcome: Outcome) -> None:
         post = outcome.post
+        if post is not None:
+            self._last_clocks[post.stream] = post.clock
+            self._last_clocks.move_to_end(post.stream)
         if post is None or not post.imported:
             self._record_news(index, outcome)
         elif SettingRow(IMPORTING, post.stream, "", None) in outcome.rows:
@@ -172,3 +180,9 @@ class Journal:
             for channel, indexes in self._post_indexes.items()
             if indexes[-1] > index
         }
+
+    def streams_posted_after(self, clock: int) -> list[str] | None:
+        """Return the streams that have a post above a Lamport clock, or None if that is before the journal began."""
+        if clock < self._first_clock:
+            return None
+        return list(takewhile(lambda name: self._last_clocks[name] > clock, reversed(self._last_clocks)))

@@ -184,7 +184,9 @@ class Pusher:
     async def _audience_of(self, post: Post) -> Audience:
         is_reply = post.reply and post.kind is StreamKind.CHANNEL
         parents = await self._read((post.kind, post.stream), post.reply, post.reply) if is_reply else []
-        replied_to = next((parent.user for parent in parents if not (parent.deleted or parent.bot)), "")
+        replied_to = next(
+            (parent.user for parent in parents if not (parent.deleted or parent.by_webhook)), ""
+        )
         users = recipients(self.dispatcher.board, post, replied_to)
         return Audience(post, users, self._requests.now().monotonic)
 

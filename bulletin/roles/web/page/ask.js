@@ -66,7 +66,8 @@ export function timeout(duration) {
 }
 
 async function ask(name, request) {
-  const response = await fetch(`api/${name}`, { signal: timeout(15000), ...request }).catch(() => null);
+  const headers = { 'Bulletin-Names': 'wire', ...request.headers };
+  const response = await fetch(`api/${name}`, { signal: timeout(15000), ...request, headers }).catch(() => null);
   const answer = await response?.json().catch(() => null);
   if (!answer || !(response.ok || answer.erro)) {
     // This is not the board's answer. A proxy's other errors can pass, even a 404 while the web role restarts.

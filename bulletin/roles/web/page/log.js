@@ -231,7 +231,7 @@ function content(row, context, shown, oldText) {
   return [
     avatar(row.author),
     element('header', {},
-      element('button', { type: 'button', className: 'who', title: row.author, tabIndex: -1, dir: 'auto', 'aria-haspopup': 'dialog', 'data-user': row.author, 'data-bot': Boolean(post?.bot) }, name),
+      element('button', { type: 'button', className: 'who', title: row.author, tabIndex: -1, dir: 'auto', 'aria-haspopup': 'dialog', 'data-user': row.author, 'data-bot': Boolean(post?.bot && !post.dono) }, name),
       ...botTag(post), ...badgeOf(post),
       element('time', { dateTime: time.toISOString(), title: moment.format(time) }, hour.format(time)),
       ...importedTag(post),

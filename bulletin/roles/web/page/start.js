@@ -14,6 +14,7 @@ import { showBadges } from './inbox/badges.js';
 import { offerSound } from './inbox/chime.js';
 import { startMenu } from './menu/menu.js';
 import { showBoardName } from './profile/board-name.js';
+import { offerBots } from './bots/menu.js';
 import { startProfile } from './profile/profile.js';
 import { offerPush } from './push/menu.js';
 import { unsubscribe } from './push/subscription.js';
@@ -103,6 +104,7 @@ async function start() {
   chat = new Chat(user);
   const refresh = () => chat.loader.reloadLists();
   startProfile(user, refresh);
+  offerBots(user);
   offerAdministration(chat.account, refresh);
   offerPush(user, chat.account);
   offerSound();

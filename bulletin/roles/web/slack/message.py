@@ -66,6 +66,9 @@ def message_to_text(message: Node) -> str:
     text = _clean(convert(_string(message, "text")))
     if text and text not in parts and text != "\n".join(parts):
         shown.insert(0, text)
+    title = _clean(from_plain_text(_string(message, "title")))  # Slack has none, but Apprise sends one
+    if title and title not in shown:
+        shown.insert(0, title)
     return "\n".join(shown)
 
 

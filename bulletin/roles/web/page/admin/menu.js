@@ -3,18 +3,12 @@
 
 import { element, find, icon } from '../dom.js';
 import { sentenceTable } from '../i18n/table.js';
+import { orOfferReload } from '../loading/lazy.js';
 import { addToMenu } from '../menu/menu.js';
-import { question } from '../question.js';
 
 const say = sentenceTable(
-  {
-    invite: 'Invite people', people: 'Manage people', board: 'Board settings',
-    notLoaded: 'This part of the page could not be loaded', notLoadedHelp: 'Check your connection, then reload the page.', reload: 'Reload',
-  },
-  {
-    invite: 'Convidar pessoas', people: 'Gerenciar pessoas', board: 'Configurações do mural',
-    notLoaded: 'Não foi possível carregar esta parte da página', notLoadedHelp: 'Verifique sua conexão e recarregue a página.', reload: 'Recarregar',
-  },
+  { invite: 'Invite people', people: 'Manage people', board: 'Board settings' },
+  { invite: 'Convidar pessoas', people: 'Gerenciar pessoas', board: 'Configurações do mural' },
 );
 
 /**
@@ -27,12 +21,8 @@ export function offerAdministration(account, refresh) {
   let dialog;
   /** @param {import('./dialog.js').Tab} tab */
   const open = async (tab) => {
-    // Browsers don't retry a module that has failed, and after an upgrade it may not fit this page.
-    const module = await import('./dialog.js').catch(console.warn);
-    if (!module) {
-      question({ title: say('notLoaded'), help: say('notLoadedHelp'), user: '', button: say('reload'), send: () => location.reload() });
-      return;
-    }
+    const module = await orOfferReload(import('./dialog.js'));
+    if (!module) return;
     dialog ??= new module.AdminDialog(account, refresh);
     dialog.open(tab);
   };

@@ -16,6 +16,7 @@ import { say } from './sentences.js';
  * @property {boolean} has_password
  * @property {boolean} administrator
  * @property {boolean} removed
+ * @property {string} [owner] Only a bot has one.
  * @property {number} muted_until In seconds since the epoch, or 0.
  */
 

@@ -26,8 +26,9 @@ const fact = (term, ...description) => [element('dt', { className: 'muted' }, te
  * @param {import('../admin/people.js').Person} person
  * @param {Record<string, string>} roles The roles in the open channel.
  */
-function roleOf({ name, administrator, removed }, roles) {
+function roleOf({ name, administrator, removed, owner }, roles) {
   if (removed) return element('strong', { className: 'error' }, say('removed'));
+  if (owner) return sayCommon('bot');
   if (administrator) return badge();
   const [, role] = Object.entries(CHANNEL_ROLES).find(([stored]) => roles[name] === stored) ?? [];
   return say(role ?? 'member');
@@ -52,6 +53,7 @@ export async function openCard(user, isWebhook, roles) {
     /** @type {import('../admin/people.js').Person | undefined} The list leaves out a name that a webhook has taken since. */
     const person = isWebhook ? undefined : (await read('people', { which: user })).people[0];
     facts.append(...fact(say('role'), person ? roleOf(person, roles) : sayCommon('bot')));
+    if (person?.owner) facts.append(...fact(say('owner'), element('bdi', {}, displayName(person.owner))));
     if (person?.removed) return;
     note.textContent = !person ? say('webhook') : person.has_password ? '' : say('noPassword');
     if (!person) return;

@@ -1,0 +1,147 @@
+"""Derives JSON schemas and their descriptions from the declarations of the wire's classes."""
+
+import re
+from enum import Enum
+from types import NoneType, UnionType
+from typing import Annotated, Any, Final, Union, get_args, get_origin
+
+import attrs
+
+from bulletin.core.board.commands import Value
+from bulletin.core.board.model import File, Poll, Post
+from bulletin.core.board.search import TypedFilter
+from bulletin.core.board.settings import RULES
+from bulletin.core.wire.english import SETTINGS, VALUES, english_name
+from bulletin.core.wire.fields import Field, Schema, fields_of
+from bulletin.core.wire.group_replies import About
+from bulletin.core.wire.group_requests import Subscription
+from bulletin.core.wire.publications import FILE_FIELDS, POLL_FIELDS, Published
+from bulletin.core.wire.replies import TYPED_FILTER_FIELDS
+
+Json = dict[str, Any]
+
+STRING: Final[Json] = {"type": "string"}
+
+_PRIMITIVES: Final[dict[object, str]] = {
+    str: "string", bytes: "string", bool: "boolean", int: "integer", float: "number", NoneType: "null"
+}  # fmt: skip
+
+_SEPARATE_FIELDS: Final[dict[type, Schema]] = {
+    File: FILE_FIELDS, Poll: POLL_FIELDS, TypedFilter: TYPED_FILTER_FIELDS
+}  # fmt: skip
+"""The classes of the board's model, which have no wire annotations."""
+
+_PARAMETER: Final = re.compile(r":param (\w+): (.*?)(?=:param |\Z)")
+_CODE_REFERENCE: Final = re.compile(
+    r" \((see )?:\w+:`[^`]*`\)| :class:`[^`]*` describes the fields\.|:\w+:(?=`)"
+)
+
+
+def object_schema(properties: Json, *required: str) -> Json:
+    return {"type": "object", "properties": properties, **({"required": list(required)} if required else {})}
+
+
+def choice_of(wire_name: str) -> Json:
+    return STRING | {"enum": list(dict.fromkeys(VALUES[wire_name].values()))}
+
+
+def documentation(cls: type, fields: Schema) -> tuple[str, dict[str, str]]:
+    """Return a class's first paragraph and its attributes' descriptions, in Markdown and with English names."""
+    names = {attribute: english_name(field) for attribute, field in fields}
+
+    def convert(text: str) -> str:
+        text = _CODE_REFERENCE.sub("", " ".join(text.split())).replace("None", "omitted")
+        return re.sub(r"``(.*?)``", lambda match: f"`{names.get(match[1], match[1])}`", text)
+
+    sources = (Post, cls) if cls is Published else reversed(cls.__mro__)
+    pairs = (pair for source in sources for pair in _PARAMETER.findall(convert(source.__doc__ or "")))
+    return convert((cls.__doc__ or "").partition("\n\n")[0]), {name: text.strip() for name, text in pairs}
+
+
+class Schemas:
+    """Describes types, and collects the classes among them in ``components``."""
+
+    def __init__(self) -> None:
+        self.components: Final[Json] = {}
+
+    def of_request(self, cls: type, fields: Schema) -> Json:
+        has_password = any(
+            field.name == "senha" for _, field in fields
+        )  # otherwise a token may name the user
+        required = [field for _, field in fields if field.required and (has_password or field.name != "user")]
+        properties = self._properties(cls, fields)
+        for _, field in fields:
+            schema = properties[english_name(field)]
+            if field.name == "ajuste":
+                schema["enum"] = [SETTINGS[name] for name, rule in RULES.items() if rule.is_settable]
+            elif field.name in VALUES:
+                schema |= choice_of(field.name)
+            elif field.minimum is not None:
+                schema["minimum"] = field.minimum
+            elif field in required and schema.get("type") == "string":
+                schema["minLength"] = 1
+        return object_schema(properties, *map(english_name, required))
+
+    def of_type(self, kind: Any) -> Json:
+        origin, arguments = get_origin(kind), get_args(kind)
+        if kind in _PRIMITIVES:
+            return {"type": _PRIMITIVES[kind]}
+        if kind is Any or kind == Value:
+            return {}
+        if origin in (Union, UnionType):
+            return self._union(arguments)
+        if origin is tuple and get_origin(arguments[0]) is tuple:  # pairs are sent as a map
+            origin, arguments = dict, get_args(arguments[0])
+        if origin is dict:
+            return {"type": "object", "additionalProperties": self.of_type(arguments[1])}
+        if origin is tuple:
+            return {"type": "array", "items": self.of_type(arguments[0])}
+        return (
+            STRING | {"enum": [each.value for each in kind]} if issubclass(kind, Enum) else self._named(kind)
+        )
+
+    def _union(self, kinds: tuple[Any, ...]) -> Json:
+        if len(kinds) == 1:
+            return self.of_type(kinds[0])
+        names = list(dict.fromkeys(_PRIMITIVES[kind] for kind in kinds))
+        return {"type": names if len(names) > 1 else names[0]}
+
+    def _named(self, cls: type) -> Json:
+        if cls.__name__ not in self.components:
+            fields = _SEPARATE_FIELDS.get(cls) or fields_of(cls)
+            extra, required = _UNDECLARED.get(cls, ({}, ()))
+            sent = (english_name(field) for _, field in fields if field.always)
+            schema = object_schema(extra | self._properties(cls, fields), *required, *sent)
+            self.components[cls.__name__] = schema | {"description": documentation(cls, fields)[0]}
+        return {"$ref": f"#/components/schemas/{cls.__name__}"}
+
+    def _properties(self, cls: type, fields: Schema) -> Json:
+        texts = documentation(cls, fields)[1]
+        return {
+            english_name(field): self._of_field(cls, attribute, field)
+            | ({"description": texts[attribute]} if attribute in texts else {})
+            for attribute, field in fields
+        }
+
+    def _of_field(self, cls: type, attribute: str, field: Field) -> Json:
+        declared = attrs.fields_dict(cls).get(attribute)
+        if declared is None or field.name == "ouvintes":  # that list is sent as lines of text
+            return self.of_type(int if field.number else bool if field.default is False else str)
+        kind = get_args(declared.type)[0] if get_origin(declared.type) is Annotated else declared.type
+        if get_origin(kind) in (Union, UnionType) and not field.always and kind != Value:
+            return self._union(tuple(each for each in get_args(kind) if each is not NoneType))
+        return self.of_type(kind)
+
+
+_UNDECLARED: Final[dict[type, tuple[Json, tuple[str, ...]]]] = {
+    Published: (
+        {"type": STRING | {"enum": ["channel", "user"]}, "user": STRING, "channel": STRING, "dst": STRING},
+        ("type", "user", "message"),
+    ),
+    About: ({"access": choice_of("politica")}, ("access",)),
+    Subscription: (
+        {"endpoint": STRING, "keys": object_schema({"p256dh": STRING, "auth": STRING}, "p256dh", "auth")},
+        ("endpoint", "keys"),
+    ),
+}
+"""The properties that handwritten encoders add to a class's declared ones, and which of them are required."""

@@ -1,0 +1,175 @@
+"""Sends ``/api/events`` to a client with a token, by converting the feed's events to the documented ones."""
+
+from collections import deque
+from collections.abc import Callable
+from typing import Any, Final
+
+from twisted.internet.defer import Deferred
+
+from bulletin.client.connection import AnyResult, BoardConnection, NoAnswer, Refused
+from bulletin.core.board.group_conversations import is_group_name
+from bulletin.core.board.history import PageQuery
+from bulletin.core.board.model import StreamKind
+from bulletin.core.board.settings import INVITE_ONLY, POLICY, PRIVATE
+from bulletin.core.limits import PAGE_POSTS_MAX
+from bulletin.core.wire.english import with_english_names
+from bulletin.core.wire.publications import to_flat_fields
+from bulletin.core.wire.replies import ChannelNames, PublishedPage, SettingsShown
+from bulletin.core.wire.requests import History, ListChannels, Query, ReadLevel, ShowSettings
+from bulletin.roles.web.events import Listener
+from bulletin.roles.web.feed import FeedEvents
+from bulletin.roles.web.streams import EventStream, encode_event
+
+PENDING_EVENTS_MAX: Final = 5000
+"""A client that is further behind gets its posts from the history instead."""
+
+_LEVEL: Final = ReadLevel.LINEARIZABLE
+
+
+class MemberEvents:
+    """One client's stream. Where the feed leaves a gap, it reads the history with the client's token.
+
+    :param online: returns the event that says who is online.
+    """
+
+    def __init__(
+        self,
+        link: BoardConnection,
+        stream: EventStream,
+        listener: Listener,
+        token: str,
+        online: Callable[[], bytes],
+    ) -> None:
+        self._link, self._stream, self._listener = link, stream, listener
+        self._token, self._online = token, online
+        self._heads: Final[dict[str, int]] = {}
+        """The last post that was sent, by channel or inbox."""
+        self._private: set[str] = set()
+        self._pending: Final[deque[dict[str, Any]]] = deque()
+        self._is_invite_only = self._is_sending = self._has_gap = False
+
+    def receive(self, events: FeedEvents) -> None:
+        if events is None or len(self._pending) > PENDING_EVENTS_MAX:
+            self._has_gap = True
+            self._pending.clear()
+        for event in events or ():
+            if event["event"] == "channel" and "settings" in event:  # it follows the channel's posts
+                (self._private.add if event["settings"][PRIVATE] else self._private.discard)(event["channel"])
+            self._pending.append(event)
+        if (self._pending or self._has_gap) and not self._is_sending:
+            Deferred.fromCoroutine(self._send_pending())
+
+    async def _send_pending(self) -> None:
+        self._is_sending = True
+        try:
+            while (self._pending or self._has_gap) and self._stream.is_open:
+                await (self._synchronize() if self._has_gap else self._convert(self._pending.popleft()))
+        except (Refused, NoAnswer):
+            self._has_gap = True  # The feed's next poll retries, or ends the stream if the token is invalid.
+        finally:
+            self._is_sending = False
+
+    async def _synchronize(self) -> None:
+        """Send ``heads`` to a new client, and to any other the posts that it has missed."""
+        self._has_gap = False
+        settings = (await self._ask(ShowSettings(_LEVEL, "", ""), SettingsShown)).settings
+        self._private, self._is_invite_only = set(settings["privados"]), settings[POLICY] == INVITE_ONLY
+        listed, user = await self._ask(ListChannels(_LEVEL), ChannelNames), self._listener.user
+        heads = {
+            name: seq
+            for name, seq in zip(listed.names, listed.seqs, strict=True)
+            if seq is not None and self._follows(name)
+        }
+        event: dict[str, Any] = {"channels": dict(heads)}
+        if user is not None:
+            heads[user] = event["user"] = (await self._read(user, None, 1)).head
+        if self._listener.has_heads:
+            for name, seq in heads.items():
+                await self._catch_up(name, seq)
+        else:
+            self._heads.update(heads)
+            self._listener.has_heads = True
+            self._stream.write(encode_event("heads", event), self._online())
+
+    def _follows(self, channel: str) -> bool:
+        listener = self._listener
+        if listener.channels:
+            return channel in listener.channels
+        return listener.user is not None or not (is_group_name(channel) and channel in self._private)
+
+    async def _convert(self, event: dict[str, Any]) -> None:
+        match event:
+            case {"post": post}:
+                await self._convert_post(post, is_new=event["event"] == "post")
+            case {"channel": channel}:
+                if self._follows(channel):
+                    await self._convert_change(channel, event)
+            case {"event": "stale"}:
+                self._has_gap = True
+            case {"event": "people", "people": people}:
+                for person in people:
+                    await self._send("person", {"user": person["name"]})
+            case {"event": "account"} if self._stream.account:
+                await self._send("person", {"user": self._stream.account})
+            case {"event": "board", "settings": settings}:
+                self._is_invite_only = settings[POLICY] == INVITE_ONLY
+                await self._send("board", {})
+
+    async def _convert_post(self, post: dict[str, Any], *, is_new: bool) -> None:
+        name, seq = post["topic"], post["seq"]
+        if not (self._follows(name) if "channel" in post else name == self._listener.user):
+            return
+        if is_new:
+            await self._catch_up(name, seq - 1)
+            if seq <= self._heads[name]:
+                return
+            self._heads[name] = seq
+        await self._send_post("post" if is_new else "changed", post)
+
+    async def _convert_change(self, channel: str, event: dict[str, Any]) -> None:
+        match event:
+            case {"event": "reactions" | "votes", "seq": seq}:
+                for post in (await self._read(channel, seq - 1, 1)).posts:
+                    await self._send_post("changed", to_flat_fields(post))
+            case {"event": "stale", "seq": seq}:
+                await self._catch_up(channel, seq)
+            case {"event": "channel"}:
+                if "seq" not in event:  # deleted, or no longer readable
+                    self._heads.pop(channel, None)
+                elif channel in self._heads:
+                    self._heads[channel] = max(self._heads[channel], event.get("importado_ate", 0))
+                else:
+                    await self._catch_up(channel, event["seq"])
+                await self._send("settings", {"channel": channel})
+
+    async def _catch_up(self, name: str, seq: int) -> None:
+        """Send a stream's posts up to ``seq``. A channel that is new to the client starts after that."""
+        if name not in self._heads:
+            self._heads[name] = seq
+            await self._send("channel", {"channel": name, "seq": seq})
+        while self._heads[name] < seq and self._stream.is_open:
+            page = await self._read(name, self._heads[name], PAGE_POSTS_MAX)
+            self._heads[name] = page.posts[-1].seq if page.posts else seq
+            for post in page.posts:
+                await self._send_post("post", to_flat_fields(post))
+
+    async def _send_post(self, event: str, post: dict[str, Any]) -> None:
+        if event == "post" and post.get("imported"):
+            return
+        name, key = post["topic"], "channel" if "channel" in post else "user"
+        await self._send(event, with_english_names(post))
+        # Scripts that were written for earlier versions expect this event for a restricted post.
+        if key == "user" or self._is_invite_only or name in self._private:
+            await self._send("fetch", {key: name, "seq": post["seq"]})
+
+    async def _send(self, event: str, fields: dict[str, Any]) -> None:
+        await self._stream.write_when_drained(encode_event(event, fields))
+
+    async def _read(self, name: str, since: int | None, limit: int) -> PublishedPage:
+        kind = StreamKind.INBOX if name == self._listener.user else StreamKind.CHANNEL
+        return await self._ask(
+            History(_LEVEL, PageQuery(kind, name, None, since, None, limit)), PublishedPage
+        )
+
+    async def _ask(self, query: Query, expected: type[AnyResult]) -> AnyResult:
+        return await self._link.ask(query, expected, token=self._token)

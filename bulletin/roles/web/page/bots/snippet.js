@@ -1,0 +1,19 @@
+// @ts-check
+
+/**
+ * Returns a new bot's first program. `cli/bot_program.txt` is the same.
+ * @param {string} address
+ * @param {string} token
+ */
+export const snippet = (address, token) => [
+  'import asyncio',
+  'from bulletin.client import connect',
+  '',
+  'async def main():',
+  `    async with connect(${JSON.stringify(address)}, token="${token}") as board:`,
+  '        async for post in board.updates(cursor_file=__file__ + ".cursor"):',
+  '            if post.message == "!ping":',
+  '                await board.reply(post, "pong")',
+  '',
+  'asyncio.run(main())',
+].join('\n');

@@ -1,0 +1,75 @@
+"""Programs and commands use a real board, over both transports."""
+
+import json
+import os
+import subprocess
+import sys
+import tempfile
+from pathlib import Path
+
+from twisted.trial.unittest import SynchronousTestCase
+
+from bulletin.torture.cluster import ProcessCluster
+from bulletin.torture.waiting import until
+from tests.browser.driver import WebRole
+from tests.support.optional import CADDY, require
+
+BULLETIN = ("-c", "from bulletin.cli.main import main; main()")
+
+
+class ProgramTests(SynchronousTestCase):
+    def setUp(self):
+        self.folder = Path(self.enterContext(tempfile.TemporaryDirectory(prefix="bulletin-programs-")))
+        self.environment = os.environ | dict.fromkeys(("XDG_CONFIG_HOME", "XDG_STATE_HOME"), str(self.folder))
+        self.environment |= {"PYTHONPATH": str(Path(__file__).parents[2]), "BULLETIN_TIMEOUT": "30"}
+
+    def start_board(self):
+        self.board = ProcessCluster(self.folder, servers=1)
+        self.addCleanup(self.board.destroy)
+        self.web = WebRole(self.board)
+        self.board.start()
+        self.web.write("channel", channel="geral")
+
+    def python(self, *words, status=0, **arguments):
+        result = subprocess.run(
+            [sys.executable, *words], cwd=self.folder, env=self.environment, capture_output=True, text=True,
+            check=False, timeout=300, **arguments,
+        )  # fmt: skip
+        self.assertEqual(result.returncode, status, result.stderr)
+        return result
+
+    def test_library_works_in_every_kind_of_program(self):
+        self.start_board()
+        for address in (self.board.broker_endpoint, self.web.address):
+            self.assertEqual(self.python("-m", "tests.processes.library_uses", address).stderr, "")
+
+    def test_bot_answers_once_through_caddy_despite_kills(self):
+        require(CADDY)
+        self.assertIn("75 commands", self.python("-m", "tests.processes.https_bot", "--commands=75").stdout)
+
+    def test_commands_and_the_printed_bot_need_only_the_web_port(self):
+        self.start_board()
+
+        def connect(*options):
+            return json.loads(self.python(*BULLETIN, "--json", *options, "connect", self.web.address).stdout)
+
+        self.assertEqual(connect()["broker"], self.board.broker_endpoint)
+        self.web.role.stop()
+        self.web = WebRole(self.board, 34)  # no broker is next to this port
+        self.web.role.start()
+        self.web.role.wait_ready()
+        saved = connect("--token", self.web.write("login", user="ana", password="segredo")["token"])
+        self.assertEqual((saved["broker"], saved["user"]), (self.web.address, "ana"))
+        (self.folder / "bot.py").write_text(self.python(*BULLETIN, "bot", "add", "robo").stdout)
+        bot = self.enterContext(
+            subprocess.Popen([sys.executable, "bot.py"], cwd=self.folder, env=self.environment)
+        )
+        self.addCleanup(bot.kill)
+        until((self.folder / "bot.py.cursor").exists, "the bot has started")
+        self.python(*BULLETIN, "post", "geral", "-", input="\x1b[1;32m!ping\x1b[0m\x1b[K\n")
+        self.assertIn("pong", self.python(*BULLETIN, "tail", "--count=2", "geral").stdout)
+        self.assertIn("pong", self.python(*BULLETIN, "chat", input="/join geral\ndo chat\n").stdout)
+        self.python(*BULLETIN, "export", "--to", "copia")
+        self.assertIn("do chat", "".join(path.read_text() for path in self.folder.glob("copia/**/*.jsonl")))
+        wrong = self.python(*BULLETIN, "--timeout=2", "--broker", f"{self.web.address}/x", "users", status=3)
+        self.assertIn("404", wrong.stderr)

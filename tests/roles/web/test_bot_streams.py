@@ -1,0 +1,105 @@
+"""The event streams of clients that have a token."""
+
+import re
+
+from bulletin.core.server.feed import query
+from bulletin.core.wire.feed import ListChanges
+from bulletin.core.wire.requests import ListChannels
+from tests.roles.web.test_feed import FeedTestCase
+
+
+def texts(stream, event="post"):
+    return [data["message"] for name, data in stream.events if name == event]
+
+
+class BotStreamTests(FeedTestCase):
+    def setUp(self):
+        super().setUp()
+        self.change(self.ana, "politica", "convite")
+        self.private_channel("nosso", "bia")
+        self.private_channel("alheio")
+        self.say(self.ana, "antes", "nosso")
+
+    def updates(self, **headers):
+        bearer = f"Bearer {self.bia['token']}"
+        stream = self.request("/api/updates", Authorization=bearer, Accept="text/event-stream", **headers)
+        self.pass_time(0.1)
+        return stream
+
+    def both(self):
+        return self.open(self.bia, "/api/events"), self.updates()
+
+    def test_streams_have_what_the_user_may_read_until_access_ends(self):
+        events, _ = streams = self.both()
+        self.assertEqual(events.events[0], ("heads", {"channels": {"geral": 0, "nosso": 1}, "user": 0}))
+        self.done("channel", **self.ana, channel="novo")
+        for channel in ("geral", "alheio", "nosso", "novo"):
+            self.say(self.ana, channel, channel)
+        self.done("message", **self.ana, dst="bia", message="privada")
+        self.relay(3)
+        self.done("react", **self.ana, channel="nosso", seq=1, emoji="👍")
+        self.relay(3)
+        self.change(self.ana, "papel", None, channel="nosso", which="bia")
+        self.say(self.ana, "segredo", "nosso")
+        self.relay(3)
+        self.change(self.ana, "banido", True, which="bia")
+        self.say(self.ana, "depois")
+        self.relay(3)
+        for stream in streams:
+            self.assertCountEqual(texts(stream), ["geral", "nosso", "novo", "privada"])
+            self.assertTrue(stream.closed)
+        self.assertEqual(texts(events, "changed"), ["antes"])
+        self.assertIn(("fetch", {"channel": "geral", "seq": 1}), events.events)
+
+    def test_posts_that_the_feed_leaves_out_arrive_in_order(self):
+        streams, expected = self.both(), []
+        for limit in ("READS_MAX", "REPLY_BYTES_MAX", "OWN_POSTS_MAX"):
+            patch = self.patch(query, limit, 0)
+            for number in range(3):
+                expected.append(f"{limit} {number}")
+                self.say(self.ana, expected[-1], "nosso")
+            self.relay(3, lose=lambda: True)
+            patch.restore()
+            self.assertEqual(list(map(texts, streams)), [expected] * 2)
+
+    def test_slow_client_gets_everything_when_it_reads_again(self):
+        streams = self.both()
+        for stream in self.web.streams.streams:
+            stream.pauseProducing()
+        for _ in range(6):
+            self.say(self.ana, "x" * 60_000)
+            self.relay()
+        for stream in self.web.streams.streams:
+            stream.resumeProducing()
+        self.relay()
+        self.assertEqual([len(texts(stream)) for stream in streams], [6, 6])
+
+    def test_every_event_id_resumes_after_its_event(self):
+        first = self.updates()
+        for text in "abc":
+            self.say(self.ana, text)
+        self.relay()
+        ids = re.findall(r"^id: (.*)", first.body.decode(), re.MULTILINE)
+        self.assertEqual(
+            ["".join(texts(self.updates(Last_Event_ID=each))) for each in ids], ["abc", "bc", "c", ""]
+        )
+        self.assertEqual([name for name, _ in self.updates(Last_Event_ID="abc-0").events], ["ready", "reset"])
+        self.assertEqual(self.updates(Last_Event_ID="12").status, 400)
+
+    def test_idle_streams_send_no_requests_of_their_own(self):
+        self.both()
+        self.relay(3)
+        self.board.operations.clear()
+        self.relay(30)
+        self.assertEqual(set(self.board.operations), {ListChanges, ListChannels})
+
+    def test_token_alone_identifies_its_user_and_a_bad_one_is_called_invalid(self):
+        post = {"channel": "geral", "message": "oi"}
+        for path, method, body in (("publish", "POST", post), ("files/a.txt?channel=geral", "PUT", b"a")):
+            good, *bad = (
+                self.request(f"/api/{path}", method, body, Authorization=f"Bearer {token}")
+                for token in (self.bia["token"], "bib_errada", "errada")
+            )
+            self.assertEqual(good.status, 200)
+            self.assertEqual({(each.status, each.json["reason"]) for each in bad}, {(401, "invalid_token")})
+        self.assertEqual([post["user"] for post in self.page(**self.ana)], ["bia", "bia"])

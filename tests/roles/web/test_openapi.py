@@ -1,0 +1,82 @@
+"""The description of the HTTP API, and its English names."""
+
+import json
+from urllib.parse import urlencode
+
+from jsonschema import Draft202012Validator
+
+from bulletin.core.codec import pack_json
+from bulletin.core.wire.english import SETTINGS, with_english_names
+from bulletin.core.wire.envelope import Dialect, Encoding, Header
+from bulletin.core.wire.replies import fields_of_result
+from tests.core.server.case import PHOTO
+from tests.core.wire.test_replies import RESULTS
+from tests.roles.web.test_feed import FeedTestCase
+
+
+class DescriptionTests(FeedTestCase):
+    def setUp(self):
+        super().setUp()
+        self.document = self.request("/api/openapi.json").json
+
+    def validate(self, described, data):
+        schema = described["content"]["application/json"]["schema"]
+        Draft202012Validator(schema | {"components": self.document["components"]}).validate(data)
+
+    def call(self, name, status="200", **fields):
+        """Call an operation as it is described, and check both bodies against the description."""
+        path, bearer = f"/api/{name}", f"Bearer {self.ana['token']}"
+        [(method, described)] = self.document["paths"][path].items()
+        if method == "post":
+            self.validate(described["requestBody"], fields)
+            response = self.request(path, body=fields, Authorization=bearer)
+        else:
+            self.assertLessEqual(fields.keys(), {each["name"] for each in described["parameters"]})
+            response = self.request(f"{path}?{urlencode(fields)}", Authorization=bearer)
+        self.assertEqual(str(response.status)[0], status[0], response.body)
+        self.validate(described["responses"][status], response.json)
+        return response.json
+
+    def test_example_of_every_result_fits_its_schema(self):
+        described = [name for name in RESULTS if f"/api/{name}" in self.document["paths"]]
+        self.assertGreater(len(described), 50)
+        for name in described:
+            [method] = self.document["paths"][f"/api/{name}"].values()
+            body = pack_json(
+                with_english_names(
+                    fields_of_result(Header(Dialect.SERVICE, Encoding.JSON, name), RESULTS[name])
+                )
+            )
+            self.validate(method["responses"]["200"], json.loads(body))
+
+    def test_what_is_sent_in_english_is_read_in_english(self):
+        self.call("poll", channel="geral", question="?", options=["a", "b"])
+        self.done("vote", token=self.token("nome"), channel="geral", seq=1, options=[2])
+        self.call("upload", file=PHOTO, size=3, part=1, data="YWJj")
+        self.call(
+            "publish",
+            channel="geral",
+            message="oi",
+            reply=1,
+            files=[{"id": PHOTO, "name": "a", "type": "a/b"}],
+        )
+        poll, reply = self.call("history", channel="geral", consistency="linearizable")["messages"]
+        self.assertEqual(poll["poll"]["votes"], {"nome": [2]})  # a user's name is no field
+        self.assertEqual((reply["reply"], reply["responde"], reply["files"][0]["size"]), (1, 1, 3))
+        binary = self.request("/api/download", body={"file": PHOTO, "binary": True})
+        self.assertEqual(binary.json["parts"], ["YWJj"])
+        self.call("changes", only_read="true")
+        error = self.call("history", "4XX", channel="nenhum")
+        self.assertEqual((error["error"], error["field"]), ("no_such_channel", "channel"))
+
+    def test_settings_and_their_values_have_english_names(self):
+        self.call("set", setting="role", channel="geral", which="bia", value="moderator")
+        self.call("set", setting="topic", channel="geral", value="moderator")
+        self.call("set", setting="policy", value="invite")
+        channel, board = self.call("settings", channel="geral"), self.call("settings")
+        self.assertEqual(channel["settings"]["role"], {"ana": "owner", "bia": "moderator"})
+        self.assertEqual(channel["settings"]["topico"], "moderator")
+        self.assertEqual((board["settings"]["politica"], self.call("about")["access"]), ("convite", "invite"))
+        self.assertEqual({*channel["ajustes"], *board["ajustes"]} - SETTINGS.keys(), set())
+        last = self.call("settings", log="true")["settings"]["log"][-1]
+        self.assertEqual((last["setting"], last["value"]), ("policy", "invite"))
