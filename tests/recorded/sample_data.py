@@ -200,6 +200,11 @@ class SampleUsers:
             self.write(ADMINISTRATOR, "publish", channel=GENERAL, message="@bia, com selo")
         if self.supports("poll"):
             self.add_threads_and_polls()
+        if self.supports("bots"):
+            self.notes["tokens"]["ajudante"] = token = "bib_" + "a" * 32
+            self.write("bia", "add_bot", name="ajudante", key=token)
+            self.write("ajudante", "publish", channel=GENERAL, message="de um bot")
+            self.set(ADMINISTRATOR, "robos_reservados", True)
 
     def add_threads_and_polls(self):
         self.notes["threads"] = True

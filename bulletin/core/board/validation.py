@@ -101,7 +101,7 @@ class Text:
         self._subject = subject
         self.bytes_max = bytes_max
         self._is_empty = is_empty
-        self._forbidden = forbidden
+        self.forbidden = forbidden
         self._reserved = reserved
 
     def __call__(self, value: object, field: str) -> str:
@@ -127,7 +127,7 @@ class Text:
             value.encode()
         except UnicodeEncodeError:
             raise Refusal(Code.INVALID_FIELD, field, Reason.NOT_UNICODE, subject=self._subject) from None
-        if self._forbidden.search(value):
+        if self.forbidden.search(value):
             raise Refusal(Code.INVALID_FIELD, field, Reason.CONTROL_CHARACTER, subject=self._subject)
 
 

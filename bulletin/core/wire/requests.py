@@ -161,13 +161,13 @@ def _files(raw: object, field: str) -> tuple["Attachment", ...]:
     return list_of(object_of(Attachment))(raw, field)
 
 
-_WEBHOOK_KEY: Final = re.compile(f"{TOKEN_PREFIX}[A-Za-z0-9_-]{{32,128}}")
+NEW_KEY_PATTERN: Final = re.compile(f"{TOKEN_PREFIX}[A-Za-z0-9_-]{{32,128}}")
 
 
-def _webhook_key(raw: object, field: str) -> str:
+def _new_key(raw: object, field: str) -> str:
     """Validate a new webhook's key or a new bot's token, which must be URL-safe and too long to guess."""
     key = string(raw, field)
-    if _WEBHOOK_KEY.fullmatch(key) is None:
+    if NEW_KEY_PATTERN.fullmatch(key) is None:
         raise Refusal(Code.INVALID_FIELD, field, Reason.UNKNOWN_VALUE)
     return key
 
@@ -179,7 +179,7 @@ def _setting(raw: object, field: str) -> str:
     return str(raw)
 
 
-NEW_KEY: Final = Field("chave key", _webhook_key)
+NEW_KEY: Final = Field("chave key", _new_key)
 _LEVEL: Final = Field("leitura", OneOf(ReadLevel), ReadLevel.LINEARIZABLE)
 _SENDER: Final = Field("user src from", validation.writable_name)
 _EDITING_USER: Final = Field("user src from", validation.name)

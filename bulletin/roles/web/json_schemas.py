@@ -11,12 +11,14 @@ from bulletin.core.board.commands import Value
 from bulletin.core.board.model import File, Poll, Post
 from bulletin.core.board.search import TypedFilter
 from bulletin.core.board.settings import RULES
+from bulletin.core.board.validation import CONTROL, Text
 from bulletin.core.wire.english import SETTINGS, VALUES, english_name
 from bulletin.core.wire.fields import Field, Schema, fields_of
 from bulletin.core.wire.group_replies import About
 from bulletin.core.wire.group_requests import Subscription
 from bulletin.core.wire.publications import FILE_FIELDS, POLL_FIELDS, Published
 from bulletin.core.wire.replies import TYPED_FILTER_FIELDS
+from bulletin.core.wire.requests import NEW_KEY, NEW_KEY_PATTERN
 
 Json = dict[str, Any]
 
@@ -43,6 +45,15 @@ def object_schema(properties: Json, *required: str) -> Json:
 
 def choice_of(wire_name: str) -> Json:
     return STRING | {"enum": list(dict.fromkeys(VALUES[wire_name].values()))}
+
+
+def text_constraints(field: Field) -> Json:
+    """Return what a schema can say about a text field. The board's limits count bytes, not characters."""
+    if field is NEW_KEY or field.name == "arquivo":
+        return {"pattern": f"^{NEW_KEY_PATTERN.pattern}$" if field is NEW_KEY else "^[0-9a-f]{32}$"}
+    if isinstance(field.check, Text) and field.check.forbidden is CONTROL:
+        return {"maxLength": field.check.bytes_max, "pattern": r"^[^\x00-\x1f\x7f-\x9f]*$"}
+    return {}
 
 
 def documentation(cls: type, fields: Schema) -> tuple[str, dict[str, str]]:
@@ -78,8 +89,8 @@ class Schemas:
                 schema |= choice_of(field.name)
             elif field.minimum is not None:
                 schema["minimum"] = field.minimum
-            elif field in required and schema.get("type") == "string":
-                schema["minLength"] = 1
+            elif schema.get("type") == "string" and "enum" not in schema:
+                schema |= text_constraints(field) | ({"minLength": 1} if field in required else {})
         return object_schema(properties, *map(english_name, required))
 
     def of_type(self, kind: Any) -> Json:

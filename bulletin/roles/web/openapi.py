@@ -4,21 +4,35 @@ import re
 from functools import cache
 from typing import Final
 
+from bulletin.core.board.validation import operation_id
 from bulletin.core.codec import pack_json
 from bulletin.core.wire import import_requests
 from bulletin.core.wire.bot_requests import ListUpdates
 from bulletin.core.wire.envelope import Dialect
+from bulletin.core.wire.fields import Field
 from bulletin.core.wire.requests import OPERATIONS_BY_NAME, Operation, PublishByWebhook, Write
 from bulletin.roles.web.compression import compressed
 from bulletin.roles.web.errors import HttpResponse
 from bulletin.roles.web.http_channel import StreamingRequest
-from bulletin.roles.web.json_schemas import STRING, Json, Schemas, choice_of, documentation, object_schema
+from bulletin.roles.web.json_schemas import (
+    STRING,
+    Json,
+    Schemas,
+    choice_of,
+    documentation,
+    object_schema,
+    text_constraints,
+)
 from bulletin.runtime.version import version
 
 _INTEGER: Final[Json] = {"type": "integer"}
 _BYTES: Final[Json] = STRING | {"format": "binary"}
 _EVENTS: Final[Json] = {"text/event-stream": {"schema": STRING}}
-_REQUEST_ID: Final[Json] = STRING | {"description": "makes a retry take effect once; unique for the user."}
+_REQUEST_ID: Final[Json] = (
+    STRING
+    | text_constraints(Field("id", operation_id))
+    | {"description": "makes a retry take effect once; unique for the user."}
+)
 
 _ERROR: Final = object_schema(
     {
@@ -77,11 +91,15 @@ def _describe(operation: Operation, schemas: Schemas) -> Json:
     content = _json(schemas.of_type(operation.result))
     if operation.request is ListUpdates:
         summary += " With `Accept: text/event-stream`, the response is a stream of server-sent events."
-    if operation.safe:
-        return {"get": _method(name, summary, content, parameters=_parameters("query", fields))}
     if issubclass(operation.request, Write):
         fields["properties"]["id"] = _REQUEST_ID
-    return {"post": _method(name, summary, content, requestBody={"required": True, "content": _json(fields)})}
+    body = {"required": "required" in fields, "content": _json(fields)}
+    if not operation.safe:
+        return {"post": _method(name, summary, content, requestBody=body)}
+    return {
+        "get": _method(name, summary, content, parameters=_parameters("query", fields)),
+        "post": _method(f"{name}_by_post", summary, content, requestBody=body),
+    }
 
 
 def _other_paths() -> Json:
@@ -108,7 +126,7 @@ def _other_paths() -> Json:
         "/api/files/{name}": {"put": put_file},
         "/api/file/{id}/{name}": {"get": get_file},
         "/api/events": {"get": events},
-        "/api/cluster": {"get": cluster},
+        "/api/cluster": {"get": cluster, "post": cluster | {"operationId": "cluster_by_post"}},
     }
 
 

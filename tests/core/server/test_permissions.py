@@ -152,6 +152,13 @@ TABLE = (
     Row("people", {}, LIST),
     Row("changes", {}, {state: callers - ANONYMOUS for state, callers in LIST.items()}),
     Row("changes", {"user": "owner"}, allow({"owner"})),
+    Row("updates", {}, {state: callers - ANONYMOUS for state, callers in LIST.items()}),
+    Row("updates", {"cursor": ...}, {state: callers - ANONYMOUS for state, callers in READ.items()}, TEXT),
+    Row("updates", {"cursor": ...}, allow({"member"}), LETTER),
+    Row("add_bot", {"name": "meu_robo", "key": "bib_" + "m" * 32}, allow(ACCOUNTS - {"muted_everywhere"})),
+    Row("bots", {}, allow(OWNERS), "ajudante"),
+    Row("revoke_bot", {"name": "ajudante"}, allow(OWNERS)),
+    setting("robos_reservados", True, ADMINISTER),
     Row("about", {}, ANYBODY),
     Row("check_link", {"key": LINK_KEY}, ANYBODY),
     Row("links", {}, ADMINISTER, token_id(LINK_KEY)),
@@ -291,6 +298,8 @@ class PermissionTests(AccountsTestCase):
         tokens["legacy_webhook"] = self.token("legacy_webhook", device="webhook")
         self.spare_legacy_token = self.token("legacy_webhook", device="webhook")
         owner, bystander = ({"user": user, "token": tokens[user]} for user in ("owner", "bystander"))
+        self.cursor = self.done("updates", **owner)["cursor"]
+        self.done("add_bot", name="ajudante", key="bib_" + "a" * 32, **owner)
         self.done("channel", channel="geral")
         self.done("channel", **HERE, **owner)
         self.done("upload", file=FILE, size=0, part=1, **bystander)
@@ -341,8 +350,10 @@ class PermissionTests(AccountsTestCase):
         return credentials
 
     def own(self, field):
-        """Return the ``seq`` of the caller's own post, or the id of a spare legacy token."""
-        return {"seq": self.own_seq, "webhook": token_id(self.spare_legacy_token)}[field]
+        """Return the ``seq`` of the caller's own post, the first cursor, or the id of a spare legacy token."""
+        return {"seq": self.own_seq, "cursor": self.cursor, "webhook": token_id(self.spare_legacy_token)}[
+            field
+        ]
 
     def check(self, caller, state):
         credentials, wrong = self.prepare(caller, state), []

@@ -26,7 +26,7 @@ class DescriptionTests(FeedTestCase):
     def call(self, name, status="200", **fields):
         """Call an operation as it is described, and check both bodies against the description."""
         path, bearer = f"/api/{name}", f"Bearer {self.ana['token']}"
-        [(method, described)] = self.document["paths"][path].items()
+        (method, described), *_ = self.document["paths"][path].items()
         if method == "post":
             self.validate(described["requestBody"], fields)
             response = self.request(path, body=fields, Authorization=bearer)
@@ -41,7 +41,7 @@ class DescriptionTests(FeedTestCase):
         described = [name for name in RESULTS if f"/api/{name}" in self.document["paths"]]
         self.assertGreater(len(described), 50)
         for name in described:
-            [method] = self.document["paths"][f"/api/{name}"].values()
+            method, *_ = self.document["paths"][f"/api/{name}"].values()
             body = pack_json(
                 with_english_names(
                     fields_of_result(Header(Dialect.SERVICE, Encoding.JSON, name), RESULTS[name])

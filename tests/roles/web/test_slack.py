@@ -82,6 +82,7 @@ class TextTests(SynchronousTestCase):
             (ALERT, "[FIRING:1] DiscoCheio (http://alertas.example/)"),
             (UPTIME, "Aviso\nsite: fora do ar\n🔴 Aviso\n*Hora*\n20:00"),
             (JENKINS, "Build 12 falhou"),
+            ({"version": "1.0", "title": "Backup", "text": "falhou"}, "Backup\nfalhou"),  # Apprise
             (GRAFANA, "🔴 [FIRING:1] Disco abrir (http://grafana/alerting)\nGrafana v12"),
             (
                 GITEA,
