@@ -80,7 +80,7 @@ class CommandRunner(Job):
 
     async def run(self) -> int:
         try:
-            if self.options.token_names_user:
+            if self.options.acts_as_token_holder:
                 await self._identify()
             return await self.options.run(self)
         except Refused as refused:
@@ -157,7 +157,10 @@ class CommandRunner(Job):
         retry_command = None if id_ is None else command_with_id(self.options, id_)
         explanation = describe_refusal(refusal, refused.sentence, show.language, retry_command, suggestion)
         show.refused(refusal, with_culprit(refused, explanation), id_)
-        has_advice = refusal.code in {Code.NO_SERVERS, Code.UNKNOWN_OPERATION} and refusal.reason is not None
+        has_advice = (
+            refusal.code in {Code.NO_SERVERS, Code.UNKNOWN_OPERATION, Code.NO_SUCH_USER}
+            and refusal.reason is not None
+        )
         if refusal.code is Code.FORBIDDEN and refusal.reason is None and self.link.caller.token is None:
             self._show_hint(N_("If you have a password, log in first: {login} --password"), refused)
         elif refusal.code is Code.MUTED:

@@ -855,8 +855,8 @@ class Options(CommandParser):
             if sys.stdin is None:
                 raise stdin_closed_error()
             needs_user = not (is_terminal(sys.stdin) and is_terminal(sys.stdout))
-        self.token_names_user = bool(self["token"]) and self["user"] is None
-        if needs_user and not self.token_names_user:
+        self.acts_as_token_holder = bool(self["token"]) and self["user"] is None
+        if needs_user and not self.acts_as_token_holder:
             self.require_user()
 
     def require_user(self) -> None:

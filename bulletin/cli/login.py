@@ -69,7 +69,7 @@ class LoginPrompt:
         self._board = board
         self._prompter = prompter
 
-    async def log_in(self) -> LoggedIn:
+    async def log_in(self, invite: str | None = None) -> LoggedIn:
         """Log in, and prompt for a password only if the board requires one.
 
         :raises Refused: a password is required, and the correct one was not entered.
@@ -81,7 +81,7 @@ class LoginPrompt:
                 raise
             if not await self._board.has_password():
                 self._prompter.report_progress(N_("This board requires a password. Choose one."))
-            result = await self.log_in_with_password()
+            result = await self.log_in_with_password(invite=invite)
             if result is None:
                 raise
             return result

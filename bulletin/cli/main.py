@@ -68,7 +68,7 @@ _OWN_COMMANDS: Final[list[Command]] = []
 )
 async def connect(client: CommandRunner, address: str | None) -> None:
     """Check that a board answers, and save it with the user's name. Without an address, show what is saved."""
-    del address  # `Options.store_values` has turned it into --broker
+    invite = address if "#invite=" in (address or "") else None  # `Options` has turned the rest into --broker
     options = client.options
     assert isinstance(options, Options), "only this program has the command"
     if options.has_options_to_save:
@@ -79,8 +79,8 @@ async def connect(client: CommandRunner, address: str | None) -> None:
                 raise
         options.save_board()
         if options["user"] is not None:
-            result = await LoginPrompt(client.board, TerminalPrompter(client)).log_in()
-            options.save_login(client.board.user, result.token or client.link.caller.token or "")
+            result = await LoginPrompt(client.board, TerminalPrompter(client)).log_in(invite=invite)
+            options.save_login(client.board.user, result.token or options.token_argument)
     say, saved, current_broker = (
         client.show.language.translate,
         options.config.load(),
@@ -111,6 +111,9 @@ class Options(ClientOptions):
     has_options_to_save = False
     """Whether the command line has any of `SAVED_OPTIONS`, which ``bulletin connect`` saves for later use."""
 
+    token_argument = ""
+    """The token on the command line. One from the environment is never saved."""
+
     @property
     def config(self) -> Config:
         return Config(self.environment)
@@ -120,9 +123,12 @@ class Options(ClientOptions):
         if self.parameters.get("address"):
             has_key = bool(values.get("board-key") or read_variable(self.environment, "BULLETIN_BOARD_KEY"))
             values = {**values, "broker": broker_address(self.parameters["address"], has_board_key=has_key)}
+        self.token_argument = values.get("token", "").strip()
         self.has_options_to_save = any(name in values for name in SAVED_OPTIONS)
         super().store_values(self.config.with_saved_options(values, table), table)
-        self.token_names_user = has_token_but_no_user(values, self.environment)  # a saved name doesn't count
+        self.acts_as_token_holder = has_token_but_no_user(
+            values, self.environment
+        )  # a saved name doesn't count
 
     def check(self) -> None:
         super().check()
@@ -170,6 +176,8 @@ class Options(ClientOptions):
         return self.config.secret(self["user"], self["broker"])
 
     def save_login(self, user: str, token: str) -> bool:
+        if self.acts_as_token_holder and not token and self.command is not LOGIN:
+            return True  # a bot's token in the environment must not replace its owner's saved name
         self.save_board(user=user)
         if token:
             self.config.save_token(user, self["broker"], token)

@@ -227,7 +227,7 @@ class Printer:
         where = f"{shown_name(post.stream)} " if stream else ""
         reply_mark = f" ↩ {post.reply}" if post.reply else ""
         when = format_time(post.written, self.zone)
-        badge = f" {BADGE}" if post.by_administrator else ""
+        badge = f" {BADGE}" if post.by_administrator else " [bot]" if post.owner else ""
         lines = [
             f"{where}#{post.seq}{badge} {when} {shown_name(post.user)}{reply_mark}: {first}",
             *(CONTINUATION_PREFIX + line for line in rest),

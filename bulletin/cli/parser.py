@@ -193,7 +193,7 @@ class CommandParser(ProgramOptions):
     epilog: ClassVar[str]
     """The text that the program's help shows below the options."""
     command: Command | None = None
-    token_names_user = False
+    acts_as_token_holder = False
     """Whether the command acts as whoever holds ``--token``, because no ``--user`` was given."""
 
     def __init__(self, environment: Mapping[str, str] = os.environ, called: str = "") -> None:

@@ -21,7 +21,7 @@ their fields. Its modules are internal:
     web                       the transport over HTTP
     group, links              the methods of `Board` for running a group; the keys and URLs of links
     conversations, polls      its methods for threads, votes, groups and read positions; refused poll options
-    connection, reactor       sockets and timers; the chat's event loop
+    connection, reactor       sockets and timers; Twisted on asyncio
     broker_pool               the connections to brokers; ``known_machines`` remembers their addresses
     config, options           saved settings and tokens; the connection options
     attachments, downloads    uploading files; saving them

@@ -633,7 +633,7 @@ class Board(BotOperations):
                 case Delivered(_, post):
                     yield post
                 case Failed(stream, Refusal(retry_after=None) as why):
-                    raise Refused(as_definite(why), "", stream.name)
+                    raise self._blame_token(Refused(as_definite(why), "", stream.name))
                 case Failed(stream):
                     log.warning(
                         "The board is unavailable. Following %r resumes when it answers.", stream.name
@@ -722,12 +722,16 @@ class Board(BotOperations):
                 )
             except Refused as refused:
                 refused.name = _refused_name(corrected, refused.refusal.field)
-                if self._recover_from(refused):
-                    continue
-                if refused.refusal.code is Code.NOT_AUTHORIZED and self._has_invalid_token:
-                    refusal = attrs.evolve(refused.refusal, reason=Reason.INVALID_TOKEN)
-                    raise Refused(refusal, refused.sentence, refused.name) from None
-                raise
+                if not self._recover_from(refused):
+                    raise self._blame_token(refused) from None
+
+    def _blame_token(self, refused: Refused) -> Refused:
+        """Explain a missing login by the token that was rejected earlier, if there was one."""
+        if refused.refusal.code is not Code.NOT_AUTHORIZED or not self._has_invalid_token:
+            return refused
+        return Refused(
+            attrs.evolve(refused.refusal, reason=Reason.INVALID_TOKEN), refused.sentence, refused.name
+        )
 
     def _recover_from(self, refused: Refused) -> bool:
         """Try to fix the cause of a refusal, and return whether the request is worth retrying.

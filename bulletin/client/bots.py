@@ -12,10 +12,9 @@ from bulletin.client.connection import NoAnswer, Refused
 from bulletin.client.conversations import ConversationOperations
 from bulletin.client.cursor_file import CursorFile
 from bulletin.client.mistakes import log
-from bulletin.core.errors import Code, Reason, Refusal
+from bulletin.core.errors import Code
 from bulletin.core.limits import USERS_MAX
 from bulletin.core.wire.bot_requests import AddBot, Bot, BotList, ListBots, ListUpdates, RevokeBot, Updates
-from bulletin.core.wire.feed import Changes, ListChanges
 from bulletin.core.wire.publications import Published
 from bulletin.core.wire.replies import TOKEN_PREFIX, Noted, Posted
 from bulletin.core.wire.requests import Publish, ReadLevel, Send
@@ -57,11 +56,8 @@ class BotOperations(ConversationOperations):
 
     async def identify(self) -> str:
         """Set `user` to the holder of the token, and return that name."""
-        user = (await self.link.ask(ListChanges(ReadLevel.LOCAL), Changes)).users[0]
-        if not user:  # servers ignore what does not look like a token
-            raise Refused(Refusal(Code.NOT_AUTHORIZED, reason=Reason.INVALID_TOKEN), "")
-        self._user = user
-        return user
+        self._user = await self.link.token_holder()
+        return self._user
 
     async def add_bot(self, name: str) -> str:
         """Add a bot that this user owns, and return its token, which can't be retrieved later."""
@@ -99,6 +95,8 @@ class BotOperations(ConversationOperations):
         file = None if cursor_file is None else CursorFile(cursor_file)
         save: Callable[[str], None] = (lambda _: None) if file is None else file.save
         cursor = (file and file.load()) or cursor
+        if not (cursor or file or wait):
+            log.warning("With wait=False and no cursor, updates() yields nothing. It only sets board.cursor.")
         while True:
             seen = self.link.activity.count
             page = await self._outlast_outage(
@@ -128,11 +126,11 @@ class BotOperations(ConversationOperations):
         The request's id is derived from the post and from the number of earlier replies to it. So a program
         that handles the post again after a restart does not reply twice, even with another text.
 
-        :returns: the reply; or None, with a logged warning, if it was made before with another text, or if
-            the user may not reply there.
+        :returns: the reply; or None, with a logged warning, if it was made before with another text, if the
+            user may not reply there, or if the board refuses the text.
         """
-        if not isinstance(post, Published):
-            raise TypeError("reply() takes the post itself, and then the text.")
+        if not (isinstance(post, Published) and isinstance(text, str)):
+            raise TypeError("reply() takes the post itself, and then the text as a str.")
         counts = self._reply_counts
         ordinal = counts[post.clock] = counts.pop(post.clock, 0) + 1
         if len(counts) > COUNTED_POSTS_MAX:
@@ -145,10 +143,16 @@ class BotOperations(ConversationOperations):
         try:
             id_ = sha256(seed.encode()).hexdigest()[:32]
             return await self._outlast_outage(partial(self._post, request, id=id_, files=files))
+        except OSError:
+            if (
+                counts.get(post.clock) == ordinal
+            ):  # a reply that apologizes for the file takes this one's place
+                counts[post.clock] -= 1
+            raise
         except Refused as refused:
             if refused.refusal.code is Code.ID_REUSED:
                 log.warning("An earlier run has already replied to post %d of %r.", post.seq, post.stream)
-            elif refused.refusal.code in _UNANSWERABLE:
+            elif refused.refusal.code in _UNANSWERABLE or refused.refusal.field == "message":
                 log.warning("No reply to post %d of %r was posted. %s", post.seq, post.stream, refused)
             else:
                 raise

@@ -21,6 +21,8 @@ from bulletin.core.client.reader import IDLE_POLL_SECONDS, Event, Reader
 from bulletin.core.client.streams import Stream
 from bulletin.core.errors import ENGLISH, N_, Code, Reason, Refusal
 from bulletin.core.wire import publications
+from bulletin.core.wire.english import VALUES
+from bulletin.core.wire.feed import Changes, ListChanges
 from bulletin.core.wire.publications import (
     CHANGES_TOPIC,
     HEADS_TOPIC,
@@ -28,7 +30,14 @@ from bulletin.core.wire.publications import (
     topic_of,
 )
 from bulletin.core.wire.replies import Result
-from bulletin.core.wire.requests import Query, Upload, Write, oversized_text_refusal, with_invalid_character
+from bulletin.core.wire.requests import (
+    Query,
+    ReadLevel,
+    Upload,
+    Write,
+    oversized_text_refusal,
+    with_invalid_character,
+)
 from bulletin.i18n import UserError
 from bulletin.transport.curve import encrypted_endpoint
 from bulletin.transport.endpoints import PROXY_PORT_OFFSET, is_port_above
@@ -67,7 +76,9 @@ class Refused(Exception):
 
     def __init__(self, refusal: Refusal, sentence: str, name: str | None = None) -> None:
         is_unknown_code = refusal.code is Code.UNSPECIFIED and sentence
-        super().__init__(sentence if is_unknown_code else refusal.sentence(ENGLISH))
+        text = sentence if is_unknown_code else refusal.sentence(ENGLISH)
+        english = VALUES["campo"].get(refusal.field or "", refusal.field)
+        super().__init__(text.replace(f"field {refusal.field} ", f"field {english} "))
         self.refusal = refusal
         self.sentence = sentence
         self.name = name
@@ -156,7 +167,7 @@ class BoardConnection:
         """The function that makes a Deferred awaitable by the application, e.g. as an asyncio future."""
         self.check_usable: Callable[[], object] = lambda: None
         """Raises an exception if the application must not use the connection here and now."""
-        self.user: Callable[[], str] = str
+        self.user: Callable[[], str] = lambda: ""
         """Returns the user whose private messages an event stream includes."""
         self.activity: Final = Activity()
         self._role = role
@@ -276,6 +287,17 @@ class BoardConnection:
             raise Refused(outcome if write else as_definite(outcome), finished.message)
         assert isinstance(outcome, expected), "Caller has checked the type of the reply"
         return outcome
+
+    async def token_holder(self, token: str | None = None) -> str:
+        """Return the user of a token, by default of the connection's.
+
+        :raises Refused: the token is invalid.
+        """
+        # Without a cursor, this only names its listener. Servers of level 18 know it too.
+        user = (await self.ask(ListChanges(ReadLevel.LOCAL), Changes, token=token)).users[0]
+        if not user:  # servers ignore what does not look like a token
+            raise Refused(Refusal(Code.NOT_AUTHORIZED, reason=Reason.INVALID_TOKEN), "")
+        return user
 
     async def _call(
         self, request: Write | Query, id_: str | None, token: str | None, *, retries_overload: bool = True
@@ -478,5 +500,6 @@ def _unreachable_message(link: BoardConnection) -> str:
         )
     return N_(
         "The board does not answer at {brokers}. Check that it is running (for other machines, with --open), and that "
-        "this is its address (--broker). If the board is encrypted, add --board-key."
+        "this is its address (--broker). If the board is encrypted, add --board-key. For a board on the internet, use "
+        "its https:// address."
     )

@@ -46,5 +46,6 @@ class CursorFile:
             with self._path.open("r+b", buffering=0) as file:
                 file.write(line)
         else:
+            self._path.parent.mkdir(parents=True, exist_ok=True)
             replace_private(self._path, line)
         self._saved = cursor

@@ -78,11 +78,11 @@ def complete_connection_options(options: dict[str, Any], *, needs_proxy: bool) -
 
 def has_token_but_no_user(values: Mapping[str, str], environment: Mapping[str, str]) -> bool:
     """Return whether only a token was given. It then decides who the user is, whatever name is saved."""
-
-    def is_given(name: str) -> bool:
-        return bool(values.get(name) or read_variable(environment, f"BULLETIN_{name.upper()}"))
-
-    return is_given("token") and not is_given("user")
+    if values.get("user") or values.get("token"):
+        return not values.get("user")
+    return bool(read_variable(environment, "BULLETIN_TOKEN")) and not read_variable(
+        environment, "BULLETIN_USER"
+    )
 
 
 class LibraryOptions(ProgramOptions):
@@ -91,7 +91,7 @@ class LibraryOptions(ProgramOptions):
     table: ClassVar = (*CONNECTION_OPTIONS, LANG, EXACT)
 
     _flags: Mapping[str, str] = {}
-    token_names_user = False
+    acts_as_token_holder = False
 
     def parse_keywords(self, keywords: Mapping[str, object]) -> None:
         """Parse options that were given as keyword arguments. A value of None selects the default."""
@@ -107,7 +107,7 @@ class LibraryOptions(ProgramOptions):
 
     def store_values(self, values: Mapping[str, str], table: Sequence[Option]) -> None:
         values = {**values, **self._flags}
-        self.token_names_user = has_token_but_no_user(values, self.environment)
+        self.acts_as_token_holder = has_token_but_no_user(values, self.environment)
         super().store_values(Config(self.environment).with_saved_options(values, table), table)
 
     def check(self) -> None:

@@ -14,7 +14,7 @@ from bulletin.client.loop_reactor import LoopReactor
 from bulletin.client.options import LibraryOptions
 from bulletin.runtime.service import Role
 
-_START_LOCK: Final = Lock()
+START_LOCK: Final = Lock()
 """Neither the first import of Twisted's reactor nor the saving of the secret is thread-safe."""
 
 
@@ -41,7 +41,7 @@ class Program(Role):
 
     async def __aenter__(self) -> Board:
         options, user = self._options, self._options["user"] or ""
-        with _START_LOCK:
+        with START_LOCK:
             # Prefer the saved secret, which survives a restart. It is empty if it can't be stored.
             saved = Config(options.environment).secret(user, options["broker"]) if user else ""
             self.startService()

@@ -1,4 +1,4 @@
-"""Runs Twisted on asyncio's event loop, which the chat session's terminal needs."""
+"""Runs Twisted on asyncio's event loop, for `bulletin.client.run` and the chat session's terminal."""
 
 import asyncio
 import sys

@@ -1,18 +1,23 @@
 """The entry points for programs: the context manager `connect`, and `run` for simple scripts."""
 
 import asyncio
+import atexit
 import os
 from collections.abc import AsyncIterator, Callable, Coroutine, Mapping
-from contextlib import AsyncExitStack, asynccontextmanager
+from contextlib import AsyncExitStack, asynccontextmanager, nullcontext
+from functools import cache
+from threading import current_thread, main_thread
 from typing import Any, Final, TypeVar
 
 from bulletin.client.api import Board, default_device_name
 from bulletin.client.connection import NoAnswer, Refused
 from bulletin.client.options import LibraryOptions
-from bulletin.client.program import Program, running_loop
+from bulletin.client.program import START_LOCK, Program, running_loop
+from bulletin.client.reactor import install_asyncio_reactor
 from bulletin.core.board.commands import token_id
 from bulletin.core.board.settings import TOKEN
 from bulletin.core.wire.requests import SetSetting
+from bulletin.runtime.clock import monotonic_reactor
 from bulletin.runtime.errors import CommandLineError
 
 T = TypeVar("T")
@@ -39,19 +44,25 @@ async def connect(
     :param password: needed only if the name has a password and ``bulletin login`` has not saved a token for
         it on this machine. Such a login ends with the block.
     :param options: other connection options of the ``bulletin`` command, such as ``timeout=30``. Whatever is
-        missing or None defaults to its ``BULLETIN_…`` variable, and then to what ``bulletin`` has saved.
+        missing or None defaults to its ``BULLETIN_…`` variable, and the address then to the saved one.
     :raises ValueError: an argument is invalid.
     :raises Refused: the login failed.
     :raises NoAnswer: the board can't be reached.
     """
     if token is not None and not token.strip():
         raise ValueError("The token is empty. Check where the program reads it from.")
+    known = sorted(option.name.replace("-", "_") for option in LibraryOptions.table)
+    if unknown := options.keys() - known:
+        raise ValueError(f"The argument {min(unknown)!r} is unknown. Use one of: {', '.join(known)}.")
     try:
         parsed = _parse({"broker": address, "token": token, "user": user or None, **options})
     except CommandLineError as error:
         raise ValueError(str(error)) from None
     if password is not None and not parsed["user"]:
         raise ValueError("A password needs a user. Add user=NAME.")
+    if parsed["user"] and not (user or parsed.acts_as_token_holder or os.environ.get("BULLETIN_USER")):
+        # A bot whose token is missing must not read and answer its owner's messages.
+        raise ValueError(f"There is no token. Pass one, or to use the saved login, user={parsed['user']!r}.")
     async with _open_board(parsed, password) as board:
         if not board.user:
             await board.about()  # without a login, nothing has checked the address yet
@@ -64,7 +75,7 @@ def run(
     password: str | None = None,
     **options: str | float | bool | None,
 ) -> T:
-    """Log in, run a coroutine in a new asyncio loop, and return its result or raise its exception.
+    """Log in, run a coroutine on asyncio, and return its result or raise its exception.
 
     Ctrl-C exits the process. A failed login does too, and prints the reason.
 
@@ -83,12 +94,32 @@ def run(
                 raise SystemExit(str(error)) from None
             return await main(board)
 
+    shared = _main_runner() if current_thread() is main_thread() else None
     try:
         # The default loop of Windows would have to poll ZeroMQ's sockets.
-        with asyncio.Runner(loop_factory=asyncio.SelectorEventLoop) as runner:
+        with (
+            nullcontext(shared)
+            if shared
+            else asyncio.Runner(loop_factory=asyncio.SelectorEventLoop) as runner
+        ):
             return runner.run(run_connected())
     except KeyboardInterrupt:  # the normal way to stop a bot, so print no traceback
         raise SystemExit from None
+
+
+@cache
+def _main_runner() -> asyncio.Runner | None:
+    """Return the main thread's runner, on whose loop Twisted's reactor runs too; None if it has another.
+
+    It is shared between calls, because the reactor can't be restarted.
+    """
+    with START_LOCK:
+        if install_asyncio_reactor() is not None:
+            return None
+    monotonic_reactor().startRunning(installSignalHandlers=False)
+    runner = asyncio.Runner(loop_factory=asyncio.get_event_loop)
+    atexit.register(runner.close)
+    return runner
 
 
 def _parse(keywords: Mapping[str, object]) -> LibraryOptions:
@@ -101,7 +132,7 @@ def _parse(keywords: Mapping[str, object]) -> LibraryOptions:
 async def _open_board(options: LibraryOptions, password: str | None) -> AsyncIterator[Board]:
     async with Program(options) as board:
         token = ""
-        if options.token_names_user and password is None:
+        if options.acts_as_token_holder and password is None:
             await board.identify()
         elif board.user:
             # With a device name of their own, the logins of killed programs evict each other.

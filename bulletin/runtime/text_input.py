@@ -27,7 +27,9 @@ It is about four times the message size limit, because a CRLF in UTF-16 shrinks 
 _UNLIKELY: Final = re.compile("[^\0-\x7fÀÁÂÃÇÉÊÍÓÔÕÚÜàáâãçéêíóôõúüñÑªº°§€«»‘’“”–—…]")
 """Matches characters which suggest that text was decoded with the wrong encoding."""
 
-_TERMINAL_SEQUENCE: Final = re.compile(r"\x1b(?:\[[0-?]*+[ -/]*+[@-~]|\][^\a\x1b]*+(?:\a|\x1b\\)|\(B)")
+_TERMINAL_SEQUENCE: Final = re.compile(
+    r"\x1b(?:\[[0-?]*+[ -/]*+[@-~]|\][^\a\x1b]*+(?:\a|\x1b\\)|\(B)|[\b\x0e\x0f]"
+)
 """Matches the colours, cursor movements and hyperlinks in a program's output."""
 
 _UTF_16: Final = (codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE)

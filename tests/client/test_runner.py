@@ -83,6 +83,17 @@ print(run(main, user="ana"), run(main, user="bia"))
 """
         self.assertEqual(await self.end(self.begin()), (0, ["1 2"], []))
 
+    async def test_calls_share_one_loop_on_which_the_reactor_runs(self):
+        self.program = """
+import asyncio
+from bulletin.client import run
+async def main(board):
+    from twisted.internet import reactor, task
+    return await task.deferLater(reactor, 0.01, asyncio.get_running_loop).asFuture(asyncio.get_running_loop())
+print(run(main, user="ana") is run(main, user="ana"))
+"""
+        self.assertEqual(await self.end(self.begin()), (0, ["True"], []))
+
     async def test_exact_keeps_the_name_as_typed_and_overrides_the_variable(self):
         self.program = """
 import os

@@ -31,7 +31,8 @@ async def converse(address):
     async with connect(address, user="ana", password="segredo") as ana:
         token = await ana.add_bot(f"robo{os.getpid()}")
         async with connect(address, token=token + "\n") as bot:
-            check.assertEqual([post async for post in bot.updates(wait=False)], [])
+            with check.assertLogs("bulletin.client"):
+                check.assertEqual([post async for post in bot.updates(wait=False)], [])
             updates, data = bot.updates(cursor=bot.cursor), os.urandom(300_000)
             await asyncio.to_thread(Path("dados").write_bytes, data)
             for _ in range(3):
@@ -39,8 +40,12 @@ async def converse(address):
                 await ana.send(bot.user, "oi", files="dados")
                 post = await waiting
             check.assertEqual(b"".join([piece async for piece in bot.read_file(post.files[0].id)]), data)
+            with check.assertRaises(OSError):
+                await bot.reply(post, "anexo", files=["nenhum"])
             await bot.reply(post, "um")
             await bot.reply(post, "dois")
+            with check.assertLogs("bulletin.client"):
+                check.assertIsNone(await bot.reply(post, ""))
         async with connect(address, token=token) as bot:
             with check.assertLogs("bulletin.client"):
                 check.assertIsNone(await bot.reply(post, "outro"))

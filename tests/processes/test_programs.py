@@ -2,6 +2,7 @@
 
 import json
 import os
+import re
 import subprocess
 import sys
 import tempfile
@@ -62,7 +63,9 @@ class ProgramTests(SynchronousTestCase):
         self.assertEqual((saved["broker"], saved["user"]), (self.web.address, "ana"))
         (self.folder / "bot.py").write_text(self.python(*BULLETIN, "bot", "add", "robo").stdout)
         bot = self.enterContext(
-            subprocess.Popen([sys.executable, "bot.py"], cwd=self.folder, env=self.environment)
+            subprocess.Popen(
+                [sys.executable, "bot.py"], stdout=subprocess.DEVNULL, cwd=self.folder, env=self.environment
+            )
         )
         self.addCleanup(bot.kill)
         until((self.folder / "bot.py.cursor").exists, "the bot has started")
@@ -71,5 +74,10 @@ class ProgramTests(SynchronousTestCase):
         self.assertIn("pong", self.python(*BULLETIN, "chat", input="/join geral\ndo chat\n").stdout)
         self.python(*BULLETIN, "export", "--to", "copia")
         self.assertIn("do chat", "".join(path.read_text() for path in self.folder.glob("copia/**/*.jsonl")))
+        self.environment["BULLETIN_TOKEN"] = self.web.write("login", user="bia", password="segredo")["token"]
+        self.assertEqual(connect()["user"], "ana")
+        del self.environment["BULLETIN_TOKEN"]
+        without_token = re.sub(', token=".*"', "", (self.folder / "bot.py").read_text())
+        self.assertIn("ValueError", self.python("-c", without_token, status=1).stderr)
         wrong = self.python(*BULLETIN, "--timeout=2", "--broker", f"{self.web.address}/x", "users", status=3)
         self.assertIn("404", wrong.stderr)

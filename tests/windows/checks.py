@@ -8,6 +8,7 @@ import shutil
 import subprocess
 import sys
 import tempfile
+from contextlib import ExitStack
 from pathlib import Path
 
 from twisted.trial.unittest import SynchronousTestCase
@@ -15,8 +16,9 @@ from twisted.trial.unittest import SynchronousTestCase
 from bulletin.torture.cluster import ProcessCluster
 from bulletin.torture.waiting import until
 from tests.client.test_runner import BOT
+from tests.processes.https_bot import Site, bot_program
 from tests.processes.terminal import Terminals
-from tests.support.optional import ROOT, TMUX, WINE, require
+from tests.support.optional import CADDY, ROOT, TMUX, WINE, require
 from tests.windows import wine
 
 TEXT = "Ação, João! 🎉"
@@ -168,6 +170,25 @@ class CommandTests(WindowsTestCase):
         self.board.wait_ready()
         earlier = len(self.messages())
         until(is_answered, "the bot's answer after the restart")
+
+    def test_commands_and_the_readmes_bot_over_https_and_zeromq(self):
+        require(CADDY)
+        site = Site(self.board.folder / "site", self.enterContext(ExitStack()))
+        trusting = {"SSL_CERT_FILE": wine.windows_path(site.folder / "caddy/pki/authorities/local/root.crt")}
+        self.assertIn("SSL_CERT_FILE", self.bulletin("--timeout=15", "connect", site.address, status=3))
+        token = site.web.write("login", user="ana", password=PASSWORD)["token"]
+        self.bulletin("--timeout=60", "--token", token, "connect", site.address, **trusting)
+        token = json.loads(self.bulletin("--json", "bot", "add", "robo", **trusting).splitlines()[0])["token"]
+        site.web.write("channel", channel="geral")
+        for address in (site.address, site.board.broker_endpoint):
+            (self.folder / "bot.py").write_text(bot_program(address, token))
+            bot = self.start("python", "bot.py", **trusting)
+            until((self.folder / "robo.cursor").exists, "the bot has started")
+            seq = site.web.write("publish", user="bia", channel="geral", message="!hora")["seq"]
+            until(
+                lambda seq=seq: site.web.write("history", channel="geral", since=seq)["messages"], "an answer"
+            )
+            bot.kill()
 
     def test_unreachable_board_and_other_commands(self):
         self.assertIn("synchronized", self.bulletin("clocks", "--once"))

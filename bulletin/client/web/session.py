@@ -2,12 +2,14 @@
 
 import os
 import ssl
+import sys
 from functools import cached_property
+from pathlib import Path
 from typing import Any, Final
 from urllib.parse import quote, unquote, urlsplit
 from urllib.request import getproxies, proxy_bypass
 
-import truststore
+import certifi
 import urllib3
 from urllib3.exceptions import (
     HTTPError,
@@ -42,6 +44,8 @@ _NO_TLS: Final = N_("No encrypted connection to {address} could be made ({detail
 _UNKNOWN_HOST: Final = N_("The host of {address} was not found. Check its spelling and your connection.")
 _BAD_PROXY: Final = N_("The HTTP proxy does not connect to {address}. Check HTTPS_PROXY and NO_PROXY.")
 _REDIRECT: Final = N_("{address} redirects to {detail}. If that is the board, use that address.")
+_NO_AUTHORITY: Final = N_("SSL_CERT_FILE names {detail}, which does not exist. Correct the path.")
+_UNAVAILABLE: Final = N_("The board at {address} is unavailable (HTTP status {detail}). Try again later.")
 _NOT_A_BOARD: Final = N_(
     "{address} answers with HTTP status {detail}, and not as a board does. Check the address, or try again "
     "later."
@@ -86,6 +90,8 @@ class WebSession:
         """Return the message for one of `NETWORK_ERRORS`."""
         if isinstance(error, SSLError):
             cause = error.args[0]
+            if (file := os.environ.get("SSL_CERT_FILE")) and not Path(file).exists():
+                return self._problem(_NO_AUTHORITY, file)
             if isinstance(cause, ssl.SSLCertVerificationError):
                 return self._problem(_BAD_CERTIFICATE, getattr(cause, "verify_message", cause))
             return self._problem(_NO_TLS, getattr(cause, "reason", None) or cause)
@@ -97,14 +103,15 @@ class WebSession:
         """Return the message for a response that is not a board's."""
         if location := response.get_redirect_location():
             return self._problem(_REDIRECT, location.partition("/api/")[0])
-        return self._problem(_NOT_A_BOARD, response.status)
+        return self._problem(_UNAVAILABLE if response.status >= 500 else _NOT_A_BOARD, response.status)
 
     def _problem(self, template: str, detail: object = "") -> UserError:
         return UserError(template, address=self.address, detail=escape_controls(str(detail)))
 
 
 def _tls_context() -> ssl.SSLContext:
-    """Return a context that trusts ``SSL_CERT_FILE`` if that is set, and otherwise what the system trusts."""
-    if os.environ.get("SSL_CERT_FILE"):
-        return ssl.create_default_context()
-    return truststore.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+    """Return a context that trusts the system's certificate authorities, and those in ``SSL_CERT_FILE``."""
+    context = ssl.create_default_context()
+    if sys.platform != "linux":  # Windows fetches most roots on demand, and Python can't read macOS's
+        context.load_verify_locations(certifi.where())
+    return context

@@ -7,6 +7,7 @@ import attrs
 
 from bulletin.core.board.actor import Actor
 from bulletin.core.board.audit_log import audit
+from bulletin.core.board.bots import revoke_tokens
 from bulletin.core.board.command_rules import BOARD, Access, CommandRule, Effect, Target, anybody
 from bulletin.core.board.commands import AuthMethod, Command, Payload
 from bulletin.core.board.gates import Gate
@@ -174,6 +175,9 @@ def _issue_token(settings: SettingsStore, actor: Actor, new_token: NewToken) -> 
         if link.kind == LinkKind.RESET:
             audit(settings, attrs.evolve(actor, user=link.creator), PASSWORD_RESET, "", user, True)
     _store_token(settings, actor, new_token)
+    is_reset = new_token.verifier and (is_administrator or link is not None)
+    for bot in settings.bots_of(user) if is_reset else ():  # An intruder may have added it.
+        revoke_tokens(settings, bot)
     if is_administrator and new_token.verifier:
         audit(settings, actor, PASSWORD, "", user, True)
 

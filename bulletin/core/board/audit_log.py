@@ -28,7 +28,7 @@ def audit(settings: SettingsStore, actor: Actor, *entry: Any) -> None:
     """
     entries = settings.get_all(AUDIT_LOG)
     if len(entries) >= AUDIT_LOG_ENTRIES_MAX:
-        settings.set(AUDIT_LOG, "", _audit_entry_to_evict(entries), None)
+        settings.set(AUDIT_LOG, "", _audit_entry_to_evict(settings, entries), None)
     by = "" if actor.auth is AuthMethod.ADMINISTRATOR else actor.user
     suffix = (
         _BY_ADMINISTRATOR
@@ -38,8 +38,11 @@ def audit(settings: SettingsStore, actor: Actor, *entry: Any) -> None:
     settings.set(AUDIT_LOG, "", f"{actor.clock:014x}{suffix}", [actor.time, by, *entry])
 
 
-def _audit_entry_to_evict(entries: Mapping[str, Any]) -> str:
-    holders = {key: (by, key.endswith(_BY_ADMINISTRATOR)) for key, (_, by, *_) in entries.items()}
+def _audit_entry_to_evict(settings: SettingsStore, entries: Mapping[str, Any]) -> str:
+    holders = {
+        key: (settings.account_of(by), key.endswith(_BY_ADMINISTRATOR))
+        for key, (_, by, *_) in entries.items()
+    }
     counts = Counter(holders.values())
     busiest = max(counts, key=lambda holder: (counts[holder], holder))
     return min(key for key, holder in holders.items() if holder == busiest)

@@ -10,9 +10,10 @@ from bulletin.core.board.audit_log import audit
 from bulletin.core.board.command_rules import BOARD, Access, CommandRule, Effect, anybody
 from bulletin.core.board.commands import AuthMethod, Command, Payload
 from bulletin.core.board.model import StreamKind
-from bulletin.core.board.permissions import has_admin_rights
-from bulletin.core.board.settings import BOT, BOTS_RESERVED, PASSWORD, TOKEN
+from bulletin.core.board.permissions import has_admin_rights, is_private
+from bulletin.core.board.settings import BOT, BOT_JOINED, BOTS_RESERVED, PASSWORD, ROLE, TOKEN, USER_SHARE
 from bulletin.core.board.settings_store import SettingsStore
+from bulletin.core.board.shares import take_share
 from bulletin.core.board.state import BoardState
 from bulletin.core.board.webhooks import revoke_webhooks_of
 from bulletin.core.errors import Code, Refusal
@@ -21,6 +22,9 @@ from bulletin.core.value_class import value
 
 _NO_PASSWORD_MATCHES: Final = b"bot"
 """A bot's verifier. Having one gives its name and its inbox the protection of an account."""
+
+_ALL_BOTS: Final = "bots"
+"""All bots hold one share of the users together, or they would multiply an invitation's share."""
 
 _DEVICE: Final = "bot"
 _TOKEN_SECONDS: Final = 100 * 365 * 86_400
@@ -66,6 +70,8 @@ def _add_bot(board: BoardState, actor: Actor, command: Command, token: BotToken)
     _check_name(board, actor.user, name)
     if settings.token_owner(token.id, 0.0) is not None:
         raise Refusal(Code.INVALID_FIELD, "chave")
+    if not board.has_user(name):
+        take_share(settings, actor, USER_SHARE, "nome", holder=_ALL_BOTS)
     existed = board.create_stream(StreamKind.INBOX, name, actor.position)
     settings.set(BOT, name, "", actor.user)
     settings.set(PASSWORD, name, "", _NO_PASSWORD_MATCHES)
@@ -80,6 +86,23 @@ ADD_BOT: Final = CommandRule(
 )  # fmt: skip
 
 
+def revoke_tokens(settings: SettingsStore, bot: str) -> None:
+    """Revoke a bot's token, and the webhooks that it has created."""
+    for token in sorted(settings.get_all(TOKEN, bot)):
+        settings.set(TOKEN, bot, token, None)
+    revoke_webhooks_of(settings, bot)
+
+
+def update_roles(settings: SettingsStore, actor: Actor, channel: str, user: str, *, had_role: bool) -> None:
+    """Apply to bots that a user's role has changed: they leave with their owner, and join at the present."""
+    if settings.get(ROLE, channel, user) is None:
+        for bot in settings.bots_of(user):
+            if had_role and settings.get(ROLE, channel, bot):
+                settings.set(ROLE, channel, bot, None)
+    elif settings.owner_of(user) and not had_role and is_private(settings, channel):
+        settings.set(BOT_JOINED, channel, user, actor.clock)
+
+
 def _revoke_bot(board: BoardState, actor: Actor, command: Command, _payload: None) -> None:
     settings, name = board.settings, command.target
     owner = settings.owner_of(name)
@@ -88,10 +111,9 @@ def _revoke_bot(board: BoardState, actor: Actor, command: Command, _payload: Non
     is_owner = actor.auth is AuthMethod.TOKEN and actor.user == owner
     if not (is_owner or has_admin_rights(settings, actor.user, actor.auth)):
         raise Refusal(Code.FORBIDDEN, "nome")
-    for token in sorted(settings.get_all(TOKEN, name)):
-        settings.set(TOKEN, name, token, None)
+    if settings.get_all(TOKEN, name):
         audit(settings, actor, BOT, "", name, None)
-    revoke_webhooks_of(settings, name)
+    revoke_tokens(settings, name)
 
 
 REVOKE_BOT: Final[CommandRule[None]] = CommandRule(

@@ -64,7 +64,10 @@ def _react(board: BoardState, actor: Actor, command: Command, reaction: Reaction
     if actor.revision < Gate.SHARES:
         is_full = different > EMOJIS_PER_USER_MAX or settings.size >= SETTINGS_MAX
     elif actor.owner:
-        used = sum(StoredReaction(emoji, actor.user).which in reactions for emoji in emojis)
+        names = (account := settings.account_of(actor.user), *settings.bots_of(account))
+        used = len(
+            {each for each in emojis for name in names if StoredReaction(each, name).which in reactions}
+        )
         is_full = not own and (different > EMOJIS_MAX or used >= EMOJIS_PER_USER_MAX)
     else:
         is_new = present.isdisjoint(spellings)

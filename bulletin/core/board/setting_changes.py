@@ -5,6 +5,7 @@ from typing import Any, Final, Self
 
 from bulletin.core.board.actor import Actor
 from bulletin.core.board.audit_log import audit
+from bulletin.core.board.bots import update_roles
 from bulletin.core.board.command_rules import Access, CommandRule, Draft, Target
 from bulletin.core.board.commands import AuthMethod, Command, Payload, Value
 from bulletin.core.board.gates import Gate
@@ -163,7 +164,8 @@ def _change_setting(board: BoardState, actor: Actor, _command: Command, change: 
         and change.value
         and not change.keeps_webhooks
     ):
-        revoke_webhooks_of(board.settings, change.which)
+        for name in (change.which, *board.settings.bots_of(change.which)):
+            revoke_webhooks_of(board.settings, name)
 
 
 def _is_stopped_by_mute(settings: SettingsStore, actor: Actor, change: SettingChange) -> bool:
@@ -211,8 +213,11 @@ def draft_change(setting: str, subject: str, which: str, value: Value, **flags: 
 
 def _store_and_audit(board: BoardState, actor: Actor, change: SettingChange) -> None:
     rule, row_count = RULES[change.setting], len(board.rows)
+    had_value = board.settings.get(change.setting, change.subject, change.which) is not None
     stored = _store_value(board, actor, change)
     is_audited = len(board.rows) > row_count and actor.auth is not AuthMethod.UNAUTHENTICATED
+    if change.setting == ROLE:
+        update_roles(board.settings, actor, change.subject, change.which, had_role=had_value)
     _apply_consequences(board, change)
     if (
         is_audited
@@ -275,7 +280,6 @@ def _revoke_access(board: BoardState, event: Ends, user: str) -> None:
     drop_links(settings, lambda link: user in (link.user, link.creator))
     for bot in settings.bots_of(user):
         _revoke_access(board, event, bot)
-        revoke_webhooks_of(settings, bot)
 
 
 def _check_an_administrator_remains(settings: SettingsStore, actor: Actor, change: SettingChange) -> None:

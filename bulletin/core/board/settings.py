@@ -211,6 +211,10 @@ PRIVATE: Final = declare("privado", Scope.CHANNEL, Key.NONE, TRUE,
 ROLE: Final = declare("papel", Scope.CHANNEL, Key.USER, one_of(OWNER, MODERATOR, MEMBER),
     Writer.OWNER, Reader.MEMBERS, Audit.VALUE, Ends.WITH_CHANNEL | Ends.WITH_ACCESS, restricts=True)
 
+BOT_JOINED: Final = declare("entrada_robo", Scope.CHANNEL, Key.USER, INTERNAL,
+    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_CHANNEL, restricts=False, first_level=19)
+"""The Lamport clock at which a bot was last added to a private channel. Its updates omit earlier posts."""
+
 MUTED: Final = declare("silenciado", Scope.CHANNEL_OR_BOARD, Key.USER, SECONDS,
     Writer.MODERATOR, Reader.MEMBERS, Audit.VALUE, Ends.WITH_CHANNEL, restricts=True)
 """A request gives the duration. The stored value is the end, in seconds since the epoch."""

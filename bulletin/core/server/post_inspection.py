@@ -107,7 +107,8 @@ async def find_recent_posts(request: Request, board: StateMachine, author: str, 
         # An appointment may precede the command in the log, which would then report that nothing is left to delete.
         request.finding = request.finding or Refusal(Code.FORBIDDEN, "user")
         return NO_FINDINGS
-    groups, by_author = frozenset(board.settings.by_subject(GROUP)), Filters(frozenset([author]))
+    groups = frozenset(board.settings.by_subject(GROUP))
+    by_author = Filters(frozenset([author, *board.settings.bots_of(author)]))
     query = SearchQuery(
         "", None, groups, "", None, RECENT_BATCH_POSTS, by_author, ReceivedSince(time - RECENT_SECONDS)
     )

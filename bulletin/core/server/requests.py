@@ -373,7 +373,8 @@ class Requests:
         return await list_changes(request, query, board, self.journal, announce, lambda: self.now().monotonic)
 
     async def _run_write(self, request: Request, operation: Write, board: StateMachine) -> Result:
-        request.finding = check_new_names(board, operation)
+        if operation.user or request.auth_method is not AuthMethod.INVALID_TOKEN:  # else nobody is named
+            request.finding = check_new_names(board, operation)
         if isinstance(operation, PasswordLogin):
             return await self._logins.log_in(request, operation, board)
         if isinstance(operation, LinkLogin):

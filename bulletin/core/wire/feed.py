@@ -73,7 +73,7 @@ class Changes(Reply):
 @operation("mudancas", "changes", result=Changes)
 @value
 class ListChanges(Query):
-    """A request for what has changed after a cursor.
+    """A request for what has changed after a cursor; with ``only_read``, only read positions.
 
     :param listeners: tokens, or names after :data:`NAME_PREFIX`. Without them, the requesting user is the only listener.
     :param present: how many of the first listeners are announced as online.

@@ -75,7 +75,7 @@ _READER: Final = Field("user", validation.name)
 @operation("sobre", "about", result=About)
 @value
 class ShowAbout(Query):
-    """A request for the board's name and policy. It needs no login, even on an invite-only board."""
+    """A request for the board's name and policy (over HTTP also in English, as ``access``). It needs no login, even on an invite-only board."""
 
 
 @operation("listar pessoas", "people", result=People)
@@ -286,7 +286,7 @@ class CountReplies(ChannelQuery):
 @operation("listar respostas", "thread", result=PublishedPage)
 @value
 class ShowThread(ChannelQuery):
-    """A request for the thread that contains post ``seq``: its first post and all replies, oldest first.
+    """A request for the thread that contains post ``seq``: oldest first, or with only ``before``, newest first.
 
     With ``before`` and without ``since``, the newest come first.
     """

@@ -34,7 +34,7 @@ class PushTested(Reply):
 @operation("chave push", "push_key", result=PushKey, safe=True, has_steps=True)
 @value
 class ShowPushKey(Write):
-    """A request for the key with which browsers subscribe. The first such request creates it."""
+    """A request for the key with which browsers subscribe. It needs no login, and the first one creates the key."""
 
     user: Annotated[str, OPTIONAL_USER]
 

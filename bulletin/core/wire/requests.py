@@ -465,7 +465,7 @@ class Publish(Write):
 @operation("enviar mensagens para um usuario especifico", "message", result=Posted)
 @value
 class Send(Write):
-    """A request to send a private message."""
+    """A request to send a private message. Here ``reply`` is the ``clock`` of a message, not its ``seq``."""
 
     user: Annotated[str, _SENDER]
     receiver: Annotated[str, _RECEIVER]
@@ -999,6 +999,7 @@ def oversized_text_refusal(request: Write | Query) -> Refusal | None:
     """
     if (
         isinstance(request, Publish | Send | EditPost)
+        and isinstance(request.message, str)
         and len(request.message.encode(errors="replace")) > REQUEST_BYTES_MAX // 2
     ):
         try:

@@ -57,7 +57,7 @@ class ListThreads(ChannelQuery):
 @operation("resolver", "resolve", result=Amended)
 @value
 class ResolveThread(PostMark):
-    """A request to mark the thread of a post as resolved, or as open again."""
+    """A request to mark the thread of a post as resolved, or as open again. The result is its first post."""
 
     def draft(self) -> Draft:
         return threads.RESOLVE.draft(self.stream, threads.ThreadFlag(self.seq, self.removes))
@@ -66,7 +66,7 @@ class ResolveThread(PostMark):
 @operation("seguir", "follow", result=Amended)
 @value
 class FollowThread(PostMark):
-    """A request to be notified of later replies in the thread of a post, or to stop that."""
+    """A request to be notified of later replies in the thread of a post, or to stop that. The result is its first post."""
 
     def draft(self) -> Draft:
         return threads.FOLLOW.draft(self.stream, threads.ThreadFlag(self.seq, self.removes))

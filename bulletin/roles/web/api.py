@@ -48,6 +48,8 @@ _LIST_FIELDS: Final = {
 SECRET_FIELDS: Final = frozenset({"ficha", "token"})
 """These fields are ignored in a query string, because URLs end up in logs and browser histories."""
 
+_COMMON_FIELDS: Final = SECRET_FIELDS | {"id", "user", "clock", "timestamp", "time", "consistency", "careful"}
+
 
 def _decode_text(raw: bytes) -> str:
     """Decode UTF-8, or one of the encodings that Windows programs send.
@@ -139,6 +141,18 @@ def _read_operation(name: str, fields: dict[str, Any], bearer: str | None) -> re
     return incoming
 
 
+def _ignored(name: str, fields: dict[str, Any]) -> list[str]:
+    """Return the fields that an operation ignores. It can't refuse them, because old clients send some."""
+    known = {
+        alias
+        for _, field in OPERATIONS_BY_NAME[name].fields
+        for alias in field.names
+        if not (field.number and isinstance(fields.get(alias), str))
+    }
+    unused = fields.keys() - known - _COMMON_FIELDS
+    return sorted(each for each in unused if each.isprintable() and fields[each] not in (None, ""))
+
+
 async def call_operation(
     link: BoardConnection, name: str, request: StreamingRequest, fields: dict[str, Any] | None = None
 ) -> HttpResponse:
@@ -180,4 +194,6 @@ async def call_operation(
         expire_oldest_logins(request)
         set_token_cookie(request, user, result.token)
         set_device_key_cookie(request, user, result.device_key)
-    return HttpResponse(200, json_body(request, replies.fields_of_result(header, result)))
+    return HttpResponse(
+        200, json_body(request, replies.fields_of_result(header, result), _ignored(name, fields))
+    )

@@ -165,12 +165,11 @@ def preferred_language(request: Request) -> str:
     return ENGLISH
 
 
-def json_body(request: Request, fields: dict[str, Any]) -> bytes:
-    """Encode a reply's fields, with their English names unless the client declines those."""
-    return (
-        pack_json(fields if header(request, NAMES_HEADER) == WIRE_NAMES else with_english_names(fields))
-        + b"\n"
-    )
+def json_body(request: Request, fields: dict[str, Any], ignored: list[str]) -> bytes:
+    """Encode a reply, with English names and the request's ignored fields unless the client declines those."""
+    if header(request, NAMES_HEADER) != WIRE_NAMES:
+        fields = with_english_names(fields) | ({"ignored": ignored} if ignored else {})
+    return pack_json(fields) + b"\n"
 
 
 def _error_json(refusal: Refusal, message: str, id_: str | None = None) -> bytes:

@@ -6,7 +6,7 @@ from typing import Any, Final
 
 from twisted.internet.defer import Deferred
 
-from bulletin.client.connection import AnyResult, BoardConnection, NoAnswer, Refused
+from bulletin.client.connection import AnyResult, NoAnswer, Refused
 from bulletin.core.board.group_conversations import is_group_name
 from bulletin.core.board.history import PageQuery
 from bulletin.core.board.model import StreamKind
@@ -18,6 +18,7 @@ from bulletin.core.wire.replies import ChannelNames, PublishedPage, SettingsShow
 from bulletin.core.wire.requests import History, ListChannels, Query, ReadLevel, ShowSettings
 from bulletin.roles.web.events import Listener
 from bulletin.roles.web.feed import FeedEvents
+from bulletin.roles.web.stream_reads import StreamReads
 from bulletin.roles.web.streams import EventStream, encode_event
 
 PENDING_EVENTS_MAX: Final = 5000
@@ -34,13 +35,13 @@ class MemberEvents:
 
     def __init__(
         self,
-        link: BoardConnection,
+        reads: StreamReads,
         stream: EventStream,
         listener: Listener,
         token: str,
         online: Callable[[], bytes],
     ) -> None:
-        self._link, self._stream, self._listener = link, stream, listener
+        self._reads, self._stream, self._listener = reads, stream, listener
         self._token, self._online = token, online
         self._heads: Final[dict[str, int]] = {}
         """The last post that was sent, by channel or inbox."""
@@ -70,26 +71,35 @@ class MemberEvents:
             self._is_sending = False
 
     async def _synchronize(self) -> None:
-        """Send ``heads`` to a new client, and to any other the posts that it has missed."""
+        """Send the posts that the client has missed, and then ``heads``."""
         self._has_gap = False
         settings = (await self._ask(ShowSettings(_LEVEL, "", ""), SettingsShown)).settings
         self._private, self._is_invite_only = set(settings["privados"]), settings[POLICY] == INVITE_ONLY
-        listed, user = await self._ask(ListChannels(_LEVEL), ChannelNames), self._listener.user
+        heads, user, is_new = await self._read_heads(), self._listener.user, not self._listener.has_heads
+        if user is not None:
+            heads[user] = (await self._read(user, None, 1)).head
+        if is_new:
+            self._heads.update(heads)
+        for name, seq in heads.items():
+            await self._catch_up(name, seq)
+        channels = {name: seq for name, seq in self._heads.items() if name != user}
+        await self._send("heads", {"channels": channels} | ({"user": self._heads[user]} if user else {}))
+        if is_new:
+            self._listener.has_heads = True
+            self._stream.write(self._online())
+
+    async def _read_heads(self) -> dict[str, int]:
+        """Return the heads of the readable channels, and forget the others, so that a return replays nothing."""
+        listed = await self._ask(ListChannels(_LEVEL), ChannelNames)
         heads = {
             name: seq
             for name, seq in zip(listed.names, listed.seqs, strict=True)
             if seq is not None and self._follows(name)
         }
-        event: dict[str, Any] = {"channels": dict(heads)}
-        if user is not None:
-            heads[user] = event["user"] = (await self._read(user, None, 1)).head
-        if self._listener.has_heads:
-            for name, seq in heads.items():
-                await self._catch_up(name, seq)
-        else:
-            self._heads.update(heads)
-            self._listener.has_heads = True
-            self._stream.write(encode_event("heads", event), self._online())
+        for name in self._heads.keys() - {*heads, self._listener.user}:
+            del self._heads[name]
+            await self._send("settings", {"channel": name})
+        return heads
 
     def _follows(self, channel: str) -> bool:
         listener = self._listener
@@ -109,8 +119,9 @@ class MemberEvents:
             case {"event": "people", "people": people}:
                 for person in people:
                     await self._send("person", {"user": person["name"]})
-            case {"event": "account"} if self._stream.account:
-                await self._send("person", {"user": self._stream.account})
+            case {"event": "account"}:
+                await self._read_heads()
+                await self._send("person", {"user": self._stream.account or self._listener.user or ""})
             case {"event": "board", "settings": settings}:
                 self._is_invite_only = settings[POLICY] == INVITE_ONLY
                 await self._send("board", {})
@@ -172,4 +183,4 @@ class MemberEvents:
         )
 
     async def _ask(self, query: Query, expected: type[AnyResult]) -> AnyResult:
-        return await self._link.ask(query, expected, token=self._token)
+        return await self._reads.ask(self._stream, query, expected, self._token)

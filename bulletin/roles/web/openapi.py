@@ -136,7 +136,8 @@ def describe_api() -> Json:
         f"/api/{each.name_in(Dialect.SERVICE)}": _describe(each, schemas) for each in public_operations()
     }
     description = (
-        "With a token, omit `user`. Responses also have the wire protocol's Portuguese names, which this "
+        "With a token, `user` is needed only to log in, or to name an inbox. "
+        "Responses also have the wire protocol's Portuguese names, which this "
         "description leaves out."
     )
     return {

@@ -20,6 +20,7 @@ from bulletin.roles.web.feed import ChangeFeed, Subscription
 from bulletin.roles.web.http_channel import StreamingRequest
 from bulletin.roles.web.member_events import MemberEvents
 from bulletin.roles.web.presence import OnlineUsers
+from bulletin.roles.web.stream_reads import StreamReads
 from bulletin.roles.web.streams import EventStream, OpenStreams, encode_event
 from bulletin.roles.web.update_stream import UpdateStream
 
@@ -48,6 +49,7 @@ class StreamRoutes:
         call_later: Callable[..., Any],
     ) -> None:
         self._link: Final = link
+        self._reads: Final = StreamReads(link)
         self._online: Final = OnlineUsers(seconds)
         self.streams: Final = OpenStreams()
         self.events: Final = EventHub(link, self._online)
@@ -78,17 +80,22 @@ class StreamRoutes:
             )
             if response.status != 200:
                 return response
+        channels = frozenset(text for name, text in query_fields(request) if name == "channel")
+        wants_everything = not (user or channels)
         try:
             account = await self.feed.admit(token) if token else None
         except Refusal:
+            if wants_everything:
+                raise  # it is not known whose inbox that includes
             account = ""  # these streams also open without a quorum; a later poll checks the token
-        if account is None and token and self.events.requires_login:
+        if account is None and token and (self.events.requires_login or bearer_token(request)):
             raise Refusal(Code.NOT_AUTHORIZED, reason=Reason.INVALID_TOKEN)
         stream = self._open(request, account or "")
         if stream is None:
             return None
-        channels = frozenset(text for name, text in query_fields(request) if name == "channel")
-        listener = Listener(user or None, channels, stream.write, stream.abort)
+        listener = Listener(
+            account if wants_everything else user or None, channels, stream.write, stream.abort
+        )
         if account is None or (account and user not in {"", account}):  # the token is not this user's
             request.notifyFinish().addBoth(lambda _: self.events.remove(listener))
             self.events.add(listener)
@@ -97,18 +104,18 @@ class StreamRoutes:
         else:
             request.notifyFinish().addBoth(lambda _: self._members.discard(listener))
             self._members.add(listener)
-            events = MemberEvents(self._link, stream, listener, token, self._online.initial_event)
+            events = MemberEvents(self._reads, stream, listener, token, self._online.initial_event)
             self._subscribe(request, Subscription(token, stream, events.receive))
             events.receive(None)
         return None
 
     async def serve_updates(self, request: StreamingRequest) -> HttpResponse | None:
         """Answer with one page of updates, or with a stream if the client accepts one."""
-        if request.method != b"GET" or "text/event-stream" not in (header(request, "accept") or ""):
-            return await call_operation(self._link, "updates", request)
         user, token = _credentials(request)
         if bearer_token(request) and not token:
             raise Refusal(Code.NOT_AUTHORIZED, reason=Reason.INVALID_TOKEN)
+        if request.method != b"GET" or "text/event-stream" not in (header(request, "accept") or ""):
+            return await call_operation(self._link, "updates", request)
         cursor = header(request, "last-event-id") or dict(query_fields(request)).get("cursor", "")
         query = ListUpdates(ReadLevel.LINEARIZABLE, user, cursor and valid_cursor(cursor, "cursor"))
         try:
@@ -117,7 +124,7 @@ class StreamRoutes:
             return refusal_response(request, error)
         stream = self._open(request, (token and await self.feed.admit(token)) or "")
         if stream is not None:
-            updates = UpdateStream(self._link, stream, query, token or None)
+            updates = UpdateStream(self._reads, stream, query, token or None)
             self._subscribe(request, Subscription(token or NAME_PREFIX + user, stream, updates.receive))
             updates.start(first)
         return None

@@ -5,11 +5,12 @@ from typing import Final
 import attrs
 from twisted.internet.defer import Deferred
 
-from bulletin.client.connection import BoardConnection, NoAnswer, Refused
+from bulletin.client.connection import NoAnswer, Refused
 from bulletin.core.wire.bot_requests import ListUpdates, Updates
 from bulletin.core.wire.english import with_english_names
 from bulletin.core.wire.publications import to_flat_fields
 from bulletin.roles.web.feed import FeedEvents
+from bulletin.roles.web.stream_reads import StreamReads
 from bulletin.roles.web.streams import EventStream, encode_event
 
 
@@ -17,9 +18,9 @@ class UpdateStream:
     """One client's stream. While nobody posts, it sends the board no request of its own."""
 
     def __init__(
-        self, link: BoardConnection, stream: EventStream, query: ListUpdates, token: str | None
+        self, reads: StreamReads, stream: EventStream, query: ListUpdates, token: str | None
     ) -> None:
-        self._link: Final = link
+        self._reads: Final = reads
         self._stream: Final = stream
         self._token: Final = token
         self._query = query
@@ -44,7 +45,7 @@ class UpdateStream:
                 await self._send(first)
             while self._is_due and self._stream.is_open:
                 self._is_due = False
-                await self._send(await self._link.ask(self._query, Updates, token=self._token))
+                await self._send(await self._reads.ask(self._stream, self._query, Updates, self._token))
         except (Refused, NoAnswer):
             self._is_due = True  # The feed's next poll retries, or ends the stream if the token is invalid.
         finally:

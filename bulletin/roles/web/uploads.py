@@ -30,7 +30,6 @@ from bulletin.core.codec import pack_json
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.limits import PIECE_BYTES, REQUEST_BYTES_MAX
 from bulletin.core.wire.english import with_english_names
-from bulletin.core.wire.feed import Changes, ListChanges
 from bulletin.core.wire.replies import TOKEN_PREFIX, PieceStored, Posted, SettingsShown
 from bulletin.core.wire.requests import UNKNOWN_TYPE, Attachment, Publish, ReadLevel, ShowSettings
 from bulletin.roles.web.api import query_fields
@@ -68,9 +67,7 @@ class Uploads:
         user, token = user_and_token(request)
         if token and not user:
             try:
-                user = (await self._link.ask(ListChanges(ReadLevel.LOCAL), Changes, token=token)).users[
-                    0
-                ] or ""
+                user = await self._link.token_holder(token)
             except (Refused, NoAnswer) as error:
                 return refusal_response(request, error)
         validation.writable_name(user or None, "user")

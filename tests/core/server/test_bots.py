@@ -62,6 +62,18 @@ class AccountTests(BotCase):
             self.done("add_bot", **self.bia, name="robo", key=key(number))
             self.say(self.robo, "de volta")
 
+    def test_bot_leaves_a_channel_and_loses_its_posts_and_its_token_with_its_owner(self):
+        self.private_channel("nosso", "bia", "robo")
+        self.change(self.ana, "papel", None, channel="nosso", which="bia")
+        self.refused("sem_permissao", "history", **self.robo, channel="nosso")
+        self.say(self.robo, "spam")
+        self.assertEqual(self.done("delete_recent", **self.ana, which="bia")["deleted"], 1)
+        self.done("create_link", **self.ana, kind="reset", which="bia", key="r" * 22)
+        self.done("reset_password", user="bia", key="r" * 22, password="nova")
+        for service in ("publish", "message", "react", "pin", "channel"):
+            fields = {"channel": "geral", "dst": "ana", "message": "oi", "seq": 1, "emoji": "👍"}
+            self.assertEqual(self.ask(service, **self.robo, **fields)["motivo"], "ficha_invalida", service)
+
     def test_limits_on_adding(self):
         self.refused("nao_autorizado", "add_bot", **self.caio, name="outro", key=key("a"))
         self.refused("nome_em_uso", "add_bot", **self.bia, name="caio", key=key("a"))
@@ -109,6 +121,9 @@ class UpdateTests(BotCase):
         self.change(self.ana, "papel", None, channel="nosso", which="robo")
         self.say(self.ana, "segredo", "nosso")
         self.assertEqual(self.read(end)[0], [])
+        self.change(self.ana, "papel", "membro", channel="nosso", which="robo")
+        self.say(self.ana, "de volta", "nosso")
+        self.assertEqual(self.read(end)[0], ["de volta"])
 
     def test_cursor_that_does_not_fit_continues_from_the_end(self):
         self.say(self.ana, "!deploy")

@@ -27,7 +27,7 @@ class BotStreamTests(FeedTestCase):
         return stream
 
     def both(self):
-        return self.open(self.bia, "/api/events"), self.updates()
+        return self.open(self.bia | {"user": ""}, "/api/events"), self.updates()
 
     def test_streams_have_what_the_user_may_read_until_access_ends(self):
         events, _ = streams = self.both()
@@ -61,6 +61,14 @@ class BotStreamTests(FeedTestCase):
             self.relay(3, lose=lambda: True)
             patch.restore()
             self.assertEqual(list(map(texts, streams)), [expected] * 2)
+
+    def test_return_to_a_channel_replays_nothing(self):
+        events = self.open(self.bia, "/api/events")
+        for role, text in ((None, "!deploy"), ("membro", "oi")):
+            self.change(self.ana, "papel", role, channel="nosso", which="bia")
+            self.say(self.ana, text, "nosso")
+            self.relay(3)
+        self.assertEqual(texts(events), ["oi"])
 
     def test_slow_client_gets_everything_when_it_reads_again(self):
         streams = self.both()

@@ -65,6 +65,8 @@ class DescriptionTests(FeedTestCase):
         self.assertEqual((reply["reply"], reply["responde"], reply["files"][0]["size"]), (1, 1, 3))
         binary = self.request("/api/download", body={"file": PHOTO, "binary": True})
         self.assertEqual(binary.json["parts"], ["YWJj"])
+        typos = {"user": "caio", "channel": "geral", "message": "oi", "reply": "1", "reply_to": 1}
+        self.assertEqual(self.request("/api/publish", body=typos).json["ignored"], ["reply", "reply_to"])
         self.call("changes", only_read="true")
         error = self.call("history", "4XX", channel="nenhum")
         self.assertEqual((error["error"], error["field"]), ("no_such_channel", "channel"))

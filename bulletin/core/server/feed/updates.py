@@ -9,6 +9,7 @@ from bulletin.core.board.history import HistoryPage
 from bulletin.core.board.model import Post
 from bulletin.core.board.search import SearchQuery
 from bulletin.core.board.selections import ClockRange
+from bulletin.core.board.settings import BOT_JOINED
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.server.feed.audience import Listeners
@@ -35,7 +36,10 @@ class _Reader:
         return stream == self.user and self._board.has_user(stream)
 
     def wants(self, post: Post) -> bool:
-        return self.follows(post.stream) and not (post.user == self.user or post.imported or post.deleted)
+        is_old = post.imported or post.clock < (
+            self._board.settings.get(BOT_JOINED, post.stream, self.user) or 0
+        )
+        return self.follows(post.stream) and not (is_old or post.deleted or post.user == self.user)
 
 
 async def list_updates(

@@ -50,6 +50,7 @@ export function badges(person) {
   if (person.removed) return [badge(say('removed'), 'danger')];
   return [
     person.administrator && badge(say('administrator'), 'accent'),
+    person.owner && badge(say('botOf', { name: readable(person.owner) })),
     isMuted(person) && badge(say('muted'), 'warning'),
     !person.has_password && badge(say('noPassword')),
   ].filter(Boolean);

@@ -102,14 +102,14 @@ export function personView(admin, person, back) {
     labels.replaceChildren(...badges(person));
     duration.hidden = deletion.label.hidden = isMuted(person);
     posts.update({ label: sayCommon('delete'), explanation: deleted || say('deleteRecentHelp'), hidden: !removed && !isMuted(person) });
-    reset.update({ label: say('createResetLink'), explanation: say(hasPassword ? 'resetHelp' : 'resetHelpNoPassword'), hidden: removed || isMe });
+    reset.update({ label: say('createResetLink'), explanation: say(hasPassword ? 'resetHelp' : 'resetHelpNoPassword'), hidden: removed || isMe || Boolean(person.owner) });
     mute.update({ label: sayCommon(isMuted(person) ? 'unmute' : 'mute'), explanation: isMuted(person) ? muteLabel(person) : say('muteHelp'), hidden: removed || isMe });
     rename.update({ label: say('rename'), explanation: say(removed ? 'renameRemovedHelp' : 'logsInAs', { name }) });
     role.update({
       label: say(!administrator ? 'appoint' : isMe ? 'resign' : 'demote'),
       explanation: say(hasPassword ? 'administratorHelp' : 'administratorNeedsPassword'),
       disabled: !hasPassword,
-      hidden: removed,
+      hidden: removed || Boolean(person.owner),
     });
     removal.update({ label: say(removed ? 'restore' : 'remove'), explanation: say(removed ? 'restoreHelp' : 'removeHelp'), hidden: isMe });
     removal.button.classList.toggle('danger', !removed);

@@ -18,6 +18,7 @@ export const say = sentenceTable({
   administrator: 'Administrator',
   muted: 'Muted',
   mutedUntil: 'Muted until {time}',
+  botOf: 'Bot of {name}',
   noPassword: 'No password',
   removed: 'Removed',
   // one person
@@ -106,6 +107,7 @@ export const say = sentenceTable({
   administrator: 'Admin',
   muted: 'Em silêncio',
   mutedUntil: 'Em silêncio até {time}',
+  botOf: 'Bot de {name}',
   noPassword: 'Sem senha',
   removed: 'Acesso removido',
   allPeople: 'Todas as pessoas',

@@ -11,6 +11,7 @@ export const snippet = (address, token) => [
   '',
   'async def main():',
   `    async with connect(${JSON.stringify(address)}, token="${token}") as board:`,
+  '        print(board.user, "is ready")',
   '        async for post in board.updates(cursor_file=__file__ + ".cursor"):',
   '            if post.message == "!ping":',
   '                await board.reply(post, "pong")',
