@@ -803,7 +803,8 @@ class BoardModel:
                 expected = About(get("nome") or "", get("politica") or "aberto", bool(administrators))
             case ListPeople(), People(people):
                 actual = [
-                    attrs.astuple(person)[:-1] for person in people
+                    (each.name, each.display_name, each.has_password, each.is_administrator, each.is_removed)
+                    for each in people
                 ]  # a mute depends on the server's clock
                 expected = [
                     (

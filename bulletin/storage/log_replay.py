@@ -28,7 +28,7 @@ class PostSummary:
     last: float
     missing_files: tuple[str, ...] = ()
     may_be_incomplete: bool = False
-    migrated_from: int | None = None
+    migrated_from: int | None = attrs.field(default=None, eq=False)
 
 
 def summarise_posts(board: StateMachine) -> PostSummary:
