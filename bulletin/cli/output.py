@@ -223,6 +223,8 @@ class Printer:
         :param revised: whether this is a change to an earlier post, which a bot must not mistake for a new
             one.
         """
+        if post.bulk_deleted and not self.json:
+            return
         first, *rest = escaped_lines(self.post_text(post))
         where = f"{shown_name(post.stream)} " if stream else ""
         reply_mark = f" ↩ {post.reply}" if post.reply else ""

@@ -593,7 +593,9 @@ class Board(BotOperations):
         """Return a page of posts of a channel or an inbox; see `history` and `inbox`."""
         warn_of_unknown_arguments(page, PageOptions.__annotations__)
         cursor = page.get("since"), page.get("before"), page.get("limit", PAGE_POSTS_DEFAULT)
-        query = PageQuery(stream.kind, stream.name, partner, *cursor)
+        query = PageQuery(
+            stream.kind, stream.name, partner, *cursor, skips_bulk_deleted=self.link.reader.skips_bulk_deleted
+        )
         return await self.ask(
             requests.History(_read_level(local=page.get("local", False)), query), PublishedPage
         )

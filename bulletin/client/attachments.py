@@ -52,7 +52,6 @@ class FileReader:
     """Fetches the pieces of one file, as many at a time as the link carries without delay.
 
     :param ask: sends a request to the board, with retries.
-    :param first_pieces: how many pieces the first read fetches.
     """
 
     def __init__(
@@ -60,19 +59,19 @@ class FileReader:
         ask: Callable[[Download], Awaitable[FileRead]],
         user: str,
         id_: str,
-        first_pieces: int = DOWNLOAD_PIECES,
     ) -> None:
         self._ask: Final = ask
         self._user: Final = user
         self._id: Final = id_
-        self._pacer: Final = Pacer(first_pieces, DOWNLOAD_PIECES_MAX, CLIENT_CHUNK_SECONDS_MAX)
+        self._pacer: Final = Pacer(DOWNLOAD_PIECES, DOWNLOAD_PIECES_MAX, CLIENT_CHUNK_SECONDS_MAX)
         self._level = ReadLevel.LINEARIZABLE
 
     async def read(self, since: int) -> FileRead:
         """Return the pieces that follow piece number ``since``."""
         limit = self._pacer.begin(time.monotonic())
         reply = await self._ask(Download(self._level, self._user, self._id, since, binary=True, limit=limit))
-        self._pacer.end(len(reply.pieces), time.monotonic())
+        if reply.pieces:
+            self._pacer.end(len(reply.pieces), time.monotonic())
         self._level = ReadLevel.LOCAL  # The contents never change, so any server that knows the file will do.
         return reply
 

@@ -323,7 +323,7 @@ class BoardConnection:
         try:
             return await call()
         finally:
-            window.release(window.clock() - started)
+            window.release(window.clock() - started, token)
 
     async def send_best_effort(
         self, requests: Sequence[Write], seconds: float, *, token: str | None = None

@@ -195,16 +195,16 @@ class ConversationOperations(GroupOperations):
 
     # Moderation
 
-    async def delete_recent(self, user: str) -> int:
+    async def delete_recent(self, user: str, *, everything: bool = False) -> int:
         """Delete what a user or webhook has posted in the channels in the last 24 hours. Only administrators may.
 
-        :returns: the number of deleted posts.
+        :param everything: whether to delete their private messages too, and their new channels that are then empty.
+        :returns: the number of deleted posts and channels.
         """
         name, total = self.spelled(user), 0
-        while count := (await self.ask(DeleteRecent(self.user, name), PostsDeleted)).count:
+        while count := (await self.ask(DeleteRecent(self.user, name, everything), PostsDeleted)).count:
             total += count
         if not total and (person := await self.person(name)) and person.name != name:
-            return await self.delete_recent(
-                person.name
-            )  # the board accepts a misspelled name, and finds nothing
+            # The board accepts a misspelled name, and finds nothing.
+            return await self.delete_recent(person.name, everything=everything)
         return total

@@ -184,7 +184,16 @@ class GroupOperations(ABC):
     ) -> PublishedPage:
         """Return the thread that contains a post: its first post and all replies, oldest first."""
         return await self.ask(
-            requests.ShowThread(_LEVEL, self.user, channel, seq, since, limit), PublishedPage
+            requests.ShowThread(
+                _LEVEL,
+                self.user,
+                channel,
+                seq,
+                since,
+                limit,
+                skips_bulk_deleted=self.link.reader.skips_bulk_deleted,
+            ),
+            PublishedPage,
         )
 
     # Mentions and notifications

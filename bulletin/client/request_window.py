@@ -4,7 +4,7 @@ The web role asks for many users at once. If their chunks queue up on a slow lin
 itself, they are resent and time out, and all the work goes into requests that nobody waits for any more.
 """
 
-from collections import OrderedDict
+from collections import Counter
 from collections.abc import Callable
 from functools import partial
 from math import inf
@@ -12,6 +12,7 @@ from typing import Final
 
 from twisted.internet.defer import Deferred
 
+from bulletin.core.fair_queue import FairQueue
 from bulletin.core.wire.pacing import CLIENT_CHUNK_SECONDS_MAX
 
 CHUNKS_MIN: Final = 3
@@ -25,6 +26,9 @@ CHUNK_WAIT_SECONDS: Final = 30.0
 
 DISTANT_CHUNK_SECONDS_MAX: Final = 2.0
 """A slower chunk is close to timing out, however distant the store is."""
+
+HOGGED_PLACES: Final = 8
+"""If clients hold this many places each, as when the rate limit delays them, another client gets an extra one."""
 
 SLOWDOWN_MAX: Final = 1.25
 """A full link exceeds this factor with one more chunk than `CHUNKS_MIN`."""
@@ -51,18 +55,25 @@ class RequestWindow:
         self._most: Final = most
         self._size = float(first)
         self._in_flight = 0
+        self._holders: Counter[str | None] = Counter()
         self._is_admitting = False
-        self._waiting: Final[OrderedDict[str | None, list[Deferred[None]]]] = OrderedDict()
+        self._waiting: Final = FairQueue[Deferred[None]]()
 
     def acquire(self, client: str | None = None) -> Deferred[None]:
         """Wait for a place. Clients take turns. The wait can be cancelled."""
         turn: Deferred[None] = Deferred(partial(self._dequeue, client))
-        self._waiting.setdefault(client, []).append(turn)
+        turn.addCallback(lambda _: self._holders.update([client]))
+        if client not in self._holders and len(self._holders) < self._size // HOGGED_PLACES:
+            self._in_flight += 1
+            turn.callback(None)
+            return turn
+        self._waiting.append(turn, client)
         self._admit()
         return turn
 
-    def release(self, seconds: float) -> None:
+    def release(self, seconds: float, client: str | None = None) -> None:
         """Free the place of a request that took this long."""
+        self._holders -= Counter([client])
         self._in_flight -= 1
         if self._is_slow(seconds):
             self._size = max(self._least, self._size / 2)
@@ -74,21 +85,15 @@ class RequestWindow:
         return seconds > CPU_SECONDS_MAX
 
     def _dequeue(self, client: str | None, turn: Deferred[None]) -> None:
-        self._waiting[client].remove(turn)
-        if not self._waiting[client]:
-            del self._waiting[client]
+        self._waiting.remove(lambda each: each is turn, client)
 
     def _admit(self) -> None:
         if self._is_admitting:  # A request that is refused locally releases its place within its callback.
             return
         self._is_admitting = True
         while self._waiting and self._in_flight < int(self._size):
-            client = next(iter(self._waiting))
-            turn = self._waiting[client][0]
-            self._waiting.move_to_end(client)
-            self._dequeue(client, turn)
             self._in_flight += 1
-            turn.callback(None)
+            self._waiting.popleft().callback(None)
         self._is_admitting = False
 
 
@@ -107,13 +112,13 @@ class UploadWindow(RequestWindow):
         """
         self._wide_at = -inf
 
-    def release(self, seconds: float) -> None:
+    def release(self, seconds: float, client: str | None = None) -> None:
         now = self.clock()
         if self._in_flight > CHUNKS_MIN:
             self._wide_at = now
         if now - seconds >= self._wide_at or seconds < self._baseline:
             self._baseline += (seconds - self._baseline) / 4
-        super().release(seconds)
+        super().release(seconds, client)
 
     def _is_slow(self, seconds: float) -> bool:
         tolerated = min(DISTANT_CHUNK_SECONDS_MAX, SLOWDOWN_MAX * self._baseline)

@@ -5,7 +5,8 @@ next server. Only large requests go straight to the leader. If the servers are b
 between client connections. If a server is lost or replies ``RETRY_ELSEWHERE``, another server gets the request.
 Two servers may therefore work on the same request, but deduplication by id lets it take effect only once.
 
-While the servers are overloaded, reads are not retried, and requests that have queued for too long are refused.
+The broker does not know what a request is. Servers *claim* those that they are working on, and it retries the
+others. Requests that have queued for too long are refused.
 """
 
 from collections.abc import Callable, Sequence
@@ -19,6 +20,7 @@ import attrs
 from bulletin.core.clocks import Instant, LamportClock
 from bulletin.core.cluster_fence import ClusterFence
 from bulletin.core.errors import REASON_BY_WIRE_NAME, Code, Reason, Refusal
+from bulletin.core.fair_queue import FairQueue
 from bulletin.core.limits import MIB, PIECE_BYTES, REQUEST_BYTES_MAX
 from bulletin.core.value_class import value
 from bulletin.core.wire import broker as wire, replies, requests
@@ -27,17 +29,13 @@ REQUEST_TIMEOUT_SECONDS: Final = 4.5
 """The broker refuses a request that is unanswered for this long, just before its client times out at 5 s."""
 
 RETRY_AFTER_SECONDS: Final = 1.0
-"""How long the broker waits for a reply before it retries a request.
+"""A request that has reached a server is retried after this long, as soon as no server claims it.
 
-It retries even if the server is alive, because that server may have forwarded the request to a dead leader.
-That doesn't repeat a write's work, since the leader recognizes a request that it is working on.
+Its server may have forwarded it to a dead leader, or may have a hung disk.
 """
 
-COSTLY_RETRY_AFTER_SECONDS: Final = 3.5
-"""A slow transfer usually waits for a shared store or for the leader's link, where a retry would double the load.
-
-So it stays with a live server until that server's own timeout has passed. So does a search, which is as slow anywhere.
-"""
+UNREPORTED_RETRY_SECONDS: Final = 3.5
+"""A request whose arrival no server has reported is retried after this long. Level 18 has no such reports."""
 
 OVERLOAD_SECONDS: Final = 2.0
 """After a retried read has found its next server busy too, reads stay with their first server for this long."""
@@ -78,9 +76,6 @@ REFUSED_BY_SERVER: Final = "servidor"
 They all share this label, whatever their error code.
 """
 
-_OPERATION_BYTES: Final = 28
-"""The start of a body that holds the operation's name, but no text of the user's."""
-
 Envelope = tuple[bytes, ...]
 """The routing frames that lead back to a client. The first one identifies its connection."""
 
@@ -102,6 +97,7 @@ class ServerConnection:
     :param size: the total bytes of these requests.
     :param term: the term in which it is the leader, or 0.
     :param waiting_reason: why it has no board yet.
+    :param claims: like ``received``, from its last `Claims`.
     """
 
     identity: bytes
@@ -113,6 +109,8 @@ class ServerConnection:
     size: int = 0
     term: int = 0
     waiting_reason: Reason | None = None
+    claims: frozenset[bytes] = frozenset()
+    received: int = 0
 
 
 @attrs.define(eq=False)
@@ -120,13 +118,12 @@ class PendingRequest:
     """A client's request that has not been answered yet.
 
     :param arrived_at: when it arrived, in monotonic seconds.
-    :param round: its place in the fair queue, where lower rounds are dispatched first. Each client connection
-        has at most one request per round.
     :param turn: the value of the broker's round-robin counter at its first dispatch. It selects the server,
         and each retry goes to the next one.
     :param attempt: the number of times that it was dispatched.
     :param server: the server that is working on it, or None while it is queued.
     :param dispatched_at: when it was sent to that server.
+    :param clock: the Lamport clock of that message.
     :param refusal: the body of a server's ``RETRY_ELSEWHERE`` reply. The client gets it if no other server
         answers.
     """
@@ -136,25 +133,20 @@ class PendingRequest:
     body: bytes
     size: int
     arrived_at: float
-    round: int
     turn: int = 0
     attempt: int = 0
     server: ServerConnection | None = None
     dispatched_at: float = 0.0
+    clock: int = 0
     refusal: bytes = b""
 
 
 @attrs.define
 class ClientLoad:
-    """The number and total size of the pending requests of one client connection.
-
-    :param round: the place of its latest request in the fair queue. Each round of that queue has at most one
-        request per connection.
-    """
+    """The number and total size of the pending requests of one client connection."""
 
     requests: int = 0
     size: int = 0
-    round: int = 0
 
 
 @attrs.define
@@ -206,11 +198,13 @@ class Dispatcher:
         self._to_server = to_server
         self._to_client = to_client
         self._bounds = bounds or QueueLimits()
-        self._request_count = self._turn = self._term = self._round = 0
+        self._request_count = self._turn = self._term = 0
         self._heartbeat_sent_at = self._stalled_at = now.monotonic
         self._succeeded_at = self._overloaded_until = -inf
+        self._new: Final = FairQueue[PendingRequest]()
+        """The requests that wait for their first turn, by connection."""
         self._waiting: list[PendingRequest] = []
-        """Requests that are queued for dispatch. Some may have been answered in the meantime."""
+        """Requests that have had their turn, and wait for a server. Some may have been answered in the meantime."""
         self._declined: list[PendingRequest] = []
         """Requests to which every server has replied ``RETRY_ELSEWHERE``, to retry at the next tick."""
         self._drain_until: float | None = None
@@ -245,10 +239,9 @@ class Dispatcher:
             request_id = self.prefix + self._request_count.to_bytes(8, "big")
             if load is None:
                 load = self.clients[envelope[0]] = ClientLoad()
-            load.round = max(load.round, self._round) + 1
-            request = PendingRequest(request_id, envelope, payload, size, now.monotonic, load.round)
+            request = PendingRequest(request_id, envelope, payload, size, now.monotonic)
             self.pending[request_id] = request
-            self._waiting.append(request)
+            self._new.append(request, envelope[0])
             load.requests += 1
             load.size += size
             self.size += size
@@ -265,7 +258,7 @@ class Dispatcher:
 
     def turn_ended(self) -> None:
         """Send queued requests to the servers in round-robin order, as far as the in-flight limits allow."""
-        while self._waiting:
+        while self._waiting or self._new:
             ready = [
                 server
                 for server in self.servers.values()
@@ -276,12 +269,10 @@ class Dispatcher:
                 return
             self._turn += 1
             waiting = [request for request in self._waiting if request.id in self.pending]
-            if len(waiting) > room:
-                waiting.sort(key=attrgetter("round"))
+            waiting += [self._new.popleft() for _ in range(min(len(self._new), room - len(waiting)))]
             waiting, self._waiting = waiting[:room], waiting[room:]
             shares: list[list[PendingRequest]] = [[] for _ in ready]
             for request in waiting:
-                self._round = max(self._round, request.round)
                 request.turn = request.turn or self._first_turn(request, ready)
                 shares[(request.turn + request.attempt) % len(ready)].append(request)
             for server, share in zip(ready, shares, strict=True):
@@ -316,13 +307,14 @@ class Dispatcher:
                 for request in batch
             ]
         )
-        if not self._send(server, wire.Requests(server.session, rows, self.clock.tick(), self._now.wall)):
+        clock = self.clock.tick()
+        if not self._send(server, wire.Requests(server.session, rows, clock, self._now.wall)):
             self._waiting.extend(batch)
             return
         self.counters.handed_out += len(batch)
         for request in batch:
             request.attempt += 1
-            request.server, request.dispatched_at, request.refusal = server, now, b""
+            request.server, request.dispatched_at, request.clock, request.refusal = server, now, clock, b""
             server.requests[request.id] = request
             server.size += request.size
 
@@ -340,27 +332,36 @@ class Dispatcher:
         if isinstance(message, wire.ServerHeartbeat) and not self.fence.admits(message, now.monotonic):
             self._turn_away(identity)
             return
+        if server is None and isinstance(message, wire.Claims):
+            return  # it may be from another cluster, whose clock must not be adopted
         self.clock.join(message.clock)
         if isinstance(message, wire.Replies):
             for reply in message.replies:
                 self._handle_reply(reply)
-        else:
-            if server is not None and server.session != message.session:
-                self._drop_server(server)
-                server = None
-            if server is None:
-                server = ServerConnection(
-                    identity, message.name, message.session, message.accepts, now.monotonic
-                )
-                self.servers[identity] = server
-                self._send_heartbeat(server)
-            server.accepts, server.term = message.accepts, message.term
-            server.waiting_reason = REASON_BY_WIRE_NAME.get(message.waiting_reason)
-            if message.accepts and message.term > self._term:
-                self._term = message.term
-                self._resend_to_leader(server)
+        elif isinstance(message, wire.ServerHeartbeat):
+            server = self._handle_heartbeat(identity, message)
+        elif server is not None:
+            server.claims, server.received = frozenset(message.ids), message.received
         if server is not None:
             server.heard_at = now.monotonic
+
+    def _handle_heartbeat(self, identity: bytes, message: wire.ServerHeartbeat) -> ServerConnection:
+        server = self.servers.get(identity)
+        if server is not None and server.session != message.session:
+            self._drop_server(server)
+            server = None
+        if server is None:
+            server = ServerConnection(
+                identity, message.name, message.session, message.accepts, self._now.monotonic
+            )
+            self.servers[identity] = server
+            self._send_heartbeat(server)
+        server.accepts, server.term = message.accepts, message.term
+        server.waiting_reason = REASON_BY_WIRE_NAME.get(message.waiting_reason)
+        if message.accepts and message.term > self._term:
+            self._term = message.term
+            self._resend_to_leader(server)
+        return server
 
     def _turn_away(self, identity: bytes) -> None:
         """Stop using a server that the fence doesn't admit, and tell it which cluster this broker serves."""
@@ -461,6 +462,7 @@ class Dispatcher:
         if self._drain_until is not None and moment >= self._drain_until:
             for request in [*self.pending.values()]:
                 self._time_out(request)
+            self._dequeue_answered()
 
     def _check_timeouts(self, now: float) -> None:
         if now - self._succeeded_at >= STALL_SECONDS:
@@ -478,14 +480,18 @@ class Dispatcher:
                 self._waiting.append(request)
                 self.counters.handed_on += 1
         if late:
-            self._waiting = [request for request in self._waiting if request.id in self.pending]
+            self._dequeue_answered()
+
+    def _dequeue_answered(self) -> None:
+        self._waiting = [request for request in self._waiting if request.id in self.pending]
+        self._new.remove(lambda request: request.id not in self.pending)
 
     def _is_retry_due(self, request: PendingRequest, now: float) -> bool:
-        timeout = COSTLY_RETRY_AFTER_SECONDS if _is_costly(request) else RETRY_AFTER_SECONDS
-        if now - request.dispatched_at < timeout:
+        waited = now - request.dispatched_at
+        if request.server is None or any(request.id in server.claims for server in self.servers.values()):
             return False
-        # The extra time lets a refused read find out first whether the overload is over.
-        return now >= self._overloaded_until + RETRY_AFTER_SECONDS or not requests.may_be_query(request.body)
+        has_arrived = request.server.received >= request.clock
+        return waited >= (RETRY_AFTER_SECONDS if has_arrived else UNREPORTED_RETRY_SECONDS)
 
     def drain(self, now: Instant) -> None:
         """Start shutting down: refuse new requests, and wait up to `DRAIN_TIMEOUT_SECONDS` for outstanding replies."""
@@ -543,19 +549,6 @@ class Dispatcher:
 
     def _count_refusal(self, code: str) -> None:
         self.counters.refused[code] = self.counters.refused.get(code, 0) + 1
-
-
-def _is_costly(request: PendingRequest) -> bool:
-    """Return whether a request is a download, a search, or an upload that has gone straight to the leader."""
-    if request.size >= LARGE_REQUEST_BYTES:
-        return request.server is not None and request.server.term > 0
-    return _is_costly_read(request.body)
-
-
-def _is_costly_read(body: bytes) -> bool:
-    """Guess from the operation's name at the start of a body, since decoding it at every tick would be too slow."""
-    names = *requests.Download.operation.names, *requests.Search.operation.names
-    return requests.may_be_query(body) and any(name.encode() in body[:_OPERATION_BYTES] for name in names)
 
 
 def _error_code_of(refusal: bytes) -> str:

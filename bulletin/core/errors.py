@@ -405,6 +405,11 @@ class Reason(Enum):
         f"Você já criou {BOTS_PER_OWNER_MAX} bots. Revogue um deles e use o nome dele de novo.",
         f"You have already added {BOTS_PER_OWNER_MAX} bots. Revoke one of them, and use its name again.",
     )
+    RATE_LIMITED = (
+        "ritmo",
+        "Você está enviando pedidos demais. Espere um pouco, ou peça a um administrador que isente o seu bot.",
+        "You are sending too many requests. Wait a moment, or ask an administrator to exempt your bot.",
+    )
     NO_SUCH_BOT = (
         "robo_inexistente",
         "Não existe um bot com este nome. Confira a lista de bots.",

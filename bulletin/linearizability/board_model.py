@@ -13,13 +13,14 @@ import attrs
 
 from bulletin.core.board.accounts import ChannelKind, NewToken
 from bulletin.core.board.attachments import blob_hash, piece_count, references_to
+from bulletin.core.board.bulk_deletion import RecentPosts
 from bulletin.core.board.commands import AuthMethod, Command
 from bulletin.core.board.gates import Gate
 from bulletin.core.board.group_conversations import GroupMembers
 from bulletin.core.board.history import HistoryPage, PageQuery
 from bulletin.core.board.marks import Pin, Reaction, Vote
 from bulletin.core.board.model import Post, StreamKind
-from bulletin.core.board.posts import PostEdit, PostExtras, RecentPosts
+from bulletin.core.board.posts import PostEdit, PostExtras
 from bulletin.core.board.setting_changes import SettingChange
 from bulletin.core.board.threads import ThreadFlag, ThreadPosition
 from bulletin.core.board.uploads import UploadPiece
@@ -415,6 +416,8 @@ class BoardModel:
 
         An attachment must be fully uploaded, belong to the sender, and not be attached to another post.
         """
+        if findings_of(command).content:  # The log lacks its text, so it must be retried.
+            return Code.TIMED_OUT
         if command.kind == CommandKind.PUBLISH and extras.reply > len(self._posts[command.target]):
             return Code.NO_SUCH_POST
         for file in (self._files.get(referenced[0]) for referenced in extras.files):
@@ -458,6 +461,8 @@ class BoardModel:
         self.threads.follow_unless_stopped(readers, (channel, root), len(posts))
 
     def _post_by_webhook(self, command: Command) -> WriteOutcome:
+        if findings_of(command).content:
+            return WriteOutcome(Code.TIMED_OUT)
         outcome = self._post(command, PostExtras())
         self._webhook_posts.add((command.target, len(self._posts[command.target])))
         return outcome
@@ -582,6 +587,8 @@ class BoardModel:
             return WriteOutcome(Code.FORBIDDEN)
         if command.message and post.by_administrator and not self.accounts.has_badge(command):
             return WriteOutcome(Code.FORBIDDEN)
+        if findings_of(command).content:
+            return WriteOutcome(Code.TIMED_OUT)
         if command.message and self.threads.marks_of((channel, post.seq)).poll:
             return WriteOutcome(Code.FORBIDDEN)
         if not command.message:

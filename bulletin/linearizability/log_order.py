@@ -12,6 +12,7 @@ import attrs
 
 from bulletin.core.board.accounts import NewToken
 from bulletin.core.board.commands import AuthMethod, Command, Findings, OperationId, secret_hash, token_id
+from bulletin.core.board.dedup import content_hash
 from bulletin.core.board.history import HistoryPage
 from bulletin.core.board.setting_changes import SettingChange
 from bulletin.core.errors import Code, Refusal
@@ -46,6 +47,7 @@ from bulletin.linearizability.board_model import BoardModel, WriteOutcome
 from bulletin.linearizability.command_kinds import CommandKind
 from bulletin.linearizability.real_time import NEVER, Effect, check_real_time
 from bulletin.linearizability.request_content import RequestContent, content_of_command, content_of_request
+from bulletin.linearizability.retry_model import findings_of
 from bulletin.linearizability.thread_model import Marks, Place
 
 BOARD: Final = "board"
@@ -120,7 +122,7 @@ _READ_CODES: Final = _STATE_CODES | _PERMISSION_CODES
 
 def check_log_order(
     log: Sequence[tuple[int, Command]],
-    writes: Iterable[WriteCall],
+    writes: Sequence[WriteCall],
     reads: Iterable[ReadCall],
     *,
     users_max: int,
@@ -144,12 +146,21 @@ def check_log_order(
         while at < len(reads_left) and reads_left[at].position < position:
             replay.check_read(reads_left[at])
             at += 1
-        replay.apply(position, command)
+        replay.apply(position, _with_text(command, writes))
     for read_call in reads_left[at:]:
         replay.check_read(read_call)
     for write in writes:
         replay.check_write(write)
     return worst_first(replay.finish())
+
+
+def _with_text(command: Command, writes: Sequence[WriteCall]) -> Command:
+    """Restore the text that a server has left out of a command, because it expected a refusal or a retry."""
+    if not (content := findings_of(command).content):
+        return command
+    drafts = (write.request.draft() for write in writes if write.operation.id == command.id)
+    candidates = (attrs.evolve(command, message=draft.message) for draft in drafts if draft is not None)
+    return next((each for each in candidates if content_hash(each) == content), command)
 
 
 @attrs.define(eq=False)

@@ -4,10 +4,11 @@ from typing import Any, TypeAlias
 
 from bulletin.core.board.accounts import ChannelKind, LinkChange
 from bulletin.core.board.attachments import blob_hash, references_to, split_pieces
+from bulletin.core.board.bulk_deletion import RecentPosts
 from bulletin.core.board.commands import Command, secret_hash, token_id
 from bulletin.core.board.group_conversations import GroupMembers
 from bulletin.core.board.marks import Pin, Reaction, Vote
-from bulletin.core.board.posts import PostEdit, PostExtras, RecentPosts
+from bulletin.core.board.posts import PostEdit, PostExtras
 from bulletin.core.board.setting_changes import SettingChange
 from bulletin.core.board.threads import ThreadFlag, ThreadPosition
 from bulletin.core.board.uploads import UploadPiece

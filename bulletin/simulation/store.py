@@ -86,7 +86,7 @@ class SimulatedStore:
         self.distrusted: str | None = None
         self.failed: Callable[[StoreError], object] | None = None
         """Told if the store fails after it was opened. Without it, such a failure is raised."""
-        self.backlog = 0
+        self.backlog = self.reusable_bytes = 0
         self._call: Final = call_from_thread
         self._has_raft_log: Final = has_raft_log
         self.blobs: Final = SimulatedBlobStore(disk.blobs, call_from_thread)

@@ -2,6 +2,7 @@
 
 from collections.abc import Iterator, Mapping
 from contextlib import ExitStack, closing
+from itertools import chain, islice
 from typing import Any, Final
 
 import apsw
@@ -18,6 +19,7 @@ from bulletin.core.board.history import (
     seq_range,
 )
 from bulletin.core.board.model import Post, StreamKind
+from bulletin.core.board.seq_ranges import gaps, range_of
 from bulletin.core.limits import CLOCK_MAX
 from bulletin.core.store.records import SEQ_BITS, RowDamaged, decode_post, decode_posts, post_key
 from bulletin.storage.tables import read_posts, read_removed, read_stream, transaction
@@ -66,16 +68,23 @@ def read_page(connection: apsw.Connection, query: PageQuery, numbers: Mapping[st
         if stream is None:
             return HistoryPage((), more=False)
         removed, _ = read_removed(connection, stream.number)
-        span = seq_range(attrs.evolve(query, gone=max(query.gone, removed)), stream.seq)
-        keys = post_key(stream.number, span.first), post_key(stream.number, span.last)
-        rows: Any = connection.execute(_SELECT_POSTS + ("" if query.forward else _BACKWARD), keys)
-        cursors.enter_context(closing(rows))
-        posts = decode_posts(query.kind, query.stream, rows)
-        expected = range(span.first, span.last + 1)
-        page = build_page(
-            _check_sequence(posts, expected if query.forward else expected[::-1]), query, more=span.more
+        whole = seq_range(attrs.evolve(query, gone=max(query.gone, removed), limit=CLOCK_MAX), stream.seq)
+        runs = gaps((query.skipped or {}).get(query.stream, ()), whole.first, whole.last, keeps_ends=True)
+        ordered = runs if query.forward else [run[::-1] for run in reversed(runs)]
+        posts = chain.from_iterable(
+            _read_run(connection, cursors, stream.number, run[: query.limit], query) for run in ordered
         )
+        page = build_page(islice(posts, query.limit), query, more=sum(map(len, runs)) > query.limit)
         return add_quoted(connection, stream.number, page) if query.with_quotes else page
+
+
+def _read_run(
+    connection: apsw.Connection, cursors: ExitStack, number: int, seqs: range, query: PageQuery
+) -> Iterator[Post]:
+    keys = sorted((post_key(number, seqs[0]), post_key(number, seqs[-1])))
+    rows: Any = connection.execute(_SELECT_POSTS + ("" if query.forward else _BACKWARD), keys)
+    cursors.enter_context(closing(rows))
+    return _check_sequence(decode_posts(query.kind, query.stream, rows), seqs)
 
 
 def add_quoted(connection: apsw.Connection, channel: int, page: HistoryPage) -> HistoryPage:
@@ -101,11 +110,24 @@ def _read_side(
     connection: apsw.Connection, cursors: ExitStack, side: ConversationSide, number: int, query: PageQuery
 ) -> Iterator[Post]:
     """Read the messages that one user sent in a conversation, in the query's order."""
-    last = CLOCK_MAX if side.last is None else min(side.last, CLOCK_MAX)
-    bindings = number, side.sender, side.first, last
-    rows: Any = connection.execute(_SELECT_SIDE + ("" if query.forward else _BACKWARD), bindings)
-    cursors.enter_context(closing(rows))
-    return _decode_private_messages(rows, side)
+    first, last = side.first, CLOCK_MAX if side.last is None else min(side.last, CLOCK_MAX)
+    statement, skipped = (
+        _SELECT_SIDE + ("" if query.forward else _BACKWARD),
+        (query.skipped or {}).get(side.inbox, ()),
+    )
+    while True:
+        rows: Any = connection.execute(statement, (number, side.sender, first, last))
+        cursors.enter_context(closing(rows))
+        for post in _decode_private_messages(rows, side):
+            if deleted := range_of(skipped, post.seq):
+                break
+            yield post
+        else:
+            return
+        # A local read's tables may not have the range's far end yet.
+        ends = read_posts(connection, [post_key(number, deleted[-1 if query.forward else 0])])
+        clock = ends[0][1].clock if ends else post.clock
+        first, last = (clock + 1, last) if query.forward else (first, clock - 1)
 
 
 def _decode_private_messages(rows: Any, side: ConversationSide) -> Iterator[Post]:

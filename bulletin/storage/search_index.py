@@ -35,6 +35,7 @@ _TABLES: Final = (
     "CREATE TABLE reached (number INTEGER PRIMARY KEY, seq INTEGER)",
     "CREATE TABLE clocks (key INTEGER PRIMARY KEY, clock INTEGER, deleted INTEGER)",
     *thread_index.TABLES,
+    *thread_index.UNDELETED_INDEXES,
     *recipient_index.TABLES,
     # The words are already normalised. `prefix` speeds up searches for two-letter prefixes, which match very
     # many words.
@@ -94,6 +95,8 @@ class SearchIndex:
         with _translate_errors():
             index = cls(_open(path, files))
             if index._belongs_to(board):
+                with close_on_failure(index._connection):
+                    index._connection.execute(";".join(thread_index.UNDELETED_INDEXES))
                 return index
             index.close()
             remove_index(path, files)

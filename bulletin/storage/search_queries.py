@@ -34,6 +34,7 @@ from bulletin.core.board.selections import (
     UnreadMessages,
     WithFiles,
 )
+from bulletin.core.board.seq_ranges import gaps
 from bulletin.core.limits import CLOCK_MAX
 from bulletin.core.store.records import SEQ_BITS, SEQ_MAX, post_key
 from bulletin.storage import recipient_index, thread_index
@@ -44,7 +45,7 @@ from bulletin.storage.search_index import IndexEntry, SearchIndex
 from bulletin.storage.tables import read_posts, read_searchable_text, read_stream, transaction
 from bulletin.storage.uncounted import uncounted_posts
 
-_ROOTS_PER_READ: Final = 200
+_ROOTS_PER_READ_MAX: Final = 2000
 
 
 def index_entries(tables: apsw.Connection, keys: Iterable[int], legacy: LegacyMentions) -> list[IndexEntry]:
@@ -83,11 +84,8 @@ def run_query(
     """
     selection = query.selection
     match selection:
-        case Thread(stream, seq, since, before, backwards, with_quotes):
-            bounds = _bound(stream, since), _bound(stream, before)
-            keys = index.query(
-                thread_index.thread, post_key(stream, seq), *bounds, backwards, query.limit + 1
-            )
+        case Thread(stream, with_quotes=with_quotes):
+            keys = islice(_thread_keys(index, selection, query.limit + 1), query.limit + 1)
             page = build_search_page((post for _, post in read_posts(tables, keys)), query)
             return add_quoted(tables, stream, page) if with_quotes else page
         case ThreadSizes(stream, since, before, up_to):
@@ -97,7 +95,7 @@ def run_query(
                 (), False, counts=tuple((query.channel or "", key & SEQ_MAX, size) for key, size in sizes)
             )
         case ThreadRoots():
-            found = list(islice(_threads(index, tables, selection), query.limit + 1))
+            found = list(islice(_threads(index, tables, selection, query.limit + 1), query.limit + 1))
             page = build_search_page((post for post, _ in found), query)
             return ThreadPage(page.posts, page.more, replies=tuple(replies for _, replies in found))
         case ReceivedSince(time):
@@ -163,16 +161,28 @@ def _matching_posts(
                 yield post
 
 
+def _thread_keys(index: SearchIndex, selection: Thread, limit: int) -> Iterator[int]:
+    stream, backwards = selection.stream, selection.backwards
+    root = index.query(thread_index.root_of, post_key(stream, selection.seq))
+    last = (_bound(stream, selection.before) & SEQ_MAX) - 1
+    runs = gaps(selection.skipped, selection.since + 1, last)
+    if selection.since < (seq := root & SEQ_MAX) <= last and not any(seq in run for run in runs):
+        runs.insert(0, range(seq, seq + 1))  # others' replies keep their deleted first post
+    for run in reversed(runs) if backwards else runs:
+        bounds = post_key(stream, run.start - 1), post_key(stream, run.stop)
+        yield from index.query(thread_index.thread, root, *bounds, backwards, limit)
+
+
 def _threads(
-    index: SearchIndex, tables: apsw.Connection, selection: ThreadRoots
+    index: SearchIndex, tables: apsw.Connection, selection: ThreadRoots, batch: int
 ) -> Iterator[tuple[Post, ThreadReplies]]:
     """Yield the selected threads. One whose first post is deleted is not open, and is listed only while it has replies."""
     after = post_key(selection.stream, selection.since)
     before = _bound(selection.stream, selection.before)
-    while roots := index.query(thread_index.roots, after, before, _ROOTS_PER_READ):
-        for root in roots:
-            if str(root & SEQ_MAX) in (selection.resolved or ()):
-                continue
+    resolved = selection.resolved or ()
+    while roots := index.query(thread_index.roots, after, before, selection.resolved is None, batch):
+        batch = min(2 * batch, _ROOTS_PER_READ_MAX)
+        for root in [root for root in roots if str(root & SEQ_MAX) not in resolved]:
             replies = index.query(thread_index.summarize, root)
             for _, post in read_posts(tables, [root]):
                 if not post.deleted or (replies.count and selection.resolved is None):

@@ -159,6 +159,7 @@ class SqliteStore:
         self._log_files: ClosingLogFiles | None = None
         self._notes: Final[list[str]] = []
         """These notices tell the operator what happened during this start."""
+        self.reusable_bytes = 0
         self.backlog = 0
         """The backlog estimates how many bytes are waiting to be written to the tables."""
         self._stream_numbers: Final[dict[str, int]] = {}
@@ -463,6 +464,7 @@ class SqliteStore:
             self._bucket_blobs.expect_deletion(released)
         # Old log entries still have inline pieces.
         inline_pieces.move_inline_pieces(self._connection, self._blob_directory)
+        self.reusable_bytes = self._connection.pragma("freelist_count") * self._connection.pragma("page_size")
         before, self._erased = self._erased, writes[-1][0].applied_state.erased_index
         if self._erase_at is None and self._erased != before:
             self._erase_at = self._environment.monotonic() + ERASE_DELAY_SECONDS

@@ -1,5 +1,6 @@
 """The table of the search index that says which replies belong to which thread."""
 
+import json
 from collections.abc import Iterable, Iterator
 from contextlib import closing
 from typing import Any, Final, NamedTuple
@@ -18,6 +19,12 @@ TABLES: Final = (
     )""",
     "CREATE INDEX threads ON replies (root, key, deleted)",
 )
+
+UNDELETED_INDEXES: Final = (
+    "CREATE INDEX IF NOT EXISTS undeleted ON clocks (key, deleted) WHERE NOT deleted",
+    "CREATE INDEX IF NOT EXISTS undeleted_replies ON replies (root, key, deleted) WHERE NOT deleted",
+)
+"""They make deleted posts cost a query nothing. An earlier version's file gains them without a rebuild."""
 
 
 class Reply(NamedTuple):
@@ -82,24 +89,28 @@ def thread_sizes(
     connection: apsw.Connection, after: int, before: int, up_to: int, limit: int
 ) -> list[tuple[int, int]]:
     """Return the root and the number of undeleted replies up to a key, for the newest threads in a range of keys."""
-    statement = """SELECT root, count(*) FROM replies INDEXED BY threads
+    statement = """SELECT root, count(*) FROM replies INDEXED BY undeleted_replies
         WHERE root > ? AND root < ? AND key <= ? AND NOT deleted GROUP BY root ORDER BY root DESC LIMIT ?"""
     rows: Any = connection.execute(statement, (after, before, up_to, limit))
     return list(rows)
 
 
-def roots(connection: apsw.Connection, after: int, before: int, limit: int) -> list[int]:
-    """Return the keys in a range of the newest posts that are no replies, except deleted ones without replies."""
-    statement = """SELECT key FROM clocks WHERE key > ? AND key < ?
-        AND NOT EXISTS (SELECT 1 FROM replies WHERE replies.key = clocks.key)
-        AND (NOT deleted OR EXISTS (SELECT 1 FROM replies WHERE root = clocks.key AND NOT replies.deleted))
-        ORDER BY key DESC LIMIT ?"""
-    rows: Any = connection.execute(statement, (after, before, limit))
-    return [key for (key,) in rows]
+def roots(connection: apsw.Connection, after: int, before: int, with_deleted: bool, limit: int) -> list[int]:
+    """Return the keys in a range of the newest posts that are no replies; deleted ones only with replies."""
+    # One row with all keys: a row for each would take the GIL as often.
+    statement = """SELECT json_group_array(key) FROM (
+        SELECT key FROM clocks INDEXED BY undeleted WHERE key > ?1 AND key < ?2 AND NOT deleted
+            AND key NOT IN (SELECT key FROM replies)
+        UNION SELECT root FROM replies INDEXED BY undeleted_replies
+            WHERE ?3 AND root > ?1 AND root < ?2 AND NOT deleted
+        ORDER BY 1 DESC LIMIT ?4)"""
+    keys: Any = connection.execute(statement, (after, before, with_deleted, limit)).get
+    return sorted(json.loads(keys), reverse=True)
 
 
 def summarize(connection: apsw.Connection, root: int) -> ThreadReplies:
-    statement = """SELECT author, count(*), max(key), max(authenticated), max(badge) FROM replies
+    statement = """SELECT author, count(*), max(key), max(authenticated), max(badge)
+        FROM replies INDEXED BY undeleted_replies
         WHERE root = ? AND NOT deleted GROUP BY author ORDER BY min(key)"""
     rows: Any = connection.execute(statement, (root,)).fetchall()
     if not rows:
@@ -113,7 +124,7 @@ def replies_of_others(
     connection: apsw.Connection, root: int, user: str, after: int, before_clock: int
 ) -> Iterator[tuple[int, int]]:
     """Yield the clocks and keys of a thread's undeleted replies above the key ``after``, newest first."""
-    statement = """SELECT clock, key FROM replies
+    statement = """SELECT clock, key FROM replies INDEXED BY undeleted_replies
         WHERE root = ? AND key > ? AND clock < ? AND author != ? AND NOT deleted ORDER BY key DESC"""
     rows: Any = connection.execute(statement, (root, after, before_clock, user))
     with closing(rows):

@@ -37,6 +37,8 @@ ENTRY_POINTS = {
     "add_bot": ("add_bot", "bot", None),
     "bots": ("bots", "bot", None),
     "revoke_bot": ("revoke_bot", "bot", None),
+    "busiest": (None, None, None),  # for `doctor` and the page
+    "check_webhook": (None, None, None),  # for the web role
     "updates": ("updates", None, None),  # for programs
     "people": ("people", "people", "users"),
     "pin": ("pin", "pin", "pin"),

@@ -151,6 +151,8 @@ class AccessControlTests(BoardTestCase):
             "imports": ({"source": "s"},),
             "add_bot": ({"user": ana, "name": "falso", "key": "bib_" + "k" * 32},),
             "revoke_bot": ({"user": ana, "name": "falso"},),
+            "busiest": ({},),
+            "check_webhook": ({"channel": public, "key": key},),
             "links": ({},),
             "revoke_link": ({"link": "0" * 32},),
             "check_link": ({"key": key},),

@@ -98,6 +98,13 @@ _TEMPLATES: Final[dict[tuple[str, Any], str]] = {
     (_MUTED_EVERYWHERE, True): N_("{by} muted {whom} until {time}"),
     (_MUTED_EVERYWHERE, False): N_("{by} unmuted {whom}"),
     (_MUTED_EVERYWHERE_FOR_GOOD, True): N_("{by} muted {whom} permanently"),
+    (settings.RATE_LIMITED, True): N_("{by} switched the rate limit on"),
+    (settings.RATE_LIMITED, False): N_("{by} switched the rate limit off"),
+    (settings.RATE_EXEMPT, True): N_("{by} exempted {whom} from the rate limit"),
+    (settings.RATE_EXEMPT, False): N_("{by} ended the exemption of {whom} from the rate limit"),
+    (settings.ALL_RECENT_DELETED, True): N_(
+        "{by} deleted the posts, private messages and new channels by {whom} of the last 24 hours: {value}"
+    ),
     (settings.BOT, True): N_("{by} added the bot {whom}"),
     (settings.BOT, False): N_("{by} revoked the token of the bot {whom}"),
     (settings.BOTS_RESERVED, True): N_("{by} let only administrators add bots"),

@@ -8,6 +8,7 @@ import attrs
 
 from bulletin.cli.admin.attachment_copies import copy_problems, uses_bucket
 from bulletin.cli.admin.backup_status import GRACE_SECONDS, BackupStatus, read_status, say_last_backup
+from bulletin.cli.admin.busiest import say_busiest
 from bulletin.cli.admin.cluster_view import (
     NO_REFERENCE,
     WRONG_KEYS,
@@ -110,6 +111,8 @@ async def doctor(admin: Admin, http: tuple[HostPort, ...] | None) -> int:
         _say_all_is_well(admin, cluster)
     say_tolerance(admin, cluster)
     say_last_backup(admin, backups)
+    if cluster.leader is not None:
+        await say_busiest(admin)
     if next_step(cluster)[0] not in (Step.NONE, Step.WAIT):  # the findings cover a server that is not ready
         show.line(describe_step(admin, cluster))
     return EXIT_REFUSED if findings else EXIT_OK

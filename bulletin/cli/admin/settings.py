@@ -7,12 +7,15 @@ from urllib.parse import urlsplit
 from bulletin.cli.admin.command_runner import Admin, command
 from bulletin.cli.admin.control_client import fetch_settings, send_request
 from bulletin.cli.parser import Argument
+from bulletin.client.options import TEXT
 from bulletin.core.board.settings import (
     BOARD_NAME,
     CHANNEL_SHARE,
     FILE_SIZE_LIMIT,
     ITEM_SHARE,
     PAGE_URL,
+    RATE_EXEMPT,
+    RATE_LIMITED,
     SHARED_QUOTA,
     USER_QUOTA,
     USER_SHARE,
@@ -21,7 +24,8 @@ from bulletin.core.errors import N_
 from bulletin.core.limits import MIB
 from bulletin.core.wire.requests import SetSetting
 from bulletin.runtime.errors import UsageError
-from bulletin.runtime.option_types import Option, OptionType, integer
+from bulletin.runtime.escape import escape_controls
+from bulletin.runtime.option_types import Option, OptionType, choice, integer
 from bulletin.transport.endpoints import quote_input
 
 
@@ -100,12 +104,24 @@ _LIMITS: Final = _SIZES | _SHARES
         "Shows the size limits for attachments and each account's share of the board's limits, or sets the "
         "ones you specify, such as --file-max 500M. What exists is kept."
     ),
-    options=tuple(
-        Option(name, OptionType(_parse_size) if name in _SIZES else integer(1, 10**9), description)
-        for name, (_, description) in _LIMITS.items()
+    options=(
+        *(
+            Option(name, OptionType(_parse_size) if name in _SIZES else integer(1, 10**9), description)
+            for name, (_, description) in _LIMITS.items()
+        ),
+        Option("rate", choice("on", "off"), N_("on or off: the limit on each account's requests and bytes")),
+        Option("exempt", TEXT, N_("exempt this bot from that limit")),
+        Option("unexempt", TEXT, N_("end this bot's exemption")),
     ),
 )
-async def limits(admin: Admin, **given: int | None) -> None:
+async def limits(
+    admin: Admin, rate: str | None, exempt: str | None, unexempt: str | None, **given: int | None
+) -> None:
+    if rate is not None:
+        await send_request(admin, SetSetting("", RATE_LIMITED, "", "", rate == "on"))
+    for user, value in ((exempt, True), (unexempt, None)):
+        if user is not None:
+            await send_request(admin, SetSetting("", RATE_EXEMPT, "", user, value))
     for name, (setting, _) in _LIMITS.items():
         limit = given[name.replace("-", "_")]
         if limit is not None:
@@ -118,5 +134,10 @@ async def limits(admin: Admin, **given: int | None) -> None:
         (say(_LIMITS[name][1]), f"{limit / MIB:g} MiB" if name in _SIZES else str(limit))
         for name, limit in known.items()
     ]
+    is_limited, exempted = bool(current.get(RATE_LIMITED)), sorted(current.get(RATE_EXEMPT, ()))
+    rows.append((say(N_("rate limit")), "on" if is_limited else "off"))
+    rows += [(say(N_("exempt from the rate limit")), escape_controls(name)) for name in exempted]
     admin.print_table((N_("limit"), N_("size")), rows)
-    admin.show.record(**{name.replace("-", "_"): limit for name, limit in known.items()})
+    admin.show.record(
+        rate=is_limited, exempt=exempted, **{name.replace("-", "_"): limit for name, limit in known.items()}
+    )

@@ -92,6 +92,7 @@ def _parse_value(action: str | None, argument: str | None) -> Value:
         YES,
         Option("keep-webhooks", FLAG, N_("with remove: keep the webhooks that the user created")),
         DELETE_RECENT,
+        Option("everything", FLAG, N_("with --delete-recent: also their private messages and new channels")),
     ),
     short="user",
 )
@@ -102,23 +103,26 @@ async def users(
     argument: str | None,
     *,
     delete_recent: bool,
+    everything: bool,
     **options: bool,
 ) -> None:
     value = _parse_value(action, argument)
     if delete_recent and not (action in {"mute", "remove"} and value):
         raise UsageError(N_("--delete-recent works only when you mute, ban or remove one user"))
+    if everything and not delete_recent:
+        raise UsageError(N_("--everything works only with --delete-recent"))
     if not name:
         await _list_users(admin)
         return
     await _apply_action(admin, name, action, value, **options)
     if delete_recent:
-        await _delete_recent(admin, name)
+        await _delete_recent(admin, name, everything=everything)
 
 
-async def _delete_recent(admin: Admin, name: str) -> None:
+async def _delete_recent(admin: Admin, name: str, *, everything: bool) -> None:
     total = 0
     while True:
-        reply = await send_request(admin, DeleteRecent("", name))
+        reply = await send_request(admin, DeleteRecent("", name, everything))
         assert isinstance(reply, PostsDeleted)
         if not reply.count:
             break

@@ -228,7 +228,7 @@ class Renderer(Printer):
         :param new: whether the post has just arrived, in which case it may ring the bell.
         """
         del stream  # a session always shows the stream
-        if post.user in self.ignored or (revised and post == self._last_revision):
+        if post.bulk_deleted or post.user in self.ignored or (revised and post == self._last_revision):
             return
         if revised:  # the user who changed a post is notified twice
             self._last_revision = post

@@ -164,7 +164,7 @@ class Exporter:
             html.write(page.begin().encode())
             async for post in self._posts(conversation):
                 paths = await self._save_attachments(conversation, post)
-                html.write(page.post(post, paths).encode())
+                html.write(b"" if post.bulk_deleted else page.post(post, paths).encode())
                 jsonl.write(_json_line(post, paths))
                 conversation.posts += 1
                 conversation.files += len(paths) - paths.count(None)
@@ -174,6 +174,7 @@ class Exporter:
     async def _posts(self, conversation: Conversation) -> AsyncIterator[Published]:
         """Yield all posts, oldest first, including those that have expired since an earlier export."""
         board = self._host.board
+        board.link.reader.skips_bulk_deleted = False  # an earlier export may have their attachments
         read = partial(board.inbox if conversation.private else board.history, conversation.name)
         page = await read(since=0, limit=PAGE_POSTS_MAX)
         for post in self._exported_posts(conversation, page.gone):

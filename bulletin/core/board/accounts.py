@@ -28,6 +28,7 @@ from bulletin.core.board.settings import (
     BOT,
     CHANNEL_POLICY,
     CHANNEL_SHARE,
+    CREATED,
     INVITE,
     INVITE_ONLY,
     LINK,
@@ -84,6 +85,8 @@ def _create_channel(board: BoardState, actor: Actor, command: Command, kind: Cha
     )
     take_share(settings, actor, CHANNEL_SHARE, "canal")
     board.create_stream(StreamKind.CHANNEL, channel, actor.position)
+    if actor.user and actor.revision >= Gate.FLOOD_CLEANUP:
+        settings.set(CREATED, channel, "", [actor.user, actor.time])
     if actor.auth is AuthMethod.TOKEN:
         settings.set(ROLE, channel, actor.user, OWNER)
     choices = {PRIVATE: kind.private, ANNOUNCEMENTS: kind.announcements, THREADED: kind.threads}

@@ -109,6 +109,7 @@ class Findings(Payload):
     :param posts: the channel and the ``seq`` of each post to delete.
     :param lacks_blobs: whether an upload's blobs are not stored, because the server expects a refusal. Unlike with
         ``refusal``, that refusal is remembered. An upload that is permitted after all gets ``TIMED_OUT``, which is not.
+    :param content: the content hash of the whole request, if its text is left out for the same reason.
     """
 
     refusal: str = ""
@@ -125,6 +126,7 @@ class Findings(Payload):
     thread_authors: tuple[str, ...] | list[str] = ()
     posts: tuple[Any, ...] | list[Any] = ()
     lacks_blobs: bool = False
+    content: bytes = b""
 
 
 NO_FINDINGS: Final = Findings()

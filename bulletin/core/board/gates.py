@@ -67,5 +67,8 @@ class Gate:
     # Revision 7 has no gate. It only introduced `Findings.lacks_blobs`.
 
     DIGEST_COVERS_SETTINGS: Final = 8
+    FLOOD_CLEANUP: Final = 8
+    """Bulk deletions, and the creators of channels, are recorded."""
+    REFUSED_TEXT_OMITTED: Final = 8
     BUSIEST_DEVICE_EVICTED: Final = 8
     """A script that logs in again and again evicts its own tokens, and not those of the user's other devices."""

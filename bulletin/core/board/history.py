@@ -13,7 +13,7 @@ A private conversation is spread over two inboxes, so its cursors are ``clock`` 
 merged.
 """
 
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator, Mapping
 from heapq import merge
 from itertools import islice
 from operator import attrgetter
@@ -25,6 +25,7 @@ from bulletin.core.board.model import Post, StreamKind
 from bulletin.core.board.polls import votes_bytes
 from bulletin.core.board.reactions import counts_bytes, reactions_bytes
 from bulletin.core.board.search import SearchQuery, TypedFilter
+from bulletin.core.board.seq_ranges import Ranges
 from bulletin.core.limits import PAGE_BYTES_MAX
 from bulletin.core.value_class import value
 
@@ -50,6 +51,8 @@ class PageQuery:
         conversation; or empty.
     :param gone: the ``seq`` of the last post that was purged from the channel, or 0.
     :param with_quotes: whether to fill in :attr:`HistoryPage.quoted`.
+    :param skips_bulk_deleted: whether to return only the last post of each bulk-deleted range; in a conversation, none.
+    :param skipped: those ranges by stream, which the server fills in.
     """
 
     kind: StreamKind
@@ -61,6 +64,8 @@ class PageQuery:
     hidden_inbox: str = ""
     gone: int = 0
     with_quotes: bool = False
+    skips_bulk_deleted: bool = False
+    skipped: Mapping[str, Ranges] | None = attrs.field(default=None, eq=False)
 
     @property
     def forward(self) -> bool:
@@ -218,7 +223,7 @@ def merge_conversation(
 
 
 def build_search_page(results: Iterator[Post], query: SearchQuery) -> HistoryPage:
-    """Build a page from search results, which come newest first."""
+    """Build a page from results, in their order."""
     kept, truncated = take_within_size(islice(results, query.limit), post_bytes, PAGE_BYTES_MAX)
     return HistoryPage(tuple(kept), truncated or next(results, None) is not None)
 

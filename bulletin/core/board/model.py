@@ -101,6 +101,7 @@ class Post:
     :param resolved: whether the thread that the post begins is resolved.
     :param reaction_counts: empty, unless ``reactions`` is a summary with only a few names.
     :param owner: the owner of the bot that wrote it, or empty.
+    :param bulk_deleted: whether ``delete_recent`` has deleted it. Clients show nothing in its place.
     """
 
     kind: StreamKind
@@ -132,6 +133,7 @@ class Post:
     resolved: bool = False
     reaction_counts: ReactionCounts = ()
     owner: str = ""
+    bulk_deleted: bool = False
 
     @property
     def by_webhook(self) -> bool:

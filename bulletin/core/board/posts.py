@@ -7,15 +7,15 @@ import attrs
 from bulletin.core.board.actor import Actor
 from bulletin.core.board.attachments import file_stream_name, piece_count
 from bulletin.core.board.audit_log import audit
-from bulletin.core.board.command_rules import BOARD, POST, Access, CommandRule, Effect, Target, anybody
+from bulletin.core.board.command_rules import POST, Access, CommandRule, Target, anybody
 from bulletin.core.board.commands import AuthMethod, Command, Payload
 from bulletin.core.board.gates import Gate
 from bulletin.core.board.mentions import has_everyone_word
 from bulletin.core.board.model import Post, StreamHead, StreamKind, post_key
-from bulletin.core.board.permissions import has_admin_rights, may_edit, may_mention_all
+from bulletin.core.board.permissions import may_edit, may_mention_all
 from bulletin.core.board.polls import StoredPoll
 from bulletin.core.board.rows import EditRow
-from bulletin.core.board.settings import DELETED, EDITED, FILE, POLL, RECENT_DELETED, USER_SHARE
+from bulletin.core.board.settings import DELETED, EDITED, FILE, POLL, USER_SHARE
 from bulletin.core.board.settings_store import SettingsStore
 from bulletin.core.board.shares import check_room, take_share
 from bulletin.core.board.state import BoardState
@@ -208,33 +208,6 @@ def _edit(board: BoardState, actor: Actor, command: Command, edit: PostEdit) -> 
 EDIT: Final = CommandRule(
     kind=5, payload=PostEdit, handler=_edit,
     applies_to=POST, needs=Access.WRITE, who=_may_edit, when_muted=False,
-)  # fmt: skip
-
-
-@value
-class RecentPosts(Payload):
-    """The payload of a command that deletes an author's recent posts, which the proposing server has found."""
-
-    author: str
-
-
-def _delete_recent(board: BoardState, actor: Actor, _command: Command, recent: RecentPosts) -> Effect:
-    """Delete the posts. The effect's ``seq`` is their number."""
-    found = actor.findings.posts
-    for channel, seq in found:
-        if seq > board.settings.purged_seq(channel):
-            number = board.streams.by_name[channel].number
-            board.rows.append(EditRow(number, seq, "", actor.user, actor.time, None, False))
-            remove_dependents(board, channel, seq - 1, seq)
-    if found:
-        audit(board.settings, actor, RECENT_DELETED, "", recent.author, len(found))
-    return Effect(seq=len(found))
-
-
-DELETE_RECENT: Final = CommandRule(
-    kind=21, payload=RecentPosts, handler=_delete_recent,
-    applies_to=BOARD, needs=Access.NONE, when_muted=True,
-    who=lambda settings, actor, *_: has_admin_rights(settings, actor.user, actor.auth),
 )  # fmt: skip
 
 

@@ -83,7 +83,8 @@ class Retries:
 
         :param auth: how the command is authenticated now that it is applied.
         """
-        scope, user, id_, content = command.scope, command.user, command.id, content_hash(command)
+        scope, user, id_ = command.scope, command.user, command.id
+        content = findings.content or content_hash(command)
         session = parse_session_id(scope, user, id_) if ":" in id_ else None
         if scope is not _USER or command.revision < Gate.AUTHENTICATED_RETRIES:
             return self._in_namespace(

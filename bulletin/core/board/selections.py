@@ -6,8 +6,11 @@ A query is run again if it compares unequal once its page has been read, since p
 all the time and grant nothing are left out of that comparison, or a busy user could keep others' queries from ever finishing.
 """
 
+from collections.abc import Container
+
 import attrs
 
+from bulletin.core.board.seq_ranges import Ranges
 from bulletin.core.value_class import value
 
 
@@ -38,6 +41,7 @@ class Thread:
     before: int | None = None
     backwards: bool = False
     with_quotes: bool = False
+    skipped: Ranges = attrs.field(default=(), eq=False)
 
 
 @value
@@ -58,12 +62,13 @@ class ThreadRoots:
     """Selects the first posts of threads between ``since`` and ``before``, newest first, and summarizes their replies.
 
     :param resolved: the ``seq`` of the resolved threads, as strings, if only open ones are selected; or None.
+        It is not copied, so another thread may only test for membership.
     """
 
     stream: int
     since: int
     before: int | None
-    resolved: frozenset[str] | None = attrs.field(eq=False)
+    resolved: Container[str] | None = attrs.field(eq=False)
 
 
 @value

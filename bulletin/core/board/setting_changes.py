@@ -244,7 +244,7 @@ def _apply_consequences(board: BoardState, change: SettingChange) -> None:
         for group, creator in sorted(settings.by_subject(GROUP_CREATOR).items()):
             # Pages don't list a group without posts, so its other members can't leave it.
             if creator[""] == change.which and not board.last_seq(group):
-                _delete_group(board, group)
+                delete_channel(board, group)
     elif change.setting == ADMINISTRATOR and change.value:
         # A setup link that was printed and never used must not remain a way in.
         drop_unused_links(settings, LinkKind.SETUP)
@@ -263,12 +263,12 @@ def _delete_abandoned(board: BoardState, groups: Iterable[str]) -> None:
     """Delete those of these group conversations that have no member left."""
     for group in sorted(groups):
         if not board.settings.get_all(ROLE, group):
-            _delete_group(board, group)
+            delete_channel(board, group)
 
 
-def _delete_group(board: BoardState, group: str) -> None:
-    board.settings.set(REMOVED, group, "", True)
-    _empty_channel(board, group)
+def delete_channel(board: BoardState, channel: str) -> None:
+    board.settings.set(REMOVED, channel, "", True)
+    _empty_channel(board, channel)
 
 
 def _revoke_access(board: BoardState, event: Ends, user: str) -> None:

@@ -46,6 +46,7 @@ They are named after the fields of the audited request. For a deleted or edited 
 DELETED: Final = "apagar"
 EDITED: Final = "editar"
 RECENT_DELETED: Final = "apagar_recentes"
+ALL_RECENT_DELETED: Final = "apagar_tudo_recente"
 SET_UP: Final = "configurar"
 PASSWORD_RESET: Final = "redefinir"  # noqa: S105 - an audit entry's name, not a password
 
@@ -123,6 +124,13 @@ CHANNEL_POLICY: Final = declare("criar_canais", Scope.BOARD, Key.NONE,
     one_of(ANY_CHANNELS, NO_ANNOUNCEMENT_CHANNELS, NO_PUBLIC_CHANNELS, default=ANY_CHANNELS),
     Writer.ADMINISTRATOR, Reader.MEMBERS, Audit.VALUE, Ends.NEVER, restricts=True)
 """The public channels that users other than administrators may create."""
+
+RATE_LIMITED: Final = declare("limite_ritmo", Scope.BOARD, Key.NONE, TRUE,
+    Writer.ADMINISTRATOR, Reader.MEMBERS, Audit.VALUE, Ends.NEVER, restricts=False, first_level=19)
+"""See :mod:`bulletin.core.server.rate_limit`."""
+
+RATE_EXEMPT: Final = declare("sem_limite", Scope.BOARD, Key.USER, TRUE,
+    Writer.ADMINISTRATOR, Reader.MEMBERS, Audit.VALUE, Ends.WITH_ACCESS, restricts=False, first_level=19)
 
 BOTS_RESERVED: Final = declare("robos_reservados", Scope.BOARD, Key.NONE, TRUE,
     Writer.ADMINISTRATOR, Reader.MEMBERS, Audit.VALUE, Ends.NEVER, restricts=False, first_level=19)
@@ -210,6 +218,14 @@ PRIVATE: Final = declare("privado", Scope.CHANNEL, Key.NONE, TRUE,
 
 ROLE: Final = declare("papel", Scope.CHANNEL, Key.USER, one_of(OWNER, MODERATOR, MEMBER),
     Writer.OWNER, Reader.MEMBERS, Audit.VALUE, Ends.WITH_CHANNEL | Ends.WITH_ACCESS, restricts=True)
+
+CREATED: Final = declare("criado", Scope.CHANNEL, Key.NONE, INTERNAL,
+    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_CHANNEL, restricts=False, first_level=19)
+"""Who has created a channel, and when."""
+
+BULK_DELETED: Final = declare("apagadas_em_massa", Scope.CHANNEL, Key.NONE, INTERNAL,
+    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_CHANNEL, restricts=False, first_level=19)
+"""The ranges of a channel's or an inbox's posts that ``delete_recent`` has deleted."""
 
 BOT_JOINED: Final = declare("entrada_robo", Scope.CHANNEL, Key.USER, INTERNAL,
     Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_CHANNEL, restricts=False, first_level=19)

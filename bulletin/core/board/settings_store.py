@@ -13,6 +13,7 @@ from bulletin.core.board.names import NameIndex
 from bulletin.core.board.polls import StoredPoll, read_poll
 from bulletin.core.board.reaction_index import ReactionIndex
 from bulletin.core.board.rows import PurgeRow, Row, SettingRow
+from bulletin.core.board.seq_ranges import Ranges, range_of
 from bulletin.core.board.setting_rules import Ends, Key, Scope
 from bulletin.core.board.settings import (
     ADMINISTRATOR,
@@ -20,6 +21,7 @@ from bulletin.core.board.settings import (
     ARCHIVED,
     BANNED,
     BOT,
+    BULK_DELETED,
     CLOSURES,
     DISPLAY_NAME,
     FILE,
@@ -398,6 +400,9 @@ class SettingsStore:
         """Count the reactions to the post with this key."""
         return self._reactions.counts(key, self.get_all(REACTION, key))
 
+    def bulk_deleted(self, stream: str) -> Ranges:
+        return self.get(BULK_DELETED, stream) or ()
+
     def complete_post(self, post: Post, voter: str = "", summary_for: str = "") -> Post:
         """Return a post with the fields filled in that are stored as settings.
 
@@ -405,6 +410,8 @@ class SettingsStore:
         """
         if self._bots_by_owner and not post.by_webhook and (owner := self.owner_of(post.user)):
             post = attrs.evolve(post, owner=owner)
+        if post.deleted and range_of(self.bulk_deleted(post.stream), post.seq):
+            return attrs.evolve(post, bulk_deleted=True)
         key = post_key(post.stream, post.seq)
         ids, reactions = self.files.of_post(post.stream, post.seq), self.get_all(REACTION, key)
         poll, resolved = self.get(POLL, key), self.is_resolved(post.stream, post.seq)

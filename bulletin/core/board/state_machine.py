@@ -26,6 +26,7 @@ import msgpack
 from bulletin.core.board import (  # noqa: F401 - importing a module declares its commands
     accounts,
     bots,
+    bulk_deletion,
     group_conversations,
     imports,
     level_changes,
@@ -163,7 +164,9 @@ class StateMachine(BoardState):
                 self._clock = command.clock if command.clock > self._clock else self._clock + 1
             actor = Actor(command.user, auth, command.time, self._clock, command.revision, position, findings)
             answer, post = self._answer(command, payload, actor, index, term)
-            needs_retry = findings.lacks_blobs and answer.code == Code.TIMED_OUT.value.code
+            needs_retry = (
+                findings.lacks_blobs or findings.content
+            ) and answer.code == Code.TIMED_OUT.value.code
             if is_recorded and not needs_retry:
                 self._retries.record(attempt, findings, answer)
             elif findings.rejected_token:
@@ -237,6 +240,18 @@ class StateMachine(BoardState):
         """The index of the last log entry that deleted or replaced a post's text, or 0 if no entry has."""
         return self._erased
 
+    def would_execute(self, command: Command, payload: Any, auth: AuthMethod, findings: Findings) -> bool:
+        """Return whether a command would now reach its handler, and be neither refused nor a retry."""
+        attempt = self._retries.look_up(command, auth, findings)
+        actor = Actor(
+            command.user, auth, command.time, self._clock, command.revision, self._position, findings
+        )
+        try:
+            self._check(command, payload, actor)
+        except Refusal:
+            return False
+        return attempt.original is None and attempt.conflict is None
+
     # Executing a new operation
 
     def _answer(
@@ -258,7 +273,16 @@ class StateMachine(BoardState):
         return Answer("", "", command.id, effect.existing, effect.seq, index, term, b"", actor.clock), None
 
     def _execute(self, command: Command, payload: Any, actor: Actor) -> Post | Effect:
-        """Check a command against its declaration and call its handler, or raise `Refusal` without changing anything."""
+        """Check a command and call its handler, or raise `Refusal` without changing anything."""
+        self._check(command, payload, actor)
+        if actor.findings.content:
+            raise Refusal(Code.TIMED_OUT)  # It is permitted after all. Its retry will have the text.
+        rule = COMMAND_RULES[command.kind]
+        effect = rule.handler(self, actor, command, payload)
+        return effect or Effect(seq=payload.seq if rule.applies_to is POST else 0)
+
+    def _check(self, command: Command, payload: Any, actor: Actor) -> None:
+        """Refuse a command that its declaration doesn't allow."""
         rule, settings, auth = COMMAND_RULES[command.kind], self.settings, actor.auth
         target, code = rule.applies_to, None
         # Without restrictions, everybody may do everything. A password login is how a user gets authenticated.
@@ -282,7 +306,6 @@ class StateMachine(BoardState):
             findings.refusal
         ):  # it may depend on the target's settings, which only now are known to be the user's business
             raise Refusal(CODE_BY_WIRE_NAME[findings.refusal], findings.field or None)
-        return rule.handler(self, actor, command, payload) or Effect(seq=payload.seq if target is POST else 0)
 
     def _is_stranger(self, actor: Actor) -> bool:
         """Return whether a refusal must not tell the sender of a command which names exist."""

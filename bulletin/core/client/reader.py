@@ -146,6 +146,8 @@ class Reader:
     ) -> None:
         self.healed = 0
         """The number of posts that were fetched from the history instead of being received live from the proxy."""
+        self.skips_bulk_deleted = False
+        """Whether most bulk-deleted posts are left out, so that the numbers have gaps."""
         self._caller = caller
         self._now = now
         self._on_event = on_event
@@ -262,7 +264,9 @@ class Reader:
     def _request_page(
         self, stream: Stream, since: int | None, limit: int, callback: Callable[[FinishedCall], object]
     ) -> None:
-        query = PageQuery(stream.kind, stream.name, None, since, None, limit)
+        query = PageQuery(
+            stream.kind, stream.name, None, since, None, limit, skips_bulk_deleted=self.skips_bulk_deleted
+        )
         self._caller.call(History(ReadLevel.LINEARIZABLE, query), callback)
 
     def _plan_fetch(self, stream: Stream, progress: Progress, seconds: float) -> None:

@@ -10,6 +10,7 @@ from bulletin.core.wire.broker import (
     HEARTBEAT_INTERVAL_SECONDS,
     HEARTBEAT_TIMEOUT_SECONDS,
     BrokerHeartbeat,
+    Claims,
     ForwardedReply,
     ReferenceVerdict,
     Replies,
@@ -39,6 +40,10 @@ class Brokers:
         """The number of each broker, by the prefix of its request ids."""
         self._replies: list[list[ForwardedReply]] = [[] for _ in range(count)]
         self._heartbeat_sent_at = float("-inf")
+        self.received: Final[dict[int, int]] = {}
+        """The clock of each broker's last batch of requests."""
+        self.claimed: Callable[[Instant], list[bytes] | None] = lambda _: None
+        """Returns the ids of the requests that this server claims, or None if it sends no claims."""
         self.session = 1
         self.is_accepting = False
         """Whether this server accepts requests."""
@@ -118,7 +123,8 @@ class Brokers:
     def drain(self, stamp: Stamp, now: Instant) -> list[tuple[int, ToBroker]]:
         """Return the heartbeats and replies to send now, each with the number of its broker."""
         messages: list[tuple[int, ToBroker]] = []
-        if now.monotonic - self._heartbeat_sent_at >= HEARTBEAT_INTERVAL_SECONDS:
+        is_heartbeat_due = now.monotonic - self._heartbeat_sent_at >= HEARTBEAT_INTERVAL_SECONDS
+        if is_heartbeat_due:
             self._heartbeat_sent_at = now.monotonic
             for number in range(len(self._replies)):
                 heartbeat = ServerHeartbeat(
@@ -136,4 +142,9 @@ class Brokers:
             if replies:
                 messages.extend((number, Replies(batch, *stamp())) for batch in batches(replies))
                 self._replies[number] = []
+        # After the replies, or an answered request would look unclaimed.
+        if is_heartbeat_due and (claimed := self.claimed(now)) is not None:
+            for prefix, number in self._numbers.items():
+                ids = tuple(id_ for id_ in claimed if id_.startswith(prefix))
+                messages.append((number, Claims(ids, self.received.get(number, 0), *stamp())))
         return messages

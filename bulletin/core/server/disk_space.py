@@ -25,16 +25,24 @@ class DiskSpace:
         """The size of the data directory in bytes, or None before the first measurement."""
         self.is_full = False
 
-    def update(self, free: int, used: int) -> None:
-        """Record a measurement, and tell the operator if the disk has become full or has room again."""
+    def update(self, free: int, used: int, reusable: int = 0) -> None:
+        """Record a measurement, and tell the operator if the disk has become full or has room again.
+
+        :param reusable: the free bytes inside the database. The log can't use those, so they count only above a floor.
+        """
         self.free, self.used = free, used
-        is_full = free < (2 * self._free_min if self.is_full else self._free_min)
+        room = free + (reusable if free >= self._free_min * 3 // 4 else 0)
+        is_full = room < (2 * self._free_min if self.is_full else self._free_min)
         if is_full is not self.is_full:
             self.is_full = is_full
             if is_full:
                 self._notices.add(self.full_message, urgent=True)
             else:
                 self._notices.add("The disk has enough free space again.")
+
+    def has_reserve(self, share: float) -> bool:
+        """Return whether a write fits that may use this share of the reserve. The last quarter is for a restart."""
+        return share > 0 and (self.free or 0) >= self._free_min * (1 - share * 3 / 4)
 
     def room_for_snapshot(self) -> float:
         """Return the maximum size in bytes of a snapshot that this server can accept from the leader.

@@ -68,6 +68,8 @@ async def download(request: Request, operation: Download) -> Result:
     """Read the next pieces of a file."""
     listing = await Read(operation)
     assert isinstance(listing, FileRead)
+    if not listing.pieces:
+        return listing
     hashes = [hash_ for piece in listing.pieces if (hash_ := referenced_hash(str(piece))) is not None]
     assert len(hashes) == len(listing.pieces), "the store converts inline pieces before they can be read"
     found = await LoadBlobs(hashes)

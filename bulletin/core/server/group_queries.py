@@ -23,6 +23,7 @@ from bulletin.core.board.selections import (
     UnreadMessages,
     WithFiles,
 )
+from bulletin.core.board.seq_ranges import count_above, range_of
 from bulletin.core.board.settings import (
     ADMINISTRATOR,
     BOARD_NAME,
@@ -100,7 +101,7 @@ def count_reply(board: StateMachine, request: Request, page: PostCounts) -> Repl
     for channel, seq, root in sorted(page.counts):
         if root:
             mentions[channel][seq] = root
-        else:
+        elif not range_of(settings.bulk_deleted(channel), seq):
             uncounted[channel].append(seq)
     if query.private:
         return UnreadChannels(tuple(Unread(name, len(seqs), tuple(seqs)) for name, seqs in mentions.items()))
@@ -114,11 +115,13 @@ def count_reply(board: StateMachine, request: Request, page: PostCounts) -> Repl
         seqs = tuple(seq for seq in mentions[name] if seq > read)
         if settings.get(THREADED, name):
             read = max(read, thread_value(settings, THREAD_READ, user, post_key(name, THREAD_LIST)) or 0)
-        count = max(head.seq - read, len(seqs))
+        deleted = settings.bulk_deleted(name)
+        bounds = tuple(seq for pair in deleted if pair[1] > marker for seq in pair) if query.uncounted else ()
+        count = max(head.seq - read - count_above(deleted, read), len(seqs))
         purged = gone if query.uncounted and gone > marker else 0
         roots = tuple(mentions[name][seq] for seq in seqs) if query.uncounted else ()
-        if count or purged:
-            channels.append(Unread(name, count, seqs, tuple(uncounted[name]), purged, roots))
+        if count or purged or bounds:
+            channels.append(Unread(name, count, seqs, tuple(uncounted[name]), purged, roots, bounds))
     channels.sort(key=lambda channel: not channel.mentions)
     return UnreadChannels(tuple(channels[:COUNTED_MAX]))
 
@@ -198,8 +201,15 @@ def _show_thread(board: StateMachine, _request: Request, query: ShowThread) -> S
     if not gone < query.seq <= head.seq:
         raise Refusal(Code.NO_SUCH_POST, "seq")
     backwards = query.since is None and query.before is not None
+    skipped = board.settings.bulk_deleted(query.channel) if query.skips_bulk_deleted else ()
     selection = Thread(
-        head.number, query.seq, max(gone, query.since or 0), query.before, backwards, query.with_quotes
+        head.number,
+        query.seq,
+        max(gone, query.since or 0),
+        query.before,
+        backwards,
+        query.with_quotes,
+        skipped,
     )
     return _select(query, selection, query.limit)
 

@@ -6,7 +6,6 @@ and its client retries. The derivation keeps its place in the queue in the meant
 Each :class:`~bulletin.core.server.request_steps.LoginLane` has a queue of its own, and they take turns.
 """
 
-from collections import deque
 from collections.abc import Callable
 from math import inf
 from typing import Any, Final
@@ -15,7 +14,8 @@ import attrs
 
 from bulletin.core.clocks import Instant
 from bulletin.core.errors import Code
-from bulletin.core.server.request_steps import Derive, LoginLane, Request
+from bulletin.core.fair_queue import FairQueue
+from bulletin.core.server.request_steps import Derive, Request
 from bulletin.core.server.throttle import FAILED_GUESSES_MAX
 
 PENDING_DERIVATIONS_MAX: Final = 100
@@ -56,15 +56,15 @@ class DerivationQueue:
         self._finished = finished
         self._start = start
         self._derivations: dict[Derive, _Derivation] = {}
-        self._lanes: dict[LoginLane, deque[Derive]] = {lane: deque() for lane in LoginLane}
-        """The derivations that have not started. The first lane has the next turn."""
+        self._queue = FairQueue[Derive]()
+        """The derivations that have not started, by `LoginLane`."""
         self._running = 0
 
     def enqueue(self, request: Request, step: Derive) -> None:
         """Queue a login request until the key has been derived from its password, or refuse it if the queue is full."""
         derivation = self._derivations.get(step)
         if derivation is None:
-            lane = self._lanes[step.lane]
+            lane = self._queue.lane(step.lane)
             # Limit derivations per user, so that guessing one password can't delay everybody else.
             if (
                 len(lane) >= PENDING_DERIVATIONS_MAX
@@ -73,7 +73,7 @@ class DerivationQueue:
                 self._finished.append((request, request.refusal(Code.OVERLOADED)))
                 return
             derivation = self._derivations[step] = _Derivation()
-            lane.append(step)
+            self._queue.append(step, step.lane)
         if derivation.key:
             self._finished.append((request, derivation.key))
         else:
@@ -81,11 +81,9 @@ class DerivationQueue:
         self._start_next()
 
     def _start_next(self) -> None:
-        while self._running < DERIVATION_THREADS and any(self._lanes.values()):
-            lane = next(lane for lane, steps in self._lanes.items() if steps)
-            steps = self._lanes[lane] = self._lanes.pop(lane)
+        while self._running < DERIVATION_THREADS and self._queue:
             self._running += 1
-            self._start(steps.popleft())
+            self._start(self._queue.popleft())
 
     def complete(self, step: Derive, key: bytes | None, now: Instant) -> None:
         """Pass a derived key to the waiting requests. If the derivation failed, the key is None and a retry starts a new one."""

@@ -3,6 +3,7 @@
 from collections.abc import Callable
 from typing import Any, Final
 
+from bulletin.core.board.bulk_deletion import RECENT_SECONDS
 from bulletin.core.board.command_rules import Draft, stream_kind_of
 from bulletin.core.board.commands import NO_FINDINGS, AuthMethod, Findings, secret_hash
 from bulletin.core.board.history import HistoryPage, PageQuery
@@ -18,6 +19,7 @@ from bulletin.core.clocks import CorrectedClock, Instant
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.server.request_steps import CATCH_UP, IndexQuery, Read, Request
 from bulletin.core.server.throttle import FAILED_GUESSES_MAX, UNGUESSABLE_LENGTH, Throttle
+from bulletin.core.wire.group_requests import DeleteRecent
 from bulletin.core.wire.requests import EditPost, History, Query, ReadLevel
 
 SECRET_VALID_SECONDS: Final = 600.0
@@ -26,7 +28,6 @@ SECRET_VALID_SECONDS: Final = 600.0
 ANCESTORS_MAX: Final = 50
 """How many replies that don't store their thread are followed upwards to find it."""
 
-RECENT_SECONDS: Final = 86_400
 RECENT_BATCH_POSTS: Final = 200
 """One command deletes up to this many of an author's posts of that time, so that other requests are not delayed."""
 
@@ -100,25 +101,25 @@ async def inspect_reply(request: Request, board: StateMachine, channel: str, par
     return found
 
 
-async def find_recent_posts(request: Request, board: StateMachine, author: str, time: float) -> Findings:
+async def find_recent_posts(
+    request: Request, board: StateMachine, operation: DeleteRecent, time: float
+) -> Findings:
     """Return the findings for the deletion of an author's recent posts. Only an administrator's request costs a search."""
     await CATCH_UP
     if not has_admin_rights(board.settings, request.user, request.auth_method):
         # An appointment may precede the command in the log, which would then report that nothing is left to delete.
         request.finding = request.finding or Refusal(Code.FORBIDDEN, "user")
         return NO_FINDINGS
-    groups = frozenset(board.settings.by_subject(GROUP))
-    by_author = Filters(frozenset([author, *board.settings.bots_of(author)]))
-    query = SearchQuery(
-        "", None, groups, "", None, RECENT_BATCH_POSTS, by_author, ReceivedSince(time - RECENT_SECONDS)
-    )
-    page = await _read(request, IndexQuery(ReadLevel.LINEARIZABLE, query))
-    # A group conversation may have been opened during the search.
-    return Findings(
-        posts=tuple(
-            (post.stream, post.seq) for post in page.posts if not board.settings.is_group(post.stream)
-        )
-    )
+    settings, everything, recent = board.settings, operation.everything, ReceivedSince(time - RECENT_SECONDS)
+    hidden = frozenset(() if everything else settings.by_subject(GROUP))
+    for author in (operation.author, *settings.bots_of(operation.author)):
+        inbox, by_author = author if everything else "", Filters(frozenset([author]))
+        query = SearchQuery("", None, hidden, inbox, None, RECENT_BATCH_POSTS, by_author, recent)
+        page = await _read(request, IndexQuery(ReadLevel.LINEARIZABLE, query))
+        # A group conversation may have been opened during the search.
+        if posts := [post for post in page.posts if everything or not settings.is_group(post.stream)]:
+            return Findings(posts=tuple((post.stream, post.seq) for post in posts))
+    return NO_FINDINGS
 
 
 class PostInspector:

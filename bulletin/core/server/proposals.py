@@ -5,7 +5,7 @@ from typing import Any, Final
 
 import attrs
 
-from bulletin.core.board.model import Post, StreamKind
+from bulletin.core.board.model import Post
 from bulletin.core.board.outcome import Outcome
 from bulletin.core.board.permissions import is_read_restricted
 from bulletin.core.board.rows import EditRow
@@ -129,8 +129,5 @@ def _changed_posts(board: StateMachine, operation: Write, outcome: Outcome) -> l
         stream = board.streams.by_name[operation.stream]
         return [Head(stream.kind, stream.name, outcome.answer.seq)]
     rows = outcome.rows if isinstance(operation, DeleteRecent) else ()
-    return [
-        Head(StreamKind.CHANNEL, board.streams.by_number(row.number).name, row.seq)
-        for row in rows
-        if isinstance(row, EditRow)
-    ]
+    edits = ((board.streams.by_number(row.number), row.seq) for row in rows if isinstance(row, EditRow))
+    return [Head(stream.kind, stream.name, seq) for stream, seq in edits]

@@ -4,9 +4,9 @@ from typing import Any, Final
 
 import attrs
 
-from bulletin.core.board.attachments import file_stream_name
+from bulletin.core.board.attachments import file_stream_name, piece_count
 from bulletin.core.board.command_rules import CommandRule
-from bulletin.core.board.commands import AuthMethod
+from bulletin.core.board.commands import AuthMethod, token_id
 from bulletin.core.board.history import PageQuery, conversation_sides, take_within_size
 from bulletin.core.board.imports import last_imported_seq
 from bulletin.core.board.marks import PIN
@@ -68,6 +68,7 @@ from bulletin.core.server.similar_names import unknown_name_refusal
 from bulletin.core.wire.envelope import Encoding
 from bulletin.core.wire.replies import (
     ChannelNames,
+    FileRead,
     Noted,
     Result,
     SettingsShown,
@@ -76,6 +77,7 @@ from bulletin.core.wire.replies import (
     WebhookList,
 )
 from bulletin.core.wire.requests import (
+    CheckWebhook,
     Download,
     History,
     ListChannels,
@@ -128,6 +130,9 @@ def _history_query(board: StateMachine, query: PageQuery) -> PageQuery:
 def _history(board: StateMachine, request: Request, history: History) -> PageQuery:
     """Restrict a history query to the posts that the user may read."""
     query = _history_query(board, history.query)
+    if query.skips_bulk_deleted:
+        names = filter(None, (query.stream, query.partner))
+        query = attrs.evolve(query, skipped={name: board.settings.bulk_deleted(name) for name in names})
     if not board.settings.has_restrictions:
         return query
     if query.partner is None:
@@ -158,7 +163,7 @@ def _search_query(board: StateMachine, request: Request, search: Search) -> Sear
 
 
 @resolves(Download, Askers.MEMBERS)
-def _file_query(board: StateMachine, request: Request, download: Download) -> PageQuery:
+def _file_query(board: StateMachine, request: Request, download: Download) -> PageQuery | FileRead:
     """Return the query for a file's pieces, if the user may read the post that it is attached to."""
     stored = board.settings.file(download.file)
     if stored is None or not stored.stream:
@@ -171,6 +176,8 @@ def _file_query(board: StateMachine, request: Request, download: Download) -> Pa
     )
     if not is_sender and not _may_read(board, request, kind, stored.stream):
         raise forbidden(request)
+    if (download.since or 0) >= piece_count(stored.size):  # The web role checks a permission this way.
+        return FileRead(stored.name, stored.type, stored.size, (), more=False)
     stream = file_stream_name(download.file)
     return PageQuery(StreamKind.FILE, stream, None, download.since or 0, None, download.limit)
 
@@ -223,6 +230,14 @@ def _list_webhooks(board: StateMachine, request: Request, query: ListWebhooks) -
         ]
     webhooks.sort(key=lambda webhook: (webhook.created, webhook.id))
     return WebhookList(tuple(webhooks[:WEBHOOKS_LISTED_MAX]), len(webhooks) > WEBHOOKS_LISTED_MAX)
+
+
+@resolves(CheckWebhook, Askers.ANYBODY)
+def _check_webhook(board: StateMachine, request: Request, query: CheckWebhook) -> Noted:
+    settings, key = board.settings, token_id(query.key)
+    if not (settings.webhook_name(query.channel, key) or settings.token_owner(key, request.time)):
+        raise Refusal(Code.NOT_AUTHORIZED)
+    return Noted()
 
 
 @resolves(ShowSettings, Askers.MEMBERS)

@@ -7,11 +7,10 @@ Time is counted in ticks, so a process that was suspended doesn't mistake that f
 """
 
 from collections import deque
-from collections.abc import Callable
+from collections.abc import Iterator
 from typing import Final, Generic, TypeVar
 
-import attrs
-
+from bulletin.core.fair_queue import FairQueue
 from bulletin.core.raft.node import TICK_SECONDS
 from bulletin.core.server.request_steps import Request
 from bulletin.core.wire.feed import ListChanges
@@ -19,7 +18,7 @@ from bulletin.core.wire.feed import ListChanges
 WINDOW_TICKS: Final = round(0.5 / TICK_SECONDS)
 """A queue that has not been empty for this long keeps only as many reads as it has served in that time.
 
-A read then waits about as long, which is less than the time after which brokers and clients resend it.
+A read then waits about as long, which is less than the time after which clients resend it.
 """
 
 LANE_READS_MIN: Final = 2
@@ -41,90 +40,48 @@ def _client_of(request: Request) -> str:
     return (request.incoming.header.id or "").rpartition(":")[0]
 
 
-@attrs.define
-class _Lane(Generic[T]):
-    """The reads of one operation, by client. The first client has the next turn."""
-
-    clients: dict[str, deque[T]] = attrs.Factory(dict)
-    length: int = 0
-
-
 class ReadQueue(Generic[T]):
-    """A fair queue of reads."""
+    """A fair queue of reads that knows how many it can serve soon."""
 
     def __init__(self) -> None:
-        self._lanes: Final[dict[type, _Lane[T]]] = {}
-        """The first lane has the next turn. No lane is empty."""
-        self._length = 0
+        self._reads: Final = FairQueue[T]()
+        self.remove: Final = self._reads.remove
         self._busy_ticks = 0
         """The ticks since the queue was last empty."""
         self._served: Final = deque([0], WINDOW_TICKS + 1)
         """The number of reads taken in each recent tick. The last is the current one."""
 
     def __len__(self) -> int:
-        return self._length
+        return len(self._reads)
+
+    def __iter__(self) -> Iterator[T]:
+        return iter(self._reads)
 
     @property
     def recently_served(self) -> int:
         return sum(self._served)
 
     def add(self, request: Request, read: T) -> None:
-        lane = self._lanes.get(type(request.operation))
-        if lane is None:
-            lane = self._lanes[type(request.operation)] = _Lane()
-        lane.clients.setdefault(_client_of(request), deque()).append(read)
-        lane.length += 1
-        self._length += 1
+        if not self._reads:
+            self._busy_ticks = 0
+        self._reads.append(read, type(request.operation), _client_of(request))
 
     def take(self) -> T:
         """Remove and return the read whose turn it is. The queue must not be empty."""
-        operation = next(iter(self._lanes))
-        lane = self._lanes[operation] = self._lanes.pop(operation)
-        client = next(iter(lane.clients))
-        reads = lane.clients[client] = lane.clients.pop(client)
-        read = reads.popleft()
-        self._note_removal(operation, client, 1)
         self._served[-1] += 1
-        return read
-
-    def remove(self, condition: Callable[[T], bool]) -> list[T]:
-        """Remove and return the reads that meet a condition."""
-        removed: list[T] = []
-        for operation, lane in [*self._lanes.items()]:
-            for client, reads in [*lane.clients.items()]:
-                if found := [*filter(condition, reads)]:
-                    lane.clients[client] = deque(read for read in reads if not condition(read))
-                    self._note_removal(operation, client, len(found))
-                    removed += found
-        return removed
+        return self._reads.popleft()
 
     def tick(self) -> None:
-        self._busy_ticks += bool(self._length)
+        self._busy_ticks += 1
         self._served.append(0)
 
     def shed(self) -> list[T]:
         """Remove and return the excess: the newest reads of the busiest clients of the busiest operations."""
         excess: list[T] = []
-        room = self.recently_served - self._served[-1]
-        while self._busy_ticks > WINDOW_TICKS and self._length > room:
-            operation, lane = max(self._lanes.items(), key=lambda item: item[1].length)
-            if lane.length <= LANE_READS_MIN:
-                break
-            client, reads = max(reversed(lane.clients.items()), key=lambda item: len(item[1]))
+        reads, room = self._reads, self.recently_served - self._served[-1]
+        while self._busy_ticks > WINDOW_TICKS and len(reads) > room and reads.longest_lane > LANE_READS_MIN:
             excess.append(reads.pop())
-            self._note_removal(operation, client, 1)
         return excess
-
-    def _note_removal(self, operation: type, client: str, count: int) -> None:
-        lane = self._lanes[operation]
-        lane.length -= count
-        self._length -= count
-        if not lane.clients[client]:
-            del lane.clients[client]
-        if not lane.length:
-            del self._lanes[operation]
-        if not self._length:
-            self._busy_ticks = 0
 
 
 class WorkerSlots(Generic[T]):
@@ -133,9 +90,12 @@ class WorkerSlots(Generic[T]):
     The thread runs its jobs in order, and can't drop any. So reads wait in :attr:`queue` for as long as possible.
 
     :param most: the maximum number of reads that the thread has at a time.
+    :param hung_seconds: the thread counts as hung if it finishes no read for this long.
     """
 
-    def __init__(self, most: int) -> None:
+    def __init__(self, most: int, hung_seconds: float) -> None:
+        self._hung_ticks: Final = round(hung_seconds / TICK_SECONDS)
+        self._silent_ticks = 0
         self.queue: Final = ReadQueue[T]()
         self.running: Final[list[T]] = []
         self._most: Final = most
@@ -146,8 +106,19 @@ class WorkerSlots(Generic[T]):
     def __len__(self) -> int:
         return len(self.queue) + len(self.running)
 
+    def tick(self) -> None:
+        self._silent_ticks += bool(self.running)
+
+    def finish(self, read: T) -> None:
+        self.running.remove(read)
+        self._silent_ticks = 0
+
+    def stuck(self) -> list[T]:
+        """Return the reads that wait for the thread, if it hangs."""
+        return [*self.running, *self.queue] if self._silent_ticks > self._hung_ticks else []
+
     def start(self) -> list[T]:
-        """Return the reads to hand to the thread now. Remove each from ``running`` when it is done."""
+        """Return the reads to hand to the thread now. Pass each to `finish` when it is done."""
         queue, running = self.queue, self.running
         started: list[T] = []
         if queue:

@@ -68,6 +68,10 @@ _QUERIES_WITH_SUMMARIES: Final = (History, ListFiles, ListMentions, ListPins, Li
 READS_MAX: Final = 4096
 """The maximum number of reads in progress. Further reads are refused with ``sobrecarregado``."""
 
+PAGES_HUNG_SECONDS: Final = 0.5
+SEARCHES_HUNG_SECONDS: Final = 2.0
+"""A thread that finishes no read for this long probably waits for a hung disk. A search may take 0.75 s of CPU."""
+
 READ_BATCH_MAX: Final = 16
 """The maximum number of reads that one worker thread has, and of replies from memory per reactor turn.
 
@@ -118,8 +122,8 @@ class Reads:
         """The reads that wait for a barrier, or for log entries to be applied or written."""
         self._unresolved = ReadQueue[PendingRead]()
         """The reads that wait only for their turn in the reactor."""
-        self._pages = WorkerSlots[PendingRead](READ_BATCH_MAX)
-        self._searches = WorkerSlots[PendingRead](READ_BATCH_MAX)
+        self._pages = WorkerSlots[PendingRead](READ_BATCH_MAX, PAGES_HUNG_SECONDS)
+        self._searches = WorkerSlots[PendingRead](READ_BATCH_MAX, SEARCHES_HUNG_SECONDS)
         self._queues = self._unresolved, self._pages.queue, self._searches.queue
         self._has_queued = False
         """Whether the last turn left reads in these queues. It keeps turns without reads cheap."""
@@ -204,10 +208,10 @@ class Reads:
 
     def page_read(self, reading: PendingRead, page: HistoryPage) -> None:
         """Answer a read with its page. Permissions are checked again, because they may have changed in the meantime."""
-        running = self._worker_of(reading).running
-        if reading not in running:
+        worker = self._worker_of(reading)
+        if reading not in worker.running:
             return
-        running.remove(reading)
+        worker.finish(reading)
         table_query = reading.table_query
         reading.table_query = self._resolve(reading)
         if reading.table_query is None:
@@ -295,6 +299,12 @@ class Reads:
             for reading in queue.remove(lambda each: each.request.deadline <= now.monotonic):
                 self._finish(reading, Refusal(Code.TIMED_OUT, definite=True))
             queue.tick()
+        self._pages.tick()
+        self._searches.tick()
+
+    def blocked(self) -> set[bytes]:
+        """Return the ids of the requests that wait for the log or a hung disk. Another server may be quicker."""
+        return {each.request.id for each in (*self._waiting, *self._pages.stuck(), *self._searches.stuck())}
 
     def abandon(self) -> None:
         """Refuse all reads, so that the brokers retry them on another server."""

@@ -108,6 +108,8 @@ class Request:
     :param time: the board's time when a query began, in seconds since the epoch.
     :param steps: the coroutine of a request that needs several steps.
     :param finding: the refusal that this server has asked the state machine to give, with its details.
+    :param size: the length of its body.
+    :param bucket: the key of the rate limit's bucket that pays for it, or None.
     """
 
     id: bytes
@@ -124,6 +126,8 @@ class Request:
     steps: Coroutine[Step[Any], Any, Result] | None = None
     time: float = 0.0
     finding: Refusal | None = None
+    size: int = 0
+    bucket: str | None = None
 
     @property
     def retry_id(self) -> str:

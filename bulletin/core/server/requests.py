@@ -15,6 +15,7 @@ from typing import Any, Final
 import attrs
 
 from bulletin.core.board.accounts import LOGIN
+from bulletin.core.board.bulk_deletion import DELETE_RECENT
 from bulletin.core.board.command_rules import POST, Draft, stream_kind_of
 from bulletin.core.board.commands import (
     NO_FINDINGS,
@@ -27,12 +28,12 @@ from bulletin.core.board.commands import (
     token_id,
 )
 from bulletin.core.board.confusables import load_prototypes
-from bulletin.core.board.dedup import hash_request
-from bulletin.core.board.gates import REVISION_OF_LEVEL
+from bulletin.core.board.dedup import content_hash, hash_request
+from bulletin.core.board.gates import REVISION_OF_LEVEL, Gate
 from bulletin.core.board.mentions import find_mentions
 from bulletin.core.board.model import StreamKind
 from bulletin.core.board.permissions import check_permission, closures_of, may_read
-from bulletin.core.board.posts import DELETE_RECENT, EDIT, PUBLISH
+from bulletin.core.board.posts import EDIT, PUBLISH
 from bulletin.core.board.setting_changes import draft_change
 from bulletin.core.board.settings import ANNOUNCEMENTS, BOT, BOTS_RESERVED, OPEN, PRIVATE, PUSH, TITLE
 from bulletin.core.board.state_machine import StateMachine
@@ -48,6 +49,7 @@ from bulletin.core.server.login import PasswordLogins
 from bulletin.core.server.passwords import SALT_BYTES
 from bulletin.core.server.post_inspection import PostInspector, find_recent_posts, inspect_reply
 from bulletin.core.server.publisher import Publisher
+from bulletin.core.server.read_access import check_administrator
 from bulletin.core.server.request_steps import CATCH_UP, Propose, Read, Request, Step
 from bulletin.core.server.similar_names import check_new_names, check_shown_name
 from bulletin.core.server.trace import Trace
@@ -67,6 +69,7 @@ from bulletin.core.wire.requests import (
     first_level_of,
     read,
 )
+from bulletin.core.wire.traffic_requests import ListBusiest
 
 REQUEST_TIMEOUT_SECONDS: Final = 3.0
 """The timeout for a request at one server. It is shorter if the broker has less time left."""
@@ -76,6 +79,12 @@ DEADLINE_MARGIN_SECONDS: Final = 0.1
 
 SALTS_PER_BATCH: Final = 64
 """The number of random salts generated at once, to save system calls."""
+
+UNCHECKED_TEXT_MAX: Final = 200
+"""A longer text is left out of the log if its command will be refused. A shorter one is not worth the check."""
+
+_OMITTED_TEXT: Final = "-"
+"""It is not empty, because an edit without a text is a deletion."""
 
 _RETRY_ELSEWHERE: Final = frozenset((Code.TIMED_OUT, Code.NO_LEADER, Code.NO_SERVERS))
 """The error codes that ask the broker to retry on another server before it tells the client."""
@@ -145,6 +154,8 @@ class Requests:
         self.counts = RequestCounts()
         self.push: Callable[[Request], Awaitable[Result | None]] | None = None
         """Executes or checks the requests for Web Push. It is None in a simulation, which sends no pushes."""
+        self.busiest: Callable[[], Result] = Noted
+        """Answers `ListBusiest`. The router, which counts the requests, sets this."""
         self._logins = PasswordLogins(time, now, random_bytes(SALT_BYTES), self.command)
         self._posts = PostInspector(time, now)
         self._salts = b""
@@ -158,7 +169,9 @@ class Requests:
         incoming = read(raw.body)
         self._lamport.receive(incoming.clock)  # a refused request was received too
         left = min(REQUEST_TIMEOUT_SECONDS, raw.milliseconds_left / 1000.0 - DEADLINE_MARGIN_SECONDS)
-        return Request(raw.id, raw.attempt, now.monotonic + left, incoming, incoming.request)
+        return Request(
+            raw.id, raw.attempt, now.monotonic + left, incoming, incoming.request, size=len(raw.body)
+        )
 
     def begin(self, request: Request, now: Instant) -> Step[Any] | Result | Refusal:
         """Start handling a request. Return the first I/O operation that it needs, or its result if it needs none."""
@@ -214,7 +227,11 @@ class Requests:
             status, counted = (
                 (wire.RETRY_ELSEWHERE, counts.later) if is_later else (wire.REFUSAL, counts.refused)
             )
-            if result.code is Code.OVERLOADED and isinstance(request.operation, Query):
+            if (
+                result.code is Code.OVERLOADED
+                and result.reason is None
+                and isinstance(request.operation, Query)
+            ):
                 status = wire.BUSY
             counted[result.word] = counted.get(result.word, 0) + 1
             body = refuse(header, self._adjust_refusal(request, result), clock, timestamp)
@@ -304,8 +321,6 @@ class Requests:
         )
         assert isinstance(operation, Write)
         assert self.board is not None
-        if "@" in message:
-            findings = _with_mentions(self.board, request, draft, findings)
         if request.finding is not None or request.token:
             findings = _with_findings_of(request, findings)
         time = self._time.read(now)
@@ -316,30 +331,39 @@ class Requests:
             self._salts, self._salts_used = self._random_bytes(COMMAND_SALT_BYTES * SALTS_PER_BATCH), 0
         start = self._salts_used
         self._salts_used = end = start + COMMAND_SALT_BYTES
-        return Propose(
-            encode(
-                Command(
-                    draft.rule.kind,
-                    scope,
-                    id_,
-                    operation.user,
-                    bytes.fromhex(request.token)
-                    if request.auth_method in _TOKEN_AUTH_METHODS
-                    else request.auth_method,
-                    draft.target,
-                    message,
-                    time if incoming.timestamp is None else incoming.timestamp,
-                    incoming.sent,
-                    self._lamport.tick(),
-                    time,
-                    self._time.error_bound(now),
-                    self._salts[start:end],
-                    b"" if payload is None else payload.pack(),
-                    REVISION_OF_LEVEL[self.board.level],
-                    b"" if findings is NO_FINDINGS else findings.pack(),
-                )
-            )
+        command = Command(
+            draft.rule.kind,
+            scope,
+            id_,
+            operation.user,
+            bytes.fromhex(request.token)
+            if request.auth_method in _TOKEN_AUTH_METHODS
+            else request.auth_method,
+            draft.target,
+            message,
+            time if incoming.timestamp is None else incoming.timestamp,
+            incoming.sent,
+            self._lamport.tick(),
+            time,
+            self._time.error_bound(now),
+            self._salts[start:end],
+            b"" if payload is None else payload.pack(),
+            REVISION_OF_LEVEL[self.board.level],
+            b"" if findings is NO_FINDINGS else findings.pack(),
         )
+        if (
+            len(message) > UNCHECKED_TEXT_MAX
+            and draft.rule is not UPLOAD  # its text is only a list of hashes
+            and command.revision >= Gate.REFUSED_TEXT_OMITTED
+            and not self.board.would_execute(command, payload, request.auth_method, findings)
+        ):
+            # The command must still be replicated: it may be a retry, and a retry must get the same refusal.
+            findings = attrs.evolve(findings, content=content_hash(command))
+            command = attrs.evolve(command, message=_OMITTED_TEXT, findings=findings.pack())
+        elif "@" in message:
+            findings = _with_mentions(self.board, request, draft, findings)
+            command = attrs.evolve(command, findings=b"" if findings is NO_FINDINGS else findings.pack())
+        return Propose(encode(command))
 
     # Requests with several steps
 
@@ -351,6 +375,9 @@ class Requests:
         operation = request.operation
         if isinstance(operation, Present):
             return self._announce_presence(request, operation, board)
+        if isinstance(operation, ListBusiest):
+            check_administrator(board, request)
+            return self.busiest()
         if isinstance(operation, Download):
             return await download(request, operation)
         if isinstance(operation, Upload):
@@ -384,7 +411,7 @@ class Requests:
             return await self._run_push(request)
         findings = NO_FINDINGS
         if isinstance(operation, DeleteRecent):
-            findings = await find_recent_posts(request, board, operation.author, self._time.read(self.now()))
+            findings = await find_recent_posts(request, board, operation, self._time.read(self.now()))
         elif draft.rule.applies_to is POST:
             findings = await self._posts.inspect(request, draft)
         elif parent := _replied_seq(draft):

@@ -4,20 +4,26 @@ from collections.abc import Callable
 from functools import partial
 from typing import Any, Final
 
+import attrs
+
 from bulletin.core.board.commands import AuthMethod
+from bulletin.core.board.settings import RATE_LIMITED
 from bulletin.core.clocks import Instant
-from bulletin.core.errors import Code, Refusal
+from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.server.blobs.claim import UseBlobs
 from bulletin.core.server.blobs.service import BlobService
+from bulletin.core.server.cleanup import reserve_share
 from bulletin.core.server.clock_sync import ClockSync
 from bulletin.core.server.context import ServerContext
 from bulletin.core.server.file_requests import LoadBlobs, ReplicateBlobs
 from bulletin.core.server.key_derivation import DerivationQueue
 from bulletin.core.server.passwords import DeriveKey
 from bulletin.core.server.push.operations import AwaitPushService
+from bulletin.core.server.rate_limit import RateLimit
 from bulletin.core.server.replica import Replica
 from bulletin.core.server.request_steps import Derive, Propose, Read, Request
 from bulletin.core.server.requests import Requests
+from bulletin.core.server.traffic import Traffic, sender_of
 from bulletin.core.wire import broker as broker_wire
 from bulletin.core.wire.peers import AdminRequest, ForwardedReplies, ForwardedRequests
 from bulletin.core.wire.replies import Result
@@ -67,6 +73,22 @@ class RequestRouter:
         """The undecoded requests that must be forwarded to the leader, each with its deadline."""
         self.in_progress: Final[dict[bytes, Request]] = {}
         """The brokers' requests that this server is handling, by id."""
+        self._brokers.claimed = self._claimed
+        self._traffic: Final = Traffic()
+        self._rate_limit: Final = RateLimit()
+        requests.busiest = lambda: self._traffic.busiest(
+            len(self.replica.membership.members) if self.replica else 1
+        )
+
+    def _claimed(self, now: Instant) -> list[bytes] | None:
+        if self.replica is None or self.replica.board.level < broker_wire.CLAIMS_LEVEL:
+            return None
+        blocked = self.replica.reads.blocked()
+        return [
+            id_
+            for id_, each in self.in_progress.items()
+            if each.deadline > now.monotonic and id_ not in blocked
+        ]
 
     # Accepting requests
 
@@ -86,7 +108,31 @@ class RequestRouter:
             return
         request.is_from_broker, request.forwarded_by = True, forwarded_by
         self.in_progress[raw.id] = request
-        self._start(request, now)
+        if replica is None or self._admit(request, replica, now):
+            self._start(request, now)
+
+    def _admit(self, request: Request, replica: Replica, now: Instant) -> bool:
+        """Count a request for its sender, and return whether the rate limit lets it start now."""
+        settings = replica.board.settings
+        name, is_proven = sender_of(request, settings, now.wall)
+        is_admitted = not settings.get(RATE_LIMITED) or self._rate_limit.admit(
+            request, name, is_proven, settings, now.monotonic
+        )
+        self._traffic.count(
+            name, is_proven, request.size if isinstance(request.operation, Write) else 0, not is_admitted
+        )
+        return is_admitted
+
+    def tick(self, now: Instant) -> None:
+        self.derivations.tick(now)
+        self._traffic.tick(now.monotonic)
+        admitted, refused = self._rate_limit.tick(now.monotonic)
+        for request in admitted:
+            self._start(request, now)
+        for request in refused:
+            self._answer(
+                request, attrs.evolve(request.refusal(Code.OVERLOADED), reason=Reason.RATE_LIMITED), now
+            )
 
     def accept_forwarded(self, peer: bytes, requests: list[Any], now: Instant) -> None:
         """Start executing the requests that a peer has forwarded to this server as the leader.
@@ -131,7 +177,12 @@ class RequestRouter:
             operation = request.refusal(Code.NO_SERVERS)
         elif request.deadline <= now.monotonic and not replica.is_leaderless(NO_LEADER_TIMEOUT_SECONDS, now):
             operation = request.refusal(Code.TIMED_OUT)
-        elif isinstance(operation, Write) and disk.is_full and not replica.try_leadership_transfer(now):
+        elif (
+            disk.is_full
+            and isinstance(operation, Write)
+            and not replica.try_leadership_transfer(now)
+            and not disk.has_reserve(reserve_share(request, replica.board.settings, now.wall))
+        ):
             operation = request.refusal(Code.DISK_FULL)
         if isinstance(operation, Refusal):
             self._finished.append((request, operation))
@@ -198,6 +249,8 @@ class RequestRouter:
         if self.in_progress.pop(request.id, None) is not request:
             return
         reply = self._requests.reply(request, result, now)
+        if request.bucket is not None:
+            self._rate_limit.charge_reply(request, len(reply.body))
         if (
             request.forwarded_by
             and not isinstance(request.operation, Query)

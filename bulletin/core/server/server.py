@@ -68,7 +68,7 @@ from bulletin.core.wire.peers import (
     SnapshotRequest,
 )
 from bulletin.core.wire.requests import (
-    may_be_query,
+    starts_like_write,
 )
 
 if TYPE_CHECKING:
@@ -232,13 +232,14 @@ class ServerCore:
                 self.lamport.receive(message.clock)
             return
         self.lamport.receive(message.clock)
+        self.brokers.received[number] = message.clock
         if message.session != self.brokers.session:
             self.counters.dropped["requests"] += len(message.requests)
         else:
             self.clock_sync.count_messages(len(message.requests))
             replica = self.replica
             for raw in message.requests:
-                if replica is None or replica.log.is_leader or may_be_query(raw.body):
+                if replica is None or replica.log.is_leader or not starts_like_write(raw.body):
                     self.router.accept(raw, self.now)
                 else:
                     self.router.hold(raw, replica, self.now)
@@ -373,7 +374,7 @@ class ServerCore:
 
     def update_disk_space(self, free: int, used: int) -> None:
         """Record the free bytes on the disk and the size of the data directory."""
-        self.disk.update(free, used)
+        self.disk.update(free, used, self._store.reusable_bytes)
 
     def update_installed_version(self, version: str) -> None:
         """Record the version that this server would run after a restart."""
@@ -490,7 +491,7 @@ class ServerCore:
             self._tick_etcd(self._etcd)
         else:
             self.brokers.waiting_reason = self._status.waiting_reason(self.replica, self.now)
-        self.router.derivations.tick(self.now)
+        self.router.tick(self.now)
         self.blobs.tick(self.now)
         if self.replica is not None:
             self._tick_replica(self.replica)

@@ -20,7 +20,7 @@ PARTICIPANTS_LISTED_MAX: Final = 5
 @resolves(ListThreads, Askers.CHANNEL_READERS)
 def _list_threads(board: StateMachine, _request: Request, query: ListThreads) -> SearchQuery:
     settings, channel = board.settings, query.channel
-    resolved = frozenset(settings.get_all(RESOLVED, channel)) if query.only_open else None
+    resolved = settings.get_all(RESOLVED, channel) if query.only_open else None
     selection = ThreadRoots(
         board.streams.by_name[channel].number, settings.purged_seq(channel), query.before, resolved
     )

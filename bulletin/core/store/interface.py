@@ -55,6 +55,10 @@ class Store(Protocol):
         """The approximate number of bytes waiting to be written to the tables."""
 
     @property
+    def reusable_bytes(self) -> int:
+        """The size of the database's free pages. New rows use them, but the file never shrinks."""
+
+    @property
     def blobs(self) -> BlobStore:
         """The contents of files. They can be used even while a snapshot is being installed."""
 

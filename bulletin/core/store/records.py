@@ -35,7 +35,18 @@ SEQ_BITS: Final = 40
 SEQ_MAX: Final = (1 << SEQ_BITS) - 1
 
 _UNSTORED_FIELDS: Final = frozenset(
-    ("kind", "stream", "seq", "files", "reactions", "reaction_counts", "poll", "resolved", "owner")
+    (
+        "kind",
+        "stream",
+        "seq",
+        "files",
+        "reactions",
+        "reaction_counts",
+        "poll",
+        "resolved",
+        "owner",
+        "bulk_deleted",
+    )
 )
 """The fields of `Post` that are not stored in the post's database row.
 

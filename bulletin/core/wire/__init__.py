@@ -43,4 +43,5 @@ from bulletin.core.wire import (  # noqa: F401
     poll_requests,
     push_requests,
     thread_requests,
+    traffic_requests,
 )

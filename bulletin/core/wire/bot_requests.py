@@ -9,6 +9,7 @@ from bulletin.core.board.commands import token_id
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.limits import PAGE_POSTS_MAX
 from bulletin.core.value_class import value
+from bulletin.core.wire import budgets
 from bulletin.core.wire.fields import FLAG, Field, string
 from bulletin.core.wire.group_replies import objects_field
 from bulletin.core.wire.publications import Published
@@ -53,7 +54,7 @@ class Updates(Reply):
         return make_cursor(split_cursor(self.cursor)[0], post.clock)
 
 
-@operation("novidades", "updates", result=Updates, first_level=19)
+@operation("novidades", "updates", result=Updates, budget=budgets.PAGE, first_level=19)
 @value
 class ListUpdates(Query):
     """A request for the new posts that the user may read, in all channels and in their inbox.
@@ -66,7 +67,7 @@ class ListUpdates(Query):
     limit: Annotated[int, number_field("limite limit", 1, PAGE_POSTS_MAX, PAGE_POSTS_MAX)] = PAGE_POSTS_MAX
 
 
-@operation("criar robo", "add_bot", result=Noted, first_level=19)
+@operation("criar robo", "add_bot", result=Noted, budget=budgets.WRITE, first_level=19)
 @value
 class AddBot(Write):
     """A request to add a bot, or to give a revoked one a new token.
@@ -82,7 +83,7 @@ class AddBot(Write):
         return bots.ADD_BOT.draft(self.name, bots.BotToken(token_id(self.key)))
 
 
-@operation("revogar robo", "revoke_bot", result=Noted, first_level=19)
+@operation("revogar robo", "revoke_bot", result=Noted, budget=budgets.WRITE, first_level=19)
 @value
 class RevokeBot(Write):
     """A request to revoke a bot's token."""
@@ -111,7 +112,7 @@ class BotList(Reply):
     more: Annotated[bool, MORE] = False
 
 
-@operation("listar robos", "bots", result=BotList, first_level=19)
+@operation("listar robos", "bots", result=BotList, budget=budgets.NAMES, first_level=19)
 @value
 class ListBots(Query):
     """A request for the user's bots, or for all bots if the user is an administrator.

@@ -21,6 +21,7 @@ from bulletin.core.wire.fields import (
     MessageCodec,
     Octets,
     OneOf,
+    list_of,
     string,
 )
 
@@ -32,6 +33,8 @@ HEARTBEAT_TIMEOUT_SECONDS: Final = 1.0
 
 A server that was stalled this long therefore drops its pending requests and announces a new session number.
 """
+
+CLAIMS_LEVEL: Final = 19
 
 ID_BYTES: Final = 16
 BROKER_ID_BYTES: Final = 8
@@ -164,6 +167,21 @@ class Replies:
 
 
 @value
+class Claims:
+    """The requests that a server is working on, which need no retry. It replaces the previous list.
+
+    It follows each heartbeat from level 19 on. As a field, it would make an old broker drop the heartbeat.
+
+    :param received: the clock of the last batch from this broker. Later requests are still on their way.
+    """
+
+    ids: Annotated[tuple[bytes, ...], Field("pedidos", list_of(Octets(ID_BYTES, ID_BYTES)))]
+    received: Annotated[int, Field("recebido", Integer(0, CLOCK_MAX))]
+    clock: Annotated[int, CLOCK]
+    timestamp: Annotated[float, TIMESTAMP]
+
+
+@value
 class BrokerHeartbeat:
     """A broker's heartbeat to a server.
 
@@ -197,8 +215,8 @@ class Requests:
     timestamp: Annotated[float, TIMESTAMP]
 
 
-ToBroker = ServerHeartbeat | Replies
+ToBroker = ServerHeartbeat | Replies | Claims
 ToServer = BrokerHeartbeat | Requests
 
-TO_BROKER: Final = MessageCodec[ToBroker]({"heartbeat": ServerHeartbeat, "reply": Replies})
+TO_BROKER: Final = MessageCodec[ToBroker]({"heartbeat": ServerHeartbeat, "reply": Replies, "claims": Claims})
 TO_SERVER: Final = MessageCodec[ToServer]({"heartbeat": BrokerHeartbeat, "request": Requests})

@@ -30,6 +30,7 @@ FIELDS: Final = {
     "contagens_reacoes": "reaction_counts", "nome": "name", "tipo": "type", "tamanho": "size",
     "largura": "width", "altura": "height", "enquete": "poll", "pergunta": "question", "opcoes": "options",
     "varias": "multiple", "contagens": "counts", "votantes": "voters", "votos": "votes",
+    "em_massa": "bulk_deleted",
     # errors
     "erro": "error", "definitivo": "definite", "tente_em": "retry_after", "campo": "field", "motivo": "reason",
     "sobre": "subject", "cabem": "fits", "parecido": "similar",
@@ -45,7 +46,7 @@ SETTINGS: Final = {
     "silenciado": "muted", "guardar_dias": "keep_days", "guardar_posts": "keep_posts", "titulo": "title",
     "arquivado": "archived", "anuncios": "announcements", "fios": "threads", "mencao_todos": "mention_all",
     "removido": "deleted", "senha": "password", "ficha": "token", "apelido": "display_name", "lido": "read",
-    "avisos": "notifications",
+    "avisos": "notifications", "limite_ritmo": "rate_limit", "sem_limite": "rate_exempt",
     # read-only
     "grupo": "group", "fixados": "pins", "modera": "moderates", "pode_publicar": "may_post",
     "pode_fixar": "may_pin", "pode_todos": "may_mention_all", "pode_ganchos": "may_manage_webhooks",
@@ -53,6 +54,7 @@ SETTINGS: Final = {
     "sem_dono": "ownerless", "importados": "imported", "seguindo": "following", "lido_fios": "threads_read",
     "canais": "restricted_channels", "novos": "new_channels", "registro": "log", "push": "push",
     # only in the audit log
+    "apagar_tudo_recente": "delete_all_recent",
     "apagar": "delete", "editar": "edit", "apagar_recentes": "delete_recent", "configurar": "setup",
     "redefinir": "reset_password", "gancho": "webhook", "fixado": "pin", "robo": "bot", "resolvido": "resolve",
 }  # fmt: skip

@@ -7,6 +7,7 @@ from bulletin.core.board import validation
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.limits import KIB
 from bulletin.core.value_class import value
+from bulletin.core.wire import budgets
 from bulletin.core.wire.fields import FLAG, Field, Integer, list_of, object_of, of_type, string, to_fields
 from bulletin.core.wire.replies import Reply
 from bulletin.core.wire.request_fields import OPTIONAL_USER, is_true, number_field
@@ -70,7 +71,7 @@ class Changes(Reply):
     ]
 
 
-@operation("mudancas", "changes", result=Changes)
+@operation("mudancas", "changes", result=Changes, budget=budgets.PAGE)
 @value
 class ListChanges(Query):
     """A request for what has changed after a cursor; with ``only_read``, only read positions.

@@ -165,6 +165,7 @@ class Unread:
     :param uncounted: on request, the ``seq`` of recent posts that are the user's own or deleted.
     :param purged: on the same request, the ``seq`` up to which the posts have expired, if any of them was unread.
     :param roots: on the same request, for each of ``mentions``, the ``seq`` of the first post of its thread.
+    :param bulk_deleted: on the same request, the first and the last ``seq`` of each unread range of such posts.
     """
 
     channel: Annotated[str, Field("canal channel", validation.name)]
@@ -173,6 +174,7 @@ class Unread:
     uncounted: Annotated[tuple[int, ...], Field("descontadas uncounted", list_of(_COUNT), ())] = ()
     purged: Annotated[int, Field("apagado_ate", _COUNT, 0)] = 0
     roots: Annotated[tuple[int, ...], Field("raizes roots", list_of(_COUNT), ())] = ()
+    bulk_deleted: Annotated[tuple[int, ...], Field("em_massa bulk_deleted", list_of(_COUNT), ())] = ()
 
 
 @value

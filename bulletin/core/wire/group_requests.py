@@ -6,7 +6,7 @@ Importing this module adds them to the table of operations in :mod:`bulletin.cor
 import re
 from typing import Annotated, Any, Final
 
-from bulletin.core.board import accounts, group_conversations, marks, posts, validation
+from bulletin.core.board import accounts, bulk_deletion, group_conversations, marks, validation
 from bulletin.core.board.command_rules import Draft
 from bulletin.core.board.commands import token_id
 from bulletin.core.board.links import DEFAULT_DAYS, LinkKind
@@ -15,6 +15,7 @@ from bulletin.core.board.settings import BOARD_NAME, CHANNEL_POLICY, POLICY, RUL
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.limits import CLOCK_MAX, KIB, PAGE_POSTS_DEFAULT
 from bulletin.core.value_class import value
+from bulletin.core.wire import budgets
 from bulletin.core.wire.fields import Field, Fields, OneOf, from_fields, list_of, of_type, string
 from bulletin.core.wire.group_replies import (
     About,
@@ -42,7 +43,15 @@ from bulletin.core.wire.request_fields import (
     multiline,
     number_field,
 )
-from bulletin.core.wire.requests import QUOTES, SUMMARY_FOR, VOTER, Query, Write, operation
+from bulletin.core.wire.requests import (
+    QUOTES,
+    SKIPS_BULK_DELETED,
+    SUMMARY_FOR,
+    VOTER,
+    Query,
+    Write,
+    operation,
+)
 
 FIRST_CHANNEL: Final = "geral"
 """The channel that the founder gets if the setup names none."""
@@ -72,13 +81,13 @@ _READER: Final = Field("user", validation.name)
 # The board and its people.
 
 
-@operation("sobre", "about", result=About)
+@operation("sobre", "about", result=About, budget=budgets.LOOKUP)
 @value
 class ShowAbout(Query):
     """A request for the board's name and policy (over HTTP also in English, as ``access``). It needs no login, even on an invite-only board."""
 
 
-@operation("listar pessoas", "people", result=People)
+@operation("listar pessoas", "people", result=People, budget=budgets.NAMES)
 @value
 class ListPeople(Query):
     """A request for the users with their details: only ``which``, or one page after the name ``after``."""
@@ -88,7 +97,7 @@ class ListPeople(Query):
     after: Annotated[str | None, Field("desde since", validation.name, None)] = None
 
 
-@operation("abrir grupo", "group", result=GroupOpened)
+@operation("abrir grupo", "group", result=GroupOpened, budget=budgets.WRITE)
 @value
 class OpenGroup(Write):
     """A request for the group conversation of the user and these others. It is created unless it exists."""
@@ -107,16 +116,20 @@ class OpenGroup(Write):
         )  # The answer has the stream's number, whose name the server adds.
 
 
-@operation("apagar recentes", "delete_recent", result=PostsDeleted)
+@operation("apagar recentes", "delete_recent", result=PostsDeleted, budget=budgets.BATCH)
 @value
 class DeleteRecent(Write):
-    """A request to delete the next batch of what somebody has posted in the channels within the last day."""
+    """A request to delete the next batch of what somebody has posted in the channels within the last day. ``everything`` adds their private messages and new channels."""
 
     user: Annotated[str, OPTIONAL_USER]
     author: Annotated[str, Field("qual which", validation.name)]
+    everything: Annotated[bool, Field("tudo everything", is_true, default=False)] = False
+
+    def first_level(self) -> int:
+        return 19 if self.everything else self.operation.first_level
 
     def draft(self) -> Draft:
-        return posts.DELETE_RECENT.draft("", posts.RecentPosts(self.author))
+        return bulk_deletion.DELETE_RECENT.draft("", bulk_deletion.RecentPosts(self.author, self.everything))
 
     def result(self, answer: Answer) -> Reply:
         return PostsDeleted(answer.seq)
@@ -132,7 +145,7 @@ def _read_new_link(fields: Fields) -> "CreateLink":
     return request
 
 
-@operation("criar link", "create_link", result=LinkCreated, read=_read_new_link)
+@operation("criar link", "create_link", result=LinkCreated, budget=budgets.WRITE, read=_read_new_link)
 @value
 class CreateLink(Write):
     """A request to create a setup, invitation or reset link.
@@ -158,7 +171,7 @@ class CreateLink(Write):
         )
 
 
-@operation("listar links", "links", result=LinkList)
+@operation("listar links", "links", result=LinkList, budget=budgets.NAMES)
 @value
 class ListLinks(Query):
     """A request for the links that are still valid."""
@@ -166,7 +179,7 @@ class ListLinks(Query):
     user: Annotated[str, OPTIONAL_USER] = ""
 
 
-@operation("revogar link", "revoke_link", result=Noted)
+@operation("revogar link", "revoke_link", result=Noted, budget=budgets.WRITE)
 @value
 class RevokeLink(Write):
     """A request to revoke a link by its id."""
@@ -178,7 +191,7 @@ class RevokeLink(Write):
         return accounts.CHANGE_LINK.draft("", accounts.LinkChange(self.link))
 
 
-@operation("ver link", "check_link", result=LinkChecked, safe=False)
+@operation("ver link", "check_link", result=LinkChecked, budget=budgets.LOOKUP, safe=False)
 @value
 class CheckLink(Query):
     """A request for what a link does, without using it. It needs no login."""
@@ -196,13 +209,13 @@ class LinkLogin(Write):
     device: Annotated[str, _DEVICE]
 
 
-@operation("redefinir senha", "reset_password", result=LoggedIn, has_steps=True)
+@operation("redefinir senha", "reset_password", result=LoggedIn, budget=budgets.WRITE, has_steps=True)
 @value
 class ResetPassword(LinkLogin):
     """A request to replace a forgotten password with ``password``, which ends all other logins."""
 
 
-@operation("configurar", "setup", result=LoggedIn, has_steps=True)
+@operation("configurar", "setup", result=LoggedIn, budget=budgets.WRITE, has_steps=True)
 @value
 class SetUp(LinkLogin):
     """A request to become the board's founder. If the name has a password, ``password`` must be that one.
@@ -233,7 +246,7 @@ class PostMark(Write):
     removes: Annotated[bool, Field("remover remove", is_true, default=False)] = False
 
 
-@operation("fixar", "pin", result=Amended)
+@operation("fixar", "pin", result=Amended, budget=budgets.WRITE)
 @value
 class PinPost(PostMark):
     """A request to pin a post, or to unpin it."""
@@ -250,7 +263,7 @@ class ChannelQuery(Query):
     channel: Annotated[str, _CHANNEL]
 
 
-@operation("listar fixados", "pins", result=PublishedPage)
+@operation("listar fixados", "pins", result=PublishedPage, budget=budgets.PAGE)
 @value
 class ListPins(ChannelQuery):
     """A request for a channel's pinned posts, the latest pin first."""
@@ -259,7 +272,7 @@ class ListPins(ChannelQuery):
     summary_for: Annotated[str, SUMMARY_FOR] = ""
 
 
-@operation("listar arquivos", "files", result=PublishedPage)
+@operation("listar arquivos", "files", result=PublishedPage, budget=budgets.PAGE)
 @value
 class ListFiles(ChannelQuery):
     """A request for a channel's posts with attachments, newest first. ``before`` is a Lamport clock."""
@@ -270,7 +283,7 @@ class ListFiles(ChannelQuery):
     summary_for: Annotated[str, SUMMARY_FOR] = ""
 
 
-@operation("contar respostas", "reply_counts", result=ReplyCounts)
+@operation("contar respostas", "reply_counts", result=ReplyCounts, budget=budgets.THREAD_SUMMARIES)
 @value
 class CountReplies(ChannelQuery):
     """A request for the sizes of the threads that begin with a post between ``since`` and ``before``.
@@ -283,7 +296,7 @@ class CountReplies(ChannelQuery):
     up_to: Annotated[int | None, number_field("ate_seq up_to", 0, CLOCK_MAX)] = None
 
 
-@operation("listar respostas", "thread", result=PublishedPage)
+@operation("listar respostas", "thread", result=PublishedPage, budget=budgets.PAGE)
 @value
 class ShowThread(ChannelQuery):
     """A request for the thread that contains post ``seq``: oldest first, or with only ``before``, newest first.
@@ -298,12 +311,13 @@ class ShowThread(ChannelQuery):
     voter: Annotated[str, VOTER] = ""
     with_quotes: Annotated[bool, QUOTES] = False
     summary_for: Annotated[str, SUMMARY_FOR] = ""
+    skips_bulk_deleted: Annotated[bool, SKIPS_BULK_DELETED] = False
 
 
 # Mentions and notifications.
 
 
-@operation("listar mencoes", "mentions", result=PublishedPage)
+@operation("listar mencoes", "mentions", result=PublishedPage, budget=budgets.PAGE)
 @value
 class ListMentions(Query):
     """A request for the posts that mention a user, reply to them or are in their threads, newest first. ``before`` is a Lamport clock."""
@@ -315,7 +329,7 @@ class ListMentions(Query):
     summary_for: Annotated[str, SUMMARY_FOR] = ""
 
 
-@operation("nao lidas", "unread", result=UnreadChannels)
+@operation("nao lidas", "unread", result=UnreadChannels, budget=budgets.UNREAD)
 @value
 class CountUnread(Query):
     """A request for a user's unread posts and mentions in each channel, or with ``private`` from each sender."""
@@ -325,7 +339,7 @@ class CountUnread(Query):
     uncounted: Annotated[bool, Field("descontadas uncounted", is_true, default=False)] = False
 
 
-@operation("conferir mencoes", "check_mentions", result=MentionReport, safe=False)
+@operation("conferir mencoes", "check_mentions", result=MentionReport, budget=budgets.LOOKUP, safe=False)
 @value
 class CheckMentions(ChannelQuery):
     """A request for whom a text would reach if the user posted it in a channel."""
@@ -359,7 +373,7 @@ def _pack_subscription(subscription: Subscription) -> dict[str, Any]:
     }
 
 
-@operation("assinar push", "subscribe_push", result=Noted, has_steps=True)
+@operation("assinar push", "subscribe_push", result=Noted, budget=budgets.WRITE, has_steps=True)
 @value
 class SubscribePush(Write):
     """A request to store the push subscription of the login that sends it, or to remove it if it is None.

@@ -15,6 +15,7 @@ from bulletin.core.board.settings import TOPIC_BYTES_MAX
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.limits import CLOCK_MAX
 from bulletin.core.value_class import value
+from bulletin.core.wire import budgets
 from bulletin.core.wire.fields import Field, Integer, list_of, of_type, string
 from bulletin.core.wire.replies import Noted, Reply
 from bulletin.core.wire.request_fields import CHANNEL, OPTIONAL_USER, USER, is_true, number_field
@@ -55,7 +56,7 @@ def _counts(raw: object, field: str) -> dict[str, int]:
     }
 
 
-@operation("importar usuario", "import_user", result=Noted)
+@operation("importar usuario", "import_user", result=Noted, budget=budgets.WRITE)
 @value
 class ImportUser(Write):
     """A request to register an author whose account is locked by a random ``verifier``."""
@@ -68,7 +69,7 @@ class ImportUser(Write):
         return imports.IMPORT_USER.draft("", imports.NewUser(self.source, self.verifier))
 
 
-@operation("importar canal", "import_channel", result=Noted)
+@operation("importar canal", "import_channel", result=Noted, budget=budgets.WRITE)
 @value
 class ImportChannel(Write):
     """A request to create a channel for ``total`` imported posts."""
@@ -86,7 +87,7 @@ class ImportChannel(Write):
         return imports.IMPORT_CHANNEL.draft(self.channel, new)
 
 
-@operation("importar mensagem", "import_post", result=Noted)
+@operation("importar mensagem", "import_post", result=Noted, budget=budgets.WRITE)
 @value
 class ImportPost(Write):
     """A request to add a channel's imported post ``number``. Its ``timestamp`` is the original time."""
@@ -122,7 +123,7 @@ class ImportProgress(Reply):
     locked: Annotated[tuple[str, ...], Field("trancados locked", _NAMES)]
 
 
-@operation("listar importacoes", "imports", result=ImportProgress)
+@operation("listar importacoes", "imports", result=ImportProgress, budget=budgets.LOOKUP)
 @value
 class ListImports(Query):
     """A request for the imported channels, and for the users that were imported from ``source``."""

@@ -14,6 +14,7 @@ from bulletin.core.board.polls import (
 from bulletin.core.errors import Code, Reason, Refusal, Subject
 from bulletin.core.limits import CLOCK_MAX
 from bulletin.core.value_class import value
+from bulletin.core.wire import budgets
 from bulletin.core.wire.fields import Field, list_of, of_type, string
 from bulletin.core.wire.replies import Amended, Posted
 from bulletin.core.wire.request_fields import CAREFUL, CHANNEL, SEQ, USER, is_true, number_field
@@ -36,7 +37,7 @@ def _options(raw: object, field: str) -> tuple[str, ...]:
     return options
 
 
-@operation("criar enquete", "poll", result=Posted)
+@operation("criar enquete", "poll", result=Posted, budget=budgets.WRITE)
 @value
 class CreatePoll(Write):
     """A request to post a poll to a channel.
@@ -60,7 +61,7 @@ class CreatePoll(Write):
         return posts.PUBLISH.draft(self.channel, extras, poll_text(self.question, self.options))
 
 
-@operation("votar", "vote", result=Amended)
+@operation("votar", "vote", result=Amended, budget=budgets.WRITE)
 @value
 class CastVote(Write):
     """A request to replace the user's vote in a poll.

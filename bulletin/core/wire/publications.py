@@ -198,6 +198,7 @@ class Published:
         ReactionCounts, Field("contagens_reacoes", _reaction_counts, (), pack=dict)
     ] = ()
     owner: Annotated[str, Field("dono", validation.name, "")] = ""
+    bulk_deleted: Annotated[bool, Field("em_massa", FLAG, default=False)] = False
 
     @property
     def channel(self) -> str | None:

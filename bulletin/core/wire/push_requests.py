@@ -6,6 +6,7 @@ They count as writes because the leader must execute them: it creates the key, a
 from typing import Annotated
 
 from bulletin.core.value_class import value
+from bulletin.core.wire import budgets
 from bulletin.core.wire.fields import Field, Integer, string
 from bulletin.core.wire.replies import Reply
 from bulletin.core.wire.request_fields import OPTIONAL_USER, USER
@@ -31,7 +32,7 @@ class PushTested(Reply):
     detail: Annotated[str, Field("detalhe detail", string, "", always=True)] = ""
 
 
-@operation("chave push", "push_key", result=PushKey, safe=True, has_steps=True)
+@operation("chave push", "push_key", result=PushKey, budget=budgets.WRITE, safe=True, has_steps=True)
 @value
 class ShowPushKey(Write):
     """A request for the key with which browsers subscribe. It needs no login, and the first one creates the key."""
@@ -39,7 +40,7 @@ class ShowPushKey(Write):
     user: Annotated[str, OPTIONAL_USER]
 
 
-@operation("testar push", "test_push", result=PushTested, has_steps=True)
+@operation("testar push", "test_push", result=PushTested, budget=budgets.WRITE, has_steps=True)
 @value
 class SendTestPush(Write):
     """A request to notify the device whose token it carries."""

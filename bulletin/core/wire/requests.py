@@ -38,6 +38,7 @@ from bulletin.core.limits import (
     TOKEN_DAYS_MAX,
 )
 from bulletin.core.value_class import value
+from bulletin.core.wire import budgets
 from bulletin.core.wire.envelope import (
     Dialect,
     Encoding,
@@ -245,6 +246,10 @@ class Write:
         """Return the command that the request becomes, or None if the server builds it in steps of its own."""
         return None
 
+    def first_level(self) -> int:
+        """Return the lowest level of a board that can execute this request."""
+        return self.operation.first_level
+
     def result(self, answer: Answer, /) -> Reply:
         """Return the result for the client, given the state machine's answer that the write succeeded."""
         build = _RESULT_OF_ANSWER.get(self.operation.result)
@@ -283,6 +288,7 @@ class Operation:
     request: type
     fields: Schema
     summary: str
+    budget: budgets.Budget
 
     def name_in(self, dialect: Dialect) -> str:
         """Return the operation's canonical name in an envelope format."""
@@ -291,8 +297,8 @@ class Operation:
 
 OPERATIONS_BY_NAME: Final[dict[str, Operation]] = {}
 
-_QUERIES: Final[set[bytes]] = set()
-"""The names of all queries."""
+_WRITES: Final[set[bytes]] = set()
+"""The names of all writes."""
 
 _OPERATION_PREFIX: Final = re.compile(rb"[^a-z]*(?:opcao|service)[^A-Za-z]*([A-Za-z_ ]+)")
 """Matches the start of a body in either encoding, and captures the operation's name."""
@@ -303,6 +309,7 @@ Request = TypeVar("Request", bound=Write | Query)
 def operation(
     *names: str,
     result: type[Reply],
+    budget: budgets.Budget,
     read: Callable[[Fields], Write | Query] | None = None,
     safe: bool | None = None,
     extra_fields: Schema = (),
@@ -340,11 +347,12 @@ def operation(
             described_by or cls,
             tuple(fields.items()),
             summary,
+            budget,
         )
         OPERATIONS_BY_NAME.update(dict.fromkeys(names, cls.operation))
         RESULTS.update(dict.fromkeys(names, result))
-        if issubclass(cls, Query):
-            _QUERIES.update(name.encode() for name in names)
+        if issubclass(cls, Write):
+            _WRITES.update(name.encode() for name in names)
         return cls
 
     return add
@@ -383,6 +391,7 @@ def _read_login(fields: Fields) -> Write:
     "login",
     "register_user",
     result=LoggedIn,
+    budget=budgets.WRITE,
     read=_read_login,
     described_by=PasswordLogin,
     summary="Log in, and register a new name. With `password`, get a token; the first such login sets it.",
@@ -405,7 +414,7 @@ class Login(Write):
 PasswordLogin.operation = Login.operation
 
 
-@operation("listar usuarios", "users", "listar", result=UserNames)
+@operation("listar usuarios", "users", "listar", result=UserNames, budget=budgets.NAMES)
 @value
 class ListUsers(Query):
     """A request for the users in order of registration, starting after the name ``after`` if it is given."""
@@ -420,7 +429,14 @@ def _read_new_channel(fields: Fields) -> "CreateChannel":
     return request
 
 
-@operation("cadastrar canal", "channel", "cadastrarCanal", result=ChannelCreated, read=_read_new_channel)
+@operation(
+    "cadastrar canal",
+    "channel",
+    "cadastrarCanal",
+    result=ChannelCreated,
+    budget=budgets.WRITE,
+    read=_read_new_channel,
+)
 @value
 class CreateChannel(Write):
     """A request to create a channel. ``private``, and one of ``announcements`` and ``threads``, need a token."""
@@ -437,7 +453,9 @@ class CreateChannel(Write):
         return accounts.CREATE_CHANNEL.draft(self.channel, None if kind == accounts.ChannelKind() else kind)
 
 
-@operation("listar canais", "channels", "listarCanal", "list_channels", result=ChannelNames)
+@operation(
+    "listar canais", "channels", "listarCanal", "list_channels", result=ChannelNames, budget=budgets.NAMES
+)
 @value
 class ListChannels(Query):
     """A request for the channels in order of creation, starting after the name ``after`` if it is given."""
@@ -445,7 +463,7 @@ class ListChannels(Query):
     after: Annotated[str | None, _AFTER] = None
 
 
-@operation("publicar mensagem", "publish", result=Posted)
+@operation("publicar mensagem", "publish", result=Posted, budget=budgets.WRITE)
 @value
 class Publish(Write):
     """A request to post to a channel."""
@@ -462,7 +480,7 @@ class Publish(Write):
         return posts.PUBLISH.draft(self.channel, _extras_of(self), self.message)
 
 
-@operation("enviar mensagens para um usuario especifico", "message", result=Posted)
+@operation("enviar mensagens para um usuario especifico", "message", result=Posted, budget=budgets.WRITE)
 @value
 class Send(Write):
     """A request to send a private message. Here ``reply`` is the ``clock`` of a message, not its ``seq``."""
@@ -507,7 +525,9 @@ def _read_upload(fields: Fields) -> "Upload":
     return request
 
 
-@operation("guardar arquivo", "upload", result=PieceStored, read=_read_upload, has_steps=True)
+@operation(
+    "guardar arquivo", "upload", result=PieceStored, budget=budgets.WRITE, read=_read_upload, has_steps=True
+)
 @value
 class Upload(Write):
     """A request to store pieces of a file (see :mod:`bulletin.core.board.attachments`).
@@ -531,7 +551,7 @@ class Upload(Write):
         return self.data if isinstance(self.data, bytes) else b64decode(self.data, validate=True)
 
 
-@operation("cancelar arquivo", "cancel_upload", result=Noted)
+@operation("cancelar arquivo", "cancel_upload", result=Noted, budget=budgets.WRITE)
 @value
 class CancelUpload(Write):
     """A request to remove a file that is not attached to a post, and free its space."""
@@ -543,7 +563,7 @@ class CancelUpload(Write):
         return uploads.CANCEL_UPLOAD.draft(self.file, None)
 
 
-@operation("ler arquivo", "download", result=FileRead)
+@operation("ler arquivo", "download", result=FileRead, budget=budgets.PIECES)
 @value
 class Download(Query):
     """A request for the next pieces of a file, after the piece number ``since``.
@@ -569,12 +589,16 @@ SUMMARY_FOR: Final = Field("resumo_para summary_for", validation.name, "")
 
 QUOTES: Final = Field("citacoes quotes", is_true, default=False)
 
+SKIPS_BULK_DELETED: Final = Field("pular_em_massa skip_bulk_deleted", is_true, default=False)
+"""Servers of level 18 ignore it, which is harmless: such a board records no bulk deletions."""
+
 _PAGE: Final = (
     ("partner", _PARTNER),
     ("since", SINCE),
     ("before", BEFORE),
     ("limit", LIMIT),
     ("with_quotes", QUOTES),
+    ("skips_bulk_deleted", SKIPS_BULK_DELETED),
 )
 
 
@@ -588,9 +612,11 @@ def _read_history(fields: Fields) -> "History":
     if not stream:
         kind, stream = StreamKind.INBOX, OPTIONAL_USER.read(fields) or CHANNEL.refuse_missing(fields)
         partner = _PARTNER.read(fields)
-    since, before, limit, with_quotes = (field.read(fields) for _, field in _PAGE[1:])
+    since, before, limit, with_quotes, skips = (field.read(fields) for _, field in _PAGE[1:])
     with_quotes &= kind is StreamKind.CHANNEL
-    query = PageQuery(kind, stream, partner, since, before, limit, with_quotes=with_quotes)
+    query = PageQuery(
+        kind, stream, partner, since, before, limit, with_quotes=with_quotes, skips_bulk_deleted=skips
+    )
     return History(_LEVEL.read(fields), query, VOTER.read(fields), SUMMARY_FOR.read(fields))
 
 
@@ -600,6 +626,7 @@ def _read_history(fields: Fields) -> "History":
     "history_channel",
     "history_messages",
     result=PublishedPage,
+    budget=budgets.PAGE,
     read=_read_history,
     extra_fields=(("channel", OPTIONAL_CHANNEL), ("user", OPTIONAL_USER), *_PAGE),
 )
@@ -612,7 +639,7 @@ class History(Query):
     summary_for: Annotated[str, SUMMARY_FOR] = ""
 
 
-@operation("buscar", "search", result=PublishedPage)
+@operation("buscar", "search", result=PublishedPage, budget=budgets.PAGE)
 @value
 class Search(Query):
     """A request for the posts that match a text, newest first.
@@ -647,6 +674,7 @@ def _read_edit(message: Field | None, fields: Fields) -> "EditPost":
     "apagar",
     "delete",
     result=Amended,
+    budget=budgets.WRITE,
     read=partial(_read_edit, None),
     extra_fields=_PLACE_OF_POST,
     omits="message",
@@ -656,6 +684,7 @@ def _read_edit(message: Field | None, fields: Fields) -> "EditPost":
     "editar",
     "edit",
     result=Amended,
+    budget=budgets.WRITE,
     read=partial(_read_edit, MESSAGE),
     extra_fields=(*_PLACE_OF_POST, ("text", MESSAGE)),
     omits="message",
@@ -688,7 +717,9 @@ def _read_reaction(fields: Fields) -> "React":
     return React(user, not stream, receiver, seq, emoji, removes)
 
 
-@operation("reagir", "react", result=Amended, read=_read_reaction, extra_fields=_PLACE_OF_POST)
+@operation(
+    "reagir", "react", result=Amended, budget=budgets.WRITE, read=_read_reaction, extra_fields=_PLACE_OF_POST
+)
 @value
 class React(Write):
     """A request to add or remove an emoji reaction, in ``channel`` or on a private message to ``dst``.
@@ -740,7 +771,7 @@ def _read_set(fields: Fields) -> "SetSetting":
     return SetSetting(OPTIONAL_USER.read(fields), what, channel, which, raw, keeps_webhooks, only_higher)
 
 
-@operation("ajustar", "set", result=Noted, read=_read_set)
+@operation("ajustar", "set", result=Noted, budget=budgets.WRITE, read=_read_set)
 @value
 class SetSetting(Write):
     """A request to change a setting (see :mod:`bulletin.core.board.settings`).
@@ -759,6 +790,9 @@ class SetSetting(Write):
     keeps_webhooks: Annotated[bool, _KEEP_WEBHOOKS] = False
     only_higher: Annotated[bool, ONLY_HIGHER] = False
 
+    def first_level(self) -> int:
+        return RULES[self.what].first_level
+
     def draft(self) -> Draft:
         what, subject, which, new = self.what, self.channel, self.which, self.value
         if what == INVITE and isinstance(new, str):
@@ -774,7 +808,7 @@ class SetSetting(Write):
         )
 
 
-@operation("ajustes", "settings", result=SettingsShown)
+@operation("ajustes", "settings", result=SettingsShown, budget=budgets.LOOKUP)
 @value
 class ShowSettings(Query):
     """A request for a channel's settings, or for those of the board and the user if ``channel`` is empty.
@@ -787,7 +821,7 @@ class ShowSettings(Query):
     audit_log: Annotated[bool, Field("registro log", is_true, default=False)] = False
 
 
-@operation("presente", "present", result=Noted, safe=False)
+@operation("presente", "present", result=Noted, budget=budgets.LOOKUP, safe=False)
 @value
 class Present(Query):
     """A request to show a user as online. It is not stored, so repeat it every 20 s."""
@@ -796,7 +830,7 @@ class Present(Query):
     level: ReadLevel = ReadLevel.LOCAL
 
 
-@operation("criar gancho", "create_webhook", result=WebhookCreated)
+@operation("criar gancho", "create_webhook", result=WebhookCreated, budget=budgets.WRITE)
 @value
 class CreateWebhook(Write):
     """A request to create a webhook for a channel.
@@ -818,7 +852,7 @@ class CreateWebhook(Write):
         return WebhookCreated(token_id(self.key))
 
 
-@operation("listar ganchos", "webhooks", result=WebhookList)
+@operation("listar ganchos", "webhooks", result=WebhookList, budget=budgets.NAMES)
 @value
 class ListWebhooks(Query):
     """A request for a channel's webhooks, or for all webhooks and legacy tokens if ``channel`` is empty."""
@@ -827,7 +861,7 @@ class ListWebhooks(Query):
     channel: Annotated[str, OPTIONAL_CHANNEL]
 
 
-@operation("revogar gancho", "revoke_webhook", result=Noted)
+@operation("revogar gancho", "revoke_webhook", result=Noted, budget=budgets.WRITE)
 @value
 class RevokeWebhook(Write):
     """A request to revoke a channel's webhook by its id, or a legacy token if ``channel`` is empty."""
@@ -840,7 +874,16 @@ class RevokeWebhook(Write):
         return webhooks.CHANGE_WEBHOOK.draft(self.channel, webhooks.WebhookChange(self.webhook))
 
 
-@operation("publicar por gancho", "hook", result=Posted)
+@operation("ver gancho", "check_webhook", result=Noted, budget=budgets.LOOKUP, safe=False, first_level=19)
+@value
+class CheckWebhook(Query):
+    """A request to check that a key is that of a channel's webhook, or a login's token. It needs no login."""
+
+    channel: Annotated[str, CHANNEL]
+    key: Annotated[str, Field("chave key", validation.secret)]
+
+
+@operation("publicar por gancho", "hook", result=Posted, budget=budgets.WRITE)
 @value
 class PublishByWebhook(Write):
     """A request to post to a channel through a webhook.
@@ -958,17 +1001,18 @@ def read_envelope(envelope: Envelope) -> DecodedRequest:
     return DecodedRequest(header, clock, timestamp, sent, request, token)
 
 
-def may_be_query(body: bytes) -> bool:
-    """Guess whether a body is a read-only request from the operation name at its start, without decoding it."""
+def starts_like_write(body: bytes) -> bool:
+    """Return whether a body begins with the name of a write, which a follower can forward without decoding it.
+
+    This only saves time: any other body is decoded, and is then forwarded too if it is a write.
+    """
     match = _OPERATION_PREFIX.match(body)
-    return match is not None and match[1] in _QUERIES
+    return match is not None and match[1] in _WRITES
 
 
 def first_level_of(request: Write | Query) -> int:
     """Return the lowest level of a board that can execute a request."""
-    if isinstance(request, SetSetting):
-        return RULES[request.what].first_level
-    return operation_of(request).first_level
+    return request.first_level() if isinstance(request, Write) else request.operation.first_level
 
 
 def operation_of(request: Write | Query) -> Operation:

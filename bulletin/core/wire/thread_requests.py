@@ -6,6 +6,7 @@ from bulletin.core.board import threads, validation
 from bulletin.core.board.command_rules import Draft
 from bulletin.core.limits import CLOCK_MAX, PAGE_POSTS_DEFAULT
 from bulletin.core.value_class import value
+from bulletin.core.wire import budgets
 from bulletin.core.wire.fields import FLAG, Field, Integer, list_of
 from bulletin.core.wire.group_replies import objects_field
 from bulletin.core.wire.group_requests import ChannelQuery, PostMark
@@ -39,7 +40,7 @@ class ThreadList(PublishedPage):
     threads: Annotated[tuple[ThreadSummary, ...], objects_field("fios threads", ThreadSummary)] = ()
 
 
-@operation("listar fios", "threads", result=ThreadList)
+@operation("listar fios", "threads", result=ThreadList, budget=budgets.THREAD_SUMMARIES)
 @value
 class ListThreads(ChannelQuery):
     """A request for the threads that begin below the ``seq`` ``before``.
@@ -54,7 +55,7 @@ class ListThreads(ChannelQuery):
     summary_for: Annotated[str, SUMMARY_FOR] = ""
 
 
-@operation("resolver", "resolve", result=Amended)
+@operation("resolver", "resolve", result=Amended, budget=budgets.WRITE)
 @value
 class ResolveThread(PostMark):
     """A request to mark the thread of a post as resolved, or as open again. The result is its first post."""
@@ -63,7 +64,7 @@ class ResolveThread(PostMark):
         return threads.RESOLVE.draft(self.stream, threads.ThreadFlag(self.seq, self.removes))
 
 
-@operation("seguir", "follow", result=Amended)
+@operation("seguir", "follow", result=Amended, budget=budgets.WRITE)
 @value
 class FollowThread(PostMark):
     """A request to be notified of later replies in the thread of a post, or to stop that. The result is its first post."""
@@ -72,7 +73,7 @@ class FollowThread(PostMark):
         return threads.FOLLOW.draft(self.stream, threads.ThreadFlag(self.seq, self.removes))
 
 
-@operation("marcar fio", "mark_thread", result=Noted)
+@operation("marcar fio", "mark_thread", result=Noted, budget=budgets.WRITE)
 @value
 class MarkThread(Write):
     """A request to save that the user has read a thread up to post ``seq``.

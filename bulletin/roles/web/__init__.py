@@ -7,7 +7,7 @@ what they missed from the history.
 - ``routes.py`` maps paths to handlers, and ``api.py`` forwards operations to the board.
 - ``openapi.py`` describes the API, with ``json_schemas.py``.
 - ``http_channel.py`` parses requests, and ``body.py`` streams their bodies. ``twisted_check.py`` tests both at startup.
-- ``uploads.py`` and ``downloads.py`` transfer attachments.
+- ``uploads.py`` and ``downloads.py`` transfer attachments, and ``file_cache.py`` keeps recent ones.
 - ``webhooks.py`` accepts incoming webhooks, and ``slack`` converts their messages.
 - ``stream_routes.py`` opens event streams, and ``streams.py`` limits them. ``feed.py`` feeds those of the page, and through
   ``member_events.py`` and ``update_stream.py`` those of bots. ``events.py`` feeds scripts without a token, and

@@ -18,13 +18,13 @@ from zope.interface import implementer
 from bulletin.client.attachments import FileReader, pieces_of
 from bulletin.client.connection import BoardConnection, NoAnswer, Refused
 from bulletin.core.errors import Code
-from bulletin.core.limits import PIECE_BYTES
-from bulletin.core.wire.pacing import DOWNLOAD_PIECES
+from bulletin.core.limits import CLOCK_MAX, PIECE_BYTES
 from bulletin.core.wire.replies import FileRead
 from bulletin.core.wire.requests import UNKNOWN_TYPE
 from bulletin.roles.web.api import query_fields
 from bulletin.roles.web.cookies import bearer_token, cookie_token
 from bulletin.roles.web.errors import HttpResponse, header, refusal_response
+from bulletin.roles.web.file_cache import FILE_BYTES_MAX, FileCache
 from bulletin.roles.web.http_channel import StreamingRequest
 
 INLINE_TYPES: Final = frozenset(
@@ -96,34 +96,39 @@ def user_and_token(request: StreamingRequest) -> tuple[str, str | None]:
     return user, cookie_token(request, user) or bearer_token(request)
 
 
-async def download(link: BoardConnection, request: StreamingRequest) -> HttpResponse | None:
+async def download(link: BoardConnection, cache: FileCache, request: StreamingRequest) -> HttpResponse | None:
     """Stream a file, or the requested range of it, a few pieces at a time to keep memory use constant."""
     user, token = user_and_token(request)
     id_ = request.path.decode("latin-1").split("/")[3]
-    is_body_unlikely = request.method == b"HEAD" or header(request, "if-none-match") is not None
-    first_pieces = 1 if is_body_unlikely else DOWNLOAD_PIECES
-    reader = FileReader(partial(link.ask, expected=FileRead, token=token), user, id_, first_pieces)
-    read = partial(_read_with_retries, request, reader)
+    reader = FileReader(partial(link.ask, expected=FileRead, token=token), user, id_)
+
+    async def fetch(index: int) -> list[bytes]:
+        return pieces_of(await _read_with_retries(request, reader, index))
+
+    def read(index: int) -> Awaitable[list[bytes]]:
+        key = id_, file.name, file.size, index  # a restored board may give the id to another file
+        return fetch(index) if file.size > FILE_BYTES_MAX else cache.get(key, partial(fetch, index))
+
     try:
-        file = await read(0)
+        file = await _read_with_retries(request, reader, CLOCK_MAX)  # the permission, and no piece
         etag = f'"{id_}"'
         is_same_file = header(request, "if-range") in {None, etag}
         span = _parse_range(header(request, "range") if is_same_file else None, file.size)
         response = _response_head(file, span)
-        not_modified = span is not None and request.setETag(etag.encode())
+        request.setHeader("etag", etag)
+        known = {
+            tag.strip().removeprefix("W/") for tag in (header(request, "if-none-match") or "").split(",")
+        }
+        not_modified = not known.isdisjoint((etag, "*"))
         if span is None or not_modified:
             return attrs.evolve(response, status=304 if not_modified else 416)
-        index = span[0] // PIECE_BYTES
-        if index:
-            file = await read(index)
+        pieces = [] if request.method == b"HEAD" else await read(span[0] // PIECE_BYTES)
     except (Refused, NoAnswer) as error:
         return refusal_response(request, error)
     length = str(span[1] - span[0])
     for name, text in {**response.headers, "Content-Type": response.type, "Content-Length": length}.items():
         request.setHeader(name, text)
     request.setResponseCode(response.status)
-    pieces = pieces_of(file)
-    del file  # A thousand downloads may be waiting for their next pieces, and must not hold their first ones.
     if request.method == b"HEAD" or await _send_range(request, pieces, span, read):
         request.finish()
     return None
@@ -145,7 +150,7 @@ async def _send_range(
     request: StreamingRequest,
     pieces: list[bytes],
     span: tuple[int, int],
-    read: Callable[[int], Awaitable[FileRead]],
+    read: Callable[[int], Awaitable[list[bytes]]],
 ) -> bool:
     """Write a byte range of a file at the client's pace, and return whether all of it was sent.
 
@@ -165,7 +170,7 @@ async def _send_range(
             request.unregisterProducer()
             return True
         try:
-            pieces = pieces_of(await read(index))
+            pieces = await read(index)
         except (Refused, NoAnswer):  # abort, so that the client notices and can resume
             if request.channel is not None:
                 request.channel.transport.abortConnection()

@@ -219,6 +219,7 @@ def refusal_response(
         field = _DOCUMENTED_FIELD_NAMES.get(refusal.field or "", refusal.field)
         message = attrs.evolve(refusal, field=field).sentence(language)
     status = _STATUS_BY_CODE.get(refusal.code, 400 if refusal.retry_after is None else 503)
+    status = 429 if refusal.reason is Reason.RATE_LIMITED else status
     headers = {"WWW-Authenticate": "Bearer"} if status == 401 else {}
     if refusal.retry_after is not None:
         headers["Retry-After"] = str(max(1, round(refusal.retry_after)))

@@ -30,6 +30,7 @@ from bulletin.roles.web.errors import (
     error_response,
     refusal_response,
 )
+from bulletin.roles.web.file_cache import FileCache
 from bulletin.roles.web.http_channel import StreamingRequest
 from bulletin.roles.web.openapi import serve_openapi
 from bulletin.roles.web.origins import OriginCheck
@@ -140,8 +141,9 @@ class RootResource(Resource):
             self._routes[f"/api/{name}"] = Route(methods, handler, text_field=text_field)
         self._routes["/api/updates"] = Route(READ_METHODS + WRITE_METHODS, streams.serve_updates)
         self._routes["/api/people"] = Route(READ_METHODS + WRITE_METHODS, PeopleList(link).serve)
+        self.files = FileCache(lambda: now().monotonic)
         self._prefix_routes = {
-            "/api/file/": Route(READ_METHODS, partial(download, link)),
+            "/api/file/": Route(READ_METHODS, partial(download, link, self.files)),
             "/api/files/": Route(("PUT",), Uploads(link, lambda: now().wall).put, streams_body=True),
             "/hooks/": Route(WRITE_METHODS, partial(handle_webhook, link), skip_origin_check=True),
         }

@@ -14,6 +14,7 @@ from bulletin.client.connection import NO_ANSWER_MESSAGE, BoardConnection, Conne
 from bulletin.monitoring.health import Health
 from bulletin.monitoring.metrics import Sample, gauge
 from bulletin.monitoring.site import make_bounded_site
+from bulletin.roles.web.file_cache import LIFETIME_SECONDS
 from bulletin.roles.web.http_channel import StreamingChannel, StreamingRequest
 from bulletin.roles.web.origins import OriginCheck
 from bulletin.roles.web.readers import Readers
@@ -119,6 +120,7 @@ class Web(Role):
             self._port.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_USER_TIMEOUT, milliseconds)
         self.every(CHANNEL_REFRESH_INTERVAL_SECONDS, self.events.refresh_channels)
         self.every(PRESENCE_EVENT_INTERVAL_SECONDS, self.streams.broadcast_presence)
+        self.every(LIFETIME_SECONDS, root.files.evict)
         self.every(KEEPALIVE_INTERVAL_SECONDS, self.streams.keep_alive)
 
     def _call_later(self, seconds: float, function: Callable[[], object]) -> Any:

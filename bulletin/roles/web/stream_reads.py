@@ -28,4 +28,4 @@ class StreamReads:
                 raise NoAnswer(write=False)
             return await self._link.ask(query, expected, token=token, retries_overload=False)
         finally:
-            self._window.release(0.0)
+            self._window.release(0.0, stream.account)

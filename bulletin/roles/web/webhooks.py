@@ -17,8 +17,8 @@ from bulletin.client.connection import BoardConnection, NoAnswer, Refused
 from bulletin.core.board.validation import is_blank
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.limits import KIB, MESSAGE_BYTES_MAX
-from bulletin.core.wire.replies import TOKEN_PREFIX, Posted
-from bulletin.core.wire.requests import PublishByWebhook
+from bulletin.core.wire.replies import TOKEN_PREFIX, Noted, Posted
+from bulletin.core.wire.requests import CheckWebhook, PublishByWebhook, ReadLevel
 from bulletin.roles.web.errors import HttpResponse, header
 from bulletin.roles.web.http_channel import StreamingRequest
 from bulletin.roles.web.slack.message import message_to_text
@@ -42,7 +42,7 @@ They are treated as temporary errors, because versions differ during an upgrade.
 _INLINE_BYTES_MAX: Final = 16 * KIB
 """Bodies above this size are converted in a thread, so that they do not block the reactor.
 
-A megabyte takes up to a second, and anyone can send one, since the token is checked only afterwards.
+A megabyte takes up to a second, so their key is checked first.
 """
 
 _FENCE: Final = "```"
@@ -61,7 +61,9 @@ async def handle_webhook(link: BoardConnection, request: StreamingRequest) -> Ht
     if not token.startswith(TOKEN_PREFIX):
         return _text_response(*_SLACK_ERRORS[Code.NOT_AUTHORIZED])
     try:
-        text = await _convert(request.content.read(), request.content_type)
+        text = await _convert(
+            link, CheckWebhook(ReadLevel.LOCAL, channel, token), request.content.read(), request.content_type
+        )
     except Refusal as refusal:
         return _slack_error_response(refusal)
     if is_blank(text):
@@ -80,11 +82,20 @@ async def handle_webhook(link: BoardConnection, request: StreamingRequest) -> Ht
     return _text_response(200, "ok")
 
 
-async def _convert(body: bytes, content_type: str) -> str:
+async def _convert(link: BoardConnection, check: CheckWebhook, body: bytes, content_type: str) -> str:
     def convert() -> str:
         return message_to_text(parse_payload(body, content_type))
 
-    return convert() if len(body) <= _INLINE_BYTES_MAX else str(await deferToThread(convert))
+    if len(body) <= _INLINE_BYTES_MAX:
+        return convert()
+    try:
+        await link.ask(check, Noted)
+    except NoAnswer:
+        raise Refusal(Code.TIMED_OUT) from None
+    except Refused as error:
+        if error.refusal.code is not Code.UNKNOWN_OPERATION:  # a board of level 18 checks only the post
+            raise error.refusal from None
+    return str(await deferToThread(convert))
 
 
 def split_into_posts(text: str) -> Iterator[str]:

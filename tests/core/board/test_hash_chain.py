@@ -25,6 +25,7 @@ CHANGES = {
 }
 NOT_COVERED = {
     "owner",
+    "bulk_deleted",
     "kind",
     "stream",
     "position",

@@ -3,12 +3,12 @@
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.broker import (
-    COSTLY_RETRY_AFTER_SECONDS,
     IN_FLIGHT_REQUESTS_MAX,
     LARGE_REQUEST_BYTES,
     OVERLOAD_SECONDS,
     QUEUE_TIMEOUT_SECONDS,
     RETRY_AFTER_SECONDS,
+    UNREPORTED_RETRY_SECONDS,
 )
 from bulletin.core.wire import broker as wire, requests
 from tests.support.fake_broker_peers import WALL, DispatcherHarness, refusal_of
@@ -48,13 +48,16 @@ class OverloadTests(SynchronousTestCase):
         self.assertCountEqual(self.read_from_busy_servers(), SERVERS)
         self.assertEqual(self.harness.counters.refused, {"sobrecarregado": 3})
 
-    def test_only_writes_are_resent_to_live_servers_during_overload(self):
-        self.read_from_busy_servers()
-        for body in (READ, WRITE):
-            self.harness.send_request(content=body)
-        self.dispatched()
-        self.harness.advance(RETRY_AFTER_SECONDS + 0.1, alive=SERVERS)
-        self.assertEqual([request.body for _, request in self.dispatched()], [WRITE])
+    def test_request_is_resent_as_soon_as_no_server_claims_it(self):
+        self.harness.send_request(content=WRITE)
+        ((_, request),) = self.dispatched()
+        for server in SERVERS:  # one of them has got it from the other
+            self.harness.claims = {server: (request.id,)}
+            self.harness.advance(RETRY_AFTER_SECONDS + 0.1, alive=SERVERS)
+            self.assertEqual(self.dispatched(), [])
+        self.harness.claims = {}
+        self.harness.advance(0.1, alive=SERVERS)
+        self.assertEqual([each.id for _, each in self.dispatched()], [request.id])
 
     def test_read_of_a_dead_server_is_resent_during_overload(self):
         self.read_from_busy_servers()
@@ -63,36 +66,22 @@ class OverloadTests(SynchronousTestCase):
         self.harness.advance(wire.HEARTBEAT_TIMEOUT_SECONDS + 0.05, alive={*SERVERS} - {dead})
         self.assertEqual([request.body for _, request in self.dispatched()], [READ])
 
-    def test_download_or_search_stays_with_a_live_server_longer_than_other_reads(self):
-        downloads = [
-            DOWNLOAD,
-            b'{"service": "ler arquivo", "data": {}}',
-            b'{"opcao":"download"}',
-            b'{"service": "search", "data": {}}',
-        ]
-        for body in (READ, *downloads):
+    def test_server_that_reports_nothing_gets_one_long_timeout(self):
+        self.harness.claims = dict.fromkeys(SERVERS)
+        bodies = [READ, WRITE, DOWNLOAD, bytes(LARGE_REQUEST_BYTES)]
+        for body in bodies:
             self.harness.send_request(content=body)
         self.dispatched()
-        self.harness.advance(COSTLY_RETRY_AFTER_SECONDS - 0.1, alive=SERVERS)
-        self.assertEqual({request.body for _, request in self.dispatched()}, {READ})
+        self.harness.advance(UNREPORTED_RETRY_SECONDS - 0.1, alive=SERVERS)
+        self.assertEqual(self.dispatched(), [])
         self.harness.advance(0.2, alive=SERVERS)
-        self.assertCountEqual([request.body for _, request in self.dispatched()], downloads)
+        self.assertCountEqual([request.body for _, request in self.dispatched()], bodies)
 
     def test_download_leaves_a_silent_server_as_soon_as_other_reads(self):
         self.harness.send_request(content=DOWNLOAD)
         ((silent, _),) = self.dispatched()
         self.harness.advance(RETRY_AFTER_SECONDS + 0.05, alive={*SERVERS} - {silent})
         self.assertEqual([request.body for _, request in self.dispatched()], [DOWNLOAD])
-
-    def test_upload_stays_with_its_server_while_that_leads(self):
-        self.harness.heartbeat(b"A", term=1)
-        self.harness.send_request(content=bytes(LARGE_REQUEST_BYTES))
-        self.dispatched()
-        for term in (1, 1, 1, 1, 0):
-            self.assertEqual(self.dispatched(), [])
-            self.harness.heartbeat(b"A", term=term)
-            self.harness.advance(0.5, alive=[b"B"])
-        self.assertEqual([server for server, _ in self.dispatched()], [b"B"])
 
     def fill_queue(self):
         for _ in range(IN_FLIGHT_REQUESTS_MAX + 100):

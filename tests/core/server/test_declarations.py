@@ -15,6 +15,7 @@ from bulletin.core.board.marks import PIN
 from bulletin.core.board.model import post_key
 from bulletin.core.board.setting_rules import INTERNAL, TRUE, Audit, Closure, Ends, Key, Reader, Scope, Writer
 from bulletin.core.value_class import value
+from bulletin.core.wire import budgets
 from bulletin.core.wire.group_replies import About
 from bulletin.core.wire.replies import RESULTS, Amended
 from bulletin.core.wire.request_fields import CHANNEL, SEQ, USER
@@ -50,7 +51,7 @@ class NewFeatureTests(AccountsTestCase):
             applies_to=POST, needs=Access.READ, who=authenticated, when_muted=True,
         )  # fmt: skip
 
-        @operation("marcar", "flag", result=Amended)
+        @operation("marcar", "flag", result=Amended, budget=budgets.WRITE)
         @value
         class FlagPost(Write):
             user: Annotated[str, USER]
@@ -157,8 +158,8 @@ class DeclarationTests(SynchronousTestCase):
             def draft(self):
                 return PIN.draft("geral", None)
 
-        self.assertRaises(TypeError, operation("x", "x", result=Amended), WithoutDraft)
-        self.assertRaises(TypeError, operation("x", "x", result=About), WithoutResult)
+        self.assertRaises(TypeError, operation("x", "x", result=Amended, budget=budgets.WRITE), WithoutDraft)
+        self.assertRaises(TypeError, operation("x", "x", result=About, budget=budgets.WRITE), WithoutResult)
 
     def test_state_machine_knows_every_command_without_the_wire_modules(self):
         """The offline commands replay the log, and import only the state machine."""

@@ -60,6 +60,7 @@ from bulletin.core.wire.replies import (
 )
 from bulletin.core.wire.requests import OPERATIONS_BY_NAME, result_of
 from bulletin.core.wire.thread_requests import ThreadList, ThreadSummary
+from bulletin.core.wire.traffic_requests import AccountTraffic, BusiestAccounts
 from tests.core.wire.test_publications import INBOX, NAMES, POSTS, post, published
 
 COMBINATIONS = [(dialect, encoding) for dialect in Dialect for encoding in Encoding]
@@ -109,6 +110,7 @@ EXAMPLES = {
     ),
     Updates: Updates((), "ab-12", more=True, was_reset=True),
     BotList: BotList((Bot("robo", "ana", is_revoked=True),)),
+    BusiestAccounts: BusiestAccounts((AccountTraffic("robo", 4, 3, 200, 1),)),
     PushKey: PushKey("BAAA"),
     PushTested: PushTested(410, "gone"),
     MentionReport: MentionReport(("ana",), ("bia",), ("caio",), all_denied=True),

@@ -26,8 +26,8 @@ from bulletin.core.wire.requests import (
     Search,
     Send,
     SetSetting,
-    may_be_query,
     read,
+    starts_like_write,
 )
 from tests.core.wire.test_publications import post, published
 
@@ -166,13 +166,13 @@ def subclasses(cls):
 
 
 class QueryDetectionTests(SynchronousTestCase):
-    def test_may_be_query_tells_read_requests_from_writes_by_their_raw_bytes(self):
+    def test_fast_path_tells_read_requests_from_writes_by_their_raw_bytes(self):
         queries = {cls.operation for cls in subclasses(Query) if hasattr(cls, "operation")}
         for dialect, encoding, name in itertools.product(Dialect, Encoding, OPERATIONS_BY_NAME):
             body = encode_envelope(Header(dialect, encoding, name), {"user": "ana"}, 1, 1.0)
             is_query = OPERATIONS_BY_NAME[name] in queries
             with self.subTest(name=name):
-                self.assertEqual(may_be_query(body), is_query)
+                self.assertEqual(starts_like_write(body), not is_query)
 
 
 class FieldTests(RequestsCase):

@@ -10,6 +10,7 @@ from bulletin.core.board.outcome import Outcome
 from bulletin.core.board.rows import EditRow, PurgeRow, SettingRow, StreamRow
 from bulletin.core.board.setting_rules import Key, Reader, Scope
 from bulletin.core.board.settings import (
+    BULK_DELETED,
     DISPLAY_NAME,
     FOLLOWING,
     IMPORTING,
@@ -145,7 +146,8 @@ class Journal:
                 self._streams.by_name[subject].kind is _CHANNEL
             )  # the pieces of a file are purged, too
             candidates = {
-                Change(Kind.CHANNEL, subject): is_shown or (is_channel and setting in (PINNED, PURGED)),
+                Change(Kind.CHANNEL, subject): is_shown
+                or (is_channel and setting in (PINNED, PURGED, BULK_DELETED)),
                 Change(Kind.LISTING, subject): setting in (PRIVATE, REMOVED),
                 Change(Kind.ACCOUNT, which): setting == ROLE,
             }

@@ -400,7 +400,9 @@ def _channel_events(
             tuple(sorted(set(range(len(listeners.users))).difference(readers or ()))),
             {"event": "channel", "channel": channel},
         )
-    heads = {"seq": board.last_seq(channel), "apagado_ate": board.settings.purged_seq(channel)}
+    heads: Event = {"seq": board.last_seq(channel), "apagado_ate": board.settings.purged_seq(channel)}
+    if deleted := board.settings.bulk_deleted(channel):
+        heads["em_massa"] = [seq for pair in deleted for seq in pair]
     if imported := last_imported_seq(board.settings, channel):
         heads["importado_ate"] = imported
     yield (

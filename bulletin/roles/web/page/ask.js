@@ -77,7 +77,7 @@ async function ask(name, request) {
   const removed = answer.erro === 'usuario_removido' && answer.campo === 'user';
   const doubtsLogin = (response.status === 401 || removed) && name !== 'login';
   if (doubtsLogin) doubted();
-  if (('tente_em' in answer && response.status !== 429) || [502, 503, 504].includes(response.status)) throw new Unavailable(answer.tente_em || 1, answer.erro);
+  if (('tente_em' in answer && answer.erro !== 'muitas_tentativas') || [502, 503, 504].includes(response.status)) throw new Unavailable(answer.tente_em || 1, answer.erro);
   throw Object.assign(new Refused(answer), { doubtsLogin, isOtherBoard: response.status === 412 });
 }
 

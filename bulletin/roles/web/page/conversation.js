@@ -53,7 +53,7 @@ export class Conversation {
   #read(range) {
     const name = this.name.slice(1);
     const where = this.name[0] === '#' ? { channel: name, quotes: true } : { user: this.board.user, with: name };
-    return insist(() => read('history', { ...where, ...range }), () => this.open);
+    return insist(() => read('history', { ...where, skip_bulk_deleted: true, ...range }), () => this.open);
   }
 
   /** A reply chain has no read position, except in a threaded channel. */

@@ -83,6 +83,7 @@ interface ChannelEvent {
   apagado_ate?: number;
   /** The last imported post. Those come without events of their own. */
   importado_ate?: number;
+  em_massa?: number[];
   settings?: ChannelSettings & { titulo: string };
 }
 

@@ -3,7 +3,7 @@
 export const PAGE = 80;
 const MOST = 320; // posts in the page at a time: more would make scrolling slow
 
-const isNew = (post, readTo, me) => readTo !== null && !post.imported && post.seq > readTo && (post.src ?? post.user) !== me;
+const isNew = (post, readTo, me) => readTo !== null && !post.imported && !post.em_massa && post.seq > readTo && (post.src ?? post.user) !== me;
 /** Where a post is in its conversation. Private ones come from two inboxes, so only `clock` orders them. */
 export const place = (post) => (post.type === 'user' ? post.clock : post.seq);
 
@@ -161,7 +161,8 @@ export function rows(posts, { me, readTo, waiting, isChain, hasReplies = () => f
     previous = { author, time, day, bot: rest.post?.bot, administrator: rest.post?.administrator, imported: rest.post?.imported };
   };
   if (posts.atStart && !isChain) result.push({ kind: 'beginning', key: 'beginning' });
-  for (const run of runs(posts.items, (post) => hasReplies(post) || (isChain && !post.responde))) {
+  const standsAlone = (post) => hasReplies(post) || (isChain && !post.responde);
+  for (const run of runs(posts.items.filter((post) => !post.em_massa || standsAlone(post)), standsAlone)) {
     const post = run.at(-1);
     add('post', `post ${place(post)}`, post.src ?? post.user, post.imported ? post.timestamp : post.recebido, { post });
     if (run.length === 1) continue;

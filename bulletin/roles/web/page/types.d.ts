@@ -32,6 +32,7 @@ interface Post {
   recebido: number;
   editada?: number;
   deleted?: boolean;
+  em_massa?: boolean;
   bot?: boolean;
   /** It was written in another service, at `timestamp`. */
   imported?: boolean;

@@ -6,6 +6,7 @@ import { element } from '../dom.js';
 import { boardNameField, channelPolicyChoice, labelled, policyChoice } from '../entry/fields.js';
 import { say as sayEntry } from '../entry/sentences.js';
 import { say as sayCommon } from '../sentences.js';
+import { rateLimitChoice } from './busiest.js';
 import { ownerlessChannels } from './ownerless.js';
 import { fetchPeople } from './people.js';
 import { say } from './sentences.js';
@@ -21,6 +22,7 @@ export function boardTab(admin) {
   const name = boardNameField('board-name-field', '');
   const ownerless = ownerlessChannels(admin);
   let stored = { name: '', policy: '', channelPolicy: '' };
+  const rateLimit = rateLimitChoice();
   let withoutPassword = 0;
   const chosenPolicy = () => String(new FormData(form).get('policy'));
 
@@ -48,6 +50,9 @@ export function boardTab(admin) {
       warning.textContent = '';
       if (chosen.channelPolicy !== stored.channelPolicy) await admin.set('criar_canais', chosen.channelPolicy);
       stored.channelPolicy = chosen.channelPolicy;
+      const { box } = rateLimit;
+      if (box.checked !== box.defaultChecked) await admin.set('limite_ritmo', box.checked || null);
+      box.defaultChecked = box.checked;
       saved.textContent = say('saved');
     });
   };
@@ -62,8 +67,9 @@ export function boardTab(admin) {
       stored = { name: settings.nome, policy: settings.politica, channelPolicy: settings.criar_canais };
       Object.assign(name, { value: stored.name, required: Boolean(stored.name) });
       withoutPassword = people.filter((person) => !person.has_password && !person.removed).length;
+      rateLimit.box.defaultChecked = Boolean(settings.limite_ritmo);
       form.append(labelled(sayEntry('boardName'), name), policyChoice(stored.policy), warning, channelPolicyChoice('channel-policy', stored.channelPolicy),
-        element('div', { className: 'controls' }, element('button', {}, sayCommon('save')), saved));
+        rateLimit.label, element('div', { className: 'controls' }, element('button', {}, sayCommon('save')), saved));
     },
   };
 }

@@ -4,6 +4,7 @@
 import { arrange, element, icon } from '../dom.js';
 import { avatar, paintAvatar } from '../names/avatar.js';
 import { choose } from '../text.js';
+import { busiestAccounts } from './busiest.js';
 import { badges, fetchPeople, shownName } from './people.js';
 import { personView } from './person-view.js';
 import { say } from './sentences.js';
@@ -22,16 +23,22 @@ export function peopleTab(admin) {
   const count = element('p', { className: 'muted', role: 'status' });
   const list = element('ul', { id: 'people-list' });
 
-  const createRow = (/** @type {{key: string}} */ { key: name }) => {
-    const back = () => {
+  /**
+   * @param {string} name
+   * @param {HTMLElement} origin Gets the focus back.
+   */
+  const openDetails = (name, origin) => {
+    const details = personView(admin, get(name), () => {
       admin.show(view);
-      (button.isConnected ? button : search).focus();
-    };
-    const onclick = async () => {
-      const details = personView(admin, get(name), back);
-      admin.show(details);
-      details.content.querySelector('h3')?.focus();
-    };
+      (origin.isConnected ? origin : search).focus();
+    });
+    admin.show(details);
+    details.content.querySelector('h3')?.focus();
+  };
+  const busiest = busiestAccounts((name) => (people.has(name) ? () => openDetails(name, search) : undefined));
+
+  const createRow = (/** @type {{key: string}} */ { key: name }) => {
+    const onclick = () => openDetails(name, button);
     const button = element('button', { type: 'button', className: 'plain', onclick },
       avatar(name), element('span', { className: 'names' }), element('span', { className: 'badges' }), icon('m8 5 5 5-5 5'));
     return element('li', {}, button);
@@ -60,10 +67,11 @@ export function peopleTab(admin) {
   };
 
   const view = {
-    content: element('div', {}, search, count, list),
+    content: element('div', {}, busiest.section, search, count, list),
     async load() {
       people = new Map((await fetchPeople()).map((person) => [person.name, person]));
       show();
+      await busiest.load();
     },
   };
   return view;

@@ -64,13 +64,15 @@ export function personView(admin, person, back) {
     ...Object.entries(MUTE_SECONDS).map(([label, value]) => element('option', { value, selected: label === 'hour1' }, sayCommon(label))));
   const deletion = deletionOffer('mute-delete');
   let deleted = ''; // says how many posts
+  const everything = element('input', { type: 'checkbox', id: 'delete-everything', onchange: () => show() });
   const deletePosts = () => deleteRecentPosts(admin.user, [name], (sentence) => {
     deleted = sentence;
     show();
-  });
+  }, everything.checked);
   const mute = actionRow('mute', say('posting'), () => (isMuted(person) ? set('silenciado', null) : admin.attempt(async () => {
     const deletes = deletion.box.checked;
     await admin.set('silenciado', Number(duration.value), name);
+    everything.checked = false; // its row was hidden
     if (deletes) await deletePosts();
     deletion.box.checked = false;
   })), duration);
@@ -78,8 +80,12 @@ export function personView(admin, person, back) {
   mute.row.append(deletion.label);
 
   const posts = actionRow('delete-recent', say('recentPosts'), () =>
-    question({ title: say('deleteRecentQuestion', { name: shownName(person) }), help: say('deleteRecentHelp'), user: '', button: sayCommon('delete'), send: deletePosts }));
+    question({ title: say('deleteRecentQuestion', { name: shownName(person) }), help: say(everything.checked ? 'deleteEverythingHelp' : 'deleteRecentHelp'), user: '', button: sayCommon('delete'), send: deletePosts }));
   posts.button.classList.add('danger');
+  posts.row.append(element('label', { className: 'tick wide' }, everything, element('span', {}, say('deleteEverything'))));
+
+  let limit = { isOn: false, isExempt: false };
+  const exemption = actionRow('exempt', say('rateLimit'), () => set('sem_limite', limit.isExempt ? null : true));
 
   const rename = actionRow('rename', say('displayName'), () =>
     askForDisplayName(admin.user, name, say('renameHelp', { name }), () => Promise.all([admin.reload(), admin.refresh()])));
@@ -101,9 +107,14 @@ export function personView(admin, person, back) {
     heading.textContent = shownName(person);
     labels.replaceChildren(...badges(person));
     duration.hidden = deletion.label.hidden = isMuted(person);
-    posts.update({ label: sayCommon('delete'), explanation: deleted || say('deleteRecentHelp'), hidden: !removed && !isMuted(person) });
+    posts.update({ label: sayCommon('delete'), explanation: deleted || say(everything.checked ? 'deleteEverythingHelp' : 'deleteRecentHelp'), hidden: !removed && !isMuted(person) });
     reset.update({ label: say('createResetLink'), explanation: say(hasPassword ? 'resetHelp' : 'resetHelpNoPassword'), hidden: removed || isMe || Boolean(person.owner) });
     mute.update({ label: sayCommon(isMuted(person) ? 'unmute' : 'mute'), explanation: isMuted(person) ? muteLabel(person) : say('muteHelp'), hidden: removed || isMe });
+    exemption.update({
+      label: say(limit.isExempt ? 'endExemption' : 'exempt'),
+      explanation: say(limit.isExempt ? 'isExempt' : 'isLimited'),
+      hidden: removed || !limit.isOn || !(person.owner || limit.isExempt),
+    });
     rename.update({ label: say('rename'), explanation: say(removed ? 'renameRemovedHelp' : 'logsInAs', { name }) });
     role.update({
       label: say(!administrator ? 'appoint' : isMe ? 'resign' : 'demote'),
@@ -120,9 +131,11 @@ export function personView(admin, person, back) {
     content: element('div', { id: 'person' },
       element('button', { type: 'button', id: 'all-people', className: 'plain', onclick: back }, icon('m12 5-5 5 5 5'), say('allPeople')),
       element('div', { className: 'identity' }, face, element('div', {}, heading, labels)),
-      element('ul', { className: 'action-rows' }, ...[reset, mute, posts, rename, role, removal].map(({ row }) => row))),
+      element('ul', { className: 'action-rows' }, ...[reset, mute, posts, exemption, rename, role, removal].map(({ row }) => row))),
     async load() {
-      [person] = (await read('people', { which: name })).people;
+      const [{ people }, { settings }] = await Promise.all([read('people', { which: name }), read('settings')]);
+      [person] = people;
+      limit = { isOn: settings.limite_ritmo, isExempt: settings.sem_limite?.[name] === true };
       show();
     },
   };

@@ -118,6 +118,7 @@ export async function setUp({ key }, knownUser) {
       if (error instanceof Refused && error.code === 'senha_errada') throw blame(password, say('nameHasPassword', { name: user }));
       throw error;
     }
+    await insist(() => write('set', { user, setting: 'limite_ritmo', value: true })).catch(ignoreRefusal); // as during an upgrade
     showBoardName(board.value.trim());
     history.replaceState(null, '', address(`#${channel}`));
     return user;

@@ -35,12 +35,13 @@ export function deletionOffer(id) {
  * @param {string} user The administrator.
  * @param {string[]} authors
  * @param {(sentence: string) => void} report
+ * @param {boolean} everything Whether private messages and new channels are deleted too.
  */
-export async function deleteRecentPosts(user, authors, report) {
+export async function deleteRecentPosts(user, authors, report, everything = false) {
   let count = 0;
   for (const which of authors) {
     for (let deleted = 1; deleted; ) {
-      ({ deleted } = await write('delete_recent', { user, which, id: random(16) }));
+      ({ deleted } = await write('delete_recent', { user, which, everything, id: random(16) }));
       count += deleted;
       report(say(count > 1 ? 'many' : count ? 'one' : 'none', { count }));
     }

@@ -16,6 +16,12 @@ export class Activity {
     return new Map(JSON.parse(local.get(this.key) ?? '[]'));
   }
 
+  /** @param {string} name */
+  forget(name) {
+    const all = this.all();
+    if (all.delete(name)) local.set(this.key, JSON.stringify([...all]));
+  }
+
   /** @param {[string, number][]} times */
   note(times) {
     if (!times.length) return;

@@ -95,7 +95,7 @@ export class Loader {
 
   async #loadInbox() {
     // On a new board, the user may not be registered yet.
-    const page = await ask('history', { limit: INBOX_POSTS }).catch(ignoreRefusal);
+    const page = await ask('history', { limit: INBOX_POSTS, skip_bulk_deleted: true }).catch(ignoreRefusal);
     // One sender may have filled the page.
     const unread = page?.more ? await ask('unread', { private: true }).catch(ignoreRefusal) : undefined;
     this.store.setInbox(page?.messages ?? [], unread?.channels);

@@ -63,6 +63,8 @@ export class Store {
   hasReadNotification = false;
   /** @type {Map<string, Set<number>>} For each channel, the unread posts that don't count: the user's own, and deleted ones. */
   #uncounted = new Map();
+  /** @type {Map<string, number[]>} The first and the last number of each range of bulk-deleted posts. */
+  #bulkDeleted = new Map();
   /** @type {((change: Change) => void)[]} */
   #listeners = [];
   /** @type {ReturnType<typeof groupTitler> | undefined} Cached until the next change. */
@@ -159,10 +161,11 @@ export class Store {
     }
   }
 
-  /** @param {{channel: string, uncounted?: number[], apagado_ate?: number}[]} unread The own, deleted and expired posts that the board has found. */
+  /** @param {{channel: string, uncounted?: number[], em_massa?: number[], apagado_ate?: number}[]} unread The own, deleted and expired posts that the board has found. */
   setUncounted(unread) {
-    for (const { channel, uncounted, apagado_ate: gone } of unread.filter((each) => this.channels.has(each.channel))) {
+    for (const { channel, uncounted, em_massa: bounds, apagado_ate: gone } of unread.filter((each) => this.channels.has(each.channel))) {
       if (gone) this.#readElsewhere({ [`#${channel}`]: gone });
+      if (bounds) this.#bulkDeleted.set(channel, bounds);
       if (uncounted) this.#leaveOut(channel, uncounted);
     }
     this.signal({ event: 'counts' });
@@ -179,7 +182,8 @@ export class Store {
 
   /** @param {Post[]} posts */
   #noteActivity(posts) {
-    const personal = posts.filter(({ channel }) => !channel || this.groups.has(channel));
+    for (const { src, em_massa: isFlood } of posts) if (isFlood && src) this.activity.forget(`@${src}`);
+    const personal = posts.filter(({ channel, em_massa: isFlood }) => !isFlood && (!channel || this.groups.has(channel)));
     this.activity.note(personal.map(({ channel, src, dst, recebido }) => [channel ? `#${channel}` : `@${src === this.user ? dst : src}`, recebido]));
   }
 
@@ -213,7 +217,9 @@ export class Store {
     switch (event.event) {
       case 'post': return event.post.channel ? this.#append(event.post, event.post.channel) : { isNew: this.#receive(event.post) };
       case 'edit': return this.#revise(event.post);
-      case 'channel': return this.#updateChannel(event);
+      case 'channel':
+        this.#bulkDeleted.set(event.channel, event.em_massa ?? []);
+        return this.#updateChannel(event);
       case 'thread': return this.#updateThread(event);
       case 'stale': return void (event.channel && this.#advance(event.channel, event.seq ?? 0));
       case 'people': return this.#updatePeople(event.people);
@@ -570,7 +576,15 @@ export class Store {
     if (name[0] === '@') return (this.received.get(stream) ?? []).filter((seq) => seq > read).length;
     if (this.archived.has(stream) || this.isMuted(stream)) return 0;
     const forUser = this.threaded.has(stream) ? this.mentions.countAfter(stream, read) : 0;
-    return Math.max(forUser, (this.channels.get(stream) ?? 0) - this.countedFrom(stream) - this.#unreadUncounted(stream).length);
+    return Math.max(forUser, (this.channels.get(stream) ?? 0) - this.countedFrom(stream) - this.#countUncounted(stream));
+  }
+
+  /** @param {string} channel */
+  #countUncounted(channel) {
+    const [bounds, read] = [this.#bulkDeleted.get(channel) ?? [], this.countedFrom(channel)];
+    const ranges = bounds.flatMap((first, index) => (index % 2 ? [] : [[Math.max(first, read + 1), bounds[index + 1]]]));
+    const others = this.#unreadUncounted(channel).filter((seq) => !ranges.some(([first, last]) => first <= seq && seq <= last));
+    return ranges.reduce((sum, [first, last]) => sum + Math.max(0, last - first + 1), others.length);
   }
 
   /** @param {string} channel Up to the position in its list of threads, only posts for the user count as unread. */

@@ -1,0 +1,34 @@
+"""Names the busiest accounts, for ``doctor``."""
+
+from typing import Final
+
+from bulletin.cli.admin.command_runner import Admin
+from bulletin.cli.admin.control_client import send_request
+from bulletin.client.attachments import format_size
+from bulletin.client.connection import NoAnswer, Refused
+from bulletin.core.errors import N_
+from bulletin.core.wire.traffic_requests import BusiestAccounts, ListBusiest
+from bulletin.runtime.escape import escape_controls
+
+SHOWN_MAX: Final = 3
+
+WRITES_MIN: Final = 100
+READS_MIN: Final = 3000
+"""Less than both is not worth a line. An idle web role alone makes 600 reads in ten minutes."""
+
+
+async def say_busiest(admin: Admin) -> None:
+    try:
+        reply = await send_request(admin, ListBusiest())
+    except (Refused, NoAnswer):
+        return  # The other lines of ``doctor`` explain an outage or an unfinished upgrade.
+    assert isinstance(reply, BusiestAccounts)
+    busy = [each for each in reply.accounts if each.writes >= WRITES_MIN or each.reads >= READS_MIN]
+    for each in busy[:SHOWN_MAX]:
+        admin.show.say(
+            N_("Busy in the last minutes: {name}, with {writes} writes ({size}) and about {reads} reads."),
+            name=escape_controls(each.name) or admin.show.translate(N_("(without a login)")),
+            writes=each.writes,
+            size=format_size(each.size),
+            reads=each.reads,
+        )

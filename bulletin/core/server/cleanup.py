@@ -1,0 +1,41 @@
+"""Decides which writes may use the reserve of a full disk: those with which staff stop a flood and delete it."""
+
+from typing import Final
+
+from bulletin.core.board.commands import AuthMethod
+from bulletin.core.board.permissions import is_moderator
+from bulletin.core.board.settings import BANNED, KEEP_DAYS, KEEP_POSTS, MUTED, RATE_LIMITED, REMOVED, ROLE
+from bulletin.core.board.settings_store import SettingsStore
+from bulletin.core.server.request_steps import Request
+from bulletin.core.server.traffic import sender_of
+from bulletin.core.wire.bot_requests import RevokeBot
+from bulletin.core.wire.group_requests import DeleteRecent
+from bulletin.core.wire.requests import EditPost, Login, PasswordLogin, RevokeWebhook, SetSetting
+from bulletin.core.wire.traffic_requests import ListBusiest
+
+_SETTINGS: Final = frozenset({MUTED, BANNED, REMOVED, KEEP_DAYS, KEEP_POSTS, RATE_LIMITED})
+
+
+def reserve_share(request: Request, settings: SettingsStore, time: float) -> float:
+    """Return how much of the reserve a write may use, from 0 to 1.
+
+    Any member can own a channel, so moderators leave half of it to the administrators.
+    """
+    name, is_proven = sender_of(request, settings, time)
+    channels: list[str] = []
+    match request.operation:
+        case Login(user) | PasswordLogin(user):  # The page asks without a password first.
+            name, is_proven, channels = user, True, list(settings.by_subject(ROLE))
+        case SetSetting(what=what, channel=channel) if what in _SETTINGS:
+            channels = [channel]
+        case EditPost(message="", stream=channel) | RevokeWebhook(channel=channel):
+            channels = [channel]
+        case DeleteRecent() | RevokeBot() | ListBusiest():
+            pass
+        case _:
+            return 0.0
+    if request.auth_method is AuthMethod.ADMINISTRATOR or (is_proven and settings.is_administrator(name)):
+        return 1.0
+    return 0.5 * (
+        is_proven and any(is_moderator(settings, name, AuthMethod.TOKEN, each) for each in channels)
+    )

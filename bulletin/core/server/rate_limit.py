@@ -1,0 +1,117 @@
+"""Limits each account's requests and bytes at one server, with a token bucket.
+
+A request that finds its bucket empty waits for a moment before it is refused. That slows a loop down instead of
+letting it spin on refusals, and lets those who share a bucket take turns: an owner and their bots, or everybody
+without a login.
+"""
+
+from typing import Final
+
+import attrs
+
+from bulletin.core.board.settings import RATE_EXEMPT
+from bulletin.core.board.settings_store import SettingsStore
+from bulletin.core.fair_queue import FairQueue
+from bulletin.core.limits import KIB
+from bulletin.core.server.request_steps import Request
+from bulletin.core.server.traffic import WRITE_COST, WRITTEN_BYTES_PER_UNIT
+from bulletin.core.wire.group_requests import CheckLink, LinkLogin, ShowAbout
+from bulletin.core.wire.requests import Download, Login, PasswordLogin, Query, Upload
+
+UNITS_PER_SECOND: Final = 40
+BURST_SECONDS: Final = 50
+"""An account can make 10 short posts a second, after 500 at once. A unit is the cost of one read."""
+
+ANONYMOUS_FACTOR: Final = 10
+"""All callers without a login have as much together as this many accounts."""
+
+READ_BYTES_PER_UNIT: Final = 16 * KIB
+FILE_BYTES_PER_UNIT: Final = 1024 * KIB
+"""Attachments are cheap for their size, and have quotas of their own."""
+
+WAIT_SECONDS: Final = 0.9
+"""Clients resend a request after 1.2 s."""
+
+WAITING_MAX: Final = 96
+"""Waiting requests occupy the broker's slots, so they must leave most of those free."""
+
+_LOGIN_STEPS: Final = (Login, PasswordLogin, LinkLogin, CheckLink, ShowAbout)
+
+
+@attrs.define
+class _Bucket:
+    """An account's credit, which may be negative, and its waiting requests with their deadlines."""
+
+    rate: float
+    credit: float
+    refilled_at: float
+    waiting: FairQueue[tuple[Request, float]] = attrs.Factory(FairQueue)
+
+    def refill(self, now: float) -> None:
+        self.credit = min(self.rate * BURST_SECONDS, self.credit + (now - self.refilled_at) * self.rate)
+        self.refilled_at = now
+
+
+def _cost(request: Request) -> float:
+    if isinstance(request.operation, Upload):
+        return 1 + request.size / FILE_BYTES_PER_UNIT
+    return 1 if isinstance(request.operation, Query) else WRITE_COST + request.size / WRITTEN_BYTES_PER_UNIT
+
+
+class RateLimit:
+    """The buckets of the accounts that were active recently. The key of the shared one is empty."""
+
+    def __init__(self) -> None:
+        self._buckets: Final[dict[str, _Bucket]] = {}
+        self._throttled: Final[dict[str, _Bucket]] = {}
+        """The buckets at which requests wait."""
+
+    def admit(
+        self, request: Request, name: str, is_proven: bool, settings: SettingsStore, now: float
+    ) -> bool:
+        """Return whether a request may start now. If not, `tick` returns it later."""
+        is_exempt = is_proven and (settings.is_administrator(name) or settings.get(RATE_EXEMPT, "", name))
+        if is_exempt or isinstance(request.operation, _LOGIN_STEPS):
+            return True
+        request.bucket = key = settings.account_of(name) if is_proven else ""
+        if (bucket := self._buckets.get(key)) is None:
+            rate = UNITS_PER_SECOND * (1 if key else ANONYMOUS_FACTOR)
+            bucket = self._buckets[key] = _Bucket(rate, rate * BURST_SECONDS, now)
+        bucket.refill(now)
+        if bucket.credit > 0 and not bucket.waiting:
+            bucket.credit -= _cost(request)
+            return True
+        # Operations take turns first, so that no flood of invented names holds up a web role's poll.
+        turn = type(request.operation), name or (request.incoming.header.id or "").rpartition(":")[0]
+        bucket.waiting.append((request, now + WAIT_SECONDS), *turn)
+        self._throttled[key] = bucket
+        return False
+
+    def charge_reply(self, request: Request, size: int) -> None:
+        if request.bucket in self._buckets:
+            unit = FILE_BYTES_PER_UNIT if isinstance(request.operation, Download) else READ_BYTES_PER_UNIT
+            self._buckets[request.bucket].credit -= size / unit
+
+    def tick(self, now: float) -> tuple[list[Request], list[Request]]:
+        """Return the waiting requests that may start now, and those to refuse."""
+        admitted, refused = [], []
+        for key, bucket in tuple(self._throttled.items()):
+            bucket.refill(now)
+            waiting = bucket.waiting
+            while waiting and bucket.credit > 0:
+                admitted.append(waiting.popleft()[0])
+                bucket.credit -= _cost(admitted[-1])
+            refused += waiting.remove(lambda entry: entry[1] <= now)
+            refused += [waiting.pop() for _ in range(len(waiting) - WAITING_MAX // len(self._throttled))]
+            if not waiting:
+                del self._throttled[key]
+        self._forget_one_if_idle(now)
+        return admitted, [request for request, _ in refused]
+
+    def _forget_one_if_idle(self, now: float) -> None:
+        if self._buckets:
+            key = next(iter(self._buckets))
+            bucket = self._buckets.pop(key)
+            bucket.refill(now)
+            if bucket.waiting or bucket.credit < bucket.rate * BURST_SECONDS:
+                self._buckets[key] = bucket

@@ -1,0 +1,76 @@
+"""Finds out who has sent a request, and counts each sender's recent traffic."""
+
+from heapq import nlargest
+from math import inf
+from typing import Final
+
+from bulletin.core.board.commands import token_id
+from bulletin.core.board.settings_store import SettingsStore
+from bulletin.core.limits import KIB
+from bulletin.core.server.request_steps import Request
+from bulletin.core.wire.requests import PublishByWebhook
+from bulletin.core.wire.traffic_requests import AccountTraffic, BusiestAccounts
+
+PERIOD_SECONDS: Final = 300.0
+"""The counts cover the current period and the previous one."""
+
+NAMES_MAX: Final = 5000
+"""Further names without a login are counted together, since anybody can invent them."""
+
+LISTED_MAX: Final = 10
+
+WRITE_COST: Final = 4
+WRITTEN_BYTES_PER_UNIT: Final = 2 * KIB
+"""What a write costs the board, in units of one read."""
+
+_NO_TRAFFIC: Final = (0, 0, 0, 0)
+
+
+def sender_of(request: Request, settings: SettingsStore, time: float) -> tuple[str, bool]:
+    """Return the name that a request counts for, which may be empty, and whether a token proves it."""
+    operation, token = request.operation, request.incoming.token
+    if token is not None:
+        name = settings.token_owner(id_ := token_id(token), time)
+        if name is None and isinstance(operation, PublishByWebhook):
+            name = settings.webhook_name(operation.channel, id_)
+        if name:
+            return name, True
+    named = getattr(operation, "user", "")
+    return "" if settings.has_password(named) else named, False
+
+
+class Traffic:
+    """The requests that this server has got, whether or not it has refused them."""
+
+    def __init__(self) -> None:
+        self._current: dict[str, list[int]] = {}
+        """The numbers of `AccountTraffic`, in its order."""
+        self._previous: dict[str, list[int]] = {}
+        self._started_at = -inf
+
+    def count(self, name: str, is_proven: bool, written_bytes: int, is_limited: bool) -> None:
+        """Count a request. It is a read if ``written_bytes`` is 0."""
+        counts = self._current.get(name)
+        if counts is None:
+            key = name if is_proven or len(self._current) < NAMES_MAX else ""
+            counts = self._current.setdefault(key, list(_NO_TRAFFIC))
+        counts[0 if written_bytes else 1] += 1
+        counts[2] += written_bytes
+        counts[3] += is_limited
+
+    def tick(self, now: float) -> None:
+        if now - self._started_at >= PERIOD_SECONDS:
+            self._previous, self._current, self._started_at = self._current, {}, now
+
+    def busiest(self, servers: int) -> BusiestAccounts:
+        """Return the busiest accounts, given the number of servers that share the reads."""
+        accounts = []
+        for name in self._previous | self._current:
+            periods = self._previous.get(name, _NO_TRAFFIC), self._current.get(name, _NO_TRAFFIC)
+            writes, reads, size, limited = map(sum, zip(*periods, strict=True))
+            accounts.append(AccountTraffic(name, writes, reads * servers, size, limited))
+        return BusiestAccounts(tuple(nlargest(LISTED_MAX, accounts, key=_cost)))
+
+
+def _cost(account: AccountTraffic) -> float:
+    return account.reads + WRITE_COST * account.writes + account.size / WRITTEN_BYTES_PER_UNIT

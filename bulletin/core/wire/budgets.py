@@ -1,0 +1,32 @@
+"""What one request may cost a server. Each operation declares a budget, which ``test_budgets.py`` enforces."""
+
+from typing import Final
+
+import attrs
+
+from bulletin.core.limits import KIB
+
+
+@attrs.frozen
+class Budget:
+    """Limits for a request about short texts, however large the board is.
+
+    :param steps: SQLite's instructions, for each item.
+    :param reply_bytes: the size of the reply in JSON, for each item.
+    :param item: what the cost is proportional to. Nothing else may make it grow.
+    """
+
+    steps: int
+    reply_bytes: int
+    item: str = "request"
+
+
+WRITE: Final = Budget(400, KIB)
+LOOKUP: Final = Budget(0, 4 * KIB)
+"""It is answered from memory."""
+PAGE: Final = Budget(150, KIB, "result")
+NAMES: Final = Budget(0, KIB, "result")
+BATCH: Final = Budget(100, KIB, "result")
+PIECES: Final = Budget(300, 300 * KIB, "result")
+THREAD_SUMMARIES: Final = Budget(100, KIB, "undeleted post that the listed range of threads has")
+UNREAD: Final = Budget(100, KIB, "listed channel or mention")
