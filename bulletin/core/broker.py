@@ -97,7 +97,8 @@ class ServerConnection:
     :param size: the total bytes of these requests.
     :param term: the term in which it is the leader, or 0.
     :param waiting_reason: why it has no board yet.
-    :param claims: like ``received``, from its last `Claims`.
+    :param claims: the ids in its last `Claims`.
+    :param received: the clock of the last batch that it had received by then.
     """
 
     identity: bytes

@@ -407,8 +407,8 @@ class Reason(Enum):
     )
     RATE_LIMITED = (
         "ritmo",
-        "Você está enviando pedidos demais. Espere um pouco, ou peça a um administrador que isente o seu bot.",
-        "You are sending too many requests. Wait a moment, or ask an administrator to exempt your bot.",
+        "Você está enviando pedidos demais. Espere um pouco, e pare ou desacelere os seus scripts e bots.",
+        "You are sending too many requests. Wait a moment, and stop or slow down your scripts and bots.",
     )
     NO_SUCH_BOT = (
         "robo_inexistente",

@@ -416,8 +416,6 @@ class BoardModel:
 
         An attachment must be fully uploaded, belong to the sender, and not be attached to another post.
         """
-        if findings_of(command).content:  # The log lacks its text, so it must be retried.
-            return Code.TIMED_OUT
         if command.kind == CommandKind.PUBLISH and extras.reply > len(self._posts[command.target]):
             return Code.NO_SUCH_POST
         for file in (self._files.get(referenced[0]) for referenced in extras.files):
@@ -425,7 +423,9 @@ class BoardModel:
                 return Code.NO_SUCH_FILE
             if not file.is_complete:
                 return Code.NO_SUCH_FILE
-        return None
+        return (
+            Code.TIMED_OUT if findings_of(command).content else None
+        )  # without its text, it must be retried
 
     def _post(self, command: Command, extras: PostExtras) -> WriteOutcome:
         posts = self._posts[command.target]
@@ -587,10 +587,10 @@ class BoardModel:
             return WriteOutcome(Code.FORBIDDEN)
         if command.message and post.by_administrator and not self.accounts.has_badge(command):
             return WriteOutcome(Code.FORBIDDEN)
-        if findings_of(command).content:
-            return WriteOutcome(Code.TIMED_OUT)
         if command.message and self.threads.marks_of((channel, post.seq)).poll:
             return WriteOutcome(Code.FORBIDDEN)
+        if findings_of(command).content:
+            return WriteOutcome(Code.TIMED_OUT)
         if not command.message:
             self._drop_dependents(command.target, range(post.seq, post.seq + 1))
         if post.message is not None:

@@ -69,12 +69,17 @@ def read_page(connection: apsw.Connection, query: PageQuery, numbers: Mapping[st
             return HistoryPage((), more=False)
         removed, _ = read_removed(connection, stream.number)
         whole = seq_range(attrs.evolve(query, gone=max(query.gone, removed), limit=CLOCK_MAX), stream.seq)
-        runs = gaps((query.skipped or {}).get(query.stream, ()), whole.first, whole.last, keeps_ends=True)
+        skipped, limit = (query.skipped or {}).get(query.stream, ()), query.limit
+        runs = gaps(skipped, whole.first, whole.last)
+        more = sum(map(len, runs)) > limit
+        if whole.first <= whole.last and range_of(skipped, whole.last) and not (more and query.forward):
+            runs.append(range(whole.last, whole.last + 1))  # It tells a reader how far it has got.
+            limit += 1
         ordered = runs if query.forward else [run[::-1] for run in reversed(runs)]
         posts = chain.from_iterable(
-            _read_run(connection, cursors, stream.number, run[: query.limit], query) for run in ordered
+            _read_run(connection, cursors, stream.number, run[:limit], query) for run in ordered
         )
-        page = build_page(islice(posts, query.limit), query, more=sum(map(len, runs)) > query.limit)
+        page = build_page(islice(posts, limit), query, more=more)
         return add_quoted(connection, stream.number, page) if query.with_quotes else page
 
 

@@ -23,7 +23,7 @@ from bulletin.core.board.search import (
     SearchQuery,
 )
 from bulletin.core.limits import MIB
-from bulletin.core.store.records import post_key
+from bulletin.core.store.records import SEQ_MAX, post_key
 from bulletin.storage.environment import CallFromThread, StoreEnvironment
 from bulletin.storage.legacy_mentions import LegacyMentions
 from bulletin.storage.search_index import IndexUnusable, QueryInterrupted, SearchIndex, remove_index
@@ -40,6 +40,9 @@ BATCH_POSTS_MAX: Final = 1000
 
 With batches of this size, indexing a post costs half as much as with batches of 50.
 """
+
+BATCH_BYTES_MAX: Final = MIB
+"""A batch ends once its new posts are this large, so that it fits into the free space that was checked."""
 
 BATCH_STREAMS_MAX: Final = 100
 """One batch checks up to this many streams for new posts."""
@@ -59,8 +62,11 @@ Unless the machine is busy, the refusal then reaches the broker before that rese
 REBUILD_DELAY_SECONDS: Final = 600.0
 """If a rebuilt index fails too, the next rebuild is delayed by this long."""
 
-FREE_BYTES_MIN: Final = 16 * MIB
-"""Indexing pauses unless this many bytes are free on the disk, on top of the space that the server reserves."""
+FREE_BYTES_MIN: Final = 40 * MIB
+"""Indexing pauses unless this many bytes are free on the disk, on top of the space that the server reserves.
+
+That is just below the limit at which writes are refused, so the index leaves room for cleaning up.
+"""
 
 REBUILD_THRESHOLD_POSTS: Final = 10_000
 """Indexing this many posts without catching up counts as a rebuild. The operator is notified, and queries stop waiting."""
@@ -229,12 +235,7 @@ class Searcher:
         )
         return False
 
-    def _next_posts(self, index: SearchIndex) -> tuple[list[int], dict[int, int]]:
-        """Choose the next batch of posts to index.
-
-        :returns: the keys of the posts, and a map from each stream's number to the sequence number of its
-            last new post in the batch.
-        """
+    def _advance_scans(self) -> None:
         if not self._dirty_streams and self._scan_stream is not None:
             self._dirty_streams.update(range(self._scan_stream, self._scan_stream + BATCH_STREAMS_MAX))
             self._scan_stream += BATCH_STREAMS_MAX
@@ -243,8 +244,17 @@ class Searcher:
             rows: Any = self._tables.execute(statement, (self._scan_changed_key, BATCH_POSTS_MAX))
             self._changed_keys.update(key for (key,) in rows)
             self._scan_changed_key = max(self._changed_keys, default=None)
+
+    def _next_posts(self, index: SearchIndex) -> tuple[list[int], dict[int, int]]:
+        """Choose the next batch of posts to index.
+
+        :returns: the keys of the posts, and a map from each stream's number to the sequence number of its
+            last new post in the batch.
+        """
+        self._advance_scans()
         keys = [self._changed_keys.pop() for _ in range(min(len(self._changed_keys), BATCH_POSTS_MAX))]
-        last_indexed = {}
+        last_indexed: dict[int, int] = {}
+        size = 0
         for number in list(islice(self._dirty_streams, BATCH_STREAMS_MAX)):
             stream = read_stream(self._tables, number)
             if stream is None:
@@ -257,8 +267,16 @@ class Searcher:
                 index.remove_posts(number, removed)
             first = max(index.last_indexed(number), removed) + 1
             last = min(stream.seq, first + BATCH_POSTS_MAX - len(keys) - 1)
+            statement = "SELECT key, length(body) FROM posts WHERE key BETWEEN ? AND ? ORDER BY key"
+            rows: Any = self._tables.execute(
+                statement, (post_key(number, first), post_key(number, last))
+            ).fetchall()
+            for key, length in rows:
+                keys.append(key)
+                size += length
+                if size >= BATCH_BYTES_MAX:
+                    return keys, last_indexed | {number: key & SEQ_MAX}
             if first <= last:
-                keys += [post_key(number, seq) for seq in range(first, last + 1)]
                 last_indexed[number] = last
             if last >= stream.seq:
                 self._dirty_streams.discard(number)

@@ -6,7 +6,7 @@ or deleted post is never found. Only counts come from the index alone.
 
 from collections.abc import Callable, Iterable, Iterator
 from functools import partial
-from itertools import islice, takewhile
+from itertools import islice
 from typing import Final, assert_never
 
 import apsw
@@ -41,6 +41,7 @@ from bulletin.storage import recipient_index, thread_index
 from bulletin.storage.clock_order import posts_in_range
 from bulletin.storage.history import add_quoted, unread_by_sender
 from bulletin.storage.legacy_mentions import LegacyMentions
+from bulletin.storage.recent_posts import recent_posts
 from bulletin.storage.search_index import IndexEntry, SearchIndex
 from bulletin.storage.tables import read_posts, read_searchable_text, read_stream, transaction
 from bulletin.storage.uncounted import uncounted_posts
@@ -67,7 +68,7 @@ def index_entries(tables: apsw.Connection, keys: Iterable[int], legacy: LegacyMe
 
 def needs_index(query: SearchQuery) -> bool:
     """Return whether a query is for :func:`run_query`, rather than for :func:`run_without_index`."""
-    return not isinstance(query.selection, Listed | UnreadMessages | ClockRange)
+    return not isinstance(query.selection, Listed | UnreadMessages | ClockRange | ReceivedSince)
 
 
 def run_query(
@@ -98,11 +99,6 @@ def run_query(
             found = list(islice(_threads(index, tables, selection, query.limit + 1), query.limit + 1))
             page = build_search_page((post for post, _ in found), query)
             return ThreadPage(page.posts, page.more, replies=tuple(replies for _, replies in found))
-        case ReceivedSince(time):
-            recent = takewhile(
-                lambda post: post.received >= time, _matching_posts(index, tables, query, hidden)
-            )
-            return build_search_page((post for post in recent if not post.imported), query)
         case ForUser(markers=None):
             candidates = _candidates(
                 lambda *batch: index.query(recipient_index.newest, selection, *batch), query, hidden
@@ -113,7 +109,7 @@ def run_query(
             uncounted = uncounted_posts(index, selection.user, dict(selection.uncounted_after))
             roots = {key: root & SEQ_MAX for key, root in unread.items()}
             return _counts(tables, dict.fromkeys(uncounted, 0) | roots)
-        case Listed() | UnreadMessages() | ClockRange():
+        case Listed() | UnreadMessages() | ClockRange() | ReceivedSince():
             return run_without_index(tables, query)
         case WithFiles() | None:
             return build_search_page(_matching_posts(index, tables, query, hidden), query)
@@ -126,6 +122,9 @@ def run_without_index(tables: apsw.Connection, query: SearchQuery) -> HistoryPag
         case ClockRange():
             with transaction(tables):
                 return build_search_page(posts_in_range(tables, query.selection), query)
+        case ReceivedSince():
+            with transaction(tables):
+                return build_search_page(recent_posts(tables, query.selection), query)
         case Listed(listed):
             posts = read_posts(tables, [post_key(stream, seq) for stream, seq in listed])
             return build_search_page((post for _, post in posts if not post.deleted), query)

@@ -365,6 +365,7 @@ class SqliteStore:
         document = read_bootstrap_document(connection)
         if document is None:
             return opened
+        self.reusable_bytes = _reusable_bytes(connection)
         _, term = read_last_applied(connection)
         board = read_board(connection, document, read_applied_state(connection), self._tuning.window)
         return attrs.evolve(opened, document=document, board=board, term=term, raft_log=self._raft_log)
@@ -464,7 +465,7 @@ class SqliteStore:
             self._bucket_blobs.expect_deletion(released)
         # Old log entries still have inline pieces.
         inline_pieces.move_inline_pieces(self._connection, self._blob_directory)
-        self.reusable_bytes = self._connection.pragma("freelist_count") * self._connection.pragma("page_size")
+        self.reusable_bytes = _reusable_bytes(self._connection)
         before, self._erased = self._erased, writes[-1][0].applied_state.erased_index
         if self._erase_at is None and self._erased != before:
             self._erase_at = self._environment.monotonic() + ERASE_DELAY_SECONDS
@@ -630,3 +631,7 @@ class SqliteStore:
         self._connection.close()
         if self._log_files is not None:
             self._log_files.close()
+
+
+def _reusable_bytes(connection: apsw.Connection) -> int:
+    return int(connection.pragma("freelist_count") * connection.pragma("page_size"))

@@ -19,6 +19,7 @@ class DirectLink:
 
     def __init__(self, core):
         self._core = core
+        self.reader = SimpleNamespace(skips_bulk_deleted=False)
         ids = count()
         self.caller = SimpleNamespace(token=None, next_id=lambda: f"id{next(ids)}")
 

@@ -9,7 +9,7 @@ from twisted.trial.unittest import SynchronousTestCase
 from bulletin.core.board.history import InterruptedSearch
 from bulletin.core.board.model import Post
 from bulletin.core.board.search import Filters
-from bulletin.core.board.selections import ReceivedSince
+from bulletin.core.board.selections import ReceivedSince, ThreadRoots
 from bulletin.core.limits import CLOCK_MAX, PAGE_BYTES_MAX
 from bulletin.storage import search
 from bulletin.storage.server_directory import SEARCH_INDEX_FILE
@@ -166,10 +166,19 @@ class SqliteSearchTests(SearchTestsMixin, SynchronousTestCase):
 
     def test_cpu_limit_spares_the_queries_that_users_cannot_simplify(self):
         self.write(*(self.core.post("geral", "café", user="ana") for _ in range(400)))
+        self.assertEqual(len(self.search_texts("café", limit=500)), 400)
         query = {"filters": Filters(authors=frozenset({"ana"})), "limit": 500}
         self.patch(search, "SEARCH_CPU_SECONDS_MAX", 0)
         self.assertIsInstance(self.disk.search("", **query), InterruptedSearch)
-        self.assertEqual(len(self.search_texts("", selection=ReceivedSince(0), **query)), 400)
+        threads = ThreadRoots(self.core.board.streams.by_name["geral"].number, 0, None, None)
+        self.assertEqual(len(self.search_texts("", selection=threads, **query)), 400)
+
+    def test_recent_posts_are_found_while_the_index_has_no_room(self):
+        self.patch(search, "FREE_BYTES_MIN", 1 << 60)
+        self.write(*(self.core.post("geral", "ana", user=user) for user in ("ana", "bia") * 3))
+        number = self.core.board.streams.by_name["geral"].number
+        recent = ReceivedSince(0, frozenset({"ana"}), ((number, 0, ((3, 3),)),))
+        self.assertEqual([post.seq for post in self.disk.search("", selection=recent).posts], [5, 1])
 
     def test_index_is_reused_after_a_restart(self):
         self.write(self.core.post("geral", "café 1"))

@@ -166,7 +166,7 @@ class Exporter:
                 paths = await self._save_attachments(conversation, post)
                 html.write(b"" if post.bulk_deleted else page.post(post, paths).encode())
                 jsonl.write(_json_line(post, paths))
-                conversation.posts += 1
+                conversation.posts += not post.bulk_deleted
                 conversation.files += len(paths) - paths.count(None)
                 conversation.last = post.written
             html.write(page.end(self._host.now().wall).encode())

@@ -109,6 +109,7 @@ class CommandRule(Generic[P]):
     :param payload: the class of its payload, or None if it has none.
     :param handler: changes the state, and returns the post that it added, if any. It may refuse the command, but only
         before it changes anything.
+    :param precheck: makes the handler's refusals in advance, so that a refused text need not be logged.
     :param who: returns whether a user who passed the other checks may use it.
     :param when_muted: whether a user may use it who is muted on the board, or in the channel that it ``needs``.
     """
@@ -117,6 +118,7 @@ class CommandRule(Generic[P]):
     payload: type[P] | None
     is_payload_optional: bool = False
     handler: Callable[[BoardState, Actor, Command, P], Post | Effect | None]
+    precheck: Callable[[BoardState, Actor, Command, P], None] | None = None
     applies_to: Target
     needs: Access
     who: Permission[P]

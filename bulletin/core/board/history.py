@@ -51,7 +51,8 @@ class PageQuery:
         conversation; or empty.
     :param gone: the ``seq`` of the last post that was purged from the channel, or 0.
     :param with_quotes: whether to fill in :attr:`HistoryPage.quoted`.
-    :param skips_bulk_deleted: whether to return only the last post of each bulk-deleted range; in a conversation, none.
+    :param skips_bulk_deleted: whether to leave out bulk-deleted posts. Outside conversations, one that ends the
+        selected range is returned in addition to ``limit``.
     :param skipped: those ranges by stream, which the server fills in.
     """
 

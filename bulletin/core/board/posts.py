@@ -15,7 +15,7 @@ from bulletin.core.board.model import Post, StreamHead, StreamKind, post_key
 from bulletin.core.board.permissions import may_edit, may_mention_all
 from bulletin.core.board.polls import StoredPoll
 from bulletin.core.board.rows import EditRow
-from bulletin.core.board.settings import DELETED, EDITED, FILE, POLL, USER_SHARE
+from bulletin.core.board.settings import CREATED, DELETED, EDITED, FILE, POLL, USER_SHARE
 from bulletin.core.board.settings_store import SettingsStore
 from bulletin.core.board.shares import check_room, take_share
 from bulletin.core.board.state import BoardState
@@ -75,24 +75,31 @@ def _is_administrator_in_person(settings: SettingsStore, actor: Actor) -> bool:
     )
 
 
+def _check_post(board: BoardState, actor: Actor, command: Command, extras: PostExtras | None) -> None:
+    stream = board.streams.by_name[command.target]
+    if stream.kind is _INBOX and board.settings.is_banned(stream.name):
+        raise Refusal(Code.USER_REMOVED, "receptor")
+    if extras is not None and actor.auth is not _WEBHOOK:
+        check_extras(board, actor, stream, extras)
+        if extras.poll_options:
+            check_room(board.settings, actor, "opcoes")
+
+
 def _post(board: BoardState, actor: Actor, command: Command, extras: PostExtras | None) -> Post:
     """Add a post to a channel or an inbox, and register its sender."""
     settings, streams = board.settings, board.streams.by_name
     stream = streams[command.target]
-    if stream.kind is _INBOX and settings.is_banned(stream.name):
-        raise Refusal(Code.USER_REMOVED, "receptor")
     if actor.auth is _WEBHOOK:
         extras = None
-    elif extras is not None:
-        check_extras(board, actor, stream, extras)
-        if extras.poll_options:
-            check_room(settings, actor, "opcoes")
     if actor.user not in streams and actor.auth is not _WEBHOOK:
         take_share(settings, actor, USER_SHARE, "user")
         board.create_stream(_INBOX, actor.user, actor.position)
     to_all, mentions = (
         _mentions(settings, actor, stream, command.message) if "@" in command.message else _NO_MENTIONS
     )
+    created = settings.get(CREATED, stream.name)
+    if created and settings.account_of(created[0]) != settings.account_of(actor.user):
+        settings.set(CREATED, stream.name, "", None)
     has_badge = _is_administrator_in_person(settings, actor)
     is_bot = actor.auth is _TOKEN and settings.owner_of(actor.user)
     if extras is None:
@@ -112,12 +119,12 @@ def _post(board: BoardState, actor: Actor, command: Command, extras: PostExtras 
 
 
 PUBLISH: Final[CommandRule[PostExtras | None]] = CommandRule(
-    kind=3, payload=PostExtras, is_payload_optional=True, handler=_post,
+    kind=3, payload=PostExtras, is_payload_optional=True, handler=_post, precheck=_check_post,
     applies_to=_destination(_CHANNEL, Code.NO_SUCH_CHANNEL, "canal"), needs=Access.POST, who=anybody, when_muted=False,
 )  # fmt: skip
 
 SEND: Final[CommandRule[PostExtras | None]] = CommandRule(
-    kind=4, payload=PostExtras, is_payload_optional=True, handler=_post,
+    kind=4, payload=PostExtras, is_payload_optional=True, handler=_post, precheck=_check_post,
     applies_to=_destination(_INBOX, Code.NO_SUCH_USER, "receptor"), needs=Access.NONE, who=anybody, when_muted=False,
 )  # fmt: skip
 
@@ -186,11 +193,14 @@ def _may_edit(settings: SettingsStore, actor: Actor, command: Command, edit: Pos
     )
 
 
+def _check_edit(board: BoardState, _actor: Actor, command: Command, edit: PostEdit) -> None:
+    if command.message and board.settings.get(POLL, post_key(command.target, edit.seq)):
+        raise Refusal(Code.FORBIDDEN, "enquete")  # the votes would seem to be for the new text
+
+
 def _edit(board: BoardState, actor: Actor, command: Command, edit: PostEdit) -> None:
     """Edit a post, or delete it if the new text is empty."""
     stream, seq, message = board.streams.by_name[command.target], edit.seq, command.message
-    if message and board.settings.get(POLL, post_key(stream.name, seq)):
-        raise Refusal(Code.FORBIDDEN, "enquete")  # the votes would seem to be for the new text
     to_all, mentions = (
         _mentions(board.settings, actor, stream, message)
         if actor.revision >= Gate.MENTIONS_STORED
@@ -206,7 +216,7 @@ def _edit(board: BoardState, actor: Actor, command: Command, edit: PostEdit) -> 
 
 
 EDIT: Final = CommandRule(
-    kind=5, payload=PostEdit, handler=_edit,
+    kind=5, payload=PostEdit, handler=_edit, precheck=_check_edit,
     applies_to=POST, needs=Access.WRITE, who=_may_edit, when_muted=False,
 )  # fmt: skip
 

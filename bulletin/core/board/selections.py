@@ -73,9 +73,16 @@ class ThreadRoots:
 
 @value
 class ReceivedSince:
-    """Selects the posts by the query's authors that the board has received since a time, except imported ones."""
+    """Selects the posts by some authors that the board has received since a time, except imported ones.
+
+    :param streams: each stream's number, its last purged ``seq``, and its bulk-deleted ranges, which are skipped.
+    :param with_deleted: whether posts that were deleted singly are included.
+    """
 
     time: float
+    authors: frozenset[str]
+    streams: tuple[tuple[int, int, Ranges], ...]
+    with_deleted: bool = False
 
 
 ThreadValues = frozenset[tuple[int, int, int]]

@@ -32,13 +32,10 @@ def count_above(ranges: Ranges, number: int) -> int:
     return sum(last - max(first - 1, number) for first, last in ranges if last > number)
 
 
-def gaps(ranges: Ranges, first: int, last: int, *, keeps_ends: bool = False) -> list[range]:
-    """Return the numbers from ``first`` to ``last`` that are in none of the ranges, in ascending runs.
-
-    :param keeps_ends: whether the last number of each range is included. A reader then reaches the stream's head.
-    """
+def gaps(ranges: Ranges, first: int, last: int) -> list[range]:
+    """Return the numbers from ``first`` to ``last`` that are in none of the ranges, in ascending runs."""
     runs = []
     for start, end in ranges:
         runs.append(range(first, min(start, last + 1)))
-        first = max(first, end if keeps_ends else end + 1)
+        first = max(first, end + 1)
     return [run for run in (*runs, range(first, last + 1)) if run]

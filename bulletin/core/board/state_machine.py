@@ -306,6 +306,8 @@ class StateMachine(BoardState):
             findings.refusal
         ):  # it may depend on the target's settings, which only now are known to be the user's business
             raise Refusal(CODE_BY_WIRE_NAME[findings.refusal], findings.field or None)
+        if rule.precheck is not None:
+            rule.precheck(self, actor, command, payload)
 
     def _is_stranger(self, actor: Actor) -> bool:
         """Return whether a refusal must not tell the sender of a command which names exist."""

@@ -259,7 +259,8 @@ class Reader:
                 self._events.append(Revised(stream, finished.outcome.posts[0]))
                 self._emit_events()
 
-        self._request_page(stream, seq - 1, 1, on_page)
+        query = PageQuery(stream.kind, stream.name, None, seq - 1, None, 1)
+        self._caller.call(History(ReadLevel.LINEARIZABLE, query), on_page)
 
     def _request_page(
         self, stream: Stream, since: int | None, limit: int, callback: Callable[[FinishedCall], object]

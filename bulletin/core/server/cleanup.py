@@ -2,10 +2,12 @@
 
 from typing import Final
 
+from bulletin.core.board.accounts import LOGIN
 from bulletin.core.board.commands import AuthMethod
-from bulletin.core.board.permissions import is_moderator
+from bulletin.core.board.permissions import check_permission, is_moderator
 from bulletin.core.board.settings import BANNED, KEEP_DAYS, KEEP_POSTS, MUTED, RATE_LIMITED, REMOVED, ROLE
 from bulletin.core.board.settings_store import SettingsStore
+from bulletin.core.errors import Code, Refusal
 from bulletin.core.server.request_steps import Request
 from bulletin.core.server.traffic import sender_of
 from bulletin.core.wire.bot_requests import RevokeBot
@@ -16,6 +18,16 @@ from bulletin.core.wire.traffic_requests import ListBusiest
 _SETTINGS: Final = frozenset({MUTED, BANNED, REMOVED, KEEP_DAYS, KEEP_POSTS, RATE_LIMITED})
 
 
+def full_disk_refusal(request: Request, settings: SettingsStore, time: float) -> Refusal:
+    """Refuse a write that may not use the reserve. The page asks for a password only after `NOT_AUTHORIZED`."""
+    login = request.operation
+    if isinstance(login, Login) and request.incoming.token is None:
+        code = check_permission(settings, LOGIN, login.user, request.auth_method, "", time)
+        if code is not None:
+            return Refusal(code, "user")
+    return request.refusal(Code.DISK_FULL)
+
+
 def reserve_share(request: Request, settings: SettingsStore, time: float) -> float:
     """Return how much of the reserve a write may use, from 0 to 1.
 
@@ -24,8 +36,10 @@ def reserve_share(request: Request, settings: SettingsStore, time: float) -> flo
     name, is_proven = sender_of(request, settings, time)
     channels: list[str] = []
     match request.operation:
-        case Login(user) | PasswordLogin(user):  # The page asks without a password first.
+        case PasswordLogin(user):
             name, is_proven, channels = user, True, list(settings.by_subject(ROLE))
+        case Login():
+            channels = list(settings.by_subject(ROLE))
         case SetSetting(what=what, channel=channel) if what in _SETTINGS:
             channels = [channel]
         case EditPost(message="", stream=channel) | RevokeWebhook(channel=channel):

@@ -99,9 +99,11 @@ def count_reply(board: StateMachine, request: Request, page: PostCounts) -> Repl
     mentions: defaultdict[str, dict[int, int]] = defaultdict(dict)
     uncounted: defaultdict[str, list[int]] = defaultdict(list)
     for channel, seq, root in sorted(page.counts):
+        if not query.private and range_of(settings.bulk_deleted(channel), seq):
+            continue  # The index may still have it as a mention.
         if root:
             mentions[channel][seq] = root
-        elif not range_of(settings.bulk_deleted(channel), seq):
+        else:
             uncounted[channel].append(seq)
     if query.private:
         return UnreadChannels(tuple(Unread(name, len(seqs), tuple(seqs)) for name, seqs in mentions.items()))

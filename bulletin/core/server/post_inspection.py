@@ -10,9 +10,8 @@ from bulletin.core.board.history import HistoryPage, PageQuery
 from bulletin.core.board.marks import PIN
 from bulletin.core.board.model import Post, StreamKind
 from bulletin.core.board.permissions import has_admin_rights
-from bulletin.core.board.search import Filters, SearchQuery
+from bulletin.core.board.search import SearchQuery
 from bulletin.core.board.selections import ReceivedSince
-from bulletin.core.board.settings import GROUP
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.board.threads import FOLLOW, RESOLVE
 from bulletin.core.clocks import CorrectedClock, Instant
@@ -110,16 +109,24 @@ async def find_recent_posts(
         # An appointment may precede the command in the log, which would then report that nothing is left to delete.
         request.finding = request.finding or Refusal(Code.FORBIDDEN, "user")
         return NO_FINDINGS
-    settings, everything, recent = board.settings, operation.everything, ReceivedSince(time - RECENT_SECONDS)
-    hidden = frozenset(() if everything else settings.by_subject(GROUP))
-    for author in (operation.author, *settings.bots_of(operation.author)):
-        inbox, by_author = author if everything else "", Filters(frozenset([author]))
-        query = SearchQuery("", None, hidden, inbox, None, RECENT_BATCH_POSTS, by_author, recent)
-        page = await _read(request, IndexQuery(ReadLevel.LINEARIZABLE, query))
-        # A group conversation may have been opened during the search.
-        if posts := [post for post in page.posts if everything or not settings.is_group(post.stream)]:
-            return Findings(posts=tuple((post.stream, post.seq) for post in posts))
-    return NO_FINDINGS
+    settings, since = board.settings, time - RECENT_SECONDS
+
+    def is_included(kind: StreamKind, name: str) -> bool:
+        is_private = kind is StreamKind.INBOX or settings.is_group(name)
+        return kind is not StreamKind.FILE and (operation.everything or not is_private)
+
+    streams = tuple(
+        (head.number, settings.purged_seq(name), tuple(map(tuple, settings.bulk_deleted(name))))
+        for name, head in board.streams.by_name.items()
+        if head.received >= since and is_included(head.kind, name)
+    )
+    authors = frozenset((operation.author, *settings.bots_of(operation.author)))
+    recent = ReceivedSince(since, authors, streams, with_deleted=operation.everything)
+    query = SearchQuery("", None, frozenset(), "", None, RECENT_BATCH_POSTS, selection=recent)
+    page = await _read(request, IndexQuery(ReadLevel.LINEARIZABLE, query))
+    # A deleted channel's name may have gone to a group conversation during the read.
+    posts = [post for post in page.posts if is_included(post.kind, post.stream)]
+    return Findings(posts=tuple((post.stream, post.seq) for post in posts))
 
 
 class PostInspector:

@@ -11,16 +11,18 @@ import attrs
 
 from bulletin.core.board.settings import RATE_EXEMPT
 from bulletin.core.board.settings_store import SettingsStore
+from bulletin.core.clocks import Instant
 from bulletin.core.fair_queue import FairQueue
 from bulletin.core.limits import KIB
 from bulletin.core.server.request_steps import Request
 from bulletin.core.server.traffic import WRITE_COST, WRITTEN_BYTES_PER_UNIT
+from bulletin.core.wire.feed import ListChanges
 from bulletin.core.wire.group_requests import CheckLink, LinkLogin, ShowAbout
 from bulletin.core.wire.requests import Download, Login, PasswordLogin, Query, Upload
 
 UNITS_PER_SECOND: Final = 40
-BURST_SECONDS: Final = 50
-"""An account can make 10 short posts a second, after 500 at once. A unit is the cost of one read."""
+BURST_SECONDS: Final = 10
+"""An account can make 10 short posts a second, after 100 at once. A unit is the cost of one read."""
 
 ANONYMOUS_FACTOR: Final = 10
 """All callers without a login have as much together as this many accounts."""
@@ -35,7 +37,7 @@ WAIT_SECONDS: Final = 0.9
 WAITING_MAX: Final = 96
 """Waiting requests occupy the broker's slots, so they must leave most of those free."""
 
-_LOGIN_STEPS: Final = (Login, PasswordLogin, LinkLogin, CheckLink, ShowAbout)
+_LOGIN_STEPS: Final = (PasswordLogin, LinkLogin, CheckLink, ShowAbout)
 
 
 @attrs.define
@@ -58,6 +60,15 @@ def _cost(request: Request) -> float:
     return 1 if isinstance(request.operation, Query) else WRITE_COST + request.size / WRITTEN_BYTES_PER_UNIT
 
 
+def _is_exempt(request: Request, name: str, is_proven: bool, settings: SettingsStore) -> bool:
+    operation = request.operation
+    if is_proven:
+        return settings.is_administrator(name) or bool(settings.get(RATE_EXEMPT, "", name))
+    if isinstance(operation, ListChanges):
+        return bool(operation.listeners)  # a web role's poll for all its pages
+    return isinstance(operation, Login)
+
+
 class RateLimit:
     """The buckets of the accounts that were active recently. The key of the shared one is empty."""
 
@@ -67,13 +78,15 @@ class RateLimit:
         """The buckets at which requests wait."""
 
     def admit(
-        self, request: Request, name: str, is_proven: bool, settings: SettingsStore, now: float
+        self, request: Request, name: str, is_proven: bool, settings: SettingsStore, instant: Instant
     ) -> bool:
         """Return whether a request may start now. If not, `tick` returns it later."""
-        is_exempt = is_proven and (settings.is_administrator(name) or settings.get(RATE_EXEMPT, "", name))
-        if is_exempt or isinstance(request.operation, _LOGIN_STEPS):
+        if isinstance(request.operation, _LOGIN_STEPS) or _is_exempt(request, name, is_proven, settings):
             return True
-        request.bucket = key = settings.account_of(name) if is_proven else ""
+        now, key = instant.monotonic, settings.account_of(name) if is_proven else ""
+        if key and key != name and settings.is_muted(name, "", instant.wall):
+            key += "\nmuted"  # A muted bot that keeps trying doesn't use up its owner's credit.
+        request.bucket = key
         if (bucket := self._buckets.get(key)) is None:
             rate = UNITS_PER_SECOND * (1 if key else ANONYMOUS_FACTOR)
             bucket = self._buckets[key] = _Bucket(rate, rate * BURST_SECONDS, now)
@@ -81,7 +94,7 @@ class RateLimit:
         if bucket.credit > 0 and not bucket.waiting:
             bucket.credit -= _cost(request)
             return True
-        # Operations take turns first, so that no flood of invented names holds up a web role's poll.
+        # Operations take turns first, so that no flood of invented names holds up other operations.
         turn = type(request.operation), name or (request.incoming.header.id or "").rpartition(":")[0]
         bucket.waiting.append((request, now + WAIT_SECONDS), *turn)
         self._throttled[key] = bucket
@@ -90,7 +103,11 @@ class RateLimit:
     def charge_reply(self, request: Request, size: int) -> None:
         if request.bucket in self._buckets:
             unit = FILE_BYTES_PER_UNIT if isinstance(request.operation, Download) else READ_BYTES_PER_UNIT
-            self._buckets[request.bucket].credit -= size / unit
+            bucket = self._buckets[request.bucket]
+            # A debt that outlasts the wait would get the next request of a sequential reader refused.
+            bucket.credit = max(
+                bucket.credit - size / unit, min(bucket.credit, -bucket.rate * WAIT_SECONDS / 2)
+            )
 
     def tick(self, now: float) -> tuple[list[Request], list[Request]]:
         """Return the waiting requests that may start now, and those to refuse."""
@@ -102,7 +119,8 @@ class RateLimit:
                 admitted.append(waiting.popleft()[0])
                 bucket.credit -= _cost(admitted[-1])
             refused += waiting.remove(lambda entry: entry[1] <= now)
-            refused += [waiting.pop() for _ in range(len(waiting) - WAITING_MAX // len(self._throttled))]
+            share = max(1, WAITING_MAX // len(self._throttled))
+            refused += [waiting.pop() for _ in range(len(waiting) - share)]
             if not waiting:
                 del self._throttled[key]
         self._forget_one_if_idle(now)

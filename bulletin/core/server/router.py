@@ -12,7 +12,7 @@ from bulletin.core.clocks import Instant
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.server.blobs.claim import UseBlobs
 from bulletin.core.server.blobs.service import BlobService
-from bulletin.core.server.cleanup import reserve_share
+from bulletin.core.server.cleanup import full_disk_refusal, reserve_share
 from bulletin.core.server.clock_sync import ClockSync
 from bulletin.core.server.context import ServerContext
 from bulletin.core.server.file_requests import LoadBlobs, ReplicateBlobs
@@ -116,7 +116,7 @@ class RequestRouter:
         settings = replica.board.settings
         name, is_proven = sender_of(request, settings, now.wall)
         is_admitted = not settings.get(RATE_LIMITED) or self._rate_limit.admit(
-            request, name, is_proven, settings, now.monotonic
+            request, name, is_proven, settings, now
         )
         self._traffic.count(
             name, is_proven, request.size if isinstance(request.operation, Write) else 0, not is_admitted
@@ -183,7 +183,7 @@ class RequestRouter:
             and not replica.try_leadership_transfer(now)
             and not disk.has_reserve(reserve_share(request, replica.board.settings, now.wall))
         ):
-            operation = request.refusal(Code.DISK_FULL)
+            operation = full_disk_refusal(request, replica.board.settings, now.wall)
         if isinstance(operation, Refusal):
             self._finished.append((request, operation))
         else:

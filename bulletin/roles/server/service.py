@@ -50,7 +50,10 @@ if TYPE_CHECKING:
     from bulletin.roles.server.etcd_client import EtcdClient
 
 DISK_CHECK_INTERVAL_SECONDS: Final = 5.0
-"""How often free disk space is measured, and how often startup is retried while the disk is full."""
+"""How often the installed version is read, and how often startup is retried while the disk is full."""
+
+FREE_SPACE_INTERVAL_SECONDS: Final = 0.2
+"""A flood writes tens of megabytes a second, and must not use up the reserve between two measurements."""
 
 FREE_SPACE_BALLAST_FACTOR: Final = 8
 """Writes are refused while free disk space is below this multiple of the reserved space (``--ballast``)."""
@@ -235,7 +238,7 @@ class ServerRole(Role):
         server.bootstrap.endpoint = with_bound_port(options["advertise"], links.router.endpoint)
         _log.info("The name of this server is {name}.", name=options["name"])
         self._last_tick = self.now().monotonic
-        self.every(DISK_CHECK_INTERVAL_SECONDS, self._measure_disk)
+        self.every(FREE_SPACE_INTERVAL_SECONDS, self._measure_disk)
         self.every(DISK_CHECK_INTERVAL_SECONDS, lambda: server.update_installed_version(installed_version()))
         self.every(TICK_SECONDS, self._tick)
 

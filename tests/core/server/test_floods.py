@@ -2,8 +2,10 @@
 
 import msgpack
 
+from bulletin.core.board import seq_ranges
 from bulletin.core.limits import MIB
 from bulletin.core.server import rate_limit
+from bulletin.storage import recent_posts
 from tests.core.server.case import CatchUpCase
 from tests.core.server.test_bots import BotCase
 
@@ -50,6 +52,7 @@ class RefusedTextTests(BotCase):
         self.refused("nao_autorizado", "hook", user="ci", token="bib_falsa", **post)
         self.refused("sem_permissao", "edit", **self.caio, **post, seq=seq)
         self.refused("canal_inexistente", "publish", **self.caio, channel="nenhum", message=LONG)
+        self.refused("mensagem_inexistente", "publish", **self.caio, **post, reply=99)
         self.change(self.ana, "silenciado", None, which="bia")
         self.refused("silenciado", "publish", **self.bia, **post, id="depois")
         self.assertEqual(self.copies(), [1, 1, 1])
@@ -77,9 +80,10 @@ class CleanupTests(BotCase):
         self.clean_up()
         skip = {"channel": "geral", "skip_bulk_deleted": True}
         for page, seqs in (
-            ({}, [1, 81, 82, 162, 163, 243]),
-            ({"since": 5, "limit": 2}, [81, 82]),
-            ({"before": 100}, [1, 81, 82]),
+            ({}, [1, 82, 163, 243]),
+            ({"limit": 1}, [163, 243]),
+            ({"since": 5, "limit": 1}, [82]),
+            ({"before": 100}, [1, 82, 99]),
         ):
             self.assertEqual([post["seq"] for post in self.page(**skip, **page)], seqs)
         self.assertEqual(self.listed("thread", self.ana, **skip, seq=1), ["um", "dois", "três"])
@@ -94,6 +98,8 @@ class CleanupTests(BotCase):
         for channel in ("lixo", "usado", "alheio", group):
             self.say(self.robo, "spam", channel)
         self.say(self.caio, "oi", "usado")
+        self.done("delete_recent", **self.ana, which="caio")
+        self.done("delete", **self.ana, channel="lixo", seq=1)
         for _ in range(3):
             self.done("message", **self.robo, dst="ana", message="spam")
         self.done("message", **self.ana, dst="robo", message="pare")
@@ -107,6 +113,18 @@ class CleanupTests(BotCase):
         self.assertEqual(self.done("channels", **self.ana)["channels"], ["geral", "usado", "alheio"])
         self.assertEqual(self.audited()[-1], ("ana", "apagar_tudo_recente", "bia", 3))
 
+    def test_floods_that_alternate_become_one_run_and_too_many_runs_still_end(self):
+        self.patch(seq_ranges, "RANGES_MAX", 2)
+        self.patch(recent_posts, "RANGES_MAX", 2)
+        for who in (self.bia, self.robo) * 5:
+            self.say(who, "spam")
+        self.clean_up()
+        self.assertEqual(self.done("unread", **self.ana)["channels"], [])
+        for who in (self.caio, self.robo) * 5:
+            self.say(who, "oi")
+        self.clean_up(everything=True)
+        self.assertEqual(self.texts(channel="geral").count("oi"), 5)
+
     def set_disks(self, free, reusable=0):
         for server in self.cluster.servers:
             server.store.reusable_bytes = reusable * MIB
@@ -119,6 +137,7 @@ class CleanupTests(BotCase):
         seq, post = self.say(self.caio, "spam"), {"channel": "geral", "message": "oi"}
         self.set_disks(60)
         self.refused("disco_cheio", "publish", **self.ana, **post)
+        self.refused("nao_autorizado", "login", user="ana")
         self.refused("disco_cheio", "login", user="dora", password="segredo")
         self.change({"token": self.token("bia")}, "silenciado", 60, channel="geral", which="caio")
         self.done("delete", **self.bia, channel="geral", seq=seq)
@@ -161,6 +180,12 @@ class RateLimitTests(BotCase):
         self.assertTrue(self.refusals(self.flood(self.robo, 5, "x" * 60_000)))
         self.change(self.ana, "sem_limite", True, which="robo")
         self.assertEqual(self.refusals(self.flood(self.robo)), [])
+
+    def test_muted_bot_does_not_slow_its_owner_down(self):
+        self.change(self.ana, "limite_ritmo", True)
+        self.change(self.ana, "silenciado", 60, which="robo")
+        self.flood(self.robo, 8, "x" * 60_000)
+        self.assertEqual(self.refusals(self.flood(self.bia, 8)), [])
 
     def test_flood_without_a_login_blocks_nobody_and_is_not_blamed_on_the_name_that_it_claims(self):
         self.change(self.ana, "limite_ritmo", True)

@@ -45,6 +45,9 @@ def _values(field: Field) -> st.SearchStrategy[Any]:
             octets = st.binary(min_size=broker.ID_BYTES, max_size=broker.ID_BYTES)
             attempts, thirds = st.integers(1, broker.ATTEMPT_MAX), st.integers(0, third_max)
             strategy = st.lists(st.builds(cls, octets, attempts, thirds, st.binary()), max_size=3).map(tuple)
+        case _ if "pedidos" in field.names:
+            ids = st.binary(min_size=broker.ID_BYTES, max_size=broker.ID_BYTES)
+            strategy = st.lists(ids, max_size=3).map(tuple)
         case check if check is string:
             strategy = st.text("abç日", max_size=20)
         case _ if field.default == ():  # a list of names

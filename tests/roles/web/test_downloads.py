@@ -3,7 +3,7 @@
 from urllib.parse import quote
 
 from bulletin.core.errors import Code, Refusal
-from bulletin.core.limits import PIECE_BYTES, REQUEST_BYTES_MAX
+from bulletin.core.limits import CLOCK_MAX, PIECE_BYTES, REQUEST_BYTES_MAX
 from tests.support.core_backed_board import CoreBoard
 from tests.support.fake_browser import WebTestCase
 
@@ -85,12 +85,12 @@ class FileTests(WebTestCase):
         self.board.do("publish", user="ana", channel="geral", message="x", files=[{"id": file, "name": "x"}])
         self.assertEqual(self.request(f"/api/file/{file}/x").body, DATA)
 
-    def test_head_and_revalidation_read_one_piece(self):
+    def test_head_and_revalidation_read_no_piece(self):
         id_, reads = self.put().json["id"], []
         self.board.refuses = reads.append
         self.request(f"/api/file/{id_}/x", "HEAD")
         self.request(f"/api/file/{id_}/x", If_None_Match=f'"{id_}"')
-        self.assertEqual([read.limit for read in reads if hasattr(read, "file")], [1, 1])
+        self.assertEqual([read.since for read in reads if hasattr(read, "file")], [CLOCK_MAX] * 2)
         self.assertEqual(self.request(f"/api/file/{id_}/x", If_None_Match='"other"').body, DATA)
 
     def refuse_read(self, since, code):
