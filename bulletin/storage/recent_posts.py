@@ -1,7 +1,8 @@
 """Finds recent posts by their authors, without the search index: in a flood, that lags or has no room to grow."""
 
 from bisect import bisect_left
-from collections.abc import Iterator
+from collections.abc import Generator
+from contextlib import closing
 from typing import Any
 
 import apsw
@@ -10,17 +11,17 @@ import msgpack
 from bulletin.core.board.model import Post
 from bulletin.core.board.selections import ReceivedSince
 from bulletin.core.board.seq_ranges import RANGES_MAX, gaps
-from bulletin.core.store.records import post_key
+from bulletin.core.store.records import decode_posts, post_key
 from bulletin.storage.tables import read_posts, read_stream
 
 
-def recent_posts(tables: apsw.Connection, selection: ReceivedSince) -> Iterator[Post]:
+def recent_posts(tables: apsw.Connection, selection: ReceivedSince) -> Generator[Post, None, None]:
     """Yield the selected posts, stream by stream, newest first."""
     names = [msgpack.packb(author) for author in selection.authors]
     # Looking for the encoded names saves decoding most posts of other authors.
     statement = f"""
-        SELECT key FROM posts WHERE key BETWEEN ? AND ? AND ({" OR ".join(["instr(body, ?)"] * len(names))})
-        ORDER BY key DESC LIMIT 1"""
+        SELECT key, body FROM posts WHERE key BETWEEN ? AND ?
+        AND ({" OR ".join(["instr(body, ?)"] * len(names))}) ORDER BY key DESC"""
     for number, purged, skipped in selection.streams:
         if (stream := read_stream(tables, number)) is None:
             continue
@@ -28,9 +29,10 @@ def recent_posts(tables: apsw.Connection, selection: ReceivedSince) -> Iterator[
         # A deleted post for whose range there is no room would be found again and again.
         with_deleted = selection.with_deleted and len(skipped) < RANGES_MAX
         for run in reversed(gaps(skipped, first, stream.seq)):
-            key: Any = post_key(number, run.stop)
-            while key := tables.execute(statement, (post_key(number, run.start), key - 1, *names)).get:
-                for _, post in read_posts(tables, [key]):
+            keys = post_key(number, run[0]), post_key(number, run[-1])
+            rows: Any = tables.execute(statement, (*keys, *names))
+            with closing(rows):
+                for post in decode_posts(stream.kind, stream.name, rows):
                     is_left = with_deleted or not post.deleted
                     if is_left and post.user in selection.authors and not post.imported:
                         yield post

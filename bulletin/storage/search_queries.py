@@ -5,6 +5,7 @@ or deleted post is never found. Only counts come from the index alone.
 """
 
 from collections.abc import Callable, Iterable, Iterator
+from contextlib import closing
 from functools import partial
 from itertools import islice
 from typing import Final, assert_never
@@ -123,8 +124,8 @@ def run_without_index(tables: apsw.Connection, query: SearchQuery) -> HistoryPag
             with transaction(tables):
                 return build_search_page(posts_in_range(tables, query.selection), query)
         case ReceivedSince():
-            with transaction(tables):
-                return build_search_page(recent_posts(tables, query.selection), query)
+            with transaction(tables), closing(recent_posts(tables, query.selection)) as recent:
+                return build_search_page(recent, query)
         case Listed(listed):
             posts = read_posts(tables, [post_key(stream, seq) for stream, seq in listed])
             return build_search_page((post for _, post in posts if not post.deleted), query)
