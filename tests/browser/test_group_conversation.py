@@ -155,9 +155,8 @@ class IncidentTests(PartialCase):
         wait_for_text(ana, "#delete-recent-help", "4 posts")
         self.check_screen(ana, "muted")
         ana.find("#admin > header button").click()
-        wait_for_text(ana, ".post.collapsed", "4")
-        self.assertEqual(len(ana.find_all(".post")), 1)
-        self.check_screen(ana, "collapsed")
+        ana.wait_until_gone(".post")
+        self.check_screen(ana, "cleaned-up")
 
     def leave_group(self):
         ana, phone = self.ana, self.phone

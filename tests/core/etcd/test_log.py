@@ -117,7 +117,8 @@ class FailureTests(LogCase):
         for number in range(10):
             self.publish(cluster, 20, f"{number}-")
             cluster.run(0.6)
-        self.assertLess(len(cluster.etcd.keys_with_prefix(b"board/log/")), 120)
+        # The log grows between trims, so only its length after one is predictable.
+        cluster.until(lambda: len(cluster.etcd.keys_with_prefix(b"board/log/")) < 80, 3.0)
         victim.store.backlog = 0
         victim.free_disk()
         self.assert_converged(cluster, 200)
