@@ -5,6 +5,7 @@ letting it spin on refusals, and lets those who share a bucket take turns: an ow
 without a login.
 """
 
+from math import inf
 from typing import Final
 
 import attrs
@@ -105,9 +106,8 @@ class RateLimit:
             unit = FILE_BYTES_PER_UNIT if isinstance(request.operation, Download) else READ_BYTES_PER_UNIT
             bucket = self._buckets[request.bucket]
             # A debt that outlasts the wait would get the next request of a sequential reader refused.
-            bucket.credit = max(
-                bucket.credit - size / unit, min(bucket.credit, -bucket.rate * WAIT_SECONDS / 2)
-            )
+            floor = -inf if bucket.waiting else min(bucket.credit, -bucket.rate * WAIT_SECONDS / 2)
+            bucket.credit = max(bucket.credit - size / unit, floor)
 
     def tick(self, now: float) -> tuple[list[Request], list[Request]]:
         """Return the waiting requests that may start now, and those to refuse."""

@@ -181,6 +181,19 @@ class RateLimitTests(BotCase):
         self.change(self.ana, "sem_limite", True, which="robo")
         self.assertEqual(self.refusals(self.flood(self.robo)), [])
 
+    def test_large_replies_slow_one_reader_down_and_stop_many(self):
+        for _ in range(5):
+            self.say(self.ana, "x" * 30_000)
+        self.patch(rate_limit, "READ_BYTES_PER_UNIT", 1024)
+        self.change(self.ana, "limite_ritmo", True)
+        for _ in range(9):
+            self.done("history", **self.bia, channel="geral")
+        for _ in range(2):
+            refused = self.refusals(
+                [self.cluster.send("history", **self.bia, channel="geral") for _ in range(90)]
+            )
+        self.assertEqual(len(refused), 90)
+
     def test_muted_bot_does_not_slow_its_owner_down(self):
         self.change(self.ana, "limite_ritmo", True)
         self.change(self.ana, "silenciado", 60, which="robo")
