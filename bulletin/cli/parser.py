@@ -194,7 +194,7 @@ class CommandParser(ProgramOptions):
     """The text that the program's help shows below the options."""
     command: Command | None = None
     acts_as_token_holder = False
-    """Whether the command acts as whoever holds ``--token``, because no ``--user`` was given."""
+    """Whether the command authenticates as the owner of ``--token``, because no ``--user`` was given."""
 
     def __init__(self, environment: Mapping[str, str] = os.environ, called: str = "") -> None:
         super().__init__(environment, called)

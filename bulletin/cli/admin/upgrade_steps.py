@@ -26,11 +26,11 @@ class Step(Enum):
     )
     FINISH = N_(
         "All servers run the new version. The upgrade is held, so you can still go back, and new features "
-        "are off. To finish it for good, run: {finish}"
+        "are off. To finish it irreversibly, run: {finish}"
     )
     FINISHING = N_(
         "All servers run the new version, and the upgrade finishes within seconds. If it keeps waiting for a "
-        "server that is gone for good, run: {finish}"
+        "server that is permanently lost, run: {finish}"
     )
     NONE = N_("No upgrade is in progress. The board is at level {level}.")
 

@@ -74,7 +74,7 @@ class WebPool:
     def send(self, number: int, body: bytes) -> None:
         envelope, in_flight = msgpack.unpackb(body), self._in_flight[number]
         if (id_ := envelope["dados"]["id"]) in in_flight:
-            return  # TCP loses nothing, and the web role retries by itself
+            return  # TCP retransmits, and the web role retries
         in_flight.add(id_)
         self._queues[number].put(envelope)
         if self._workers[number] < min(len(in_flight), CONNECTIONS_MAX):

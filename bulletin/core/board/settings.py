@@ -221,7 +221,7 @@ ROLE: Final = declare("papel", Scope.CHANNEL, Key.USER, one_of(OWNER, MODERATOR,
 
 CREATED: Final = declare("criado", Scope.CHANNEL, Key.NONE, INTERNAL,
     Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_CHANNEL, restricts=False, first_level=19)
-"""Who has created a channel, and when. It is removed once another account posts there."""
+"""A channel's creator and creation time. They are removed once another account posts there."""
 
 BULK_DELETED: Final = declare("apagadas_em_massa", Scope.CHANNEL, Key.NONE, INTERNAL,
     Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_CHANNEL, restricts=False, first_level=19)

@@ -46,7 +46,7 @@ class Registration:
 
     @property
     def health(self) -> ServerHealth | None:
-        """What the server has last reported about itself, with the level filled in if it stated none."""
+        """The server's last report, with a default for a missing level."""
         health = None if self.last_heartbeat is None else self.last_heartbeat.condition
         return health if health is None or health.level else attrs.evolve(health, level=FIRST_LEVEL)
 

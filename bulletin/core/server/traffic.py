@@ -21,7 +21,7 @@ LISTED_MAX: Final = 10
 
 WRITE_COST: Final = 4
 WRITTEN_BYTES_PER_UNIT: Final = 2 * KIB
-"""What a write costs the board, in units of one read."""
+"""The cost of a write, in units of one read."""
 
 _NO_TRAFFIC: Final = (0, 0, 0, 0)
 

@@ -1,4 +1,4 @@
-"""What one request may cost a server. Each operation declares a budget, which ``test_budgets.py`` enforces."""
+"""Per-request cost limits. Each operation declares a budget, which ``test_budgets.py`` enforces."""
 
 from typing import Final
 

@@ -17,7 +17,7 @@ _COUNT: Final = Integer(0, CLOCK_MAX)
 
 @value
 class AccountTraffic:
-    """What one account has sent.
+    """One account's traffic counters.
 
     :param name: empty for all callers who name no user, or who lack that user's token.
     :param reads: an estimate, from the leader's share of them.
