@@ -1,31 +1,68 @@
-// Scripts directly in page/ predate the linter and are not checked. New ones go into a subfolder.
+import { dirname, relative, resolve, sep } from 'node:path';
 
 import js from '@eslint/js';
 import globals from 'globals';
 
-const PAGE = 'bulletin/roles/web/page/*/**/*.js';
+const PAGE = 'bulletin/roles/web/page';
 const TESTS = 'tests/browser/unit/**/*.js';
 
-// TypeScript's option checkJs would also report on the older scripts that a new one imports, so each new script opts in.
-const requireTsCheck = {
+// A script may import only from its own layer and from earlier ones.
+const LAYERS = ['basics', 'api', 'model', 'state', 'widgets', 'features', 'app', 'cluster', 'laboratory'];
+const WITHOUT_DOM = ['api', 'model', 'state'];
+
+// These predate the linter. Only their imports are checked.
+const UNTYPED = [
+  'api/ask', 'api/passwords', 'api/upload', 'app/chat', 'app/start', 'basics/dom', 'basics/sentences',
+  'basics/storage', 'basics/text', 'cluster/cluster.clocks', 'cluster/cluster', 'cluster/cluster.sentences',
+  'cluster/cluster.servers', 'cluster/cluster.story', 'features/account/account',
+  'features/account/devices', 'features/channels/settings', 'features/channels/topic',
+  'features/composer/attachments', 'features/composer/composer', 'features/conversation/actions',
+  'features/conversation/conversation', 'features/conversation/log', 'features/entry/login',
+  'features/inbox/search', 'features/sidebar/sidebar', 'model/files', 'model/formatting/markup',
+  'model/posts', 'state/writing/drafts', 'state/writing/outbox', 'widgets/attention', 'widgets/emojis',
+  'widgets/posts/pictures', 'widgets/question',
+].map((name) => `${PAGE}/${name}.js`);
+
+const layerOf = (path) => relative(PAGE, path).split(sep)[0];
+
+const layers = {
   create: (context) => ({
-    Program(node) {
-      if (!context.sourceCode.text.startsWith('// @ts-check\n')) context.report({ node, message: 'Begin the file with "// @ts-check".' });
+    'ImportDeclaration, ImportExpression'({ source }) {
+      const from = layerOf(context.filename);
+      const to = layerOf(resolve(dirname(context.filename), source.value));
+      const isAllowed = LAYERS.slice(0, LAYERS.indexOf(from) + 1).includes(to)
+        && !(WITHOUT_DOM.includes(from) && source.value.endsWith('/dom.js'));
+      if (!isAllowed) context.report({ node: source, message: `The layer "${from}" must not import this.` });
     },
   }),
 };
 
+// TypeScript's option checkJs would also report on the untyped scripts, so each script opts in.
+const requireTsCheck = {
+  create: (context) => ({
+    Program(node) {
+      if (context.sourceCode.text.startsWith('// @ts-check\n')) return;
+      context.report({ node, message: 'Begin the file with "// @ts-check".' });
+    },
+  }),
+};
+
+const rules = {
+  ...js.configs.recommended.rules,
+  eqeqeq: 'error',
+  'no-shadow': 'error',
+  'no-var': 'error',
+  'prefer-const': 'error',
+};
+
 export default [
-  { ignores: ['*', '!bulletin/', '!tests/', 'bulletin/roles/web/page/*.js'] },
+  { ignores: ['*', '!bulletin/', '!tests/'] },
   {
-    files: [PAGE, TESTS],
-    rules: { ...js.configs.recommended.rules, eqeqeq: 'error', 'no-shadow': 'error', 'no-var': 'error', 'prefer-const': 'error' },
-  },
-  {
-    files: [PAGE],
+    files: [`${PAGE}/**/*.js`],
     languageOptions: { ecmaVersion: 2022, globals: globals.browser },
-    plugins: { local: { rules: { 'require-ts-check': requireTsCheck } } },
-    rules: { 'local/require-ts-check': 'error' },
+    plugins: { local: { rules: { layers, 'require-ts-check': requireTsCheck } } },
+    rules: { 'local/layers': 'error', 'no-undef': 'error' },
   },
-  { files: [TESTS], languageOptions: { globals: globals.node } },
+  { files: [`${PAGE}/**/*.js`], ignores: UNTYPED, rules: { ...rules, 'local/require-ts-check': 'error' } },
+  { files: [TESTS], languageOptions: { globals: globals.node }, rules },
 ];

@@ -28,7 +28,7 @@ def index_of(cursor):
 
 
 def retry_delay(seconds, failures):
-    """As in ``sync/backoff.js``."""
+    """As in ``api/backoff.js``."""
     return max(seconds, min(seconds * 2**failures, 8)) * (0.5 + random.random())
 
 
@@ -106,7 +106,7 @@ class Page:
         await asyncio.gather(self._follow(), self._save_starts())
 
     async def _save_starts(self):
-        """As in ``sync/read-positions.js``."""
+        """As in ``state/unread/read-positions.js``."""
         await self.is_current.wait()
         pause = 1
         for channel, seq in self._starts.items():

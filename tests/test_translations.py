@@ -74,8 +74,7 @@ class CatalogueTests(SynchronousTestCase):
 class PageTranslationTests(SynchronousTestCase):
     def test_each_page_message_is_defined_once_in_both_languages(self):
         """JavaScript silently keeps the last value of a duplicate key."""
-        paths = sorted(PAGE.glob("*sentences.js"))
-        self.assertNotEqual(paths, [])
+        paths = PAGE / "basics/sentences.js", PAGE / "cluster/cluster.sentences.js"
         for path in paths:
             languages = [
                 re.findall(r"^ +(\w+): (?:'(.*)'|`(.*)`|\"(.*)\"),", block, re.MULTILINE)

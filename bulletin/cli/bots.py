@@ -13,7 +13,7 @@ if TYPE_CHECKING:
     from bulletin.cli.command_runner import CommandRunner
 
 SNIPPET_FILE: Final = Path(__file__).with_name("bot_program.txt")
-"""The page shows the same program (``bots/snippet.js``)."""
+"""The page shows the same program (``features/bots/snippet.js``)."""
 
 
 async def bot(client: "CommandRunner", action: str | None, name: str | None) -> None:

@@ -67,7 +67,7 @@ class ClusterTests(BrowserCase):
             """Return the final headline, the events, and each log's last and committed index as drawn."""
             return ana.driver.execute_async_script(
                 """const [answers, done] = arguments;
-                import('./cluster.story.js').then(({ Story, headline, reach }) => {
+                import('./cluster/cluster.story.js').then(({ Story, headline, reach }) => {
                   const story = new Story();
                   const events = answers.map((answer) => story.tell(answer).map(([event]) => event)).flat();
                   const last = answers.at(-1);

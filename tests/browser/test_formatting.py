@@ -35,7 +35,7 @@ class TextTests(SynchronousTestCase):
         self.addCleanup(self.reader.quit)
         self.reader.open("/icon.svg")
 
-    def evaluate(self, function, *lists, module="markup"):
+    def evaluate(self, function, *lists, module="model/formatting/markup"):
         """Call a JavaScript function, given as an expression, with each argument list; return the results."""
         script = f"const [lists, done] = arguments; import('/{module}.js').then((text) => done(lists.map(({function}))))"
         return self.reader.driver.execute_async_script(script, lists)
@@ -67,13 +67,13 @@ class TextTests(SynchronousTestCase):
 
     def check_examples_that_exports_and_pushes_share(self):
         texts = [[case["text"]] for case in FORMATTING_CASES]
-        plain = self.evaluate("([each]) => text.withoutMarks(each)", *texts, module="formatting/plain")
+        plain = self.evaluate("([each]) => text.withoutMarks(each)", *texts, module="model/formatting/plain")
         self.assertEqual(plain, [case["plain"] for case in FORMATTING_CASES])
         self.reader.open("/formatting/")  # an HTML document, unlike the icon
         # Markup would lose the line break at the start of a <pre>, so it gets one more.
         script = """([each]) => text.renderText(each, { user: 'ana', people: [], labels: () => new Map() })
           .innerHTML.replace(/<pre.*?>/g, '$&\\n')"""
-        outlines = map(outline, self.evaluate(script, *texts, module="log"))
+        outlines = map(outline, self.evaluate(script, *texts, module="features/conversation/log"))
         self.assertEqual(list(outlines), [case["outline"] for case in FORMATTING_CASES])
 
     def check_emphasis_and_code(self):
@@ -179,12 +179,12 @@ class TextTests(SynchronousTestCase):
             cut = self.evaluate(
                 "([each, length]) => text.beginning(each, length)",
                 *([f"a{each}b", 1 + part] for part in range(size + 1)),
-                module="text",
+                module="basics/text",
             )
             self.assertEqual(cut, ["a"] * size + [f"a{each}"])
         self.assertEqual(
             self.evaluate(
-                "([each]) => text.initials(each)", *([each] for each in emoji), module="names/initials"
+                "([each]) => text.initials(each)", *([each] for each in emoji), module="model/names/initials"
             ),
             emoji,
         )
@@ -199,7 +199,7 @@ class TextTests(SynchronousTestCase):
             };
             const button = Object.assign(document.createElementNS('http://www.w3.org/1999/xhtml', 'button'), { id: 'notify' });
             document.documentElement.append(button);
-            import(`/attention.js?${throws}`).then(({ offerNotifications }) => {
+            import(`/widgets/attention.js?${throws}`).then(({ offerNotifications }) => {
               offerNotifications();
               button.remove();
               done(!button.hidden);

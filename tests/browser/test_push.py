@@ -216,8 +216,8 @@ class ChromiumWorkerTests(BrowserCase):
         permission = {"permissions": ["notifications"], "origin": self.page.address}
         ana.driver.execute_cdp_cmd("Browser.grantPermissions", permission)
         ana.driver.execute_cdp_cmd("ServiceWorker.enable", {})
-        ana.run("navigator.serviceWorker.register('push/worker.js', { scope: './' })")
-        ana.run("return import('./storage.js').then(({ local }) => local.set('push', 'ana'))")
+        ana.run("navigator.serviceWorker.register('worker.js', { scope: './' })")
+        ana.run("return import('./basics/storage.js').then(({ local }) => local.set('push', 'ana'))")
         self.wait_for_bodies()
         for seq in (1, 3):
             self.push(seq, time.time() + self.timeout)  # never late, however slow the machine

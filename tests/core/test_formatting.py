@@ -45,7 +45,7 @@ class FormattingTests(SynchronousTestCase):
         texts = ["".join(random.choices(TOKENS, k=random.randint(1, 16))) for _ in range(20_000)]
         texts += ["[a](www.aあ[b](www.b))", "[a](www.a/b[0](c))"]
         texts += [f"http://u@{'a.' * 254}{end}:80/b" for end in ("a", "aa")]  # around the longest host
-        module = (Path(web.__file__).parent / "page" / "markup.js").as_uri()
+        module = (Path(web.__file__).parent / "page" / "model/formatting/markup.js").as_uri()
         command = [NODE.path, "--input-type=module", "--eval", PAGE_SCRIPT, module]
         output = subprocess.run(command, input=json.dumps(texts).encode(), capture_output=True, check=True)
         for text, expected in zip(texts, json.loads(output.stdout), strict=True):

@@ -22,7 +22,6 @@ from bulletin.roles.web.compression import accepts_gzip, compressed
 from bulletin.roles.web.errors import HttpResponse
 from bulletin.roles.web.http_channel import StreamingRequest
 from bulletin.roles.web.page_builds import Build
-from bulletin.roles.web.push import STATIC_HEADERS
 from bulletin.runtime.version import version
 
 _VERSION_PREFIX: Final = re.compile(r"^/assets/[0-9a-f]{16}(?=/.+\.(?:js|css)$)")
@@ -51,7 +50,6 @@ class StaticFile:
         if self._is_text:
             self._type += "; charset=utf-8"
         self._hash = hashlib.sha256(content).hexdigest()[:32]
-        self._headers = STATIC_HEADERS.get(url_path, {})
         self._versioned_path = f"/{prefix}{url_path}".encode()
 
     @cached_property
@@ -63,7 +61,7 @@ class StaticFile:
         caching = "max-age=31536000, immutable" if request.path == self._versioned_path else "no-cache"
         etag = f'"{self._hash}-gzip"' if self._is_text and accepts_gzip(request) else f'"{self._hash}"'
         status, body = (304, b"") if request.setETag(etag.encode()) else (200, self._content)
-        response = HttpResponse(status, body, self._type, {"Cache-Control": caching, **self._headers})
+        response = HttpResponse(status, body, self._type, {"Cache-Control": caching})
         return compressed(request, response, lambda _: self._compressed) if self._is_text else response
 
 

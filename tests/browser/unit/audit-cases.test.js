@@ -13,8 +13,8 @@ const CASES = TABLE.cases.map((each) => ({ ...TABLE.defaults, ...each }));
 async function describeCases(language) {
   Object.defineProperty(globalThis, 'navigator', { value: { language } });
   Date.now = () => 1000 * TABLE.defaults.timestamp;
-  const { describeEntry } = await import('../../../bulletin/roles/web/page/admin/audit.js');
-  const { time } = await import('../../../bulletin/roles/web/page/admin/times.js');
+  const { describeEntry } = await import('../../../bulletin/roles/web/page/features/admin/audit.js');
+  const { time } = await import('../../../bulletin/roles/web/page/features/admin/times.js');
   const describe = (entry) => describeEntry(entry, { user: String, channel: String });
   return CASES.map((entry) => ({
     entry,

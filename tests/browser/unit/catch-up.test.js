@@ -7,7 +7,7 @@ import './navigator.js';
 Object.assign(globalThis, { window: {}, location: new URL('http://board/'), document: { cookie: '', addEventListener() {} } });
 const page = '../../../bulletin/roles/web/page/';
 const [{ Store }, { markUnread, savePositions, saveReadPositions }, { Posts, rows }, { findConversations, recentConversations }] = await Promise.all(
-  ['sync/store.js', 'sync/read-positions.js', 'posts.js', 'sidebar/conversations.js'].map((name) => import(page + name)));
+  ['state/store.js', 'state/unread/read-positions.js', 'model/posts.js', 'features/sidebar/conversations.js'].map((name) => import(page + name)));
 
 const GROUP = 'grupo-0123456789ab';
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 
-import { targetOf, withChanges } from '../../../bulletin/roles/web/page/changes/pending.js';
+import { targetOf, withChanges } from '../../../bulletin/roles/web/page/model/pending.js';
 
 const POST = { channel: 'geral', seq: 3, message: 'a', enquete: { contagens: [0, 0], votantes: 0, votos: {} } };
 const change = (operation, fields, post = POST) => ({ operation, target: targetOf(post), fields });

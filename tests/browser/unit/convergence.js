@@ -28,7 +28,7 @@ Object.assign(globalThis, {
 
 const page = '../../../bulletin/roles/web/page/';
 const [{ askAs }, { Conversation }, { Loader }, { Store }, { ThreadList }] = await Promise.all(
-  ['ask.js', 'conversation.js', 'sync/loader.js', 'sync/store.js', 'threads/list.js'].map((name) => import(page + name)));
+  ['api/ask.js', 'features/conversation/conversation.js', 'state/loader.js', 'state/store.js', 'state/thread-list.js'].map((name) => import(page + name)));
 askAs('bia', () => {});
 
 /** Runs requests and timers until nothing is left. */

@@ -4,13 +4,13 @@ import assert from 'node:assert/strict';
 import test from 'node:test';
 import { setImmediate as settled } from 'node:timers/promises';
 
-import { suggest } from '../../../bulletin/roles/web/page/completion/suggestions.js';
-import { badgeDrawing } from '../../../bulletin/roles/web/page/inbox/badges.js';
-import { EVERYTHING, MENTIONS, MUTED } from '../../../bulletin/roles/web/page/inbox/levels.js';
-import { missedInChannel, missedInPrivate } from '../../../bulletin/roles/web/page/inbox/reach.js';
-import { MentionTally } from '../../../bulletin/roles/web/page/inbox/tally.js';
-import { MentionWatcher } from '../../../bulletin/roles/web/page/inbox/watcher.js';
-import { setDisplayNames } from '../../../bulletin/roles/web/page/names/directory.js';
+import { suggest } from '../../../bulletin/roles/web/page/features/composer/suggestions.js';
+import { badgeDrawing } from '../../../bulletin/roles/web/page/features/inbox/badges.js';
+import { EVERYTHING, MENTIONS, MUTED } from '../../../bulletin/roles/web/page/model/levels.js';
+import { missedInChannel, missedInPrivate } from '../../../bulletin/roles/web/page/features/composer/reach.js';
+import { MentionTally } from '../../../bulletin/roles/web/page/state/unread/tally.js';
+import { MentionWatcher } from '../../../bulletin/roles/web/page/state/unread/watcher.js';
+import { setDisplayNames } from '../../../bulletin/roles/web/page/model/names/directory.js';
 
 const PEOPLE = new Set(['ana', 'bia', 'caio']);
 setDisplayNames(Object.fromEntries([...PEOPLE].map((user) => [user, user])));

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 
-import { itemForKey } from '../../../bulletin/roles/web/page/keyboard/arrows.js';
+import { itemForKey } from '../../../bulletin/roles/web/page/widgets/arrows.js';
 
 const ITEMS = ['a', 'b', 'c'];
 

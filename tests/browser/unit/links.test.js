@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 
-import { address, parseAddress, postAddress } from '../../../bulletin/roles/web/page/links/address.js';
-import { channelLabels, linkChannels } from '../../../bulletin/roles/web/page/links/channels.js';
+import { address, parseAddress, postAddress } from '../../../bulletin/roles/web/page/basics/address.js';
+import { channelLabels, linkChannels } from '../../../bulletin/roles/web/page/model/formatting/channel-links.js';
 
 const among = (...names) => (name) => names.includes(name);
 

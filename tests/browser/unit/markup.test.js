@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 
-import { blocks, parts, partsFor, timesCalled } from '../../../bulletin/roles/web/page/markup.js';
+import { blocks, parts, partsFor, timesCalled } from '../../../bulletin/roles/web/page/model/formatting/markup.js';
 import { Random, SEED } from './random.js';
 
 const INHERITED = Object.getOwnPropertyNames(Object.prototype);

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 
-import { captionOf } from '../../../bulletin/roles/web/page/media/caption.js';
-import { uploadScale } from '../../../bulletin/roles/web/page/media/dimensions.js';
-import { avifHasMetadata, formatOf, videoHasLocation, withoutMetadata } from '../../../bulletin/roles/web/page/media/metadata.js';
+import { captionOf } from '../../../bulletin/roles/web/page/model/caption.js';
+import { uploadScale } from '../../../bulletin/roles/web/page/model/dimensions.js';
+import { avifHasMetadata, formatOf, videoHasLocation, withoutMetadata } from '../../../bulletin/roles/web/page/features/composer/metadata.js';
 import { Random } from './random.js';
 
 // Files are written as strings with one character for each byte.

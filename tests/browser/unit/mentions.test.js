@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import test from 'node:test';
 
-import { timesCalled } from '../../../bulletin/roles/web/page/markup.js';
-import { setDisplayNames } from '../../../bulletin/roles/web/page/names/directory.js';
+import { timesCalled } from '../../../bulletin/roles/web/page/model/formatting/markup.js';
+import { setDisplayNames } from '../../../bulletin/roles/web/page/model/names/directory.js';
 
 const TABLE = JSON.parse(readFileSync(new URL('../../support/mention_cases.json', import.meta.url)));
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 
-import { Pacer } from '../../../bulletin/roles/web/page/media/pacer.js';
+import { Pacer } from '../../../bulletin/roles/web/page/api/pacer.js';
 
 /** Sends chunks over a link, and returns the milliseconds that each took. */
 function send(pacer, roundTrip, mbit) {

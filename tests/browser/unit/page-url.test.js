@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 
-import { onThisPage, publicUrl, setPageUrl } from '../../../bulletin/roles/web/page/links/page-url.js';
+import { onThisPage, publicUrl, setPageUrl } from '../../../bulletin/roles/web/page/basics/page-url.js';
 
 test('links for other people use the announced URL only where the address bar has a loopback one', () => {
   for (const [here, announced, expected] of [

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import test from 'node:test';
 
 import './navigator.js';
-import { PeopleFinder } from '../../../bulletin/roles/web/page/people/finder.js';
+import { PeopleFinder } from '../../../bulletin/roles/web/page/model/names/finder.js';
 
 const NAMES = { vr: 'Vitória Ramos', ana: 'Ana Lima', Anabela: '', 'caio.lima': '', js: 'Silva, João', davi: 'Davi Vital', lu: 'Lúcia', lucia2: 'Lucia' };
 const finder = new PeopleFinder(Object.entries(NAMES).map(([name, shown]) => ({ name, display_name: shown })));

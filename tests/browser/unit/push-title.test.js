@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 
-import { notificationTitle } from '../../../bulletin/roles/web/page/names/push-title.js';
+import { notificationTitle } from '../../../bulletin/roles/web/page/model/names/push-title.js';
 
 const title = (...values) => notificationTitle(...values).replace(/[\u2068\u2069]/g, '');
 

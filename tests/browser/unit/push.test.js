@@ -5,9 +5,9 @@ import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { runInNewContext } from 'node:vm';
 
-import { obstacleTo } from '../../../bulletin/roles/web/page/push/obstacle.js';
+import { obstacleTo } from '../../../bulletin/roles/web/page/features/push/obstacle.js';
 
-const SOURCE = readFileSync(new URL('../../../bulletin/roles/web/page/push/worker.js', import.meta.url), 'utf8');
+const SOURCE = readFileSync(new URL('../../../bulletin/roles/web/page/worker.js', import.meta.url), 'utf8');
 const PAGE = 'https://board.test/turma/';
 const AN_HOUR_AGO = Date.now() / 1000 - 3600;
 

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import test from 'node:test';
 import { setImmediate as settled } from 'node:timers/promises';
 
-import { labelChip } from '../../../bulletin/roles/web/page/reactions/names.js';
+import { labelChip } from '../../../bulletin/roles/web/page/features/conversation/reaction-names.js';
 
 const POST = { channel: 'geral', seq: 3, clock: 9, reacoes: { '👍': ['bia'] }, contagens_reacoes: { '👍': 40 } };
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 
-import { reactionCount, withReactions } from '../../../bulletin/roles/web/page/sync/reactions.js';
+import { reactionCount, withReactions } from '../../../bulletin/roles/web/page/model/reactions.js';
 
 const TARGET = { channel: 'geral', seq: 3 };
 const SUMMARY = { ...TARGET, reacoes: { '👍': ['bia'], '❤': ['caio'] }, contagens_reacoes: { '👍': 40, '❤': 2 } };

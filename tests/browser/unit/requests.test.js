@@ -9,7 +9,7 @@ import './navigator.js';
 Object.assign(globalThis, { window: {}, isSecureContext: false, location: new URL('http://board/'), document: { cookie: '', hidden: true }, addEventListener() {} });
 const page = '../../../bulletin/roles/web/page/';
 const [{ Store }, { Loader }, { MentionWatcher }, { Conversation }] = await Promise.all(
-  ['sync/store.js', 'sync/loader.js', 'inbox/watcher.js', 'conversation.js'].map((name) => import(page + name)));
+  ['state/store.js', 'state/loader.js', 'state/unread/watcher.js', 'features/conversation/conversation.js'].map((name) => import(page + name)));
 
 const post = (seq, thread) => ({ type: 'channel', channel: 'geral', user: 'bia', seq, message: 'text', recebido: 1, responde: thread, thread });
 

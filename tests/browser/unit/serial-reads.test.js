@@ -4,8 +4,8 @@ import assert from 'node:assert/strict';
 import test from 'node:test';
 import { setImmediate as settled } from 'node:timers/promises';
 
-import { Refused, Unavailable } from '../../../bulletin/roles/web/page/ask.js';
-import { serialReads } from '../../../bulletin/roles/web/page/sync/serial-reads.js';
+import { Refused, Unavailable } from '../../../bulletin/roles/web/page/api/ask.js';
+import { serialReads } from '../../../bulletin/roles/web/page/api/serial-reads.js';
 
 /** Each text that is typed supersedes the earlier ones. The test settles the requests in `sent`. */
 function dialog(t) {

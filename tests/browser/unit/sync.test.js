@@ -3,9 +3,9 @@ import test from 'node:test';
 import { setImmediate as settled } from 'node:timers/promises';
 
 import './navigator.js';
-import { Posts } from '../../../bulletin/roles/web/page/posts.js';
-import { backOff, retryDelay, retryNow } from '../../../bulletin/roles/web/page/sync/backoff.js';
-import { coalesced } from '../../../bulletin/roles/web/page/sync/coalesced.js';
+import { Posts } from '../../../bulletin/roles/web/page/model/posts.js';
+import { backOff, retryDelay, retryNow } from '../../../bulletin/roles/web/page/api/backoff.js';
+import { coalesced } from '../../../bulletin/roles/web/page/basics/coalesced.js';
 
 test('requests during a run lead to exactly one more run', async () => {
   const running = [];

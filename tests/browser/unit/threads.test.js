@@ -7,7 +7,7 @@ import './navigator.js';
 Object.assign(globalThis, { window: {}, location: new URL('http://board/'), document: { cookie: '' } });
 const page = '../../../bulletin/roles/web/page/';
 const [{ Store }, { MentionWatcher }, { ThreadList }, { LIST, POSITIONS_MAX }] = await Promise.all(
-  ['sync/store.js', 'inbox/watcher.js', 'threads/list.js', 'threads/marks.js'].map((name) => import(page + name)));
+  ['state/store.js', 'state/unread/watcher.js', 'state/thread-list.js', 'state/unread/thread-marks.js'].map((name) => import(page + name)));
 
 const NAME = '#duvidas';
 const post = (seq, more = {}) => ({ type: 'channel', channel: 'duvidas', user: 'bia', seq, message: 'text', ...more });

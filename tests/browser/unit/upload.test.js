@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto';
 import test from 'node:test';
 
 import './navigator.js';
-import { upload } from '../../../bulletin/roles/web/page/upload.js';
+import { upload } from '../../../bulletin/roles/web/page/api/upload.js';
 
 const PIECE = 98304;
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 
-import { withVotes } from '../../../bulletin/roles/web/page/polls/votes.js';
+import { withVotes } from '../../../bulletin/roles/web/page/model/votes.js';
 
 const WHERE = { channel: 'geral', seq: 3 };
 const POST = { ...WHERE, enquete: { contagens: [1, 0], votantes: 1, votos: { ana: [1] } } };

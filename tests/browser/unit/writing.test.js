@@ -2,12 +2,12 @@ import assert from 'node:assert/strict';
 import test from 'node:test';
 
 import './navigator.js';
-import { closedShortCode, suggest } from '../../../bulletin/roles/web/page/completion/suggestions.js';
-import { excerpt } from '../../../bulletin/roles/web/page/formatting/plain.js';
-import { setDisplayNames } from '../../../bulletin/roles/web/page/names/directory.js';
-import { initials } from '../../../bulletin/roles/web/page/names/initials.js';
-import { fromFirstHit, highlighted, searchTerms } from '../../../bulletin/roles/web/page/preview/highlight.js';
-import { splitMention, withMention } from '../../../bulletin/roles/web/page/replies/mention.js';
+import { closedShortCode, suggest } from '../../../bulletin/roles/web/page/features/composer/suggestions.js';
+import { excerpt } from '../../../bulletin/roles/web/page/model/formatting/plain.js';
+import { setDisplayNames } from '../../../bulletin/roles/web/page/model/names/directory.js';
+import { initials } from '../../../bulletin/roles/web/page/model/names/initials.js';
+import { fromFirstHit, highlighted, searchTerms } from '../../../bulletin/roles/web/page/model/formatting/highlight.js';
+import { splitMention, withMention } from '../../../bulletin/roles/web/page/model/formatting/mention.js';
 
 setDisplayNames({ jp: 'João Pedro' });
 const SOURCES = { people: () => ['ana', 'jp'], recent: () => [], mayMentionAll: () => false, channels: () => ['geral', 'Turma A'] };

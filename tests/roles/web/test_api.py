@@ -175,21 +175,21 @@ class StaticFileTests(WebTestCase):
         page = self.request("/")
         self.assertIn("no-cache", page.head)
         [prefix] = set(re.findall(r'"(assets/\w+)/', page.body.decode()))
-        self.assertIn("immutable", self.request(f"/{prefix}/inbox/inbox.js").head)
-        for path in ("/inbox/inbox.js", "/assets/0123456789abcdef/inbox/inbox.js"):
+        self.assertIn("immutable", self.request(f"/{prefix}/features/inbox/inbox.js").head)
+        for path in ("/features/inbox/inbox.js", "/assets/0123456789abcdef/features/inbox/inbox.js"):
             response = self.request(path)
             self.assertEqual((response.status, "no-cache" in response.head), (200, True), path)
         for path in ("api/channels", "index.html", "missing.js"):
             self.assertEqual(self.request(f"/{prefix}/{path}").status, 404, path)
 
     def test_texts_are_compressed_only_for_clients_that_accept_gzip(self):
-        plain = self.request("/chat.js")
+        plain = self.request("/app/chat.js")
         for accepted in ("gzip", "br, GZIP;q=0.5", "gzip, deflate"):
-            response = self.request("/chat.js", Accept_Encoding=accepted)
+            response = self.request("/app/chat.js", Accept_Encoding=accepted)
             self.assertIn("content-encoding: gzip", response.head.lower())
             self.assertEqual(gzip.decompress(response.body), plain.body)
         for accepted in ("identity", "br, gzip;q=0", "gzip; q=0.0, br"):
-            self.assertEqual(self.request("/chat.js", Accept_Encoding=accepted).body, plain.body)
+            self.assertEqual(self.request("/app/chat.js", Accept_Encoding=accepted).body, plain.body)
         self.assertIn("vary: accept-encoding", plain.head.lower())
 
     def test_paths_outside_the_page_and_wrong_methods_are_refused(self):

@@ -20,7 +20,7 @@ class BundleTests(SynchronousTestCase):
         sources = (path for path in PAGE_DIRECTORY.rglob("*") if path.is_file())
         files = with_bundles({f"/{path.relative_to(PAGE_DIRECTORY)}": path.read_bytes() for path in sources})
         _retry, styles, script = loaded_by(files, "/index.html")
-        self.assertLess(styles.index(files["/base.css"]), styles.index(files["/chat.css"]))
+        self.assertLess(styles.index(files["/basics/base.css"]), styles.index(files["/app/chat.css"]))
         self.assertIn(b"class Conversation ", script)
         self.assertNotIn(b"class AdminDialog ", script)
 

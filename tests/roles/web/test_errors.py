@@ -174,4 +174,4 @@ class CorsTests(WebTestCase):
 
     def test_static_files_are_served_to_any_origin(self):
         """Browsers send ``Origin`` when they load scripts, and a proxy may have rewritten ``Host``."""
-        self.assertEqual(self.request("/chat.js", Origin="https://board.example.org").status, 200)
+        self.assertEqual(self.request("/app/chat.js", Origin="https://board.example.org").status, 200)

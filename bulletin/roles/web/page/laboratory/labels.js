@@ -1,8 +1,8 @@
 // @ts-check
 // Puts events into words.
 
-import { duration } from '../cluster.sentences.js';
-import { language } from '../sentences.js';
+import { language } from '../basics/sentences.js';
+import { duration } from '../cluster/cluster.sentences.js';
 import { has, say } from './sentences.js';
 
 /** @import { Message, TraceEvent } from './types.js' */

@@ -1,9 +1,9 @@
 // @ts-check
 // What stands beside the diagram: the servers with their buttons, the story, the posts, the clocks and the clients.
 
-import { drawClocks } from '../cluster.clocks.js';
-import { duration, list, say as clusterSay } from '../cluster.sentences.js';
-import { arrange, element } from '../dom.js';
+import { arrange, element } from '../basics/dom.js';
+import { drawClocks } from '../cluster/cluster.clocks.js';
+import { duration, list, say as clusterSay } from '../cluster/cluster.sentences.js';
 import { mean, median } from './averages.js';
 import { describe, processName, signed, timeText } from './labels.js';
 import { isPost } from './path.js';

@@ -1,8 +1,8 @@
 // @ts-check
 // Posts to the board for the experiments: as the person who is logged in, and through the ordinary API.
 
-import { pause, random, timeout } from '../ask.js';
-import { local, session } from '../storage.js';
+import { pause, random, timeout } from '../api/ask.js';
+import { local, session } from '../basics/storage.js';
 import { say } from './sentences.js';
 
 const CHANNEL = 'laboratory';

@@ -1,7 +1,7 @@
 // @ts-check
 // Shows the exercises, and reads their answers.
 
-import { element } from '../dom.js';
+import { element } from '../basics/dom.js';
 import { HEADER, drawBody, drawHeader, shape } from './diagram.js';
 import { LETTERS, lamportTask, leaderTask, orderTask } from './exercises.js';
 import { laneName } from './labels.js';

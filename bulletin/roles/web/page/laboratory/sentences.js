@@ -1,7 +1,7 @@
 // @ts-check
 // The sentences of the laboratory. {name} stands for a value.
 
-import { sentenceTable } from '../i18n/table.js';
+import { sentenceTable } from '../basics/sentence-table.js';
 
 const ENGLISH = {
   // the page

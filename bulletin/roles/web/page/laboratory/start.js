@@ -1,12 +1,12 @@
 // @ts-check
 // The laboratory's page: polls for events while it is visible, and wires up the controls.
 
-import { pause, timeout } from '../ask.js';
-import { drawAxis } from '../cluster.clocks.js';
-import { say as clusterSay } from '../cluster.sentences.js';
-import { element } from '../dom.js';
-import { language } from '../sentences.js';
-import { session } from '../storage.js';
+import { pause, timeout } from '../api/ask.js';
+import { element } from '../basics/dom.js';
+import { language } from '../basics/sentences.js';
+import { session } from '../basics/storage.js';
+import { drawAxis } from '../cluster/cluster.clocks.js';
+import { say as clusterSay } from '../cluster/cluster.sentences.js';
 import { jsonLines, shiviz } from './formats.js';
 import { describe } from './labels.js';
 import { setText, showClients, showClocks, showHeadline, showPosts, showRound, showServers, showStory } from './panels.js';

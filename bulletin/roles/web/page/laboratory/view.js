@@ -1,7 +1,7 @@
 // @ts-check
 // The large diagram: live or frozen, with a chosen event or post, and its replay.
 
-import { element } from '../dom.js';
+import { element } from '../basics/dom.js';
 import { HEADER, boxesOf, columns, drawBody, drawHeader, shape, standalone } from './diagram.js';
 import { describe, explainClock, timeText } from './labels.js';
 import { advance, chooseLanes, place, timeOf } from './layout.js';

@@ -1,0 +1,118 @@
+// Requests to the board, see docs/reference/http.md.
+
+import { say } from '../basics/sentences.js';
+import { backOff } from './backoff.js';
+
+/** No answer, or one that says: send the same request again in `after` seconds. `code` is the board's reason, if it gave one. */
+export class Unavailable extends Error {
+  constructor(after, code) {
+    super('unavailable');
+    this.after = after;
+    this.code = code;
+  }
+}
+
+/** A final answer: sending the request again won't help. */
+export class Refused extends Error {
+  constructor(answer) {
+    super(answer.description);
+    this.code = answer.erro;
+    this.similar = answer.parecido;
+    this.doubtsLogin = false;
+    this.isOtherBoard = false;
+  }
+}
+
+/** A reverse proxy refused the request for the size of its body, URL or headers. */
+export class TooLargeForProxy extends Refused {
+  constructor() {
+    super({ erro: 'grande_demais', description: say('tooLargeForProxy') });
+  }
+}
+
+/** For reads in the background: if a channel is gone or closed to this person, the list of channels tells. */
+export function ignoreRefusal(error) {
+  if (!(error instanceof Refused)) throw error;
+}
+
+/** Random bytes in hexadecimal. Browsers have crypto.randomUUID only with HTTPS. */
+export const random = (bytes) => Array.from(crypto.getRandomValues(new Uint8Array(bytes)), (byte) => byte.toString(16).padStart(2, '0')).join('');
+
+export const pause = (seconds) => new Promise((resolve) => setTimeout(resolve, seconds * 1000));
+
+let me = ''; // the server finds by it what proves the name in this browser
+let doubted = () => {};
+
+/** From now on requests are made for this person. doubt() is called if the board wants a password. */
+export function askAs(user, doubt) {
+  me = user;
+  doubted = doubt;
+  // When a login ends, every request in the background is refused at once. doubt() handles that for all of them.
+  addEventListener('unhandledrejection', (event) => event.reason?.doubtsLogin && event.preventDefault());
+}
+
+let expectedBoard = '';
+
+/** From now on, writes take effect only on the board with this id. */
+export function expectBoard(id) {
+  expectedBoard = id;
+}
+
+/** A signal that ends a request after some milliseconds. Safari 15 has no AbortSignal.timeout. */
+export function timeout(duration) {
+  const controller = new AbortController();
+  setTimeout(() => controller.abort(), duration);
+  return controller.signal;
+}
+
+async function ask(name, request) {
+  const headers = { 'Bulletin-Names': 'wire', ...request.headers };
+  const response = await fetch(`api/${name}`, { signal: timeout(15000), ...request, headers }).catch(() => null);
+  const answer = await response?.json().catch(() => null);
+  if (!answer || !(response.ok || answer.erro)) {
+    // This is not the board's answer. A proxy's other errors can pass, even a 404 while the web role restarts.
+    throw [413, 414, 431].includes(response?.status) ? new TooLargeForProxy() : new Unavailable(1);
+  }
+  if (response.ok) return answer;
+  const removed = answer.erro === 'usuario_removido' && answer.campo === 'user';
+  const doubtsLogin = (response.status === 401 || removed) && name !== 'login';
+  if (doubtsLogin) doubted();
+  if (('tente_em' in answer && answer.erro !== 'muitas_tentativas') || [502, 503, 504].includes(response.status)) throw new Unavailable(answer.tente_em || 1, answer.erro);
+  throw Object.assign(new Refused(answer), { doubtsLogin, isOtherBoard: response.status === 412 });
+}
+
+const WITH_SUMMARIES = ['files', 'history', 'mentions', 'pins', 'search', 'thread', 'threads'];
+const summaryFields = (name) => me && WITH_SUMMARIES.includes(name) && { voter: me, summary_for: me };
+
+/** A large poll lists only the user's own vote, and a popular post only a few of those who reacted, unless `allNames` is set. */
+export function read(name, fields = {}, { allNames = false } = {}) {
+  const reader = me && { user: me, ...(!allNames && summaryFields(name)) };
+  return ask(`${name}?${new URLSearchParams({ ...reader, ...fields })}`, {});
+}
+
+const REQUEST_MAX = 1024 * 1024; // bytes
+
+export async function write(name, fields, { board = expectedBoard, keepalive = false } = {}) {
+  const body = JSON.stringify({ ...summaryFields(name), ...fields }); // a search is posted
+  // A server may close the connection while such a body is being sent, which looks like an outage: the outbox would retry for ever.
+  if (fields.message && new Blob([body]).size > REQUEST_MAX) throw new Refused({ erro: 'grande_demais', description: say('textTooLong') });
+  const headers = { 'Content-Type': 'application/json', ...(board && name !== 'login' && { 'Bulletin-Board': board }) }; // a new board needs a login first
+  return ask(name, { method: 'POST', headers, body, keepalive });
+}
+
+export const writeBytes = (name, fields, body, options) =>
+  ask(`${name}?${new URLSearchParams(fields)}`, { method: 'POST', headers: { 'Content-Type': 'application/octet-stream' }, body, ...options });
+
+/** Repeats a request until there is a final answer, or until `wanted()` is false: then the result is null. */
+export async function insist(request, wanted = () => true) {
+  for (let failures = 0; wanted(); failures += 1) {
+    try {
+      const answer = await request();
+      return wanted() ? answer : null;
+    } catch (error) {
+      if (!(error instanceof Unavailable)) throw error;
+      await backOff(error.after, failures);
+    }
+  }
+  return null;
+}

@@ -1,0 +1,123 @@
+// The board's changes as the page gets them: see "Changes" in docs/reference/protocol.md.
+
+interface Profile {
+  name: string;
+  display_name: string;
+  has_password: boolean;
+  administrator: boolean;
+  removed: boolean;
+  muted_until: number;
+}
+
+/** The reply of `settings` without a channel. The user's own settings are missing until it has come. */
+interface AccountSettings {
+  nome?: string;
+  pagina?: string;
+  politica?: string;
+  criar_canais?: string;
+  administrador?: boolean;
+  silenciado?: Record<string, number>;
+  privados?: string[];
+  anuncios?: string[];
+  fios?: string[];
+  avisos?: Record<string, import('../model/levels.js').Level>;
+  lido?: Record<string, number>;
+  lido_fios?: Record<string, number>;
+  seguindo?: Record<string, number>;
+  novos?: string[];
+  /** The members of each of the user's group conversations. */
+  grupos?: Record<string, string[]>;
+  /** The time of the last post in each of them. */
+  grupos_recebido?: Record<string, number>;
+  importados?: Record<string, number>;
+  /** The last post of each channel that only members may read. It is there only for a user with a password. */
+  canais?: Record<string, number>;
+  /** Whether any of the user's devices gets push notifications. */
+  push?: boolean;
+  ficha?: Record<string, { este: boolean }>;
+}
+
+interface ChannelList {
+  channels: string[];
+  seqs: (number | null)[];
+  titulos?: Record<string, string>;
+  arquivados?: string[];
+  more: boolean;
+}
+
+interface ReactionsEvent {
+  event: 'reactions';
+  channel?: string;
+  /** The recipient, if the post is a private message. */
+  dst?: string;
+  seq: number;
+  added: Record<string, string[]>;
+  removed: Record<string, string[]>;
+  /** Of all emojis on the post. The user's own change has none, since it is shown before its event arrives. */
+  counts?: Record<string, number>;
+}
+
+interface VotesEvent {
+  event: 'votes';
+  channel: string;
+  seq: number;
+  counts?: number[];
+  voters?: number;
+  votes: Record<string, number[]>;
+}
+
+interface ThreadEvent {
+  event: 'thread';
+  channel: string;
+  /** The thread's first post, or 0 for the list of threads. */
+  seq: number;
+  following: number | null;
+  read: number | null;
+}
+
+interface ChannelEvent {
+  event: 'channel';
+  channel: string;
+  deleted?: boolean;
+  seq?: number;
+  apagado_ate?: number;
+  /** The last imported post. Those come without events of their own. */
+  importado_ate?: number;
+  em_massa?: number[];
+  settings?: ChannelSettings & { titulo: string };
+}
+
+type BoardEvent =
+  | { event: 'post' | 'edit'; post: Post; quoted?: Post; summary?: import('../state/thread-list.js').Summary }
+  | ReactionsEvent
+  | VotesEvent
+  | ChannelEvent
+  | ThreadEvent
+  | { event: 'stale'; channel?: string; seq?: number }
+  | { event: 'people'; people: Profile[] }
+  | { event: 'board'; settings: AccountSettings }
+  | { event: 'account' }
+  | { event: 'read'; conversation: string; seq: number }
+  | { event: 'present'; here: string[]; gone: string[] };
+
+/** `unread`: a conversation's read position has gone down. `lowered`: the board has saved that. */
+type UnreadChange = { event: 'unread'; name: string } | { event: 'lowered' };
+
+/** What the store tells its listeners: an event of the board, or that it has loaded something. */
+type Change = (BoardEvent | UnreadChange | { event: 'settings' | 'channels' | 'loading' | 'loaded' | 'counts' } | { event: 'reloaded'; streams: string[] }) & {
+  /** It happened while the page was disconnected. */
+  missed?: boolean;
+  /** For a post: the store did not know it. */
+  isNew?: boolean;
+  /** The store lacks earlier posts of the channel, so it can't count the unread ones. */
+  hasGap?: boolean;
+  /** For a thread: only the board can tell which of its replies are for the user now. */
+  needsRecount?: boolean;
+};
+
+/** The events between two cursors. */
+interface Batch {
+  since: string;
+  cursor: string;
+  events: BoardEvent[];
+}

@@ -1,0 +1,115 @@
+// @ts-check
+// The page's event stream. All tabs of a user share one, because browsers allow only six connections to a site.
+//
+// Every new tab opens a stream. The tab with the youngest stream shares its messages with the others, which close theirs.
+// A tab also opens one when it comes to the front, because browsers suspend hidden tabs.
+// (Web Locks would choose a tab, too, but browsers have them only with HTTPS.) The cursors show each tab what a change of streams has lost.
+
+import { tabs as connect } from '../basics/storage.js';
+import { Refused, Unavailable, read } from './ask.js';
+import { retryDelay } from './backoff.js';
+
+const SILENCE = 25000; // ms; the web role sends `alive` every 10 s
+const FIRST_RETRY_SECONDS = 0.5;
+
+/**
+ * `lost` means that the stream has failed, or that the web role can't reach the servers. The next `changes` ends that.
+ * @typedef {{kind: 'changes', data: Batch} | {kind: 'present', data: {here: string[], gone: string[]}} | {kind: 'build', data: string} | {kind: 'opened' | 'alive' | 'lost' | 'left'}} Message
+ */
+
+export class Stream {
+  /** @type {EventSource | null} This tab's stream, also while it waits to reconnect. */
+  #source = null;
+  /** When this tab's stream opened, or 0. */
+  #born = 0;
+  #heard = Date.now();
+  #failures = 0;
+
+  /**
+   * @param {string} user
+   * @param {(message: Message) => void} receive
+   */
+  constructor(user, receive) {
+    this.user = user;
+    this.receive = receive;
+    this.tabs = /** @type {BroadcastChannel} */ (connect(user));
+    this.tabs.onmessage = ({ data }) => this.#fromOtherTab(data);
+    setInterval(() => this.#check(), 5000);
+    document.addEventListener('visibilitychange', () => (document.hidden || this.#source ? this.#check() : this.open()));
+    addEventListener('online', () => this.#source && this.open());
+    addEventListener('pagehide', () => this.#leave());
+    document.addEventListener('freeze', () => this.#leave());
+    addEventListener('pageshow', (event) => event.persisted && this.open());
+    this.open();
+  }
+
+  /** Opens a new stream, with the cookies that the browser has now. */
+  open() {
+    this.#close();
+    this.#heard = Date.now();
+    const source = (this.#source = new EventSource(`api/feed?user=${encodeURIComponent(this.user)}`));
+    source.onopen = () => {
+      this.#born = Date.now() + Math.random();
+      this.#share({ kind: 'opened' });
+    };
+    for (const kind of /** @type {const} */ (['changes', 'present', 'build', 'alive', 'lost'])) {
+      source.addEventListener(kind, ({ data }) => {
+        this.#heard = Date.now();
+        if (kind === 'alive') this.#failures = 0; // not before: a full web role may close the stream again
+        this.#share({ kind, data: JSON.parse(data) });
+      });
+    }
+    source.onerror = () => {
+      if (source.readyState === EventSource.CLOSED) this.#checkLogin();
+      source.close(); // the browser itself would retry without a random delay
+      this.#share({ kind: 'lost' });
+      this.#born = 0;
+      setTimeout(() => this.#source === source && this.open(), retryDelay(FIRST_RETRY_SECONDS, this.#failures++));
+    };
+  }
+
+  /** A browser doesn't say why a stream was refused. If the login has ended, this request makes the page ask for it. */
+  async #checkLogin() {
+    try {
+      await read('changes');
+    } catch (error) {
+      if (!(error instanceof Refused || error instanceof Unavailable)) throw error;
+    }
+  }
+
+  /** Hands the stream over to another tab. */
+  #leave() {
+    if (this.#source) this.tabs.postMessage({ born: this.#born, kind: 'left' });
+    this.#close();
+  }
+
+  #close() {
+    this.#source?.close();
+    this.#source = null;
+    this.#born = 0;
+  }
+
+  /** @param {Message} message */
+  #share(message) {
+    this.tabs.postMessage({ ...message, born: this.#born });
+    this.receive(message);
+  }
+
+  /** @param {Message & {born: number}} message */
+  #fromOtherTab(message) {
+    const heard = (this.#heard = Date.now());
+    if (message.kind === 'left') {
+      setTimeout(() => this.#heard === heard && !this.#source && this.open(), document.hidden ? 500 + 2000 * Math.random() : 0);
+      return;
+    }
+    if (this.#born && message.born > this.#born) this.#close();
+    if (message.kind !== 'lost' || !this.#born) this.receive(message);
+  }
+
+  #check() {
+    // Hidden tabs wait longer: their timers run rarely, and a visible tab should take over first.
+    if (Date.now() - this.#heard < (this.#source || !document.hidden ? SILENCE : 4 * SILENCE)) return;
+    this.receive({ kind: 'lost' });
+    this.open();
+  }
+}

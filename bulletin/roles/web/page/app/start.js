@@ -1,0 +1,133 @@
+// The start of the page: who is it?
+
+import { Refused, askAs, insist, pause, write } from '../api/ask.js';
+import { element, find, ignoreDoubleClicks } from '../basics/dom.js';
+import { say, translate } from '../basics/sentences.js';
+import { forget, local, onChange, session } from '../basics/storage.js';
+import { endLogins } from '../features/account/account.js';
+import { startProfile } from '../features/account/profile.js';
+import { offerAdministration } from '../features/admin/menu.js';
+import { offerBots } from '../features/bots/menu.js';
+import { identify } from '../features/entry/entry.js';
+import { dropLink, restartOnLinks } from '../features/entry/links.js';
+import { logOutOthers } from '../features/entry/other-users.js';
+import { showBadges } from '../features/inbox/badges.js';
+import { offerSound } from '../features/inbox/chime.js';
+import { offerPush } from '../features/push/menu.js';
+import { unsubscribe } from '../features/push/subscription.js';
+import { isKnown, welcome } from '../state/unread/marks.js';
+import { saveOnLeaving } from '../state/unread/read-positions.js';
+import { closeNotifications, closeOutdatedNotifications, offerNotifications } from '../widgets/attention.js';
+import { showBoardName } from '../widgets/board-name.js';
+import { startMenu } from '../widgets/menu.js';
+import { question } from '../widgets/question.js';
+import { Chat } from './chat.js';
+
+const NAME = 'name';
+const AGAIN = 'again';
+const LATER = 3000; // ms after which the browser may read what only an installation needs: first come the posts
+const SENDING = 2; // seconds that posts have for being sent before the person leaves
+
+/** Firefox would put what was typed back into the fields, where the next person could find it. */
+function reloadWithEmptyForms() {
+  for (const form of document.forms) form.reset();
+  location.reload();
+}
+
+/** Shows the first screen with this name, and there the reason why the board doesn't take it. */
+function startAgain(user) {
+  session.remove(NAME);
+  if (local.get(NAME) === user) local.remove(NAME);
+  session.set(AGAIN, user);
+  reloadWithEmptyForms();
+}
+
+/** Shows the first screen, and nothing of the person who was here, not even the name of a channel in the address. */
+async function leave(user) {
+  forget(user);
+  closeNotifications();
+  showBadges(0, false);
+  history.replaceState(null, '', location.pathname);
+  find('chat').hidden = true;
+  document.body.append(say('left')); // this is seen for as long as the page's server is away
+  await unsubscribe(user).catch(console.warn); // if that fails, the subscription still ends with the login
+  while (!(await fetch(location.pathname).catch(() => null))?.ok) await pause(1);
+  reloadWithEmptyForms();
+}
+
+// A key that an input method uses chooses a character, and does nothing else here. Safari says so by the number 229 only.
+addEventListener('keydown', (event) => {
+  if (event.isComposing || event.keyCode === 229) event.stopImmediatePropagation();
+}, true);
+
+async function start() {
+  let chat = null;
+  translate(document);
+  showBoardName();
+  restartOnLinks((channel) => Boolean(chat?.board.exists(`#${channel}`)));
+  offerNotifications();
+  ignoreDoubleClicks();
+  // By default, a manifest is requested without the password or cookie that a reverse proxy may ask for.
+  setTimeout(() => document.head.append(element('link', { rel: 'manifest', href: 'manifest.json', crossOrigin: 'use-credentials' })), LATER);
+
+  const known = [session.get(NAME), local.get(NAME)].find((name) => name !== null && isKnown(name));
+  const { user, isChecked } = await identify(known, session.get(AGAIN) ?? '');
+  const previous = session.get(NAME) ?? session.get(AGAIN) ?? user;
+  if (previous !== user) for (const key of session.keys()) session.remove(key);
+  session.remove(AGAIN);
+  session.set(NAME, user);
+  local.set(NAME, user);
+  welcome(user);
+  if (isChecked) {
+    dropLink();
+    logOutOthers(user);
+  }
+  insist(endLogins);
+
+  let checking = false;
+  const check = async () => {
+    if (checking) return;
+    checking = true;
+    try {
+      await insist(() => write('login', { user }));
+      dropLink();
+    } catch (error) {
+      if (!(error instanceof Refused)) throw error;
+      startAgain(user); // the name has a password now, was removed, or is taken on a new board
+    }
+    checking = false;
+  };
+  askAs(user, check);
+
+  startMenu();
+  find('chat').hidden = false;
+  chat = new Chat(user);
+  const refresh = () => chat.loader.reloadLists();
+  startProfile(user, refresh);
+  offerBots(user);
+  offerAdministration(chat.account, refresh);
+  offerPush(user, chat.account);
+  offerSound();
+  closeOutdatedNotifications(chat.board);
+
+  const button = find('leave');
+  button.onclick = async () => {
+    button.disabled = true;
+    button.textContent = say('entering');
+    await Promise.race([Promise.all([chat.outbox.flush(), chat.board.proven && saveOnLeaving(chat.board)]), pause(SENDING)]);
+    button.disabled = false;
+    chat.show();
+    const count = chat.outbox.entries().length;
+    if (count) question({ title: say('unsent'), help: say('unsentHelp', { count }), button: say('leaveUnsent'), send: () => leave(user) });
+    else leave(user);
+  };
+  const leaveWithOthers = () => isKnown(user) || leave(user);
+  onChange(leaveWithOthers);
+  addEventListener('pageshow', leaveWithOthers); // the browser may show a page again as it was before
+  addEventListener('beforeunload', (event) => {
+    if (local.risks('outbox/') || local.risks('unsent/') || session.risks('draft/')) event.preventDefault();
+  });
+  if (!isChecked) await check(); // the board may be a new one
+}
+
+start();

@@ -1,9 +1,0 @@
-// @ts-check
-// The sentences for marking conversations as read.
-
-import { sentenceTable } from '../i18n/table.js';
-
-export const say = sentenceTable(
-  { markAllRead: 'Mark everything as read', allRead: 'Everything is marked as read', markRead: 'Mark as read' },
-  { markAllRead: 'Marcar tudo como lido', allRead: 'Tudo foi marcado como lido', markRead: 'Marcar como lido' },
-);

@@ -1,0 +1,35 @@
+// @ts-check
+// The audit log, newest entry first.
+
+import { write } from '../../api/ask.js';
+import { arrange, element } from '../../basics/dom.js';
+import { displayName } from '../../model/names/directory.js';
+import { describeEntry } from './audit.js';
+import { say } from './sentences.js';
+import { time } from './times.js';
+
+/** @typedef {import('./audit.js').Entry} Entry */
+
+/** @param {string} user A display name can change, so the log also gives the user name. */
+const fullName = (user) => (displayName(user) === user ? user : `${displayName(user)} (${user})`);
+
+/**
+ * @param {import('./dialog.js').AdminDialog} admin
+ * @returns {import('./dialog.js').View}
+ */
+export function auditTab(admin) {
+  const list = element('ol', { id: 'audit-log' });
+  const channel = (/** @type {string} */ name) => admin.account.board.shown(`#${name}`);
+  /** @param {{entry: Entry}} row */
+  const createRow = ({ entry }) => element('li', {},
+    element('span', {}, describeEntry(entry, { user: fullName, channel })),
+    element('time', { className: 'muted', dateTime: new Date(entry.timestamp * 1000).toISOString() }, time(entry.timestamp)));
+  return {
+    content: element('div', {}, element('p', { className: 'muted' }, say('auditHelp')), list),
+    async load() {
+      /** @type {Entry[]} */
+      const entries = (await write('settings', { user: admin.user, log: true })).settings.registro;
+      arrange(list, entries.map((entry, index) => ({ key: `${index} ${entry.timestamp}`, entry })).reverse(), createRow, undefined);
+    },
+  };
+}

@@ -1,0 +1,75 @@
+// @ts-check
+// The board's name, who may join it, and who creates and owns its channels.
+
+import { read } from '../../api/ask.js';
+import { element } from '../../basics/dom.js';
+import { say as sayCommon } from '../../basics/sentences.js';
+import { boardNameField, channelPolicyChoice, labelled, policyChoice } from '../entry/fields.js';
+import { say as sayEntry } from '../entry/sentences.js';
+import { rateLimitChoice } from './busiest.js';
+import { ownerlessChannels } from './ownerless.js';
+import { fetchPeople } from './people.js';
+import { say } from './sentences.js';
+
+/**
+ * @param {import('./dialog.js').AdminDialog} admin
+ * @returns {import('./dialog.js').View}
+ */
+export function boardTab(admin) {
+  const form = element('form', { id: 'board-form' });
+  const warning = element('p', { className: 'caution', role: 'status' });
+  const saved = element('span', { className: 'muted', role: 'status' });
+  const name = boardNameField('board-name-field', '');
+  const ownerless = ownerlessChannels(admin);
+  let stored = { name: '', policy: '', channelPolicy: '' };
+  const rateLimit = rateLimitChoice();
+  let withoutPassword = 0;
+  const chosenPolicy = () => String(new FormData(form).get('policy'));
+
+  /** What the chosen policy would do to the people who are here now. */
+  const consequence = () => {
+    const policy = chosenPolicy();
+    if (policy === stored.policy) return '';
+    if (stored.policy === 'convite') return say('becomesReadable');
+    if (policy === 'aberto' || !withoutPassword) return '';
+    return say(policy === 'convite' ? 'needInvitation' : 'needPassword', { count: withoutPassword });
+  };
+  form.oninput = () => {
+    saved.textContent = '';
+    warning.textContent = consequence();
+  };
+  form.onsubmit = (/** @type {Event} */ event) => {
+    event.preventDefault();
+    admin.attempt(async () => {
+      const chosen = { name: name.value.trim(), policy: chosenPolicy(), channelPolicy: String(new FormData(form).get('channel_policy')) };
+      if (chosen.name !== stored.name) await admin.set('nome', chosen.name);
+      stored.name = chosen.name; // each at once, since the next write may be refused
+      if (chosen.policy !== stored.policy) await admin.set('politica', chosen.policy);
+      stored.policy = chosen.policy;
+      admin.account.board.settings.politica = chosen.policy; // the next tab may be opened before the account has been reloaded
+      warning.textContent = '';
+      if (chosen.channelPolicy !== stored.channelPolicy) await admin.set('criar_canais', chosen.channelPolicy);
+      stored.channelPolicy = chosen.channelPolicy;
+      const { box } = rateLimit;
+      if (box.checked !== box.defaultChecked) await admin.set('limite_ritmo', box.checked || null);
+      box.defaultChecked = box.checked;
+      saved.textContent = say('saved');
+    });
+  };
+
+  return {
+    content: element('div', {}, form, ownerless.section),
+    async load() {
+      const { settings } = await read('settings');
+      const people = form.firstChild && !settings.sem_dono.length ? [] : await fetchPeople();
+      ownerless.show(settings.sem_dono, people);
+      if (form.firstChild) return; // a reload must not overwrite what is being typed
+      stored = { name: settings.nome, policy: settings.politica, channelPolicy: settings.criar_canais };
+      Object.assign(name, { value: stored.name, required: Boolean(stored.name) });
+      withoutPassword = people.filter((person) => !person.has_password && !person.removed).length;
+      rateLimit.box.defaultChecked = Boolean(settings.limite_ritmo);
+      form.append(labelled(sayEntry('boardName'), name), policyChoice(stored.policy), warning, channelPolicyChoice('channel-policy', stored.channelPolicy),
+        rateLimit.label, element('div', { className: 'controls' }, element('button', {}, sayCommon('save')), saved));
+    },
+  };
+}

@@ -1,0 +1,38 @@
+// @ts-check
+// The ways into the administrators' dialog. The dialog's scripts are loaded when it is first opened.
+
+import { element, find, icon } from '../../basics/dom.js';
+import { sentenceTable } from '../../basics/sentence-table.js';
+import { orOfferReload } from '../../widgets/lazy.js';
+import { addToMenu } from '../../widgets/menu.js';
+
+const say = sentenceTable(
+  { invite: 'Invite people', people: 'Manage people', board: 'Board settings' },
+  { invite: 'Convidar pessoas', people: 'Gerenciar pessoas', board: 'Configurações do mural' },
+);
+
+/**
+ * Adds the administrators' entries to the menu and the sidebar. They are hidden from everybody else.
+ * @param {import('../account/account.js').Account} account
+ * @param {() => unknown} refresh Reloads the account, the channels and the people.
+ */
+export function offerAdministration(account, refresh) {
+  /** @type {import('./dialog.js').AdminDialog | undefined} */
+  let dialog;
+  /** @param {import('./dialog.js').Tab} tab */
+  const open = async (tab) => {
+    const module = await orOfferReload(import('./dialog.js'));
+    if (!module) return;
+    dialog ??= new module.AdminDialog(account, refresh);
+    dialog.open(tab);
+  };
+  const tabs = /** @type {const} */ (['invite', 'people', 'board']);
+  const entries = tabs.map((tab) => element('button', { type: 'button', id: `open-${tab}`, hidden: true, onclick: () => open(tab) }, say(tab)));
+  const shortcut = element('button', { type: 'button', id: 'invite-shortcut', className: 'plain', hidden: true, onclick: () => open('invite') }, icon('M10 4v12M4 10h12'), say('invite'));
+  addToMenu('board', ...entries);
+  find('people')?.after(shortcut);
+  account.onChange(() => {
+    /** @type {HTMLElement} */ (find('cluster-link')).hidden = !account.administers && !('laboratory' in document.body.dataset);
+    for (const button of [...entries, shortcut]) button.hidden = !account.administers;
+  });
+}

@@ -1,0 +1,142 @@
+// @ts-check
+// What an administrator can do about one person.
+
+import { read } from '../../api/ask.js';
+import { element, icon } from '../../basics/dom.js';
+import { say as sayCommon } from '../../basics/sentences.js';
+import { MUTE_SECONDS } from '../../model/mute-durations.js';
+import { avatar, paintAvatar } from '../../widgets/people/avatar.js';
+import { question } from '../../widgets/question.js';
+import { askForDisplayName } from '../account/profile.js';
+import { badges, isMuted, muteLabel, shownName } from './people.js';
+import { deleteRecentPosts, deletionOffer } from './recent-posts.js';
+import { askForRemoval } from './removal.js';
+import { say } from './sentences.js';
+import { createLink, shareBox } from './share.js';
+
+/**
+ * A row with a title, an explanation and a button. Its elements stay when its texts change, so the button keeps the focus.
+ * @param {string} id
+ * @param {string} title
+ * @param {() => unknown} onclick
+ * @param {...HTMLElement} controls Shown before the button.
+ */
+function actionRow(id, title, onclick, ...controls) {
+  const help = element('small', { id: `${id}-help`, className: 'muted', 'aria-live': 'polite' });
+  const button = element('button', { type: 'button', id, className: 'outlined', 'aria-describedby': help.id, onclick });
+  const row = element('li', {}, element('div', {}, element('h4', {}, title), help), element('div', { className: 'controls' }, ...controls, button));
+  /** @param {{label: string, explanation: string, hidden?: boolean, disabled?: boolean}} state */
+  const update = ({ label, explanation, hidden = false, disabled = false }) => {
+    if (help.textContent !== explanation) help.textContent = explanation;
+    if (button.textContent !== label) button.textContent = label;
+    button.disabled = disabled;
+    row.hidden = hidden;
+  };
+  return { row, button, update };
+}
+
+/**
+ * @param {import('./dialog.js').AdminDialog} admin
+ * @param {import('./people.js').Person} person As last loaded.
+ * @param {() => void} back Returns to the list.
+ * @returns {import('./dialog.js').View}
+ */
+export function personView(admin, person, back) {
+  const { name } = person;
+  const isMe = name === admin.user;
+  const set = (/** @type {string} */ setting, /** @type {number | true | null} */ value) => admin.attempt(() => admin.set(setting, value, name));
+  /** Asks first, since the administrator may lose access, or somebody else gains all of it. */
+  const confirmAndSet = (/** @type {'appoint' | 'resign'} */ act, /** @type {string} */ setting, /** @type {true | null} */ value) => {
+    const values = { name: shownName(person) };
+    const send = () => admin.set(setting, value, name).then(() => admin.reload());
+    question({ title: say(`${act}Question`, values), help: say(`${act}Consequence`, values), user: '', button: say(act), send });
+  };
+
+  const resetLink = element('div', { className: 'wide' });
+  const reset = actionRow('reset-link', say('password'), () => admin.attempt(async () => {
+    const { url } = await createLink(admin, { kind: 'reset', which: name });
+    resetLink.replaceChildren(await shareBox(admin, url, say('resetLink'), say('resetLinkHelp', { name: shownName(person) })));
+    resetLink.querySelector('button').focus();
+  }));
+  reset.row.append(resetLink);
+
+  const duration = element('select', { id: 'mute-duration', 'aria-label': sayCommon('howLong') },
+    ...Object.entries(MUTE_SECONDS).map(([label, value]) => element('option', { value, selected: label === 'hour1' }, sayCommon(label))));
+  const deletion = deletionOffer('mute-delete');
+  let deleted = ''; // says how many posts
+  const everything = element('input', { type: 'checkbox', id: 'delete-everything', onchange: () => show() });
+  const deletePosts = () => deleteRecentPosts(admin.user, [name], (sentence) => {
+    deleted = sentence;
+    show();
+  }, everything.checked);
+  const mute = actionRow('mute', say('posting'), () => (isMuted(person) ? set('silenciado', null) : admin.attempt(async () => {
+    const deletes = deletion.box.checked;
+    await admin.set('silenciado', Number(duration.value), name);
+    everything.checked = false; // its row was hidden
+    if (deletes) await deletePosts();
+    deletion.box.checked = false;
+  })), duration);
+  deletion.label.classList.add('wide');
+  mute.row.append(deletion.label);
+
+  const posts = actionRow('delete-recent', say('recentPosts'), () =>
+    question({ title: say('deleteRecentQuestion', { name: shownName(person) }), help: say(everything.checked ? 'deleteEverythingHelp' : 'deleteRecentHelp'), user: '', button: sayCommon('delete'), send: deletePosts }));
+  posts.button.classList.add('danger');
+  posts.row.append(element('label', { className: 'tick wide' }, everything, element('span', {}, say('deleteEverything'))));
+
+  let limit = { isOn: false, isExempt: false };
+  const exemption = actionRow('exempt', say('rateLimit'), () => set('sem_limite', limit.isExempt ? null : true));
+
+  const rename = actionRow('rename', say('displayName'), () =>
+    askForDisplayName(admin.user, name, say('renameHelp', { name }), () => Promise.all([admin.reload(), admin.refresh()])));
+
+  const role = actionRow('appoint', say('role'), () => {
+    if (!person.administrator) confirmAndSet('appoint', 'administrador', true);
+    else if (isMe) confirmAndSet('resign', 'administrador', null);
+    else set('administrador', null);
+  });
+
+  const removal = actionRow('remove-person', say('access'), () => (person.removed ? set('banido', null) : admin.attempt(() => askForRemoval(admin, person, deletePosts))));
+
+  const face = avatar(name);
+  const heading = element('h3', { tabIndex: -1, dir: 'auto' });
+  const labels = element('div', { className: 'badges' });
+  const show = () => {
+    const { removed, administrator, has_password: hasPassword } = person;
+    paintAvatar(face, name);
+    heading.textContent = shownName(person);
+    labels.replaceChildren(...badges(person));
+    duration.hidden = deletion.label.hidden = isMuted(person);
+    posts.update({ label: sayCommon('delete'), explanation: deleted || say(everything.checked ? 'deleteEverythingHelp' : 'deleteRecentHelp'), hidden: !removed && !isMuted(person) });
+    reset.update({ label: say('createResetLink'), explanation: say(hasPassword ? 'resetHelp' : 'resetHelpNoPassword'), hidden: removed || isMe || Boolean(person.owner) });
+    mute.update({ label: sayCommon(isMuted(person) ? 'unmute' : 'mute'), explanation: isMuted(person) ? muteLabel(person) : say('muteHelp'), hidden: removed || isMe });
+    exemption.update({
+      label: say(limit.isExempt ? 'endExemption' : 'exempt'),
+      explanation: say(limit.isExempt ? 'isExempt' : 'isLimited'),
+      hidden: removed || !limit.isOn || !(person.owner || limit.isExempt),
+    });
+    rename.update({ label: say('rename'), explanation: say(removed ? 'renameRemovedHelp' : 'logsInAs', { name }) });
+    role.update({
+      label: say(!administrator ? 'appoint' : isMe ? 'resign' : 'demote'),
+      explanation: say(hasPassword ? 'administratorHelp' : 'administratorNeedsPassword'),
+      disabled: !hasPassword,
+      hidden: removed || Boolean(person.owner),
+    });
+    removal.update({ label: say(removed ? 'restore' : 'remove'), explanation: say(removed ? 'restoreHelp' : 'removeHelp'), hidden: isMe });
+    removal.button.classList.toggle('danger', !removed);
+  };
+  show();
+
+  return {
+    content: element('div', { id: 'person' },
+      element('button', { type: 'button', id: 'all-people', className: 'plain', onclick: back }, icon('m12 5-5 5 5 5'), say('allPeople')),
+      element('div', { className: 'identity' }, face, element('div', {}, heading, labels)),
+      element('ul', { className: 'action-rows' }, ...[reset, mute, posts, exemption, rename, role, removal].map(({ row }) => row))),
+    async load() {
+      const [{ people }, { settings }] = await Promise.all([read('people', { which: name }), read('settings')]);
+      [person] = people;
+      limit = { isOn: settings.limite_ritmo, isExempt: settings.sem_limite?.[name] === true };
+      show();
+    },
+  };
+}

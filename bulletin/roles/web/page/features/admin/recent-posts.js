@@ -1,0 +1,49 @@
+// @ts-check
+// Deletes what somebody posted in the channels in the last day, which administrators can add to a mute or a removal.
+
+import { random, write } from '../../api/ask.js';
+import { element } from '../../basics/dom.js';
+import { sentenceTable } from '../../basics/sentence-table.js';
+
+const say = sentenceTable(
+  {
+    offer: 'Also delete their posts of the last 24 hours, in all channels',
+    none: 'There were no posts to delete.',
+    one: '1 post was deleted.',
+    many: '{count} posts were deleted.',
+  },
+  {
+    offer: 'Apagar também as mensagens das últimas 24 horas, em todos os canais',
+    none: 'Não havia mensagens para apagar.',
+    one: '1 mensagem foi apagada.',
+    many: '{count} mensagens foram apagadas.',
+  },
+);
+
+/**
+ * Returns a checkbox that offers the deletion, and its label.
+ * @param {string} id
+ * @returns {{box: HTMLInputElement, label: HTMLElement}}
+ */
+export function deletionOffer(id) {
+  const box = element('input', { type: 'checkbox', id });
+  return { box, label: element('label', { className: 'tick' }, box, element('span', {}, say('offer'))) };
+}
+
+/**
+ * Deletes batch after batch, and says after each one how many posts that makes.
+ * @param {string} user The administrator.
+ * @param {string[]} authors
+ * @param {(sentence: string) => void} report
+ * @param {boolean} everything Whether private messages and new channels are deleted too.
+ */
+export async function deleteRecentPosts(user, authors, report, everything = false) {
+  let count = 0;
+  for (const which of authors) {
+    for (let deleted = 1; deleted; ) {
+      ({ deleted } = await write('delete_recent', { user, which, everything, id: random(16) }));
+      count += deleted;
+      report(say(count > 1 ? 'many' : count ? 'one' : 'none', { count }));
+    }
+  }
+}

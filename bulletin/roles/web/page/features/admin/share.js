@@ -1,0 +1,64 @@
+// @ts-check
+// Creates invitation and reset links, and shows a link with its QR code.
+
+import { random, write } from '../../api/ask.js';
+import { copy, element } from '../../basics/dom.js';
+import { isLoopback, publicUrl } from '../../basics/page-url.js';
+import { say as sayCommon } from '../../basics/sentences.js';
+import { say } from './sentences.js';
+
+/** @typedef {import('./dialog.js').AdminDialog} AdminDialog */
+
+const KEY_BYTES = 16;
+const COPIED_MS = 2000;
+
+/**
+ * Creates a link. The board stores only its key's hash, so the URL can't be shown again later.
+ * @param {AdminDialog} admin
+ * @param {{kind: 'invite' | 'reset', which?: string, days?: number}} fields
+ * @returns {Promise<{id: string, url: string}>}
+ */
+export async function createLink(admin, fields) {
+  const key = random(KEY_BYTES);
+  const { link: id } = await write('create_link', { user: admin.user, key, ...fields });
+  return { id, url: `${publicUrl()}#${fields.kind}=${key}` };
+}
+
+/**
+ * Shows a QR code as large as the window, for a projector. Any click closes it.
+ * @param {string} image
+ * @param {string} label
+ */
+function enlarge(image, label) {
+  const dialog = element('dialog', { id: 'large-qr', 'aria-label': label, onclick: () => dialog.close(), onclose: () => dialog.remove() },
+    element('img', { src: image, alt: say('qrCode') }), element('button', { type: 'button' }, say('close')));
+  document.body.append(dialog);
+  dialog.showModal();
+}
+
+/**
+ * Returns a box with a link, its QR code, and buttons to pass it on.
+ * @param {AdminDialog} admin
+ * @param {string} url
+ * @param {string} label
+ * @param {string} help
+ */
+export async function shareBox(admin, url, label, help) {
+  const { image } = await write('qr', { user: admin.user, text: url });
+  const field = element('input', { readOnly: true, value: url, onfocus: () => field.select() });
+  const copyButton = element('button', { type: 'button', 'aria-live': 'polite' }, say('copyLink'));
+  copyButton.onclick = () => {
+    copyButton.textContent = sayCommon(copy(url) ? 'copied' : 'notCopied');
+    setTimeout(() => (copyButton.textContent = say('copyLink')), COPIED_MS);
+  };
+  const share = () => navigator.share({ url }).catch((error) => {
+    if (error.name !== 'AbortError') throw error; // that one means that the user closed the system's dialog
+  });
+  return element('div', { className: 'share' },
+    element('div', {},
+      element('label', {}, label, field),
+      element('p', { className: 'muted' }, help),
+      element('p', { className: 'caution', hidden: !isLoopback(url) }, say('onlyThisMachine'), ' ', element('code', {}, 'bulletin start --open')),
+      element('div', { className: 'controls' }, copyButton, element('button', { type: 'button', className: 'outlined', hidden: !navigator.share, onclick: share }, say('share')))),
+    element('button', { type: 'button', className: 'plain qr', onclick: () => enlarge(image, label) }, element('img', { src: image, alt: say('qrCode') }), say('enlarge')));
+}

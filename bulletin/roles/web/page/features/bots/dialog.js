@@ -1,0 +1,125 @@
+// @ts-check
+// Lists, adds and revokes the user's bots. Administrators see everybody's.
+
+import { random, read, write } from '../../api/ask.js';
+import { copy, element, row } from '../../basics/dom.js';
+import { publicUrl } from '../../basics/page-url.js';
+import { say as sayCommon } from '../../basics/sentences.js';
+import { displayName } from '../../model/names/directory.js';
+import { panel } from '../../widgets/panel.js';
+import { question, reason } from '../../widgets/question.js';
+import { say } from './sentences.js';
+import { snippet } from './snippet.js';
+
+/** @typedef {{name: string, owner: string, revoked: boolean}} Bot */
+
+/**
+ * @param {string} label
+ * @param {string} text
+ */
+function copyButton(label, text) {
+  const button = element('button', { type: 'button' }, label);
+  button.onclick = () => (button.textContent = sayCommon(copy(text) ? 'copied' : 'notCopied'));
+  return button;
+}
+
+async function readBots() {
+  /** @type {Bot[]} */
+  const bots = [];
+  for (let more = true; more;) {
+    const page = await read('bots', { since: bots[bots.length - 1]?.name ?? '' });
+    bots.push(...page.bots);
+    more = page.more;
+  }
+  return bots;
+}
+
+export class BotsDialog {
+  #list = element('ul', { className: 'rows' });
+  #name = element('input', {
+    id: 'bot-name', required: true, dir: 'auto', autocomplete: 'off', placeholder: say('name'), 'aria-label': say('name'),
+  });
+  #submit = element('button', {}, say('add'));
+  #form = element('form', { hidden: true }, element('div', { className: 'add' }, this.#name, this.#submit));
+  #reserved = element('input', { type: 'checkbox', id: 'reserve-bots' });
+  #reserve = element('label', { className: 'tick', hidden: true }, this.#reserved, say('reserve'));
+  #secret = element('div', { className: 'secret' });
+  #note = element('p', {});
+  #problem = element('p', { className: 'error', role: 'alert' });
+
+  /** @param {string} user */
+  constructor(user) {
+    this.user = user;
+    this.#form.onsubmit = (/** @type {Event} */ event) => {
+      event.preventDefault();
+      this.#change(() => this.#add(this.#name.value.trim().normalize()));
+    };
+    this.#reserved.onchange = () =>
+      this.#change(() => write('set', { user, setting: 'robos_reservados', value: this.#reserved.checked }));
+  }
+
+  open() {
+    const dialog = panel('bots', 'Bots', element('p', { className: 'muted' }, say('help')),
+      this.#note, this.#form, this.#problem, this.#secret, this.#list, this.#reserve);
+    dialog.onclose = () => dialog.remove(); // a token doesn't stay in the page
+    dialog.showModal();
+    this.#change(async () => {});
+  }
+
+  /** @param {() => Promise<unknown>} job Whatever its outcome, the dialog then shows the board's state. */
+  async #change(job) {
+    const report = (/** @type {unknown} */ error) => (this.#problem.textContent ||= reason(error));
+    this.#problem.textContent = '';
+    this.#submit.disabled = true;
+    await job().catch(report);
+    await this.#load().catch(report);
+    this.#submit.disabled = false;
+  }
+
+  async #load() {
+    const { senha: hasPassword, administrador: administers, robos_reservados: isReserved } = (await read('settings')).settings;
+    const bots = hasPassword ? await readBots() : [];
+    const mayAdd = hasPassword && (administers || !isReserved);
+    this.#note.textContent = mayAdd ? '' : say(isReserved ? 'isReserved' : 'needsPassword');
+    this.#form.hidden = !mayAdd;
+    this.#reserve.hidden = !administers;
+    this.#reserved.checked = isReserved;
+    this.#list.replaceChildren(...bots.map((bot) => this.#row(bot, mayAdd)));
+  }
+
+  /**
+   * @param {Bot} bot
+   * @param {boolean} mayAdd
+   */
+  #row({ name, owner, revoked }, mayAdd) {
+    const send = async () => {
+      await write('revoke_bot', { user: this.user, name });
+      this.#secret.replaceChildren();
+      await this.#load();
+    };
+    const label = say(revoked ? 'renew' : 'revoke');
+    const onclick = revoked
+      ? () => this.#change(() => this.#add(name))
+      : () => question({ title: say('revokeQuestion', { name }), help: say('revokeHelp'), user: '', button: label, send });
+    const hidden = revoked && !(mayAdd && owner === this.user);
+    const button = element('button', { type: 'button', className: 'plain', 'aria-label': `${label}: ${name}`, hidden, onclick }, label);
+    return row(name, say(revoked ? 'revoked' : 'ownedBy', { name: displayName(owner) }), button);
+  }
+
+  /** @param {string} name */
+  async #add(name) {
+    const key = `bib_${random(24)}`;
+    await write('add_bot', { user: this.user, name, key });
+    this.#name.value = '';
+    const program = snippet(String(publicUrl()).replace(/\/$/, ''), key);
+    const field = element('input', { id: 'bot-token', value: key, readOnly: true, onfocus: () => field.select() });
+    this.#secret.replaceChildren(
+      element('label', { htmlFor: field.id }, say('token', { name })),
+      element('div', { className: 'add' }, field, copyButton(say('copy'), key)),
+      element('p', {}, say('program')),
+      element('pre', { tabIndex: 0, dir: 'ltr' }, program),
+      element('div', { className: 'add' }, copyButton(say('copyProgram'), `${program}\n`)),
+    );
+    field.focus();
+  }
+}

@@ -1,0 +1,61 @@
+// @ts-check
+// "About this channel": what every reader sees of it, and its webhooks. The forms for owners and moderators are in settings.js.
+
+import { element } from '../../basics/dom.js';
+import { renderText } from '../conversation/log.js';
+import { ChannelFiles } from './files.js';
+import { say } from './sentences.js';
+import { Webhooks } from './webhooks.js';
+
+/** @param {ChannelSettings} settings */
+function facts({ privado, papel: roles = {}, anuncios, fios, arquivado, guardar_dias: days, guardar_posts: posts }) {
+  return [
+    say(privado ? 'private' : 'public'),
+    ...(privado && !Object.values(roles).includes('dono') ? [say('noOwner')] : []),
+    ...(arquivado ? [say('archived')] : anuncios ? [say('announcements')] : fios ? [say('threads')] : []),
+    ...(days ? [say(days === 1 ? 'keepDay' : 'keepDays', { count: days })] : []),
+    ...(posts ? [say('keepPosts', { count: posts })] : []),
+  ];
+}
+
+export class About {
+  #topic = element('div', { className: 'whole-topic' });
+  #facts = element('p', { className: 'muted facts' });
+
+  /**
+   * @param {HTMLDialogElement} dialog
+   * @param {import('../../state/store.js').Store} board
+   * @param {import('../pins/pins.js').Pins} pins
+   */
+  constructor(dialog, board, pins) {
+    this.board = board;
+    this.files = new ChannelFiles(board.user, (post) => {
+      dialog.close();
+      pins.open(post);
+    });
+    this.webhooks = new Webhooks(board);
+    dialog.querySelector('header')?.after(this.#topic, this.#facts);
+    dialog.querySelector('#members')?.before(element('section', {}, element('h3', {}, say('pins')), pins.list()), this.files.section);
+    dialog.querySelector('#settings-danger')?.before(this.webhooks.section);
+    dialog.addEventListener('close', () => this.webhooks.close());
+  }
+
+  /** @param {string} channel */
+  open(channel) {
+    this.files.open(channel);
+  }
+
+  /**
+   * @param {string} channel
+   * @param {ChannelSettings} settings
+   */
+  show(channel, settings) {
+    const { topico: topic = '' } = settings;
+    if (this.#topic.dataset.text !== topic) {
+      this.#topic.dataset.text = topic;
+      this.#topic.replaceChildren(topic ? renderText(topic, this.board) : element('p', { className: 'muted' }, say('noTopic')));
+    }
+    this.#facts.textContent = facts(settings).join(' ');
+    this.webhooks.show(settings.pode_ganchos ? channel : '');
+  }
+}

@@ -1,0 +1,107 @@
+// What an open channel is about, and who looks after it.
+
+import { Refused, insist, read } from '../../api/ask.js';
+import { find } from '../../basics/dom.js';
+import { say } from '../../basics/sentences.js';
+import { withoutMarks } from '../../model/formatting/plain.js';
+import { Pins } from '../pins/pins.js';
+import { Settings } from './settings.js';
+
+export class Topic {
+  /** changed() is called when it is known who looks after the channel. look(post) shows a post. loaded() gives the posts of the open conversation. */
+  constructor(board, account, changed, look, loaded) {
+    Object.assign(this, { user: board.user, board, account, changed });
+    this.channel = '';
+    this.settings = {};
+    this.asked = this.shown = 0;
+    this.pins = new Pins(board.user, find('pinned'), { open: look, changed: () => this.load(), loaded });
+    this.dialog = new Settings(this, board);
+  }
+
+  /** Another conversation: '#geral', or one without a topic. */
+  open(name) {
+    this.channel = name[0] === '#' ? name.slice(1) : '';
+    this.settings = {};
+    this.dialog.close();
+    this.show();
+    return this.load();
+  }
+
+  async load() {
+    const { channel } = this;
+    if (!channel) return;
+    const asked = ++this.asked;
+    this.pushed = {}; // the settings of an event that comes meanwhile, which may be newer than the answer
+    try {
+      const answer = await insist(() => read('settings', { channel }), () => channel === this.channel);
+      if (!answer || asked < this.shown) return; // an older answer must not come last
+      this.shown = asked;
+      this.settings = { ...answer.settings, ...this.pushed };
+      this.show();
+    } catch (error) {
+      if (!(error instanceof Refused)) throw error; // the posts say so, too
+    }
+  }
+
+  /** Takes in a change of the store. Events have the settings that are the same for everybody, but not what this person may do. */
+  follow({ event, channel, settings, post, streams }) {
+    if (event === 'channel' && channel === this.channel && settings) {
+      const permissions = () => String([this.settings.privado, this.settings.anuncios, this.settings.arquivado, this.settings.mencao_todos, this.hasOwner, this.settings.silenciado?.[this.user]]);
+      const before = permissions();
+      this.pushed = settings;
+      this.settings = { ...this.settings, ...settings };
+      if (permissions() !== before) this.load();
+    }
+    if (event === 'edit') this.pins.revised(post);
+    if (event === 'loading') this.isOlderThanLoad = Boolean(this.channel);
+    if (event === 'account' || (event === 'loaded' && this.isOlderThanLoad)) this.load();
+    if (streams?.includes(this.channel) || (event === 'loaded' && this.isOlderThanLoad)) this.pins.reload();
+    if (['settings', 'people', 'loaded'].includes(event) || (event === 'channel' && channel === this.channel)) this.show(event === 'channel');
+  }
+
+  /** Nobody manages a group conversation, not even an administrator. */
+  get #isGroup() {
+    return this.board.isGroup(`#${this.channel}`);
+  }
+
+  get #role() {
+    const { proven, administers } = this.account;
+    return proven && !this.#isGroup && (administers ? 'dono' : new Map(Object.entries(this.settings.papel ?? {})).get(this.user));
+  }
+
+  /** Whether this person may change everything here. */
+  get owns() {
+    return this.#role === 'dono';
+  }
+
+  /** Whether this person may delete what others wrote here, and mute them. */
+  get moderates() {
+    return this.owns || this.#role === 'moderador';
+  }
+
+  /** Whether this is an announcement channel in which this person can only read and react. */
+  get onlyReads() {
+    return Boolean(this.settings.anuncios) && !this.moderates;
+  }
+
+  get hasOwner() {
+    return Object.values(this.settings.papel ?? {}).includes('dono');
+  }
+
+  /** Whether this person may say what the channel is about. */
+  get describes() {
+    return this.moderates || !(this.settings.privado || this.settings.arquivado || this.settings.anuncios || this.hasOwner);
+  }
+
+  show(isEvent = false) {
+    const { papel: roles, privado: secret, topico: topic } = this.settings;
+    find('private').hidden = !secret || this.#isGroup;
+    find('topic').textContent = withoutMarks(topic ?? '') || (roles && this.describes ? say('addTopic') : '');
+    find('topic').hidden = !find('topic').textContent;
+    find('topic').classList.toggle('missing', !topic);
+    find('settings-open').hidden = !roles || this.#isGroup;
+    this.pins.follow(this.channel, this.settings, isEvent);
+    this.dialog.show();
+    this.changed();
+  }
+}

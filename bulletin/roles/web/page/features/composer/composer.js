@@ -1,0 +1,259 @@
+// Where people write: drafts, replies and sending.
+
+import { find } from '../../basics/dom.js';
+import { say } from '../../basics/sentences.js';
+import { session } from '../../basics/storage.js';
+import { isProgram } from '../../model/formatting/markup.js';
+import { withMention } from '../../model/formatting/mention.js';
+import { excerpt } from '../../model/formatting/plain.js';
+import { displayName } from '../../model/names/directory.js';
+import { isSamePost } from '../../model/pending.js';
+import { place } from '../../model/posts.js';
+import { Answers } from '../../state/writing/answers.js';
+import { Drafts } from '../../state/writing/drafts.js';
+import { Edits } from '../../state/writing/edits.js';
+import { question } from '../../widgets/question.js';
+import { Attachments } from './attachments.js';
+import { Completion } from './completion.js';
+import { fittedLabel } from './placeholder.js';
+
+/** Names a draft. A reply chain has its own, by the number of its first post. A conversation's name never begins with a digit. */
+const draftOf = (name, chain) => `${chain ?? ''}${name}`;
+
+export class Composer {
+  /**
+   * editLast() is called for the person's last post. latest(post) gives a post of the open conversation as it is now, if that is known.
+   * chainRoot() is the first post of the open reply chain, if any. typed() is called when the text changes.
+   * save(edit) gets a finished edit: see state/writing/edits.js.
+   * `sources` are for completion: see features/composer/suggestions.js.
+   */
+  constructor(user, { send, save, editLast, latest, chainRoot, typed, ...sources }) {
+    Object.assign(this, { user, send, save, editLast, latest, chainRoot, typed });
+    this.answers = new Answers(user);
+    this.attachments = new Attachments(user, () => this.draft, () => this.focus());
+    this.drafts = new Drafts(user, () => this.draft);
+    this.edits = new Edits(user);
+    this.editing = null; // the edit that the field shows
+    this.name = this.chain = this.draft = null;
+    this.touch = matchMedia('(pointer: coarse)');
+    this.text = find('text');
+    this.call = fittedLabel(this.text); // says what the field is for
+    this.text.oninput = () => this.#changed();
+    this.text.onpaste = (event) => this.#pasted(event.clipboardData.getData('text/plain').replace(/\r\n?/g, '\n'));
+    this.text.onkeydown = (event) => this.#key(event);
+    this.completion = new Completion(this.text, find('names'), sources, () => this.#changed());
+    find('composer').onsubmit = (event) => {
+      event.preventDefault();
+      this.#submit();
+    };
+    // A press on the button must not close the keyboard of a phone.
+    for (const id of ['send', 'names', 'block']) find(id).onpointerdown = (event) => event.preventDefault();
+    find('editing-cancel').onclick = () => this.#endEdit();
+    find('answering-cancel').onclick = () => this.answer(null);
+  }
+
+  /** Another conversation or reply chain, with its own draft. `chain`: the number of any post of the chain. */
+  open(name, chain) {
+    if (this.name && name !== this.name) this.#dropUndoHistory();
+    Object.assign(this, { name, chain, draft: draftOf(name, chain) });
+    this.#showDraft();
+  }
+
+  /** The open reply chain has been loaded. What was written meanwhile joins the draft of its first post. */
+  chainLoaded() {
+    const root = this.chainRoot()?.seq;
+    if (!root || root === this.chain) return;
+    this.drafts.giveBack(draftOf(this.name, root), this.drafts.get(this.draft));
+    this.drafts.set(this.draft, '');
+    this.attachments.move(this.draft, draftOf(this.name, root));
+    this.open(this.name, root);
+  }
+
+  /** There is no API for it. Some browsers drop it when the value changes, others when the field leaves the document. */
+  #dropUndoHistory() {
+    const { text } = this;
+    const hadFocus = document.activeElement === text;
+    text.value += ' ';
+    text.nextSibling.before(text);
+    if (hadFocus) text.focus();
+  }
+
+  #showDraft() {
+    this.editing = this.edits.get(this.draft);
+    find('editing').hidden = !this.editing;
+    this.text.value = this.editing?.text ?? this.drafts.get(this.draft);
+    this.attachments.show();
+    this.showAnswered();
+    this.#changed();
+    this.focus();
+  }
+
+  /** Has a post edited. The draft waits. */
+  edit(edit) {
+    if (!this.#hasUnsavedEdit()) this.edits.set({ ...edit, draft: this.draft });
+    else if (!isSamePost(this.editing.target, edit.target)) return this.#askToDiscardEdit(() => this.edit(edit));
+    this.#showDraft();
+    this.text.focus();
+  }
+
+  #hasUnsavedEdit() {
+    return Boolean(this.editing && this.text.value) && this.text.value !== this.editing.original;
+  }
+
+  #askToDiscardEdit(proceed) {
+    const { draft } = this;
+    const send = () => {
+      find('question').close(); // else the field can't take the focus
+      if (draft !== this.draft) return; // the browser's Back button works behind a dialog
+      this.#endEdit();
+      proceed();
+    };
+    question({ title: say('discardEditQuestion'), help: say('discardEditHelp'), button: say('discardEdit'), send });
+  }
+
+  #endEdit() {
+    this.edits.delete(this.draft);
+    this.#showDraft();
+  }
+
+  /** The board refused this edit. It returns to where it was written, as a draft if another post is being edited there. */
+  giveBackEdit(edit) {
+    const { draft, target, text } = edit;
+    const current = this.edits.get(draft);
+    if (!current) {
+      this.edits.set(edit);
+      if (draft === this.draft) this.#showDraft();
+    } else if (!isSamePost(current.target, target)) {
+      this.drafts.giveBack(draft, text);
+      this.attachments.draftChanged(draft, this.drafts.get(draft));
+    }
+  }
+
+  /** Ends all replies and edits, whose post numbers are no longer valid. Returns the edits that have a new text. */
+  forgetPosts() {
+    const edits = this.edits.all();
+    for (const key of [this.edits, this.answers].flatMap(({ prefix }) => session.keys(prefix))) session.remove(key);
+    if (this.draft) this.#showDraft();
+    return edits.filter(({ text, original }) => text !== original);
+  }
+
+  /** Has a post answered, or none any more. */
+  answer(post) {
+    if (post && this.#hasUnsavedEdit()) return this.#askToDiscardEdit(() => this.answer(post));
+    if (post && this.editing) this.#endEdit();
+    if (post) this.answers.set(this.draft, { ...post });
+    else this.answers.delete(this.draft);
+    this.showAnswered();
+    this.#changed();
+    this.text.focus();
+  }
+
+  showAnswered() {
+    const post = this.answers.get(this.draft);
+    if (post) this.answers.set(this.draft, Object.assign(post, this.latest(post)));
+    find('answering').hidden = !post;
+    const [who, words] = find('answering').querySelectorAll('bdi, span');
+    who.textContent = post ? displayName(post.src ?? post.user) : '';
+    words.textContent = !post ? '' : post.deleted ? say('deleted') : excerpt(post, 150);
+  }
+
+  /** A phone would cover half of the posts with its keyboard. */
+  focus() {
+    if (!this.touch.matches) this.text.focus();
+  }
+
+  /** The board refused this text. */
+  giveBack(name, chain, text, files, answered, expired) {
+    const draft = draftOf(name, chain);
+    if (answered) this.answers.set(draft, { ...answered });
+    this.drafts.giveBack(draft, text);
+    this.attachments.giveBack(draft, files, expired);
+    if (draft === this.draft) this.#showDraft();
+  }
+
+  #submit() {
+    const text = this.text.value; // as it is: program text begins with blanks
+    const { name, draft, editing } = this;
+    if (!text.trim() && !(editing ? editing.files.length : this.attachments.any())) return;
+    if (editing) {
+      this.#endEdit();
+      this.save({ ...editing, text });
+      return;
+    }
+    this.drafts.set(draft, text); // an extension of the browser may have written it without an event
+    const root = this.chainRoot();
+    if (this.chain && !root) return; // it is not loaded yet, and the post would be no reply
+    const chosen = this.answers.get(draft);
+    this.attachments.whenReady(draft, text, (files) => this.#send({ name, root, text, chosen, files }));
+  }
+
+  /** While files were on their way, the person may have gone elsewhere, or begun the next post. That one stays in the draft. */
+  #send({ name, root, text, chosen, files }) {
+    const draft = draftOf(name, root?.seq);
+    const answered = chosen ?? root;
+    // Only a chosen post's author is mentioned: the root's would otherwise be notified of every reply, even after they stopped following.
+    this.send(name, withMention(text, chosen, this.user), { ...(files.length && { files }), ...(answered && { reply: place(answered) }), chain: root?.seq });
+    this.drafts.remove(draft, text);
+    if (this.answers.get(draft)?.id === chosen?.id) this.answers.delete(draft);
+    if (this.editing || draft !== this.draft) return;
+    this.text.setRangeText('', 0, text.length);
+    this.showAnswered();
+    this.#changed();
+  }
+
+  /** Offers to keep a pasted program or log together, until something else is typed. */
+  #pasted(pasted) {
+    if (!isProgram(pasted)) return;
+    this.text.addEventListener('input', () => {
+      const end = this.text.selectionStart;
+      const begin = end - pasted.length;
+      const { value } = this.text;
+      if (value.slice(begin, end) !== pasted || value.slice(0, begin).split('```').length % 2 === 0) return; // it is in a block
+      find('block').hidden = false;
+      find('block').onclick = () => {
+        const before = begin && value[begin - 1] !== '\n' ? '\n' : '';
+        this.text.setRangeText(`${before}\`\`\`\n${pasted.replace(/\n$/, '')}\n\`\`\`\n`, begin, end, 'end');
+        this.#changed();
+        this.text.focus();
+      };
+    }, { once: true });
+  }
+
+  #changed() {
+    const { text } = this;
+    find('block').hidden = true;
+    if (this.editing) this.edits.set({ ...this.editing, text: text.value });
+    else {
+      this.drafts.set(this.draft, text.value);
+      this.attachments.draftChanged(this.draft, text.value);
+    }
+    const { placeholder } = text;
+    if (!text.value) text.placeholder = ''; // one that wraps would be measured
+    const field = find('field');
+    field.style.minHeight = `${field.offsetHeight}px`; // else the list above would grow for a moment, and lose its scroll position
+    text.style.height = 'auto';
+    text.style.height = `${text.scrollHeight + 2}px`;
+    field.style.minHeight = '';
+    if (!text.value) text.placeholder = placeholder;
+    this.completion.update();
+    this.typed();
+  }
+
+  #key(event) {
+    if (this.completion.press(event)) event.preventDefault();
+    else if (event.key === 'Enter' && (event.ctrlKey || event.metaKey || !(event.shiftKey || this.touch.matches))) this.#submit(); // a tablet may have a keyboard, too
+    else if (event.key === 'Escape' && this.editing) this.#endEdit();
+    else if (event.key === 'Escape' && this.answers.has(this.draft)) this.answer(null);
+    else if (event.key === 'ArrowUp' && !event.altKey && !this.text.value) this.editLast();
+    else return;
+    event.preventDefault();
+    event.stopPropagation();
+  }
+}
+
+/** One quiet line above the field. An empty sentence removes it. */
+export function notice(sentence, problem = false) {
+  find('notice').hidden = !sentence;
+  find('notice').classList.toggle('problem', problem);
+  find('notice').textContent = sentence;
+}

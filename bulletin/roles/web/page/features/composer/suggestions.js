@@ -1,0 +1,119 @@
+// @ts-check
+// What the composer offers for the word before the cursor: people after @, channels after #, and emoji after a colon.
+
+import { complete, fold } from '../../basics/text.js';
+import { timesCalled } from '../../model/formatting/markup.js';
+import { displayName, everyoneWords, namesOf } from '../../model/names/directory.js';
+import { EMOJI } from '../../widgets/emoji.js';
+import { say } from '../inbox/sentences.js';
+
+const MOST = 6;
+
+/**
+ * @typedef {object} Suggestion
+ * @property {string} text What replaces the typed word.
+ * @property {string} label
+ * @property {string} [user] Whose avatar is shown.
+ * @property {string} [sign] What is shown in place of an avatar.
+ * @property {string} [detail]
+ */
+
+/**
+ * @typedef {object} Sources
+ * @property {() => string[]} people
+ * @property {() => string[]} recent The authors in the open conversation, the latest first.
+ * @property {() => boolean} mayMentionAll
+ * @property {(typed: string) => string[]} channels Titles, or names where there is none or the name is typed in full.
+ */
+
+/**
+ * Whether the end of a text is inside code, where everything is meant literally: after an open backtick or `a[`, or in an indented line.
+ * @param {string} text
+ */
+function endsInCode(text) {
+  const sections = text.split('```');
+  const line = sections[sections.length - 1].split('\n').pop() ?? '';
+  if (sections.length % 2 === 0 || line.split('`').length % 2 === 0 || /[\w)\]]\[[^[\]]*$/.test(line)) return true;
+  // Not every indented line is code. It is if a mention there would not count.
+  return /^\s/.test(line) && timesCalled(`${text} @x`, 'x') === timesCalled(text, 'x');
+}
+
+/**
+ * Returns the people who fit and then `@all`. An exact match comes first, followed by those who wrote last.
+ * @param {string} typed
+ * @param {Sources} sources
+ */
+function mentionsFor(typed, { people, recent, mayMentionAll }) {
+  const users = new Map(people().flatMap((user) => namesOf(user).map((name) => [name, user])));
+  // '@ana sim' is an answer to ana, which Enter must not turn into '@Ana Simões'.
+  if (typed.includes(' ') && [...users.keys()].some((name) => fold(typed).startsWith(`${fold(name)} `))) return [];
+  const found = new Set(complete([...users.keys()], typed).map((/** @type {string} */ name) => users.get(name)));
+  const exact = [...found].filter((user) => namesOf(user).some((name) => fold(name) === fold(typed)));
+  const ranked = [...new Set([...exact, ...recent().filter((user) => found.has(user)), ...found])].map((user) => {
+    const label = displayName(user);
+    return { text: `@${namesOf(user).at(-1)}`, label, user, detail: label === user ? '' : user };
+  });
+  const free = mayMentionAll() ? everyoneWords(people()) : [];
+  const word = [say('everyoneWord'), ...free].find((each) => free.includes(each) && each.startsWith(typed.toLowerCase()));
+  if (!word) return ranked;
+  const everyone = { text: `@${word}`, label: word, sign: '@', detail: say('everyoneHelp') };
+  // First once it is typed in full, so that Enter doesn't turn @all into @allan.
+  return word === typed.toLowerCase() ? [everyone, ...ranked] : [...ranked.slice(0, MOST - 1), everyone];
+}
+
+/** @type {Record<string, (typed: string, sources: Sources) => Suggestion[]>} */
+const SUGGESTERS = {
+  '@': mentionsFor,
+  '#': (typed, { channels }) => {
+    /** @type {string[]} */
+    const found = complete(channels(typed), typed);
+    const ranked = [
+      ...found.filter((label) => label === typed),
+      ...found.filter((label) => fold(label) === fold(typed)),
+      ...found.filter((label) => fold(label).startsWith(fold(typed))),
+      ...found,
+    ];
+    return [...new Set(ranked)].map((label) => ({ text: `#${label}`, label, sign: '#' }));
+  },
+  ':': (typed) => {
+    const wanted = fold(typed);
+    const codes = [...EMOJI.keys()];
+    const ranked = [
+      ...codes.filter((code) => code === wanted),
+      ...codes.filter((code) => code.startsWith(wanted)),
+      ...codes.filter((code) => code.includes(`_${wanted}`)),
+    ];
+    const all = ranked.map((code) => ({ text: EMOJI.get(code) ?? '', label: `:${code}:`, sign: EMOJI.get(code) }));
+    return all.filter(({ text }, index) => all.findIndex((other) => other.text === text) === index);
+  },
+};
+
+// A colon needs two characters after it, so that :D and :p stay what they are.
+const TYPED = /(?:^|[^\p{L}\p{N}])(@[^\s@]{0,64})$|(?:^|[\s(])(#[^\s#]{1,64}|:[\p{L}\d_+-]{2,40})$/u;
+// A name may have spaces. Nothing is offered right after one, so that Enter sends a completed mention.
+const SPACED_NAME = /(?:^|[^\p{L}\p{N}])(@[^\s@]+(?: [^\s@]+)+)$/u;
+const NUMBER = /^[#:]\d+$/; // as in 'exercise #1'
+
+/**
+ * Returns the word that is being typed, with its sign, and what may replace it.
+ * @param {string} before The text before the cursor.
+ * @param {Sources} sources
+ * @returns {{typed: string, suggestions: Suggestion[]}}
+ */
+export function suggest(before, sources) {
+  const end = before.slice(-100);
+  const [, mention, other] = end.match(TYPED) ?? end.match(SPACED_NAME) ?? [];
+  const typed = mention ?? other;
+  if (!typed || NUMBER.test(typed) || endsInCode(before)) return { typed: '', suggestions: [] };
+  return { typed, suggestions: SUGGESTERS[typed[0]](typed.slice(1), sources).slice(0, MOST) };
+}
+
+/**
+ * Returns the short code that was just closed, such as `:tada:`, and its emoji; or null.
+ * @param {string} before The text before the cursor.
+ */
+export function closedShortCode(before) {
+  const [, typed = '', code = ''] = before.slice(-100).match(/(?:^|[^\p{L}\p{N}:])(:([\p{L}\d_+-]{1,40}):)$/u) ?? [];
+  const emoji = EMOJI.get(fold(code));
+  return emoji && !endsInCode(before) ? { typed, emoji } : null;
+}

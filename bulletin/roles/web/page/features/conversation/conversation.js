@@ -1,0 +1,398 @@
+// The open conversation: which posts are loaded, and when to load more.
+
+import { ignoreRefusal, insist, read } from '../../api/ask.js';
+import { postAddress } from '../../basics/address.js';
+import { isNavigating } from '../../basics/navigation.js';
+import { PAGE, Posts, followsNews, place, rows } from '../../model/posts.js';
+import { withReactions } from '../../model/reactions.js';
+import { withVotes } from '../../model/votes.js';
+import { Chain } from '../../state/chain.js';
+import { ReplyCounts } from '../../state/reply-counts.js';
+import { Hold } from '../../state/unread/hold.js';
+import { isInBackground } from '../../widgets/attention.js';
+import { placeOf } from '../inbox/search.js';
+
+const REREAD = 500; // posts in a page that is read again: the most that the board gives
+const DRAW = 100; // ms between two drawings of what others write: a busy channel must leave time for everything else
+
+/** Whether the reader can't see the posts: the page is in the background or about to show others, or a dialog or the sidebar lies over them. */
+export const isCovered = () => isInBackground() || isNavigating() || Boolean(document.querySelector('dialog[open], #conversation[inert]'));
+
+export class Conversation {
+  /**
+   * name: '#geral' or '@bia'. changed() is called when there is something else to see.
+   * actions(post) gives the buttons of a post, {name: function}; react(post, emoji) adds a reaction, or takes it back; vote(post, choices) votes.
+   * missing() is called if the post to show doesn't exist. `chain`: the number of a post, if only its reply chain is shown.
+   * `root`: that chain's first post, if it is known.
+   * `isThreaded`: the channel is, so the chain has a read position of its own.
+   */
+  constructor(name, { board, log, outbox, changed, actions, react, vote, pins, missing, chain, root, isThreaded = false }) {
+    Object.assign(this, { name, board, log, outbox, changed, actions, react, vote, pins, missing, isThreaded });
+    this.open = true; // false after the reader went elsewhere: answers that come later are dropped
+    this.posts = new Posts();
+    this.chain = chain ? new Chain(name.slice(1), chain, root) : null;
+    const hooks = { wanted: () => this.open, changed: () => this.#drawSoon(), head: () => board.channels.get(name.slice(1)) };
+    this.counts = name[0] === '#' && !chain ? new ReplyCounts(name.slice(1), this.posts, hooks) : null;
+    this.others = new Map(); // posts by their numbers that are answered here, but not loaded
+    this.sent = []; // entries of the outbox that are confirmed, while the post itself has not come yet
+    this.readTo = null; // the line "new posts" is after this number
+    this.hold = new Hold(name, board);
+    this.archived = false;
+    this.behind = false;
+    this.guessedStart = null; // the read position at which it was opened before the board had told its own
+    this.isOlderThanLoad = false; // it was read before the store's cursor was taken, so it may lack changes
+    this.away = false; // posts came while the page was in the background or disconnected
+    this.inOrder = false; // the reader got here without jumping over unread posts, or chose to skip them
+    this.loading = 0;
+    this.sought = null; // the reader's last request for a certain post: {isLoading}
+    this.drawn = 0; // when
+    this.drawing = null; // the timer for the next time
+    this.queue = Promise.resolve();
+  }
+
+  #read(range) {
+    const name = this.name.slice(1);
+    const where = this.name[0] === '#' ? { channel: name, quotes: true } : { user: this.board.user, with: name };
+    return insist(() => read('history', { ...where, skip_bulk_deleted: true, ...range }), () => this.open);
+  }
+
+  /** A reply chain has no read position, except in a threaded channel. */
+  get #tracksReading() {
+    return !this.chain || this.isThreaded;
+  }
+
+  #position() {
+    const { board, chain } = this;
+    return chain ? Math.max(chain.first, board.threadReadTo(chain.channel, chain.first)) : board.readTo(this.name);
+  }
+
+  /** Whether this is somebody else's thread that the user has never read, loaded from its first post. */
+  #isUnopenedThread() {
+    const { board, chain, posts: { items: [top] } } = this;
+    return Boolean(chain) && top?.seq === chain.first && top.user !== board.user && !board.threads.position(chain.channel, chain.first);
+  }
+
+  /** One request after the other, so that the posts stay without gaps. range() may be null: nothing to do any more. */
+  #load(range, add) {
+    this.loading += 1;
+    const done = this.queue.then(async () => {
+      const wanted = range();
+      const asked = wanted && (this.chain ? insist(() => this.chain.read(wanted), () => this.open) : this.#read(wanted));
+      const page = await Promise.resolve(asked).finally(() => (this.loading -= 1));
+      if (page?.apagado_ate) this.board.see(this.name, page.apagado_ate); // what is gone is no news
+      if (page) this.#keepQuotes(page);
+      if (page) add(page);
+    });
+    this.queue = done.catch(() => {}); // the next request runs all the same; who waits for `done` gets the error
+    return done;
+  }
+
+  #keepQuotes({ messages, quoted = [], apagado_ate: gone }) {
+    for (const post of quoted) this.others.set(post.seq, post);
+    for (const { responde } of messages) if (responde <= gone) this.others.set(responde, { deleted: true });
+  }
+
+  /** The post with this number, which another one answers. Undefined: it has not come yet. */
+  answered(number) {
+    const here = this.posts.items.find((post) => place(post) === number);
+    if (here) this.others.set(number, here); // new posts push it out of the list before its replies
+    if (this.others.has(number)) return this.others.get(number);
+    if (!this.board.ready) return undefined; // it would have to be read again after the load
+    this.others.set(number, undefined);
+    this.#read({ since: number - 1, limit: 1 }).then((page) => this.others.get(number) ?? this.#quoted(number, page), ignoreRefusal);
+    return undefined;
+  }
+
+  #quoted(number, page) {
+    const post = page?.messages[0];
+    this.others.set(number, post && place(post) === number ? post : { deleted: true }); // it was too old for the channel
+    this.#drawSoon();
+  }
+
+  /** Shows the post with this number. */
+  look(number) {
+    const sought = { isLoading: !this.posts.items.some((post) => place(post) === number) };
+    this.sought = sought;
+    this.inOrder = this.away = false;
+    if (!sought.isLoading) return this.log.toPost(`post ${number}`);
+    this.#open({ since: number - 1, limit: PAGE }, null, number).finally(() => {
+      sought.isLoading = false;
+      if (this.open) this.moved();
+    });
+  }
+
+  /** Opens at the post with this number, or else at the first unread one, or else at the newest ones. */
+  async start(number = null) {
+    this.show(); // what is waiting to be sent, even without a connection
+    if (!this.#tracksReading) return this.#open({ limit: PAGE });
+    if (this.chain && !this.chain.root) await insist(() => this.chain.loadRoot(), () => this.open);
+    if (number) return this.#open({ since: number - 1, limit: PAGE }, null, number);
+    this.guessedStart = this.board.ready ? null : this.#position();
+    return this.#open({ limit: PAGE }, this.#position());
+  }
+
+  #open(range, readTo = null, number = null) {
+    const { sought } = this;
+    return this.#load(() => range, (page) => {
+      if (readTo !== null && sought !== this.sought) return; // a post that was chosen meanwhile wins over the first unread one
+      if (number && !page.messages.some((post) => place(post) === number)) {
+        this.missing();
+        if (!this.posts.items.length) this.#open({ limit: PAGE }).catch(ignoreRefusal);
+        return;
+      }
+      const earlier = readTo !== null && !('since' in range) && this.#earlierNews(page, readTo);
+      if (earlier) {
+        this.#open(earlier, readTo).catch(ignoreRefusal);
+        return;
+      }
+      if ('since' in range) this.posts.since(page);
+      else if ('before' in range) this.posts.before(page);
+      else this.posts.newest(page);
+      this.inOrder = !page.messages.length;
+      this.readTo = this.posts.hasNews(readTo, this.board.user) ? readTo : null;
+      this.#draw();
+      if (number) this.log.toPost(`post ${number}`);
+      else this.log.start();
+      if (readTo !== null && this.#isUnopenedThread() && this.log.above() > 0) this.log.toStart();
+      this.moved();
+    });
+  }
+
+  /** The range to read next, if the unread posts begin before this page. A private conversation can only be searched backwards. */
+  #earlierNews({ messages: [first, second], more }, readTo) {
+    if (!more || !second || !followsNews(first, readTo, this.board.user)) return null;
+    return this.name[0] === '#' ? { since: Math.max(0, readTo - 10), limit: PAGE } : { before: place(second), limit: PAGE };
+  }
+
+  /** Fetches what is missing after the last post. A reader who is further up gets it when scrolling down. `back`: after an absence. */
+  catchUp(back = false) {
+    if (this.behind) return;
+    this.behind = true; // until the request is sent: what comes later needs another one
+    const range = () => {
+      this.behind = false;
+      return this.posts.atEnd ? { since: this.posts.last, limit: PAGE } : null;
+    };
+    this.#load(range, (page) => {
+      const { following } = this.log;
+      if ((back || isCovered()) && page.messages.some((post) => place(post) > this.posts.last)) this.#noteAbsence();
+      if (following && page.messages.length) this.inOrder = false;
+      this.posts.newer(page);
+      this.show();
+      if (page.more && following) back ? this.start() : this.#open({ limit: PAGE }); // too much to let all of it pass by
+    }).catch(ignoreRefusal);
+  }
+
+  /** Takes in a change of the store. */
+  follow(change) {
+    const { event, post, quoted, missed } = change;
+    const channel = this.name[0] === '#' ? this.name.slice(1) : '';
+    if (post && placeOf(post, this.board.user) !== this.name) return;
+    if (quoted && post.responde < this.posts.first && !this.others.get(quoted.seq)) this.others.set(quoted.seq, quoted);
+    if (event === 'post' && missed) this.catchUp(true);
+    else if (event === 'post') this.#live(post);
+    else if (event === 'edit') this.#revised(post);
+    else if (event === 'reactions' && (change.channel ?? '') === channel) this.#afterLoads(() => this.posts.map((each) => withReactions(each, change)));
+    else if (event === 'votes') this.#afterLoads(() => this.posts.map((each) => withVotes(each, change)));
+    else if (event === 'channel' && change.channel === channel && change.apagado_ate) this.#afterLoads(() => this.#expire(change.apagado_ate));
+    else if (event === 'channels' && this.guessedStart !== null) this.#correctStart();
+    else if (event === 'unread' && change.name === this.name) this.#keepUnread();
+    else if (event === 'loading') this.isOlderThanLoad = true;
+    else if (event === 'loaded' ? this.isOlderThanLoad : change.streams?.includes(channel)) this.#refresh().catch(ignoreRefusal);
+    if (event === 'loaded' && this.posts.items.length) this.#drawSoon(); // asks for the quoted posts
+    if (post?.responde) this.counts?.follow(post, event === 'edit');
+    if (change.channel === channel && change.importado_ate > this.posts.last) this.catchUp(true);
+  }
+
+  /** A post was marked as unread, here or on another device. */
+  #keepUnread() {
+    this.hold.begin();
+    if (!this.chain) this.readTo = this.board.readTo(this.name);
+    this.#drawSoon();
+  }
+
+  /** Another device may have read further than this browser knew, or marked a post as unread. */
+  #correctStart() {
+    if (this.#position() !== this.guessedStart) this.start().catch(ignoreRefusal);
+    this.guessedStart = null;
+  }
+
+  #live(post, isLoading = this.loading > 0) {
+    const { posts, chain } = this;
+    if (chain?.root && post.thread && post.thread !== chain.first) return;
+    const isInChain = () => post.thread === chain.first || posts.items.some(({ seq }) => seq === post.responde);
+    if (chain && !(post.responde && (isLoading || !posts.atStart || isInChain()))) return;
+    if (isCovered()) this.#noteAbsence();
+    if (this.log.following) this.inOrder = false; // many at once may push each other out of view
+    if (isLoading) this.queue.then(() => this.open && place(post) > posts.last && this.#live(post, false));
+    else if ((!chain || isInChain()) && posts.live(post, this.log.following, Boolean(chain))) this.#drawSoon();
+    else this.catchUp();
+  }
+
+  #noteAbsence() {
+    if (this.away || !this.#tracksReading) return;
+    this.away = true;
+    this.inOrder = false;
+    this.readTo = this.#position();
+  }
+
+  /** Changes the loaded posts. A page that is on its way may have them as they were before. change() returns whether they look different. */
+  #afterLoads(change) {
+    this.queue.then(() => change() && this.#drawSoon());
+  }
+
+  /** A post was edited or deleted. */
+  #revised(post) {
+    this.#afterLoads(() => this.#replace(post));
+  }
+
+  #replace(post) {
+    const isQuoted = this.others.has(place(post));
+    if (isQuoted) this.others.set(place(post), post);
+    if (this.chain?.root?.seq === post.seq) this.chain.root = post;
+    return this.posts.changed(post) || isQuoted || this.chain?.root === post;
+  }
+
+  /** The channel has dropped its posts up to this number. */
+  #expire(gone) {
+    const quoted = [...this.others].filter(([number, post]) => number <= gone && !post?.deleted);
+    for (const [number] of quoted) this.others.set(number, { deleted: true });
+    if (gone < this.posts.first || !this.posts.items.length) return quoted.length > 0;
+    this.posts.replace(0, 0, [], gone);
+    if (!this.posts.items.length) this.#open({ since: 0, limit: PAGE }).catch(ignoreRefusal);
+    return true;
+  }
+
+  /** Shows this person's own change of a post without waiting for its event. */
+  readAgain(post) {
+    return this.#load(() => ({ since: place(post) - 1, limit: 1 }), (page) => page.messages.some((each) => this.#replace(each)) && this.#drawSoon());
+  }
+
+  /** Reads all loaded posts again, since their events are lost. */
+  async #refresh() {
+    const outdated = [...this.others];
+    this.catchUp(true);
+    await this.queue;
+    this.counts?.expire();
+    if (!this.posts.items.length) return this.others.clear();
+    if (this.chain) await insist(() => this.chain.loadRoot(), () => this.open);
+    await this.#reread(this.posts.first, this.posts.last);
+    for (const [number, post] of outdated) if (this.others.get(number) === post) this.others.delete(number);
+    if (!this.open) return;
+    if (!this.posts.items.length && !this.posts.atEnd) await this.#open({ since: 0, limit: PAGE }); // all that were loaded have expired
+    else this.moved(); // the reader may have reached an end meanwhile
+  }
+
+  async #reread(first, last) {
+    for (let next = first; next <= last && this.open; ) {
+      await this.#load(() => ({ since: next - 1, before: last + 1, limit: REREAD }), ({ messages, more, apagado_ate: gone }) => {
+        const end = more && messages.length ? place(messages.at(-1)) : last;
+        this.posts.replace(next, end, messages, gone);
+        next = end + 1;
+        this.#drawSoon();
+      });
+    }
+  }
+
+  #drawSoon() {
+    this.drawing ??= setTimeout(() => {
+      this.drawing = null;
+      if (this.open) this.show();
+    }, Math.max(0, this.drawn + DRAW - performance.now()));
+  }
+
+  /** The board has an entry of the outbox. It is shown until its post comes as an event. */
+  confirmed(entry) {
+    this.sent.push(entry);
+  }
+
+  /** The reader chooses to skip what is unread. */
+  async toNewest() {
+    if (!this.posts.atEnd) await this.#open({ limit: PAGE });
+    if (!this.open) return;
+    this.log.toEnd();
+    this.hold.end();
+    this.inOrder = true;
+    this.moved();
+  }
+
+  async toBeginning() {
+    if (!this.posts.atStart && this.name[0] === '#') await this.#open({ since: 0, limit: PAGE });
+    this.log.toStart();
+  }
+
+  /** The reader scrolled, or came back to the window. */
+  moved() {
+    const room = 2 * this.log.height();
+    if (!this.loading && this.posts.items.length) {
+      if (!this.posts.atStart && this.log.above() < room) {
+        this.#load(() => ({ before: this.posts.first, limit: PAGE }), (page) => this.#extend(() => this.posts.older(page)));
+      } else if (!this.posts.atEnd && this.log.below() < room) {
+        this.#load(() => ({ since: this.posts.last, limit: PAGE }), (page) => this.#extend(() => this.posts.newer(page)));
+      }
+    }
+    this.see();
+    this.changed();
+  }
+
+  #extend(change) {
+    const { log, posts } = this;
+    const wasAtEnd = posts.atEnd;
+    change();
+    log.following &&= wasAtEnd; // else the list would scroll through all following pages by itself
+    this.show();
+    log.following ||= posts.atEnd && log.below() < 1;
+    requestAnimationFrame(() => this.open && this.moved());
+  }
+
+  /** Whether the reader has jumped over unread posts, such as by a link. */
+  hasSkipped() {
+    if (this.inOrder || !this.#tracksReading || !this.posts.items.length) return false;
+    const [top] = this.log.inView();
+    return this.posts.hasNewsAbove(top, this.#position() ?? Infinity, this.board.user);
+  }
+
+  /** What was on the screen counts as read. The read position is one number, so it can't pass skipped posts, or those that a reply chain leaves out. */
+  see() {
+    if (this.hold.isOn && !this.chain) return;
+    if (isCovered() || this.sought?.isLoading || !this.#tracksReading || !this.board.ready || !this.posts.items.length) return;
+    const isBack = this.away;
+    this.away = false;
+    if (this.hasSkipped()) {
+      if (isBack && this.log.following) this.start().catch(ignoreRefusal);
+      return;
+    }
+    this.inOrder = true;
+    const seen = this.posts.numberAt(this.log.lastSeen(), this.board.user);
+    if (seen && this.chain) this.board.seeThread(this.chain.channel, this.chain.first, seen, this.posts.items);
+    else if (seen) this.board.see(this.name, seen);
+  }
+
+  show() {
+    this.#draw();
+    this.see();
+    this.changed();
+  }
+
+  #draw() {
+    this.drawn = performance.now();
+    const there = new Set(this.posts.items.map((post) => post.id));
+    this.sent = this.sent.filter((entry) => !there.has(entry.id));
+    const belongs = (entry) => entry.to === this.name && (!this.chain || entry.reply === this.chain.root?.seq || this.posts.items.some((post) => post.seq === entry.reply));
+    const waiting = [...this.sent, ...this.outbox.entries()].filter(belongs);
+    const { name, board, actions, react, archived } = this;
+    const { user: me, people } = board;
+    this.counts?.update();
+    const context = {
+      me, people, channels: board.labels(), name: board.shown(name), isChannel: name[0] === '#', archived, actions, react,
+      isGroup: board.isGroup(name),
+      answered: (number) => this.answered(number),
+      vote: (post, choices) => this.vote(post, choices).then(() => this.queue).then(() => this.open && this.show()),
+      look: (number) => this.look(number),
+      isPinned: (post) => this.pins.has(post),
+      repliesTo: (post) => this.counts?.of(post),
+      chainAddress: (post) => postAddress({ name, post: post.seq, chain: true }, (each) => board.exists(each)),
+      chainRoot: this.chain?.root?.seq,
+    };
+    this.log.show(rows(this.posts, { me, readTo: this.readTo, waiting, isChain: Boolean(this.chain), hasReplies: context.repliesTo }), context);
+  }
+}

@@ -1,0 +1,374 @@
+// The posts on the screen: keeps the reader's place while rows come and go above and below.
+
+import { arrange, copy, element, find, icon } from '../../basics/dom.js';
+import { onThisPage } from '../../basics/page-url.js';
+import { language, say, wanted } from '../../basics/sentences.js';
+import { beginning, hue } from '../../basics/text.js';
+import { captionOf } from '../../model/caption.js';
+import { linkChannels } from '../../model/formatting/channel-links.js';
+import { blocks, partsFor, timesCalled } from '../../model/formatting/markup.js';
+import { splitMention } from '../../model/formatting/mention.js';
+import { excerpt } from '../../model/formatting/plain.js';
+import { displayName } from '../../model/names/directory.js';
+import { withChanges } from '../../model/pending.js';
+import { reactionCount } from '../../model/reactions.js';
+import { ScrollAnchor } from '../../widgets/anchor.js';
+import { speak } from '../../widgets/attention.js';
+import { inColor } from '../../widgets/emojis.js';
+import { avatar, botTag } from '../../widgets/people/avatar.js';
+import { badgeOf, shieldOf } from '../../widgets/people/badge.js';
+import { importedTag } from '../../widgets/posts/imported.js';
+import { filesOf } from '../../widgets/posts/pictures.js';
+import { pollOf } from '../polls/view.js';
+import { Actions, DRAWINGS } from './actions.js';
+import { labelChip } from './reaction-names.js';
+
+const BLOCKS_MAX = 50; // shown before "Show all"; each costs several elements, however short it is
+const LONG = 3000; // characters after which a text is folded
+const AT_END = 40; // pixels that may be left below a reader who is at the end
+const EXCERPT = 150; // characters of a post above its answer
+const hour = new Intl.DateTimeFormat(wanted, { timeStyle: 'short' });
+const moment = new Intl.DateTimeFormat(language, { dateStyle: 'full', timeStyle: 'medium' });
+
+export class Log {
+  /** Calls moved() after the reader or the window has moved, or the window got the focus. pending() gives the reader's changes that wait in the outbox. */
+  constructor(scroller, list, moved, pending = () => []) {
+    Object.assign(this, { scroller, list, pending });
+    this.following = true; // the reader is at the end, and new posts move the list up
+    // A post, not a day's heading: that one moves up when older posts of its day come.
+    this.anchor = new ScrollAnchor(scroller, () => (this.following && this.isAtEnd() ? [] : this.#posts()));
+    addEventListener('focus', moved);
+    let due = false;
+    scroller.addEventListener('scroll', () => {
+      if (due) return;
+      due = true;
+      requestAnimationFrame(() => {
+        due = false;
+        this.anchor.update(); // a wider list is shorter, which may have pushed the reader to its end
+        // The event may be from toEnd(), after which a button or a longer draft has taken room from the list.
+        this.following = this.isAtEnd() || (this.following && this.above() === this.endOffset);
+        moved();
+      });
+    }, { passive: true });
+    // The keyboard of a phone opens, a draft grows: the end stays in view.
+    new ResizeObserver(() => {
+      if (this.following) this.toEnd();
+    }).observe(scroller);
+    list.onkeydown = (event) => {
+      const step = { ArrowUp: -1, ArrowDown: 1 }[event.key];
+      const posts = this.#posts();
+      const at = posts.indexOf(event.target.closest('.post'));
+      if (!step || event.altKey || at < 0 || event.target.controls) return; // a video has a use for them
+      event.preventDefault();
+      posts[at + step]?.focus();
+    };
+    this.actions = new Actions(list);
+    // A finger can't hover over a reaction to see who it is from: a tap shows that, instead of adding one's own.
+    let touched = false;
+    list.addEventListener('pointerdown', ({ pointerType }) => (touched = pointerType === 'touch'));
+    list.addEventListener('click', (event) => {
+      if (!touched || !event.detail || !event.target.closest('.reactions button')) return;
+      event.stopPropagation();
+      this.actions.openSheet(event.target);
+    }, true);
+    addEventListener('beforeprint', () => list.querySelectorAll('.text > button').forEach((all) => all.click()));
+    // Safari's keyboard covers the page, and moves it up, instead of making it smaller.
+    const seen = window.visualViewport;
+    seen.onresize = seen.onscroll = () => {
+      const whole = seen.scale > 1.01; // the reader magnifies a part of the page
+      Object.assign(find('chat').style, whole ? { height: '', top: '' } : { height: `${seen.height}px`, top: `${seen.offsetTop}px` });
+    };
+  }
+
+  above = () => this.scroller.scrollTop;
+  below = () => this.scroller.scrollHeight - this.scroller.scrollTop - this.scroller.clientHeight;
+  height = () => this.scroller.clientHeight;
+  isAtEnd = () => this.below() < AT_END;
+
+  toEnd() {
+    this.following = true;
+    this.scroller.scrollTop = this.scroller.scrollHeight;
+    this.endOffset = this.above();
+  }
+
+  toStart() {
+    this.following = false;
+    this.scroller.scrollTop = 0;
+  }
+
+  /** Shows a post that was looked for. */
+  toPost(key) {
+    for (const old of this.list.querySelectorAll('.found')) old.classList.remove('found');
+    const post = this.#posts().find((child) => child.dataset.key === key || child.collapsed?.includes(key));
+    if (!post) return;
+    this.following = false;
+    this.scroller.scrollTop += this.#top(post) - this.height() / 4;
+    post.classList.add('found');
+    post.focus({ preventScroll: true });
+  }
+
+  /** Shows these rows. What the reader looks at doesn't move. */
+  show(rows, context) {
+    this.anchor.keep(() => this.#draw(rows, context));
+    if (this.following) this.toEnd();
+  }
+
+  #draw(rows, context) {
+    const changes = this.pending();
+    const changed = rows.map((row) => (row.post ? { ...row, post: withChanges(row.post, changes, context.me) } : row));
+    arrange(this.list, changed, (row) => create(row, context), (child, row) => {
+      try {
+        update(child, row, context);
+      } catch (error) {
+        console.error(error);
+        showUnformatted(child, row);
+      }
+      if (row.post) this.actions.set(child, () => (row.post.deleted || row.post.pending?.operation === 'delete' ? {} : context.actions(row.post)));
+    });
+    // Of all posts and their buttons, only the newest one is reached with the tabulator. The arrows lead to the others.
+    for (const post of this.list.querySelectorAll('.post[tabindex="0"]')) post.tabIndex = -1;
+    const newest = this.#posts().at(-1);
+    if (newest) newest.tabIndex = 0;
+  }
+
+  /** The first look at a conversation: the newest posts, or the first new one if not all new ones fit. */
+  start() {
+    this.toEnd();
+    const line = this.list.querySelector('.new');
+    if (!line || this.#top(line) >= 0) return;
+    this.scroller.scrollTop += this.#top(line) - this.height() / 5;
+    this.following = false;
+  }
+
+  /** The key of the last post that is on the screen. */
+  lastSeen() {
+    const end = this.height() + 8;
+    return this.#posts().filter((child) => this.#top(child) + Math.min(child.offsetHeight, 80) <= end).at(-1)?.dataset.key;
+  }
+
+  /** The keys of the posts that are on the screen. */
+  inView() {
+    const shown = this.#posts().filter((child) => this.#top(child) + child.offsetHeight > 0 && this.#top(child) < this.height());
+    return new Set(shown.map((child) => child.dataset.key));
+  }
+
+  #posts = () => [...this.list.querySelectorAll('.post:not(.waiting)')];
+
+  #top(child) {
+    return child.getBoundingClientRect().top - this.scroller.getBoundingClientRect().top;
+  }
+}
+
+/** The reader, unless the board says that the post doesn't mention them: their name may have been somebody else's. */
+const highlightedUser = (post, { me }) => (post?.mencoes?.includes(me) === false ? '' : me);
+
+function update(child, row, context) {
+  if (row.kind === 'day') child.textContent = dayName(row.time); // yesterday was called today
+  if (row.kind === 'beginning') child.textContent = say(context.isChannel && !context.isGroup ? 'beginChannel' : 'beginPerson', { name: context.name });
+  if (!('first' in row)) return;
+  child.collapsed = row.collapsed;
+  child.classList.toggle('collapsed', Boolean(row.collapsed));
+  if (row.collapsed) return showCollapsed(child, row.collapsed.length);
+  const { post } = row;
+  const marks = post && [context.isPinned(post), context.repliesTo(post)];
+  child.classList.toggle('first', row.first || Boolean(marks?.[0]));
+  const text = post ? post.message : row.entry.text;
+  const called = text && timesCalled(text, highlightedUser(post, context), context.people, post?.todos); // other names may become known
+  const number = post ? post.responde : row.entry.reply;
+  const answered = number && context.answered(number);
+  const names = [row.author, answered?.src ?? answered?.user, ...Object.values(post?.reacoes ?? {}).flat()].map(displayName);
+  if (post?.enquete && child.querySelector('.poll')) pollOf(post, context, child.querySelector('.poll'));
+  const channels = text?.includes('#') && context.channels.size;
+  const version = JSON.stringify([post?.editada, post?.pending?.id, post?.deleted, called, post?.reacoes, post?.contagens_reacoes, context.archived, answered && [answered.editada, answered.deleted], marks, names, channels]);
+  if (child.dataset.version === version) return;
+  child.dataset.version = version;
+  const focused = child.contains(document.activeElement) && document.activeElement.dataset.action;
+  const [files, actions] = ['.files, .poll', '.actions'].map((kept) => child.querySelector(kept)); // a video may be playing
+  setChildren(child, [...content(row, context, files, child.querySelector('.text')), ...(actions && !post.deleted ? [actions] : [])]);
+  if (focused) ([...child.querySelectorAll('[data-action]')].find((each) => each.dataset.action === focused) ?? child).focus({ preventScroll: true });
+}
+
+function showCollapsed(child, count) {
+  if (child.dataset.version === `${count}`) return;
+  child.dataset.version = count;
+  child.replaceChildren(element('p', { className: 'text muted' }, icon(DRAWINGS.delete), say('deletedMany', { count })));
+}
+
+/** Like replaceChildren(), but a child that stays is never detached: a video would leave full screen and lose the focus. */
+function setChildren(parent, children) {
+  for (const old of [...parent.children]) if (!children.includes(old)) old.remove();
+  children.forEach((child, index) => parent.children[index] === child || parent.insertBefore(child, parent.children[index] ?? null));
+}
+
+/** The last resort for a post that can't be rendered: it must not keep the posts after it off the screen. */
+function showUnformatted(child, { author, post, entry }) {
+  child.classList.add('first');
+  const text = element('div', { className: 'text', dir: 'auto' }, post?.message ?? entry?.text ?? '');
+  child.replaceChildren(element('header', {}, element('bdi', { className: 'who' }, displayName(author)), ...badgeOf(post)), text);
+}
+
+function create(row) {
+  if (row.kind === 'day') return element('h2', { className: 'day' });
+  if (row.kind === 'new') return element('div', { className: 'new', role: 'separator', 'aria-label': say('newPosts') }, say('newPosts'));
+  if (row.kind === 'beginning') return element('p', { className: 'beginning muted', dir: 'auto' });
+  const post = element('article', { className: `post ${row.kind}`, tabIndex: -1 }); // a tap selects it, and shows the buttons
+  post.style.setProperty('--hue', hue(row.author));
+  return post;
+}
+
+/** `shown`: the post's files or its poll, if they are there. `oldText`: likewise its text. */
+function content(row, context, shown, oldText) {
+  const { post } = row;
+  const files = (post ? post.arquivos : row.entry.files) ?? [];
+  const number = post ? post.responde : row.entry.reply;
+  const typed = post ? (post.enquete?.pergunta ?? captionOf(post)) : row.entry.text;
+  const answered = number && context.isChannel ? context.answered(number) : undefined;
+  const [, rest] = splitMention(typed, answered?.user);
+  const text = rest.trim() || files.length ? rest : typed;
+  const time = new Date(row.time * 1000);
+  const name = displayName(row.author);
+  const note = post?.pending ? { edit: 'editWaiting', delete: 'deleteWaiting' }[post.pending.operation] : post?.edited && 'edited';
+  return [
+    avatar(row.author),
+    element('header', {},
+      element('button', { type: 'button', className: 'who', title: row.author, tabIndex: -1, dir: 'auto', 'aria-haspopup': 'dialog', 'data-user': row.author, 'data-bot': Boolean(post?.bot && !post.dono) }, name),
+      ...botTag(post), ...badgeOf(post),
+      element('time', { dateTime: time.toISOString(), title: moment.format(time) }, hour.format(time)),
+      ...importedTag(post),
+      ...(post && context.isPinned(post) ? [element('span', { className: 'pin-mark' }, icon(DRAWINGS.pin), say('pinned'))] : []),
+    ),
+    ...(number && number !== context.chainRoot && !post?.deleted ? [quote(number, context)] : []),
+    ...(post?.deleted ? [element('p', { className: 'text muted' }, say('deleted'))] : text || !files.length ? [body(text, { ...context, me: highlightedUser(post, context), withAll: post?.todos }, oldText)] : []),
+    ...(files.length ? [shown ?? filesOf(files, context.me, !post)] : []),
+    ...(post?.enquete ? [pollOf(post, context, shown)] : []),
+    ...(note ? [element('p', { className: 'muted edited' }, say(note))] : []),
+    ...(post?.reacoes ? [reactions(post, context)] : []),
+    ...(post && context.repliesTo(post) ? [replies(post, context)] : []),
+    ...(row.kind === 'waiting' ? [element('p', { className: 'state muted' }, say('waiting'))] : []),
+  ];
+}
+
+/** One line of the post that this one answers. */
+function quote(number, { answered, look, me }) {
+  const post = answered(number);
+  const author = post?.src ?? post?.user ?? '';
+  const words = !post ? '…' : post.deleted ? say('deleted') : excerpt(post, EXCERPT);
+  const result = element('button', { type: 'button', className: 'plain quote', onclick: () => look(number) },
+    ...shieldOf(post), ...(author ? [element('b', {}, element('bdi', {}, displayName(author))), ' '] : []), element('span', { dir: 'auto' }, words));
+  result.style.setProperty('--hue', hue(author));
+  result.classList.toggle('mine', author === me);
+  return result;
+}
+
+/** The link to a post's reply chain. */
+function replies(post, { repliesTo, chainAddress }) {
+  const count = repliesTo(post);
+  return element('a', { className: 'replies', href: chainAddress(post), 'data-action': 'replies' }, icon(DRAWINGS.showChain), say(count === 1 ? 'oneReply' : 'replies', { count }));
+}
+
+function reactions(post, { me, react, archived }) {
+  const chips = Object.entries(post.reacoes).map(([emoji, names]) => {
+    const chip = element('button', { type: 'button', className: 'plain', 'aria-pressed': names.includes(me), onclick: () => react(post, emoji) }, inColor(emoji), element('span', {}, reactionCount(post, emoji)));
+    labelChip(chip, post, emoji);
+    chip.dataset.action = emoji;
+    chip.disabled = archived || (post.src === me && post.dst !== me);
+    return chip;
+  });
+  return element('div', { className: 'reactions' }, ...chips);
+}
+
+/** A text that is no post, such as a topic, formatted like one. */
+export const renderText = (text, board) => body(text, { me: board.user, people: board.people, channels: board.labels() });
+
+/** A text that can't be formatted is shown as it was typed, and its post keeps its files and reactions. */
+function body(text, context, old) {
+  try {
+    const fresh = formatted(text, context, old?.isUnfolded);
+    return old?.source === text && old.isEqualNode(fresh) ? old : fresh; // the old one has the reader's selection and scroll positions
+  } catch (error) {
+    console.error(error);
+    return element('div', { className: 'text', dir: 'auto' }, text);
+  }
+}
+
+function formatted(text, context, isUnfolded) {
+  const result = element('div', { className: 'text', dir: 'auto', source: text, isUnfolded });
+  const all = blocks(text);
+  const short = isUnfolded ? all : shortened(all);
+  result.append(...shown(short, context));
+  if (short === all) return result;
+  const more = element('button', { type: 'button', className: 'plain' }, say('showAll'));
+  more.onclick = () => {
+    result.isUnfolded = true;
+    result.replaceChildren(...shown(all, context));
+  };
+  result.append('… ', more);
+  return result;
+}
+
+/** The first blocks of a long text. */
+function shortened(all) {
+  let left = LONG;
+  const end = all.slice(0, BLOCKS_MAX).findIndex(({ text }) => (left -= text.length) < 0);
+  if (end < 0) return all.length > BLOCKS_MAX ? all.slice(0, BLOCKS_MAX) : all;
+  const last = all[end];
+  const text = beginning(last.text, left + last.text.length).replace(/\s\S{0,200}$/, ''); // half an address would be another one
+  return [...all.slice(0, end), { ...last, text, whole: last.text }];
+}
+
+function shown(all, context) {
+  const parts = partsFor(context.me, context.people, context.withAll);
+  const result = [];
+  let list = null;
+  for (const block of all) {
+    const isCode = block.kind === 'code' || block.kind === 'typed';
+    const inside = parts(block).flatMap((part) => (isCode ? part : linkChannels(part, context.channels))).flatMap(inline);
+    if (block.kind !== 'item') list = null;
+    if (block.kind === 'text') result.push(...inside);
+    else if (block.kind === 'typed') result.push(element('div', { className: 'code', dir: 'auto' }, ...inside));
+    else if (block.kind === 'quote') result.push(element('blockquote', { dir: 'auto' }, ...inside));
+    else if (block.kind === 'code') result.push(program(block, inside));
+    else {
+      if (!list) result.push((list = element('ul')));
+      list.append(item(block, inside));
+    }
+  }
+  return result;
+}
+
+/** The mark of an item is text, so that it is copied with the rest. */
+function item({ mark, depth }, inside) {
+  const result = element('li', { className: mark[0] === '-' ? 'dash' : '', dir: 'auto' }, element('span', {}, mark), ...inside);
+  result.style.setProperty('--depth', Math.min(4, Math.ceil(depth / 2)));
+  return result;
+}
+
+function program({ text, whole = text, language: name }, inside) {
+  const button = element('button', { type: 'button', className: 'plain' }, say('copy'));
+  button.onclick = () => {
+    button.textContent = say(copy(whole) ? 'copied' : 'notCopied');
+    speak(button.textContent);
+    setTimeout(() => (button.textContent = say('copy')), 2000);
+  };
+  return element('figure', { className: name ? '' : 'bare', dir: 'ltr' }, element('figcaption', {}, element('span', {}, name), button), element('pre', { className: 'code', tabIndex: 0 }, ...inside));
+}
+
+const STYLES = Object.entries({ mention: 'mark', code: 'code', bold: 'strong', italic: 'em', struck: 's' });
+
+function inline(part) {
+  let result = part.text;
+  if (part.href?.[0] === '#') result = element('a', { href: part.href, className: 'channel' }, result);
+  else if (part.href && onThisPage(part.href)) result = element('a', { href: onThisPage(part.href) }, result);
+  else if (part.href) result = element('a', { href: part.href, title: part.href, target: '_blank', rel: 'noopener noreferrer nofollow' }, result);
+  for (const [style, name] of STYLES) if (part[style]) result = element(name, {}, result);
+  return part.host ? [result, ' ', element('bdi', { className: 'host muted', dir: 'ltr' }, `(${part.host})`)] : [result];
+}
+
+function dayName(time) {
+  const date = new Date(time * 1000);
+  const days = Math.round((new Date().setHours(0, 0, 0, 0) - new Date(date).setHours(0, 0, 0, 0)) / 86400000);
+  if (days === 0) return say('today');
+  if (days === 1) return say('yesterday');
+  const year = date.getFullYear() === new Date().getFullYear() ? undefined : 'numeric';
+  return new Intl.DateTimeFormat(language, { weekday: 'long', day: 'numeric', month: 'long', year }).format(date);
+}

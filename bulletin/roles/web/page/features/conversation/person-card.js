@@ -1,0 +1,68 @@
+// @ts-check
+// The card that a click on an author's name opens: who that is, as the board knows them now.
+
+import { read } from '../../api/ask.js';
+import { address } from '../../basics/address.js';
+import { element } from '../../basics/dom.js';
+import { navigate } from '../../basics/navigation.js';
+import { say as sayCommon } from '../../basics/sentences.js';
+import { displayName } from '../../model/names/directory.js';
+import { readable } from '../../model/names/readable.js';
+import { say } from '../../model/names/sentences.js';
+import { panel } from '../../widgets/panel.js';
+import { avatar } from '../../widgets/people/avatar.js';
+import { badge } from '../../widgets/people/badge.js';
+import { reason } from '../../widgets/question.js';
+
+const CHANNEL_ROLES = /** @type {const} */ ({ dono: 'channelOwner', moderador: 'channelModerator' });
+
+/**
+ * @param {string} term
+ * @param {...(Node | string)} description
+ */
+const fact = (term, ...description) => [element('dt', { className: 'muted' }, term), element('dd', {}, ...description)];
+
+/**
+ * @param {import('../admin/people.js').Person} person
+ * @param {Record<string, string>} roles The roles in the open channel.
+ */
+function roleOf({ name, administrator, removed, owner }, roles) {
+  if (removed) return element('strong', { className: 'error' }, say('removed'));
+  if (owner) return sayCommon('bot');
+  if (administrator) return badge();
+  const [, role] = Object.entries(CHANNEL_ROLES).find(([stored]) => roles[name] === stored) ?? [];
+  return say(role ?? 'member');
+}
+
+/**
+ * @param {string} user
+ * @param {boolean} isWebhook Whether a webhook wrote the post. A person may have the same name.
+ * @param {Record<string, string>} roles The roles in the open channel.
+ */
+export async function openCard(user, isWebhook, roles) {
+  const facts = element('dl', {}, ...fact(say('userName'), element('bdi', {}, readable(user))));
+  const note = element('p', { className: 'muted', role: 'status' });
+  const dialog = panel('person-card', '', facts, note);
+  dialog.querySelector('h2')?.append(avatar(user), element('bdi', {}, displayName(user)));
+  dialog.onclick = ({ target, offsetX: x, offsetY: y }) => {
+    if (target === dialog && (x < 0 || y < 0 || x > dialog.offsetWidth || y > dialog.offsetHeight)) dialog.close(); // the backdrop
+  };
+  dialog.onclose = () => dialog.remove();
+  dialog.showModal();
+  try {
+    /** @type {import('../admin/people.js').Person | undefined} The list leaves out a name that a webhook has taken since. */
+    const person = isWebhook ? undefined : (await read('people', { which: user })).people[0];
+    facts.append(...fact(say('role'), person ? roleOf(person, roles) : sayCommon('bot')));
+    if (person?.owner) facts.append(...fact(say('owner'), element('bdi', {}, displayName(person.owner))));
+    if (person?.removed) return;
+    note.textContent = !person ? say('webhook') : person.has_password ? '' : say('noPassword');
+    if (!person) return;
+    const write = () => {
+      dialog.close();
+      navigate(address(`@${user}`));
+    };
+    dialog.append(element('button', { type: 'button', id: 'card-write', onclick: write }, say('write')));
+  } catch (error) {
+    note.textContent = reason(error);
+  }
+}

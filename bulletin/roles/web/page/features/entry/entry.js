@@ -1,0 +1,45 @@
+// @ts-check
+// Finds out who uses the page: by a setup or reset link, from an earlier visit, or by the login form.
+
+import { address } from '../../basics/address.js';
+import { checkLink, dropLink, namesChannel, takeLink } from './links.js';
+import { login } from './login.js';
+
+/** @param {import('./links.js').Link} link */
+function openAsChannel({ channel }) {
+  dropLink();
+  history.replaceState(null, '', address(`#${channel}`));
+}
+
+/**
+ * Returns the user's name, and whether the board has just accepted it.
+ * @param {string | undefined} known Who used the board in this browser before.
+ * @param {string} refused A known user whom the board has just refused, or ''.
+ * @returns {Promise<{user: string, isChecked: boolean}>}
+ */
+export async function identify(known, refused) {
+  const withoutLink = async () => ({ user: known ?? (await login(refused)), isChecked: !known });
+  const link = takeLink();
+  if (!link) return withoutLink();
+  if (await namesChannel(link, known)) {
+    openAsChannel(link);
+    return withoutLink();
+  }
+  // Members open the invitation again to get to the board. It stays pending, in case the board refuses the known name.
+  if (link.kind === 'invite' && known) return withoutLink();
+
+  const [valid, screens] = await Promise.all([checkLink(link), import('./screens.js')]);
+  if (!valid) {
+    dropLink();
+    await screens.explainDeadLink(link);
+    const identity = await withoutLink();
+    if (!known && (await namesChannel(link, identity.user))) openAsChannel(link); // a channel that only members can see
+    return identity;
+  }
+  const user = await {
+    setup: () => screens.setUp(link, known ?? ''),
+    reset: () => screens.resetPassword(link, valid.which, known),
+    invite: () => login(refused, link.key),
+  }[link.kind]();
+  return { user, isChecked: true };
+}

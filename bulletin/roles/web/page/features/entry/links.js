@@ -1,0 +1,87 @@
+// @ts-check
+// The links that let somebody in: #setup=KEY, #invite=KEY and #reset=KEY.
+// A key is a secret. It leaves the address bar at once, and is only ever sent in the body of a POST.
+
+import { Refused, insist, write } from '../../api/ask.js';
+import { session } from '../../basics/storage.js';
+
+/**
+ * @typedef {object} Link
+ * @property {'setup' | 'invite' | 'reset'} kind
+ * @property {string} key
+ * @property {string} channel The channel that the same address would name. If it exists, it wins.
+ */
+
+const PENDING = 'link'; // the tab keeps the link until it has been used, so that it survives a reload
+
+/**
+ * @param {string} hash
+ * @returns {Link | null}
+ */
+export function parseLink(hash) {
+  // The key ends at the first character that no key has: messengers add the full stop of a sentence to a link.
+  const [, kind, key] = /^#(setup|invite|reset)=([\w-]*)/.exec(hash) ?? [];
+  if (!kind) return null;
+  let channel = hash.slice(1);
+  try {
+    channel = decodeURIComponent(channel);
+  } catch {
+    // typed by hand, with a bare %
+  }
+  return { kind: /** @type {Link['kind']} */ (kind), key, channel };
+}
+
+/** Moves a link out of the address bar, and returns it. Without one there, returns the tab's pending link, if any. */
+export function takeLink() {
+  if (parseLink(location.hash)) {
+    session.set(PENDING, location.hash);
+    history.replaceState(null, '', location.pathname);
+  }
+  return parseLink(session.get(PENDING) ?? '');
+}
+
+export const dropLink = () => session.remove(PENDING);
+
+/**
+ * Returns the board's answer to a query, or null if it refuses.
+ * @param {string} operation
+ * @param {object} fields
+ */
+async function answerOrNull(operation, fields) {
+  try {
+    return await insist(() => write(operation, fields));
+  } catch (error) {
+    if (error instanceof Refused) return null;
+    throw error;
+  }
+}
+
+/**
+ * Whether the link's address names a channel that the user may read.
+ * @param {Link} link
+ * @param {string} [user]
+ */
+export const namesChannel = async ({ channel }, user) => Boolean(await answerOrNull('settings', { user, channel }));
+
+/**
+ * Returns what the board knows of a link, or null if the link doesn't work. `which` is the user of a reset link.
+ * @param {Link} link
+ * @returns {Promise<{which: string} | null>}
+ */
+export async function checkLink({ kind, key }) {
+  const answer = await answerOrNull('check_link', { key });
+  return answer?.kind === kind ? answer : null;
+}
+
+/**
+ * Makes the page start again when a link is opened in a tab that already shows it. Call this before anything else listens to `hashchange`.
+ * @param {(channel: string) => boolean} isChannel
+ */
+export function restartOnLinks(isChannel) {
+  addEventListener('hashchange', (event) => {
+    const link = parseLink(location.hash);
+    if (!link || isChannel(link.channel)) return;
+    event.stopImmediatePropagation();
+    location.reload();
+  });
+}

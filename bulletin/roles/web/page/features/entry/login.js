@@ -1,0 +1,177 @@
+// The first screen: a name and one button. A field for a password appears once the board needs it, and one for an invitation on request.
+
+import { Refused, Unavailable, insist, pause, random, read, write } from '../../api/ask.js';
+import { hasPassword, objection } from '../../api/passwords.js';
+import { find } from '../../basics/dom.js';
+import { say } from '../../basics/sentences.js';
+import { local } from '../../basics/storage.js';
+import { isKnown } from '../../state/unread/marks.js';
+import { boardName, showBoardName } from '../../widgets/board-name.js';
+import { device, endLogin, endLogins, requireCookies } from '../account/account.js';
+import { newPasswordField } from './fields.js';
+import { parseLink } from './links.js';
+import { say as sayEntry } from './sentences.js';
+
+/** The refusals after which the password is asked for. */
+const PASSWORD_WANTED = ['nao_autorizado', 'senha_errada', 'muitas_tentativas'];
+
+/** The greeting of a board on which everybody needs a password, by its access policy. */
+const GREETINGS = { contas: 'welcomeAccounts', convite: 'welcomeInviteOnly' };
+
+/** The invitation code in what was typed or pasted, which may be a whole invitation link. */
+const codeIn = (text) => parseLink(text.slice(Math.max(0, text.indexOf('#'))))?.key ?? text;
+
+/**
+ * Shows the first screen until the board knows the name. A promise of that name. `again`: somebody who was here under this name.
+ * `invitation`: the key of the invitation link that led here.
+ */
+export function login(again = '', invitation = '') {
+  const form = find('login-form');
+  const field = find('login-name');
+  const button = find('login-button');
+  const tell = (sentence) => (find('login-problem').textContent = sentence);
+  const secrets = ['login-password', 'login-invite'].map(find);
+  const demand = (secret) => {
+    secret.parentElement.hidden = false;
+    secret.select();
+  };
+  let offered = ''; // an existing name, to be used exactly as it is
+  let chooses = false; // the name has no password yet
+  let isSubmitQueued = false; // Enter was pressed during a request, when the browser ignores it
+  const busy = (yes) => {
+    button.disabled = yes;
+    button.textContent = yes ? say('entering') : invitation ? sayEntry('join') : say('enter');
+  };
+  let about = {}; // the board's name and policy
+  const greeting = () => (invitation ? 'invited' : GREETINGS[about.policy]);
+  const greet = () => {
+    showBoardName(about.name);
+    document.title = boardName();
+    if (!greeting()) return;
+    form.querySelector('.muted').textContent = sayEntry(greeting());
+    secrets[0].parentElement.hidden = false;
+  };
+  /** Whether an invite-only board has turned somebody away. Members and strangers then see the same, which reveals no name. */
+  const isTurnedAway = ({ code }) => !invitation && (code === 'convite_errado' || (code === 'senha_errada' && about.policy === 'convite'));
+  const explain = (error, user) => {
+    if (isTurnedAway(error)) return sayEntry(secrets[1].value ? 'notLetInWithCode' : 'notLetIn');
+    if (error.code === 'senha_errada' && invitation) return sayEntry('nameHasPassword', { name: user });
+    return error.code === 'convite_errado' ? sayEntry('inviteDead') : error.message;
+  };
+  const offer = (similar) => {
+    find('login-similar').hidden = !similar;
+    button.hidden = Boolean(similar);
+    if (!similar) return;
+    find('login-question').textContent = say('similar', { name: `\u2068${similar}\u2069` });
+    find('login-yes').focus();
+  };
+
+  find('login').hidden = false;
+  insist(endLogins);
+  if (invitation) secrets[0].parentElement.replaceWith(newPasswordField(say('password'), secrets[0]));
+  greet();
+  insist(() => read('about')).then((answer) => {
+    about = answer;
+    if (!find('login').hidden) greet();
+  });
+  busy(false);
+  offer(null);
+  field.focus();
+
+  return new Promise((resolve) => {
+    const ask = (name) => {
+      busy(false);
+      offer(name);
+      find('login-yes').onclick = () => {
+        field.value = offered = name; // the password is asked for next, if it has one
+        offer(null);
+        enter(name, true);
+      };
+    };
+    /** `sure`: this person has the name already. */
+    const enter = async (user, sure = isKnown(user)) => {
+      const [password, code] = secrets.map((secret) => (secret.parentElement.hidden ? '' : secret.value));
+      const invite = codeIn(code) || invitation;
+      const proof = password && { password, invite, device: device() };
+      if (proof && objection(password) && (chooses || invite || (about.policy === 'contas' && (await hasPassword(user)) === false))) {
+        tell(objection(password));
+        demand(find('login-password'));
+        return;
+      }
+      isSubmitQueued = false;
+      busy(true);
+      tell('');
+      const id = random(16); // a second try gets the first answer
+      for (;;) {
+        try {
+          if (password) requireCookies();
+          await endLogins();
+          // `conferir`: refuse a new name that differs from an existing one only in capitals. It is probably the same person.
+          const { existente: exists } = await write('login', { user, conferir: true, id, ...proof });
+          // A cookie outlives cleared storage, and must not stand in for the password of somebody who seems logged out.
+          if (exists && !password && user !== again && user !== local.get('name') && (await endLogin(user))) return enter(user, sure);
+          if (exists && !sure && !password) {
+            ask(user);
+            return;
+          }
+          find('login').hidden = true;
+          resolve(user);
+          return;
+        } catch (error) {
+          if (error instanceof Unavailable) {
+            tell(say(error.code === 'sobrecarregado' ? 'manyPeople' : 'noBoard'));
+            await pause(error.after);
+          } else if (error instanceof Refused) {
+            if (error.similar) ask(error.similar);
+            else {
+              const known = error.code !== 'nao_autorizado' || (await hasPassword(user));
+              chooses = known === false;
+              busy(false);
+              if (!secrets[0].parentElement.hidden && secrets[0].value !== password) {
+                // The refusal is for an earlier input, and selecting the field would discard what is being typed.
+                if (isSubmitQueued) button.click();
+                return;
+              }
+              if (error.code === 'nao_autorizado' && user === again && !chooses && !invitation) tell(sayEntry('loginEnded'));
+              else tell(known ? explain(error, user) : greeting() && !chooses ? '' : say('needsPassword'));
+              if (isTurnedAway(error)) find('login-invited').hidden = !secrets[1].parentElement.hidden;
+              if (isTurnedAway(error) || PASSWORD_WANTED.includes(error.code)) demand(secrets[0]);
+            }
+            return;
+          } else throw error;
+        }
+      }
+    };
+    form.onsubmit = (event) => {
+      event.preventDefault();
+      if (!find('login-similar').hidden) return;
+      const typed = field.value.trim();
+      enter(typed === offered ? typed : typed.normalize());
+    };
+    form.onkeydown = ({ key }) => {
+      if (key === 'Enter' && button.disabled) isSubmitQueued = true;
+    };
+    field.oninput = () => {
+      offer(null);
+      chooses = false;
+      if (greeting()) return;
+      for (const secret of secrets) {
+        secret.parentElement.hidden = true; // another name may have no password, and would get this one
+        secret.value = '';
+      }
+    };
+    find('login-invited').onclick = () => {
+      find('login-invited').hidden = true;
+      tell('');
+      demand(secrets[1]);
+    };
+    find('login-no').onclick = () => {
+      offer(null);
+      field.select();
+    };
+    if (again) {
+      field.value = offered = again;
+      enter(again, true);
+    }
+  });
+}

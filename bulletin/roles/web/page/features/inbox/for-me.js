@@ -1,0 +1,152 @@
+// @ts-check
+// "For me": the mentions of the user, and the replies to their posts and in the threads that they follow, newest first.
+
+import { read } from '../../api/ask.js';
+import { serialReads } from '../../api/serial-reads.js';
+import { postAddress } from '../../basics/address.js';
+import { coalesced } from '../../basics/coalesced.js';
+import { arrange, element, icon } from '../../basics/dom.js';
+import { spread } from '../../basics/spread.js';
+import { splitMention } from '../../model/formatting/mention.js';
+import { newCount, showCount } from '../../widgets/count.js';
+import { panel } from '../../widgets/panel.js';
+import { preview, previewKey } from '../../widgets/posts/preview.js';
+import { reason } from '../../widgets/question.js';
+import { say } from './sentences.js';
+
+const PAGE = 20;
+const AT_SIGN = 'M13 10a3 3 0 1 1-6 0 3 3 0 0 1 6 0zM13 7v4a2.1 2.1 0 0 0 4.2 0v-1a7.2 7.2 0 1 0-2.9 5.8';
+
+export class ForMe {
+  /** @type {Post[] | null} Null until the board has answered. */
+  #posts = null;
+  #wanted = PAGE;
+  #loading = Promise.resolve();
+  #badge = newCount('calls');
+  #list = element('ol', { className: 'previews' });
+  #problem = element('p', { className: 'error', role: 'alert' });
+  #insist = serialReads(this.#problem);
+  #older = element('button', { type: 'button', id: 'for-me-older', className: 'plain', hidden: true, onclick: () => this.#showOlder() }, say('older'));
+  #empty = element('div', { className: 'empty', hidden: true }, icon(AT_SIGN), element('h3', {}, say('empty')), element('p', { className: 'muted' }, say('emptyHelp')));
+
+  /**
+   * @param {import('../../state/store.js').Store} board
+   * @param {HTMLElement} button The sidebar's entry.
+   * @param {(post: Post) => void} open Shows a post in its channel.
+   */
+  constructor(board, button, open) {
+    this.board = board;
+    this.open = open;
+    this.dialog = panel('for-me', say('forMe'), this.#problem, this.#empty, this.#list, this.#older);
+    /** Reads the list again, if it is open. */
+    this.refresh = coalesced(() => (this.#loading = this.#load()));
+    this.refreshSoon = spread(this.refresh);
+    button.append(element('span', { className: 'hash' }, icon(AT_SIGN)), element('span', { className: 'label' }, say('forMe')), this.#badge);
+    button.onclick = () => {
+      this.#posts = null;
+      this.#wanted = PAGE;
+      this.#older.hidden = true;
+      this.#problem.textContent = '';
+      this.dialog.showModal();
+      this.show();
+      this.refresh();
+    };
+    this.#list.onkeydown = (/** @type {KeyboardEvent} */ event) => this.#step(event);
+  }
+
+  /**
+   * Applies a new, edited or deleted post to the open list. A request instead would come from everybody whom the post is for.
+   * @param {Post} post
+   * @param {boolean | undefined} isForMe
+   * @param {boolean} isEdit
+   */
+  async update(post, isForMe, isEdit) {
+    if (!this.dialog.open) return;
+    await this.#loading; // its answer may predate the post
+    if (!this.#posts) return;
+    const posts = this.#posts.filter(({ clock }) => clock !== post.clock);
+    const isListed = posts.length < this.#posts.length;
+    const isInRange = this.#older.hidden || posts.some(({ clock }) => clock < post.clock);
+    if (!isListed && !(isForMe && isInRange)) return;
+    if (!post.deleted && (isListed || !isEdit)) posts.push(post);
+    // Only the board knows whom an edited post is for, and what follows the last listed one.
+    const mayJoinOrLeave = !post.deleted && (!isForMe || (isEdit && !isListed));
+    const needsOlder = !posts.length && !this.#older.hidden;
+    if (mayJoinOrLeave || needsOlder) this.refreshSoon();
+    if (posts.length > this.#wanted) this.#older.hidden = false;
+    this.#posts = posts.sort((a, b) => b.clock - a.clock).slice(0, this.#wanted);
+    this.show();
+  }
+
+  show() {
+    const { board } = this;
+    const channels = [...board.channels.keys()];
+    showCount(this.#badge, channels.reduce((sum, channel) => sum + board.addressed(`#${channel}`), 0), 'unread');
+    if (!this.dialog.open) return;
+    const rows = (this.#posts ?? []).filter((post) => board.channels.has(post.channel ?? '')).map((post) => {
+      const name = `#${post.channel}`;
+      const place = say(post.responde ? 'replyIn' : 'mentionIn', { name: board.shown(name) });
+      return { post, name, place, key: previewKey(post, place) };
+    });
+    arrange(this.#list, rows, (/** @type {typeof rows[0]} */ row) => this.#item(row), (/** @type {HTMLElement} */ item, /** @type {typeof rows[0]} */ { post, name }) => {
+      const dot = /** @type {HTMLElement} */ (item.querySelector('.dot'));
+      dot.hidden = !board.unread(name) || board.hasRead(post, name);
+    });
+    this.#empty.hidden = this.#posts === null || rows.length > 0;
+  }
+
+  /** @param {{post: Post, name: string, place: string}} row */
+  #item({ post, name, place }) {
+    const { user: me } = this.board;
+    const href = postAddress({ name, post: post.seq }, (each) => this.board.exists(each));
+    const message = post.responde ? splitMention(post.message, me)[1] : post.message;
+    const open = () => {
+      this.dialog.close();
+      this.open(post);
+    };
+    const link = preview({ ...post, message }, { me, open, place, href });
+    link.prepend(element('span', { className: 'dot', role: 'img', 'aria-label': say('isUnread') }));
+    return element('li', {}, link);
+  }
+
+  /** @param {KeyboardEvent} event */
+  #step(event) {
+    const item = /** @type {HTMLElement} */ (event.target).closest('li');
+    const next = { ArrowDown: item?.nextElementSibling, ArrowUp: item?.previousElementSibling }[event.key];
+    if (!next) return;
+    next.querySelector('a')?.focus();
+    event.preventDefault();
+  }
+
+  async #showOlder() {
+    const shown = this.#list.children.length;
+    this.#wanted = (this.#posts?.length ?? 0) + PAGE;
+    await this.refresh();
+    this.#list.children[shown]?.querySelector('a').focus();
+  }
+
+  async #load() {
+    if (!this.dialog.open) return;
+    /** @type {Post[]} */
+    const posts = [];
+    let more = true;
+    try {
+      while (more && posts.length < this.#wanted) {
+        const before = posts.at(-1)?.clock;
+        const range = { limit: Math.min(500, this.#wanted - posts.length), ...(before && { before }) };
+        /** @type {PostPage | null} */
+        const page = await this.#insist(() => read('mentions', range), () => this.dialog.open);
+        if (!page) return;
+        posts.push(...page.messages);
+        more = page.more && page.messages.length > 0;
+      }
+    } catch (error) {
+      this.#problem.textContent = reason(error); // the next refresh tries again
+      return;
+    }
+    this.#problem.textContent = '';
+    this.#posts = posts;
+    this.#older.hidden = !more;
+    this.show();
+  }
+}

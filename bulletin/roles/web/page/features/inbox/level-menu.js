@@ -1,0 +1,96 @@
+// @ts-check
+// The bell in a channel's header, and its menu of notification levels.
+
+import { write } from '../../api/ask.js';
+import { element, icon } from '../../basics/dom.js';
+import { EVERYTHING, LEVEL_ICONS, MENTIONS, MUTED } from '../../model/levels.js';
+import { itemForKey } from '../../widgets/arrows.js';
+import { reason } from '../../widgets/question.js';
+import { toast } from '../../widgets/toast.js';
+import { say } from './sentences.js';
+
+/** @typedef {import('../../model/levels.js').Level} Level */
+
+const NAMES = /** @type {const} */ ({ [EVERYTHING]: 'everything', [MENTIONS]: 'mentions', [MUTED]: 'muted' });
+/** @type {Level[]} */
+const LEVELS = [EVERYTHING, MENTIONS, MUTED];
+const CHECK = 'm4.5 10.5 3.5 3.5 7.5-8';
+
+export class LevelMenu {
+  #channel = '';
+  #heading = element('h2', { id: 'levels-title' });
+  #menu = element('div', { role: 'menu', 'aria-labelledby': 'levels-title' });
+  #dialog = element('dialog', { id: 'levels', 'aria-labelledby': 'levels-title' }, element('div', {}, this.#heading, this.#menu));
+
+  /**
+   * @param {import('../../state/store.js').Store} board
+   * @param {HTMLElement} bell
+   * @param {() => Promise<unknown>} changed Reloads the user's settings.
+   */
+  constructor(board, bell, changed) {
+    this.board = board;
+    this.bell = bell;
+    this.changed = changed;
+    bell.onclick = () => this.#open();
+    this.#dialog.onclick = (/** @type {Event} */ { target }) => target === this.#dialog && this.#dialog.close(); // the backdrop
+    this.#menu.onkeydown = (/** @type {KeyboardEvent} */ event) => this.#step(event);
+    document.body.append(this.#dialog);
+  }
+
+  /** @param {string} channel The open one, or empty. */
+  show(channel) {
+    if (channel !== this.#channel) this.#dialog.close();
+    this.#channel = channel;
+    this.bell.hidden = !channel;
+    /** @type {Level} */
+    const level = this.board.level(channel);
+    if (this.bell.dataset.level === level) return;
+    this.bell.dataset.level = level;
+    this.bell.title = `${say('notifications')}: ${say(NAMES[level])}`;
+    this.bell.setAttribute('aria-label', this.bell.title);
+    this.bell.replaceChildren(icon(LEVEL_ICONS[level]));
+  }
+
+  #open() {
+    const { board } = this;
+    const channel = this.#channel;
+    const usual = board.usualLevel(channel);
+    this.#heading.textContent = say('notificationsIn', { name: board.shown(`#${channel}`) });
+    this.#menu.replaceChildren(...LEVELS.map((level) => {
+      const isChosen = level === board.level(channel);
+      const onclick = () => this.#choose(channel, level);
+      return element('button', { type: 'button', className: 'plain', role: 'menuitemradio', 'aria-checked': isChosen, 'data-level': level, autofocus: isChosen, onclick },
+        icon(LEVEL_ICONS[level]),
+        element('span', {},
+          element('b', {}, say(NAMES[level])), level === usual ? element('span', { className: 'muted' }, ` ${say('usual')}`) : '', ' ',
+          element('small', { className: 'muted' }, say(`${NAMES[level]}Help`))),
+        icon(CHECK));
+    }));
+    this.#dialog.showModal();
+  }
+
+  /** @param {KeyboardEvent} event */
+  #step(event) {
+    const items = [...this.#menu.children];
+    const next = itemForKey(event.key, items, items.indexOf(event.target));
+    if (!next) return;
+    next.focus();
+    event.preventDefault();
+  }
+
+  /**
+   * @param {string} channel
+   * @param {Level} level
+   */
+  async #choose(channel, level) {
+    this.#dialog.close();
+    try {
+      await write('set', { user: this.board.user, setting: 'avisos', which: channel, value: level });
+    } catch (error) {
+      toast(say('notSaved', { reason: reason(error) }));
+      return;
+    }
+    toast(say(`${NAMES[level]}Set`, { name: this.board.shown(`#${channel}`) }));
+    await this.changed();
+  }
+}

@@ -1,0 +1,143 @@
+// Finds posts by their words.
+
+import { write } from '../../api/ask.js';
+import { serialReads } from '../../api/serial-reads.js';
+import { arrange, element, find } from '../../basics/dom.js';
+import { say } from '../../basics/sentences.js';
+import { spread } from '../../basics/spread.js';
+import { searchTerms } from '../../model/formatting/highlight.js';
+import { preview, previewKey } from '../../widgets/posts/preview.js';
+import { reason } from '../../widgets/question.js';
+
+const PAUSE = 300; // ms without a key after which the board is asked
+const PAGE = 20;
+
+/** The sentence for each problem that the board finds with a filter. */
+const PROBLEMS = {
+  sem_nome: 'filterNoName',
+  usuario_inexistente: 'filterNoPerson',
+  canal_inexistente: 'filterNoChannel',
+  ambiguo: 'filterAmbiguous',
+  filtros_demais: 'filterTooMany',
+  outro_canal: 'filterOtherChannel',
+};
+
+/** The conversation that a post belongs to. */
+export const placeOf = (post, me) => (post.type === 'user' ? `@${post.src === me ? post.dst : post.src}` : `#${post.channel}`);
+
+export class Search {
+  #insist = serialReads(find('search-state'));
+  #refreshSoon = spread(() => this.refresh());
+
+  /** here() is the conversation on the screen; open(post) shows a post in its own. */
+  constructor(board, here, open) {
+    Object.assign(this, { board, user: board.user, open });
+    this.asked = 0;
+    this.busy = false; // the person waits for an answer
+    this.query = null; // what the results answer
+    this.results = [];
+    this.filters = []; // those that the board found in the query
+    const field = find('search-text');
+    const only = find('search-here');
+    only.onchange = () => this.#ask();
+    find('search-open').onclick = () => {
+      const name = here() ?? '';
+      only.parentElement.hidden = name[0] !== '#';
+      only.nextElementSibling.textContent = say('onlyIn', { name: name && board.shown(name) });
+      const isOutdated = only.checked || this.busy; // closing the dialog abandons a search
+      only.checked = false; // it was meant for another channel
+      this.channel = name.slice(1);
+      find('search').showModal();
+      field.select();
+      if (isOutdated) this.#ask();
+      else this.refresh();
+    };
+    find('search-form').onsubmit = (event) => {
+      event.preventDefault();
+      this.#ask();
+    };
+    field.oninput = () => {
+      clearTimeout(this.due);
+      this.due = setTimeout(() => this.#ask(), PAUSE);
+    };
+    find('search-more').onclick = () => this.#ask(this.results.at(-1));
+  }
+
+  /** The query goes in the body, because a pasted text may be too long for a URL. The result is null if nobody waits for it any more. */
+  #search = (number, fields) => this.#insist(() => write('search', { user: this.user, ...fields }), () => number === this.asked && find('search').open);
+
+  /** `before`: go on after this post. */
+  async #ask(before = null) {
+    clearTimeout(this.due);
+    const text = find('search-text').value.trim();
+    const number = ++this.asked;
+    const query = text && { text, limit: PAGE, ...(find('search-here').checked && { channel: this.channel }) };
+    let page = { messages: [], more: false };
+    let problem = '';
+    this.busy = true;
+    try {
+      if (query) page = await this.#search(number, { ...query, ...(before && { before: before.clock }) });
+    } catch (error) {
+      problem = reason(error);
+    }
+    if (!page || number !== this.asked) return; // the dialog was closed, or something else was typed meanwhile
+    Object.assign(this, { query, busy: false });
+    this.#found([...(before ? this.results : []), ...page.messages], page, problem);
+  }
+
+  /** Searches again, as far back as the results go. */
+  async refresh() {
+    if (!find('search').open || !this.query || this.busy) return;
+    const number = ++this.asked;
+    const oldest = this.results.at(-1)?.clock ?? Infinity;
+    const results = [];
+    let page = { more: false };
+    let problem = '';
+    try {
+      do {
+        page = await this.#search(number, { ...this.query, ...(results.length && { before: results.at(-1).clock }) });
+        if (!page) return;
+        results.push(...page.messages);
+      } while (page.more && results.at(-1)?.clock > oldest);
+    } catch (error) {
+      problem = reason(error);
+    }
+    if (number === this.asked) this.#found(results, page, problem);
+  }
+
+  /** Takes in a change of the store. */
+  follow({ event, post, apagado_ate: gone }) {
+    if (event === 'loaded' || event === 'reloaded' || gone) this.#refreshSoon();
+    if (event !== 'edit' || !this.results.some(({ clock }) => clock === post.clock)) return;
+    this.results = this.results.map((each) => (each.clock === post.clock ? post : each));
+    this.show();
+    if (!this.busy) this.asked += 1; // a refresh in flight may have the old text
+    this.#refreshSoon(); // it may no longer have the words
+  }
+
+  #found(results, { more, filtros: filters = [] }, problem) {
+    Object.assign(this, { results, filters });
+    find('search-more').hidden = !more;
+    const notes = filters.filter(({ problema }) => problema in PROBLEMS).map(({ filtro, problema }) => say(PROBLEMS[problema], { filter: `\u2068${filtro}\u2069` }));
+    if (this.query && !results.length) notes.unshift(say('nothingFound'));
+    find('search-state').textContent = problem || notes.join(' ');
+    this.show();
+  }
+
+  /** Leaves out deleted posts, and those of channels that this person can't read any more. */
+  show() {
+    const readable = this.results.filter((post) => !post.deleted && (post.type === 'user' || this.board.channels.has(post.channel)));
+    const terms = searchTerms(this.query?.text ?? '', this.filters);
+    const rows = readable.map((post) => ({ post, place: this.board.shown(placeOf(post, this.user)) }));
+    arrange(find('found'), rows.map((row) => ({ ...row, terms, key: previewKey(row.post, row.place, terms) })), (row) => this.#item(row));
+    find('search-tips').hidden = Boolean(this.query);
+  }
+
+  #item({ post, place, terms }) {
+    const open = () => {
+      find('search').close();
+      this.open(post);
+    };
+    return element('li', {}, preview(post, { me: this.user, open, place, terms }));
+  }
+}

@@ -1,0 +1,43 @@
+// @ts-check
+
+import { sentenceTable } from '../../basics/sentence-table.js';
+
+export const say = sentenceTable({
+  poll: 'Poll',
+  create: 'Create a poll',
+  question: 'Question',
+  options: 'Options',
+  option: 'Option {number}',
+  multiple: 'Allow several answers',
+  send: 'Post',
+  chooseOne: 'Choose one.',
+  chooseSeveral: 'Choose one or more.',
+  isPublic: 'Everybody sees who voted for what.',
+  noVoters: 'No votes yet',
+  oneVoter: '1 person voted',
+  voters: '{count} people voted',
+  oneVote: '1 vote',
+  votes: '{count} votes',
+  showVotes: 'Show votes',
+  votesTitle: 'Votes',
+  unlisted: 'and {count} more',
+}, {
+  poll: 'Enquete',
+  create: 'Criar uma enquete',
+  question: 'Pergunta',
+  options: 'Opções',
+  option: 'Opção {number}',
+  multiple: 'Permitir várias respostas',
+  send: 'Publicar',
+  chooseOne: 'Escolha uma.',
+  chooseSeveral: 'Escolha uma ou mais.',
+  isPublic: 'Todos veem quem votou em quê.',
+  noVoters: 'Nenhum voto ainda',
+  oneVoter: '1 pessoa votou',
+  voters: '{count} pessoas votaram',
+  oneVote: '1 voto',
+  votes: '{count} votos',
+  showVotes: 'Ver votos',
+  votesTitle: 'Votos',
+  unlisted: 'e mais {count}',
+});

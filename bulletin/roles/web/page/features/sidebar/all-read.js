@@ -1,0 +1,29 @@
+// @ts-check
+// The sidebar's button that marks everything as read.
+
+import { find, icon } from '../../basics/dom.js';
+import { savePositions } from '../../state/unread/read-positions.js';
+import { toast } from '../../widgets/toast.js';
+import { say } from './sentences.js';
+
+const CHECKS = 'm2 10.5 3.5 3.5L13 6M9.5 13.5l.5.5 8-8';
+
+/**
+ * Returns a function that updates the button, which is there only while something may be unread.
+ * @param {import('../../state/store.js').Store} board
+ * @param {HTMLElement} button
+ */
+export function offerAllRead(board, button) {
+  button.title = say('markAllRead');
+  button.setAttribute('aria-label', button.title);
+  button.append(icon(CHECKS));
+  button.onclick = () => {
+    if (document.activeElement === button) find('for-me-open')?.focus();
+    board.seeAll();
+    savePositions(board);
+    toast(say('allRead'));
+  };
+  return () => {
+    button.hidden = !board.mayHaveAnyUnread();
+  };
+}

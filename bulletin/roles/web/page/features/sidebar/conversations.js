@@ -1,0 +1,50 @@
+// @ts-check
+// Which private and group conversations the sidebar lists.
+
+import { local, session } from '../../basics/storage.js';
+import { choose, fold } from '../../basics/text.js';
+import { displayName } from '../../model/names/directory.js';
+
+const RECENT = 20; // conversations that are listed although they have nothing unread
+
+/** @typedef {import('../../state/store.js').Store} Store */
+
+/** @param {Store} board */
+function withDrafts({ user }) {
+  const prefix = `draft/${encodeURIComponent(user)}/`;
+  return [...session.keys(prefix), ...local.keys(prefix)].map((key) => key.slice(prefix.length));
+}
+
+/** @type {(board: Store) => string[]} A group appears with its first post or draft. */
+const groupsOf = (board) => [...board.groups.keys()].filter((channel) => board.channels.get(channel) || withDrafts(board).includes(`#${channel}`)).map((channel) => `#${channel}`);
+
+/**
+ * Returns the latest conversations, those with unread posts or a draft, and the open one. The latest comes first.
+ * @param {Store} board
+ * @param {string} [current]
+ */
+export function recentConversations(board, current = '') {
+  const times = board.activity.all();
+  const drafted = withDrafts(board);
+  const partners = [...[...board.received.keys()].map((user) => `@${user}`), ...Object.keys(board.read), ...times.keys(), ...drafted].filter((name) => name[0] === '@');
+  const open = current[0] === '@' || board.isGroup(current) ? [current] : [];
+  return [...new Set([...partners, ...groupsOf(board), ...open])]
+    .filter((name) => board.exists(name) && name !== `@${board.user}`)
+    .sort((a, b) => (times.get(b) ?? 0) - (times.get(a) ?? 0))
+    .filter((name, index) => index < RECENT || name === current || board.unread(name) || drafted.includes(name));
+}
+
+/**
+ * Returns the people, and then the groups, whose name, title or members' names contain a text; and how many more there are.
+ * @param {Store} board
+ * @param {string} text
+ * @param {number} most
+ */
+export function findConversations(board, text, most) {
+  const hasHistory = (/** @type {string} */ user) => board.received.has(user) || `@${user}` in board.read;
+  const others = [...board.people].filter((user) => user !== board.user && (!board.removed.has(user) || hasHistory(user)));
+  const { names, left } = choose(others, text, hasHistory, most, displayName);
+  const fits = (/** @type {string} */ user) => user !== board.user && fold(`${user} ${displayName(user)}`).includes(fold(text));
+  const groups = groupsOf(board).filter((name) => board.groups.get(name.slice(1))?.some(fits) || fold(board.shown(name)).includes(fold(text)));
+  return { names: [...names.map((/** @type {string} */ user) => `@${user}`), ...groups], left };
+}

@@ -1,0 +1,247 @@
+// Channels and recent conversations. On a narrow screen this is a drawer.
+
+import { Refused, write } from '../../api/ask.js';
+import { address } from '../../basics/address.js';
+import { arrange, element, find, icon } from '../../basics/dom.js';
+import { say } from '../../basics/sentences.js';
+import { choose } from '../../basics/text.js';
+import { EVERYTHING } from '../../model/levels.js';
+import { GROUP_ICON } from '../../model/names/group-title.js';
+import { say as sayOfNames } from '../../model/names/sentences.js';
+import { newCount, showCount } from '../../widgets/count.js';
+import { avatar, paintAvatar } from '../../widgets/people/avatar.js';
+import { toast } from '../../widgets/toast.js';
+import { KindChoice, THREADS_SIGN } from '../channels/kind.js';
+import { say as sayOfInbox } from '../inbox/sentences.js';
+import { offerAllRead } from './all-read.js';
+import { findConversations, recentConversations } from './conversations.js';
+import { bestMatch, parseFilter } from './match.js';
+import { unreadCue } from './unread-cue.js';
+
+const FEW = 10; // with fewer channels, and nobody to find, a filter only takes up room
+const MOST = 100; // names in each list: with more, the filter is quicker than scrolling
+const SIGNS = {
+  private: 'M5 9h10v7H5zM7 9V6.5a3 3 0 0 1 6 0V9',
+  announcements: 'M3 8v4h3.5l8 3.5v-11l-8 3.5zM6.5 12l1 4.5M17.2 8.5v3',
+  threads: THREADS_SIGN,
+};
+
+export class Sidebar {
+  /** current() is the open conversation's name, go(name) opens one, ready() is called after the person chose one. */
+  constructor(board, account, { current, go, ready }) {
+    Object.assign(this, { board, account, current, ready });
+    this.narrow = matchMedia('(max-width: 48rem)');
+    this.pointToUnread = unreadCue(find('lists'), find('unread-above'), find('unread-below'));
+    this.showAllRead = offerAllRead(board, find('all-read'));
+    const filter = find('filter');
+    filter.oninput = () => this.show();
+    filter.onblur = () => this.show();
+    filter.onkeydown = (event) => {
+      if (event.key === 'Enter' && filter.value) this.#openBestMatch();
+      else if (event.key === 'ArrowDown') find('side').querySelector('li a')?.focus();
+      else if (event.key === 'Escape' && filter.value) filter.value = '';
+      else if (event.key === 'Escape') this.chosen(); // else it would skip the unread posts
+      else return;
+      event.stopPropagation();
+      this.show();
+      event.preventDefault();
+    };
+    find('side').onclick = (event) => {
+      const link = event.target.closest('li a');
+      if (!link) return;
+      if (!(event.ctrlKey || event.metaKey || event.shiftKey || event.altKey)) {
+        event.preventDefault(); // the browser would follow the link only after the open conversation is uncovered, and so read
+        go(link.closest('li').dataset.key);
+      }
+      this.chosen();
+    };
+    this.showsMuted = false;
+    find('muted-toggle').onclick = () => {
+      this.showsMuted = !this.showsMuted;
+      this.show();
+    };
+    this.dot = element('span', { className: 'dot', role: 'img', 'aria-label': sayOfInbox('isUnread'), hidden: true });
+    find('menu').append(this.dot);
+    find('menu').onclick = () => this.drawer(true);
+    find('curtain').onclick = () => this.drawer(false);
+    this.narrow.onchange = () => this.drawer(false);
+    this.drawer(false);
+
+    find('channel-form').onkeydown = (event) => {
+      if (event.key !== 'Escape') return;
+      event.stopPropagation();
+      this.form(false);
+    };
+    this.kind = new KindChoice(find('channel-kind'));
+    find('channel-private').onchange = () => this.#offerKinds();
+    find('new-channel').onclick = () => this.form(find('channel-form').hidden);
+    find('channel-form').onsubmit = async (event) => {
+      event.preventDefault();
+      const name = find('channel-name').value.trim().replace(/^#(?=.)/, ''); // the page shows it, so people type it
+      const problem = await createChannel(name, board, find('channel-private').checked, this.kind.value);
+      find('channel-problem').textContent = problem;
+      if (problem) return;
+      this.form(false);
+      this.chosen();
+      go(`#${name}`);
+    };
+  }
+
+  form(open) {
+    find('channel-form').hidden = !open;
+    find('new-channel').setAttribute('aria-expanded', open);
+    find('channel-form').reset();
+    find('channel-problem').textContent = '';
+    const { proven, channelPolicy } = this.account;
+    const onlyPrivate = proven && channelPolicy === 'nenhum';
+    find('channel-private').checked = onlyPrivate;
+    find('channel-private').disabled = !proven || onlyPrivate; // without a password it would have no owner
+    find('channel-private').nextElementSibling.textContent = say(onlyPrivate ? 'onlyPrivate' : proven ? 'onlyMembers' : 'privateNeedsPassword');
+    this.#offerKinds();
+    find(open ? 'channel-name' : 'new-channel').focus();
+  }
+
+  #offerKinds() {
+    const mayAnnounce = this.account.channelPolicy !== 'sem_anuncios' || find('channel-private').checked;
+    this.kind.offer(!this.account.proven ? [] : mayAnnounce ? ['threads', 'announcements'] : ['threads']);
+  }
+
+  /** On a wide screen the side bar is always there, and this changes nothing that can be seen. */
+  drawer(open) {
+    const covers = this.narrow.matches && open;
+    const covered = !find('curtain').hidden;
+    find('side').classList.toggle('open', covers);
+    find('side').inert = this.narrow.matches && !open;
+    find('conversation').inert = covers;
+    find('curtain').hidden = !covers;
+    find('menu').setAttribute('aria-expanded', covers);
+    if (covers) (find('side').querySelector('[aria-current]') ?? find('me')).focus();
+    else if (covered) find('menu').focus();
+    return covered;
+  }
+
+  #openBestMatch() {
+    const items = [...find('side').querySelectorAll('li[data-key]')];
+    // A group's title repeats its members' names, but comes after them in the list.
+    const namesOf = (item) => [item.dataset.key.slice(1), item.querySelector('bdi').textContent];
+    bestMatch(items, parseFilter(find('filter').value).text, namesOf)?.querySelector('a').click();
+  }
+
+  chosen() {
+    find('filter').value = '';
+    this.drawer(false);
+    this.show();
+    this.ready();
+  }
+
+  search() {
+    this.drawer(true);
+    find('filter').hidden = false;
+    find('filter').select();
+  }
+
+  /** The names in the order of the screen. */
+  names() {
+    return [...find('side').querySelectorAll('li')].map((item) => item.dataset.key);
+  }
+
+  show() {
+    const { board } = this;
+    const filter = find('filter').value.trim();
+    find('leave').textContent = say(this.account.proven ? 'logOutHere' : 'leave');
+    const important = (mark) => (name) => board.unread(mark + name) > 0 || this.current() === mark + name;
+    const { sign, text } = parseFilter(filter);
+    const channels = choose(sign === '@' ? [] : board.namedChannels(), text, important('#'), MOST, (name) => board.shown(`#${name}`).slice(1));
+    channels.names.sort((a, b) => board.archived.has(a) - board.archived.has(b));
+    const people = filter && sign !== '#' ? findConversations(board, text, MOST) : { names: filter ? [] : recentConversations(board, this.current()), left: 0 };
+
+    this.#list(find('channels'), '#', channels.names.filter((name) => !board.isMuted(name)));
+    this.#listMuted(channels.names.filter(board.isMuted), Boolean(filter));
+    this.#list(find('people'), '', people.names);
+    const alone = !board.others().length && !people.names.length;
+    const local = ['localhost', '127.0.0.1', '[::1]'].includes(location.hostname);
+    find('alone').textContent = filter || people.names.length || !board.ready ? '' : say(!alone ? 'noConversations' : local ? 'alone' : 'invite');
+    const filtering = filter || document.activeElement === find('filter');
+    find('filter').hidden = alone && board.channels.size < FEW && !filtering;
+    const left = channels.left + people.left;
+    const nothing = filter && !channels.names.length && !people.names.length;
+    find('left-out').textContent = nothing ? say('nothingFound') : left ? say('more', { count: left }) : '';
+
+    const here = this.current();
+    const open = this.narrow.matches ? null : find('side').querySelector('[aria-current]'); // a drawer does it when it opens
+    if (open && here !== this.inSight) {
+      this.inSight = here; // once: the person may scroll away from it
+      open.scrollIntoView({ block: 'nearest' });
+    }
+    showCount(find('elsewhere'), board.news().calls - (here && !board.isThreaded(here) ? board.calls(here) : 0), 'unreadForYou');
+    const hasNotified = (channel) => `#${channel}` !== here && board.level(channel) === EVERYTHING && board.unread(`#${channel}`) > 0;
+    this.dot.hidden = !find('elsewhere').hidden || !board.namedChannels().some(hasNotified);
+    this.showAllRead();
+    this.pointToUnread();
+  }
+
+  /** Folded away, except for the open channel and what the filter finds. */
+  #listMuted(names, isFiltered) {
+    const isOpen = this.showsMuted || isFiltered;
+    const toggle = find('muted-toggle');
+    toggle.hidden = !names.length;
+    toggle.setAttribute('aria-expanded', isOpen);
+    toggle.lastElementChild.textContent = sayOfInbox('mutedChannels', { count: names.length });
+    this.#list(find('muted-channels'), '#', names.filter((name) => isOpen || this.current() === `#${name}`));
+  }
+
+  #list(list, mark, names) {
+    arrange(list, names.map((name) => ({ key: mark + name })), ({ key }) => {
+      const face = this.board.isGroup(key) ? element('span', { className: 'face group' }, icon(GROUP_ICON))
+        : key[0] === '#' ? element('span', { className: 'hash', 'aria-hidden': 'true' }, '#') : avatar(key.slice(1));
+      const link = element('a', { href: address(key) }, face, element('bdi', { title: key.slice(1) }), element('span', { className: 'spoken' }), newCount(), newCount('calls'));
+      return element('li', {}, link);
+    }, (item, { key }) => {
+      const link = item.firstElementChild;
+      const isGroup = this.board.isGroup(key);
+      const shown = this.board.shown(key).slice(key[0] === '#' && !isGroup ? 1 : 0);
+      const label = link.querySelector('bdi');
+      if (label.textContent !== shown) {
+        label.textContent = shown;
+        if (isGroup) label.title = shown;
+        if (key[0] === '@') paintAvatar(link.firstElementChild, key.slice(1));
+      }
+      if (key === this.current()) link.setAttribute('aria-current', 'page');
+      else link.removeAttribute('aria-current');
+      const unread = this.board.unread(key);
+      const here = key[0] === '@' && this.board.here.has(key.slice(1));
+      const kind = key[0] === '@' || isGroup ? '' : this.board.secret.has(key.slice(1)) ? 'private' : this.board.announcements.has(key.slice(1)) ? 'announcements' : this.board.isThreaded(key) ? 'threads' : '';
+      link.classList.toggle('here', here);
+      const archived = key[0] === '#' && this.board.archived.has(key.slice(1));
+      link.classList.toggle('archived', archived);
+      link.querySelector('.spoken').textContent = isGroup ? ` (${sayOfNames('group')})` : here ? say('here') : archived ? ` (${say('archived')})` : kind ? ` (${say(kind)})` : '';
+      const sign = link.firstElementChild;
+      if (kind !== (sign.dataset.kind ?? '')) sign.replaceChildren(kind ? icon(SIGNS[kind]) : '#');
+      sign.dataset.kind = kind;
+      link.classList.toggle('unread', unread > 0);
+      const calls = this.board.calls(key);
+      const [unreadBadge, callsBadge] = link.querySelectorAll('.count');
+      showCount(unreadBadge, unread > calls ? unread : 0, 'unread');
+      showCount(callsBadge, calls, 'unreadForYou');
+    });
+  }
+}
+
+/** A sentence if that failed. `secret`: only members are to read it. `kind`: see features/channels/kind.js. */
+export async function createChannel(name, board, secret = false, kind = 'discussion') {
+  const { user } = board;
+  try {
+    const { existente: exists } = await write('channel', { channel: name, user, private: secret, announcements: kind === 'announcements', threads: kind === 'threads', conferir: true }); // "Geral" beside "geral" is a mistake
+    if (exists) {
+      if (board.archived.has(name)) return say('channelIsArchived');
+      if (secret || kind !== 'discussion' || (board.secret.has(name) && !board.channels.has(name))) return say('channelExists');
+      toast(say('channelOpened'));
+    }
+    if (secret) board.secret.add(name);
+    if (kind === 'threads') board.threaded.add(name);
+  } catch (error) {
+    return error instanceof Refused ? error.message : say('noBoard');
+  }
+  if (!board.channels.has(name)) board.channels.set(name, 0);
+  return '';
+}

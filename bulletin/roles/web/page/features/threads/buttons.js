@@ -1,0 +1,92 @@
+// @ts-check
+// The buttons above an open thread: follow it or stop that, and resolve or reopen it.
+
+import { element, find, icon } from '../../basics/dom.js';
+import { LEVEL_ICONS, MENTIONS, MUTED } from '../../model/levels.js';
+import { isSamePost, withChanges } from '../../model/pending.js';
+import { UNFOLLOWED, rootOf } from '../../state/unread/thread-marks.js';
+import { toast } from '../../widgets/toast.js';
+import { CHECK } from './card.js';
+import { say } from './sentences.js';
+
+/** @typedef {import('../../model/pending.js').PostChange} PostChange */
+
+const REOPEN = 'M4 4.5v4h4M4.3 8.5a6 6 0 1 1-.1 3';
+
+/**
+ * @param {HTMLElement} button
+ * @param {string} drawing
+ * @param {string} label
+ */
+function paint(button, drawing, label) {
+  if (button.title === label) return;
+  button.title = label;
+  button.replaceChildren(icon(drawing), element('span', {}, label));
+}
+
+export class ThreadButtons {
+  /** @type {Post | undefined} */
+  #root;
+  #state = element('span', { className: 'tag resolved', hidden: true }, icon(CHECK), say('resolved'));
+  #follow = element('button', { type: 'button', id: 'thread-follow', className: 'plain', hidden: true });
+  #resolve = element('button', { type: 'button', id: 'thread-resolve', className: 'plain', hidden: true });
+
+  /**
+   * @param {import('../../state/store.js').Store} board
+   * @param {object} hooks
+   * @param {(operation: string, root: Post, fields: {remove: boolean}) => void} hooks.change Puts a change into the outbox.
+   * @param {() => PostChange[]} hooks.pending The changes in the outbox.
+   */
+  constructor(board, hooks) {
+    this.board = board;
+    this.hooks = hooks;
+    this.#follow.onclick = () => this.#root && hooks.change('follow', this.#root, { remove: this.#follows(this.#root) });
+    this.#resolve.onclick = () => this.#root && hooks.change('resolve', this.#root, { remove: Boolean(this.#root.resolved) });
+    find('chain')?.append(this.#state, this.#follow, this.#resolve);
+  }
+
+  /**
+   * @param {Post | undefined} first The first post of the open thread, if that is loaded.
+   * @param {{isThreaded: boolean, moderates: boolean}} channel
+   */
+  show(first, { isThreaded, moderates }) {
+    const { board } = this;
+    const root = first && withChanges(first, this.hooks.pending(), board.user);
+    this.#root = root;
+    this.#state.hidden = !(isThreaded && root?.resolved);
+    this.#follow.hidden = !root;
+    this.#resolve.hidden = !(root && isThreaded && !root.deleted && !root.responde && !board.archived.has(root.channel ?? '') && (moderates || this.#isMine(root)));
+    if (!root) return;
+    const follows = this.#follows(root);
+    paint(this.#follow, LEVEL_ICONS[follows ? MENTIONS : MUTED], say(follows ? 'unfollow' : 'follow'));
+    paint(this.#resolve, root.resolved ? REOPEN : CHECK, say(root.resolved ? 'reopen' : 'resolve'));
+  }
+
+  /** @param {Post} post */
+  #isMine(post) {
+    return post.user === this.board.user && !post.bot;
+  }
+
+  /** @param {Post} root Its author begins to follow with the first reply. */
+  #follows(root) {
+    const pending = this.hooks.pending().filter(({ operation, target }) => operation === 'follow' && isSamePost(target, root)).at(-1);
+    if (pending) return !pending.fields.remove;
+    const after = this.board.threads.followsAfter(root.channel ?? '', rootOf(root) ?? root.seq);
+    return after === undefined ? this.#isMine(root) : after !== UNFOLLOWED;
+  }
+
+  /**
+   * The board has confirmed that the user follows a thread, or has stopped.
+   * @param {PostChange} change
+   * @param {{seq: number}} answer
+   */
+  followed({ target: { channel = '' }, fields: { remove: stops } }, { seq }) {
+    const { board } = this;
+    toast(say(stops ? 'unfollowed' : board.isMuted(channel) ? 'followedInMuted' : 'followed'));
+    const after = board.threads.followsAfter(channel, seq);
+    if (after !== undefined && (after === UNFOLLOWED) === stops) return;
+    // The event may take a second.
+    const following = stops ? UNFOLLOWED : (board.channels.get(channel) ?? seq);
+    board.apply({ event: 'thread', channel, seq, following, read: board.threads.position(channel, seq) || null });
+  }
+}

@@ -1,0 +1,20 @@
+// The files of a post, and the lines that stand for them in its text. Values in, values out.
+
+import { wanted } from '../basics/sentences.js';
+import { captionOf } from './caption.js';
+import { readable } from './names/readable.js';
+
+export const path = ({ id, nome }) => `api/file/${id}/${encodeURIComponent(nome).replace(/^\.\.?$/, '_')}`; // browsers resolve . and ..
+
+/** For clients that know no files: a line with the name and the address of each. */
+export const withLines = (text, files) => [text, ...files.map((file) => `${file.nome} ${new URL(path(file), location.href)}`)].filter(Boolean).join('\n');
+
+/** A post in words: what somebody wrote, or else the names of the files. */
+export const inWords = (post) => captionOf(post).trim() || (post.arquivos ?? []).map(({ nome }) => readable(nome)).join(', ') || post.message;
+
+/** A size in bytes for a person. */
+export function size(bytes) {
+  const step = bytes < 999.5 ? 0 : bytes < 999500 ? 1 : bytes < 999.5e6 ? 2 : 3;
+  const unit = ['byte', 'kilobyte', 'megabyte', 'gigabyte'][step];
+  return new Intl.NumberFormat(wanted, { style: 'unit', unit, unitDisplay: step ? 'short' : 'long', maximumSignificantDigits: 3 }).format(bytes / 1000 ** step);
+}

@@ -1,0 +1,355 @@
+// What people write, in parts: code, links, names after an @, emphasis, quotes and lists. Values in, values out, never HTML.
+//
+// Every step takes time in proportion to the text: one post with 64 KiB of stars must not hold up all who read it.
+// Exports and pushes follow the same rules, in core/formatting.
+
+import { everyoneWords, namesOf } from '../names/directory.js';
+import { limitCombining } from './combining.js';
+import { LINE_BREAK, LIST_MARK, isPreformatted, maskIndentedCode } from './indentation.js';
+import { isHonestLabel, labelStart } from './labels.js';
+
+/** Letters, digits and emoji, nearly. \p{L} would take some milliseconds before the first posts are on the screen. */
+const WORD = 'a-zA-Z\\d\\u00c0-\\u1fff\\u2070-\\u2fff\\u3040-\\ufeff';
+/** Thai, Lao, Japanese, Chinese and Korean, which put no spaces around a name, code or emphasis. */
+const UNSPACED = /[\u0e01-\u0eff\u3041-\u30fa\u30fc\u3400-\u9fff\uac00-\ud7a3]/;
+
+// Code
+
+/** A `word`, or what is between ```. */
+const CODE = /```[^]+?```|`[^`\s](?:[^`\n]*[^`\s])?`/g;
+
+const ATTACHED = new RegExp(`(?!${UNSPACED.source})[${WORD}\`]`);
+
+/** Pairs of place and text. An `@name` in code is no mention. The terminal has the same rule: see `core/board/mentions.py`. */
+function* code(text) {
+  if (!text.includes('`')) return;
+  CODE.lastIndex = 0;
+  for (let found; (found = CODE.exec(text)); ) {
+    const [all] = found;
+    const { index } = found;
+    const after = CODE.lastIndex;
+    // The accent in "a` noite" is none. Older Safaris have no lookbehind.
+    if (/^`[^`]/.test(all) && (ATTACHED.test(text[index - 1] ?? '') || text[after] === '`')) CODE.lastIndex = index + 1;
+    else {
+      yield [index, all];
+      CODE.lastIndex = after;
+    }
+  }
+}
+
+// Links
+
+const BEGINNING = /https?:\/\/|\bwww\.(?=[\p{L}\d])/giu;
+const LABEL_END = new RegExp(`^\\]\\((?:${BEGINNING.source})`, 'iu');
+/** ASCII but <>"` and a few others; letters of all scripts. Browsers copy addresses with % in place of other punctuation and emoji. */
+const INSIDE = /[!#-;=?-_a-~\p{L}\p{M}\p{N}·’–\u200c\u200d]/u;
+const AFTER = '.,;:!?\'’*~|'; // the end of a sentence, a quotation or emphasis
+const BRACKETS = { ')': '(', ']': '[', '}': '{' };
+const ITALICS_EDGE = new RegExp(`((?:^|[\\s([{"'“‘«*~])_+(?=[${WORD}*~@#(["“]|$))|_(?![${WORD}])|\\n(?!_)`, 'g');
+
+/** Whether italics are open after a text, given whether they were before it. Only then is the final _ of an address a mark. */
+const endsInItalics = (text, italic) => [...text.matchAll(ITALICS_EDGE)].reduce((_, edge) => Boolean(edge[1]), italic);
+
+/** The address with which a text begins, without what belongs to the sentence around it. `trailing`: the characters it can't end with; none if a bracket ends it. */
+function address(text, trailing) {
+  const open = [];
+  let end = 0;
+  let previous = '';
+  for (const character of text) {
+    if (!INSIDE.test(character) || (character in BRACKETS && open.pop() !== BRACKETS[character])) break;
+    // Labelled links don't nest. Otherwise each unclosed one would scan all that follow it.
+    if (!trailing && character === ']' && LABEL_END.test(text.slice(end))) break;
+    // Some languages have no blanks between words: '…/abcを見て'. But 'ª' and 'º' are at home in '…/5ª-aula'.
+    if (trailing && /[a-z\d]/i.test(previous) && /(?![ªº])\p{Lo}/u.test(character)) break;
+    if ('([{'.includes(character)) open.push(character);
+    end += character.length;
+    previous = character;
+  }
+  while (trailing.includes(text[end - 1])) end -= 1;
+  return text.slice(0, end);
+}
+
+const HOST_CHARACTERS_MAX = 512; // with the port. DNS allows fewer, and converting a host to ASCII takes quadratic time
+
+function isAddress(text) {
+  const [, authority = ''] = text.split(/[/\\?#]+/, 2);
+  if ([...authority.split('@').at(-1)].length > HOST_CHARACTERS_MAX) return false;
+  try {
+    return Boolean(new URL(text));
+  } catch {
+    return false;
+  }
+}
+
+const plainly = (text) => (text ? [{ text }] : []);
+
+const hrefOf = (link) => (/^www/i.test(link) ? `https://${link}` : link);
+
+/** The link `[label](address)` whose address begins at `index`, and its label not before `from`: {begin, end, inside}, or null. */
+function labelled(text, from, index, rest) {
+  const start = labelStart(text.slice(from, index));
+  if (start < 0) return null;
+  const link = address(text.slice(index), '');
+  const href = hrefOf(link);
+  if (text[index + link.length] !== ')' || !isAddress(href)) return null;
+  const target = new URL(href);
+  const inside = emphasized(rest(text.slice(from + start + 1, index - 2))).map((part) => ({ ...part, href }));
+  if (!isHonestLabel(inside.map((part) => part.text).join(''), target)) return null;
+  inside.at(-1).host = target.host;
+  return { begin: from + start, end: index + link.length + 1, inside };
+}
+
+/** {text, href} for links; rest(text) gives the parts of everything else. `labels`: a link may be written as [label](address). */
+function links(text, rest = plainly, labels = false, italic = false) {
+  const result = [];
+  let end = 0;
+  let looked = 0;
+  for (const { index } of text.matchAll(BEGINNING)) {
+    if (index < looked) continue; // inside of the last one
+    italic = endsInItalics(text.slice(looked, index), italic);
+    const named = labels && labelled(text, looked, index, rest);
+    if (named) {
+      result.push(...rest(text.slice(end, named.begin)), ...named.inside);
+      end = looked = named.end;
+      continue;
+    }
+    const link = address(text.slice(index), italic ? `${AFTER}_` : AFTER);
+    const href = hrefOf(link);
+    looked = index + link.length;
+    if (!isAddress(href)) continue;
+    const { username, password, host } = new URL(href); // https://bank.example@other.example leads to the second one
+    result.push(...rest(text.slice(end, index)), { text: link, href, ...((username || password) && { host }) });
+    end = looked;
+  }
+  return [...result, ...rest(text.slice(end))];
+}
+
+// Names after an @
+
+const folded = (name) => name.toLowerCase();
+const escaped = (name) => name.replace(/[\\^$.*+?()[\]{}|/]/g, '\\$&');
+
+/** Python has the same patterns, in core/board/mentions.py. A word goes on in '@bia.doces', '@all-hands' and '@bia@example.org'. */
+const NAME_END = '(?![^\\P{M}\\ufe00-\\ufe0f])(?!(?:[.-]|_*|@[\\p{L}\\p{N}_-]+\\.)[\\p{L}\\p{N}])';
+const IN_WORD = `(?!${UNSPACED.source})[\\p{L}\\p{N}]$`;
+const QUOTED_LINE = /^> .*/gm;
+const BARE_LINK = '(?:^|[^\\p{L}\\p{N}_.@-])[\\p{L}\\p{N}_.-]+\\.[a-zA-Z]{2,}(?::\\d+)?/[^\\s<>"]*';
+
+const withoutAtSigns = (text) => text.replaceAll('@', '#');
+
+/** A text of the same length, with no @ in a link such as youtube.com/@channel. */
+const outsideBareLinks = (text) => (text.includes('/') ? text.replace(new RegExp(BARE_LINK, 'gu'), withoutAtSigns) : text);
+
+/** Returns a function that splits a text, with {text, mention: true} where the reader is called. Names may have blanks: '@ana maria' calls ana only if there is no ana maria. */
+function compileMentions(me, people, withAll) {
+  const called = [...(me ? namesOf(me) : []), ...(withAll ? everyoneWords(people) : [])];
+  if (!called.length) return plainly;
+  const mine = called.map(folded);
+  const continues = (name, own) => name.length > own.length && folded(name).startsWith(folded(own));
+  const addsOnlyPunctuation = (name) => me && namesOf(me).some((own) => continues(name, own) && !/[\p{L}\p{N}]/u.test(name.slice(own.length)));
+  const longer = [...people].flatMap(namesOf).filter((name) => mine.some((own) => continues(name, own)) && !addsOnlyPunctuation(name));
+  const pattern = (name) => escaped(name) + (UNSPACED.test(name.at(-1)) ? `(?!${UNSPACED.source})` : '');
+  const names = [...longer, ...called].sort((a, b) => b.length - a.length).map(pattern).join('|');
+  const mention = new RegExp(`@(${names})(?:(?=${UNSPACED.source})|${NAME_END})`, 'giu');
+  const inWord = new RegExp(IN_WORD, 'u'); // older Safaris have no lookbehind
+  return (text) => {
+    const result = [];
+    let end = 0;
+    for (const { 0: all, 1: name, index } of outsideBareLinks(text).matchAll(mention)) {
+      if (!mine.includes(folded(name)) || inWord.test(text.substring(index - 2, index))) continue;
+      result.push(...plainly(text.slice(end, index)), { text: `@${name}`, mention: true });
+      end = index + all.length;
+    }
+    return [...result, ...plainly(text.slice(end))];
+  };
+}
+
+/** Compiling reads every user's names, so it waits for the first @, and serves all pieces of a post. */
+function mentionsFor(me, people, withAll) {
+  let compiled;
+  return (text) => (text.includes('@') ? (compiled ??= compileMentions(me, people, withAll))(text) : plainly(text));
+}
+
+/** Code, links, calls, and what is between them. `typed`: the text keeps its backticks. */
+function pieces(text, mentions, typed) {
+  const result = [];
+  let end = 0;
+  let italic = false;
+  for (const [index, all] of code(text)) {
+    const marks = typed ? 0 : all.match(/^(?:```|`)?/)[0].length;
+    const inside = links(all.slice(marks, all.length - marks));
+    result.push(...links(text.slice(end, index), mentions, !typed, italic));
+    italic = endsInItalics(text.slice(end, index), italic);
+    result.push(...(marks ? inside.map((part) => ({ ...part, code: true })) : inside));
+    end = index + all.length;
+  }
+  return [...result, ...links(text.slice(end), mentions, !typed, italic)];
+}
+
+/** The pieces of a text that keeps all its marks. Indented code and quoted lines mention nobody. */
+function typedPieces(text, mentions) {
+  const masked = maskIndentedCode(text).replace(QUOTED_LINE, withoutAtSigns);
+  let end = 0;
+  return pieces(text, mentions, true).map((part) => {
+    const isMasked = part.mention && masked[end] !== '@';
+    end += part.text.length;
+    return isMasked ? { text: part.text } : part;
+  });
+}
+
+/** How often a text calls the reader. `me` may be empty. `people`: all known names. `withAll`: its author was allowed to use @all. */
+export const timesCalled = (text, me, people = /** @type {Iterable<string>} */ ([]), withAll = false) =>
+  (text.includes('@') ? typedPieces(text.replace(LINE_BREAK, '\n'), mentionsFor(me, people, withAll)).filter((part) => part.mention).length : 0);
+
+// Emphasis
+
+const STYLES = { '*': 'bold', '**': 'bold', _: 'italic', '~~': 'struck' };
+const TOKENS = new RegExp(`\n|\\*+|_+|~+|[${WORD}]+`, 'g');
+/** The punctuation of other scripts. In Chinese and Japanese, it takes the place of a space on either side of a mark. */
+const PUNCTUATION = '，。、：；！？．،؛؟۔।॥։።（「『【《〈）」』】》〉';
+/**
+ * The characters before and after a mark that opens, and of one that closes. Beside a letter, a bracket or a quotation mark may
+ * be around it; beside other signs, only a blank, a mark or the end of a sentence. So COUNT(*), ["*"], *.log and /* stay.
+ */
+const OPENS = new RegExp(`^(?:[\\s([{<"'“‘«„¿¡*_~${PUNCTUATION}][${WORD}@#]|[\\s*_~${PUNCTUATION}][^\\s${WORD}.,;:)\\]}>/])`);
+const CLOSES = new RegExp(`^(?:[${WORD}][\\s.,;:!?…)\\]}>"'”’»*_~${PUNCTUATION}–—-]|[^\\s${WORD}([{</][\\s.,;:!?…*_~${PUNCTUATION}])`);
+
+/** The character outside a mark. Scripts without spaces need none around a double mark, but 长*宽*高 is a product. */
+const outside = (character, mark) => (mark.length > 1 && UNSPACED.test(character) ? ' ' : character);
+
+/** Pairs of place and mark: those that mean something. Both marks of a pair are in one line, with a word or an emoji between them. */
+function marks(text) {
+  const result = [];
+  const open = new Map(Object.keys(STYLES).map((mark) => [mark, []]));
+  let word = -1; // where the last one is
+  let opened = -1; // what is right after a mark that opens can't be one that closes: *_*
+  for (const { 0: token, index } of text.matchAll(TOKENS)) {
+    const end = index + token.length;
+    const places = open.get(token);
+    if (token === '\n') for (const all of open.values()) all.length = 0;
+    else if (places) {
+      const begun = places.at(-1) ?? Infinity;
+      const [before, after] = [text[index - 1] ?? '\n', text[end] ?? '\n'];
+      if (begun < word && opened !== index && CLOSES.test(before + outside(after, token))) {
+        result.push([begun, token], [index, token]);
+        for (const all of open.values()) while (all.at(-1) >= begun) all.pop();
+      } else if (OPENS.test(outside(before, token) + after)) {
+        places.push(index);
+        opened = end;
+      }
+    } else if (!'*_~'.includes(token[0])) word = index;
+  }
+  return result.sort(([a], [b]) => a - b);
+}
+
+/** Adds `bold`, `italic` and `struck` to the parts, and takes the marks out. Code, links and calls stay whole. */
+function emphasized(parts) {
+  if (!parts.some(({ text }) => /[*_~]/.test(text))) return parts; // most posts: a conversation must open quickly
+  const isPlain = (part) => Object.keys(part).length === 1;
+  const found = marks(parts.map((part) => (isPlain(part) ? part.text : 'x'.repeat(part.text.length))).join(''));
+  if (!found.length) return parts;
+  const result = [];
+  const style = {};
+  let begin = 0; // where the part begins
+  let next = 0;
+  for (const part of parts) {
+    let done = 0;
+    for (; next < found.length && found[next][0] < begin + part.text.length; next += 1) {
+      const [index, mark] = found[next];
+      result.push({ ...part, ...style, text: part.text.slice(done, index - begin) });
+      if (style[STYLES[mark]]) delete style[STYLES[mark]]; // a link's label keeps its own emphasis
+      else style[STYLES[mark]] = true;
+      done = index - begin + mark.length;
+    }
+    result.push({ ...part, ...style, text: part.text.slice(done) });
+    begin += part.text.length;
+  }
+  return result.filter((part) => part.text);
+}
+
+// Blocks
+
+const ITEM = new RegExp(`^([ \\t]*)(${LIST_MARK})`);
+/** A list item with the indented lines that continue it, or any other line. */
+const LINE = new RegExp(`[ \\t]*${LIST_MARK}.*(?:\\n+(?![ \\t]*${LIST_MARK})(?:  |\\t).*)*\\n?|.*\\n|.+`, 'g');
+
+/** The lines that continue an item lose as much indentation as its first line, so that pasted YAML keeps its shape. */
+function itemBlock(typed, [start, indent, mark]) {
+  const text = typed.slice(start.length).replace(/\n([ \t]+)/g, (_, spaces) => `\n${spaces.slice(start.length)}`);
+  return { kind: 'item', text, mark, depth: indent.replaceAll('\t', '  ').length };
+}
+
+/** The blocks of a text without ```. */
+function lines(text) {
+  if (!text) return [];
+  const result = /^[-*•◦▪>\d\t ]/m.test(text) ? grouped(text) : [{ kind: 'text', text }];
+  // A new block begins a new line by itself.
+  return result.map((block) => ({ ...block, text: block.text.replace(/([^\n])\n$/, '$1') }));
+}
+
+/** The lines of a quote are together, and so are those of no kind. */
+function grouped(text) {
+  if (isPreformatted(text)) return [{ kind: 'typed', text }];
+  const result = [];
+  for (const line of text.match(LINE)) {
+    const last = result.at(-1);
+    const item = line.match(ITEM);
+    const quoted = /^> /.test(line) || (last?.kind === 'quote' && /^>\s*$/.test(line));
+    const kind = item ? 'item' : quoted ? 'quote' : 'text';
+    const rest = quoted ? line.replace(/^> ?/, '') : line;
+    if (item) result.push(itemBlock(line, item));
+    else if (kind === last?.kind) last.text += rest;
+    else result.push({ kind, text: rest });
+  }
+  return result;
+}
+
+/** The block for what is between two fences. Its first line is code, unless it is empty or names a language. */
+function codeBlock(inside) {
+  const [opening = '', language = ''] = inside.match(/^([a-z][\w+#.-]{0,19})? *\n(?!$)/i) ?? [];
+  // Whoever closes the fence right after the code may also open it right before, as in ```SELECT.
+  const isCode = !inside.endsWith('\n') && language !== language.toLowerCase();
+  return { kind: 'code', text: inside.slice(isCode ? 0 : opening.length).replace(/\n$/, ''), language: isCode ? '' : language };
+}
+
+/**
+ * A text in blocks, {kind, text}: `text`, `quote`, `item` of a list, `code` from between ``` with the language that stands there,
+ * and `typed`: lines of which some are indented, such as a pasted program or log. These stay as they are.
+ */
+export function blocks(text) {
+  const whole = limitCombining(text).replace(LINE_BREAK, '\n');
+  if (!whole.includes('```')) return lines(whole);
+  const result = [];
+  let end = 0;
+  for (const { 0: all, index } of whole.matchAll(/```[^]+?```/g)) {
+    if (!all.includes('\n')) continue; // code within a line
+    result.push(...lines(whole.slice(end, index)), codeBlock(all.slice(3, -3)));
+    end = index + all.length;
+    if (whole[end] === '\n') end += 1;
+  }
+  return [...result, ...lines(whole.slice(end))];
+}
+
+/**
+ * What a line shows: {text}, with `href` for a link, `mention` for the reader's name, `code`, `bold`, `italic` and `struck`.
+ * `host` is shown after a link whose text doesn't make plain where it leads.
+ * `people`: all known names. `withAll`: its author was allowed to use @all.
+ */
+export const parts = (block, me, people = [], withAll = false) => partsFor(me, people, withAll)(block);
+
+/** Returns `parts` as a function of the block alone, which reads the names only once for all blocks of a post. */
+export function partsFor(me, people, withAll) {
+  const mentions = mentionsFor(me, people, withAll);
+  return ({ kind, text }) => {
+    if (kind === 'code') return links(text);
+    if (kind === 'typed') return typedPieces(text, mentions);
+    return emphasized(pieces(text, kind === 'quote' ? plainly : mentions, false));
+  };
+}
+
+/** Whether several lines look like a program or a log. */
+export function isProgram(text) {
+  const all = text.trimEnd().split('\n');
+  const isCode = (line) => /^(?: {2}|\t)|[;{}=]|\d:\d\d/.test(line);
+  return all.length > 3 && all.filter(isCode).length > all.length / 3;
+}

@@ -1,0 +1,60 @@
+// @ts-check
+// A reply begins with a mention of the post's author, for clients that don't show replies. The page adds it, and hides it again.
+
+import { knownUsers, namesOf } from '../names/directory.js';
+import { LIST_MARK } from './indentation.js';
+
+/** What has a meaning only at the start of a line: a quote, a block comment, a list item, or indentation. */
+const LINE_START = new RegExp(`^(?:\\s|> |/\\*|${LIST_MARK})`);
+
+/**
+ * Returns whether a text begins with a mention of somebody else whose name is longer than `name`, as '@ana maria' does for 'ana'.
+ * @param {string} text
+ * @param {string} name
+ * @param {string} author The user who has that name.
+ */
+function beginsWithLongerName(text, name, author) {
+  const typed = text.slice(1, 100).toLowerCase();
+  const isLonger = (/** @type {string} */ other) =>
+    other.length > name.length && typed.startsWith(other.toLowerCase()) && !/^[\p{L}\p{N}]/u.test(typed.slice(other.length));
+  return knownUsers().some((user) => user !== author && namesOf(user).some(isLonger));
+}
+
+/**
+ * Splits a reply's text into the leading mention of `author`, if it has one, and the rest.
+ * @param {string} text
+ * @param {string | undefined} author
+ * @returns {[string, string]}
+ */
+export function splitMention(text, author) {
+  if (!author) return ['', text];
+  const names = namesOf(author).sort((a, b) => b.length - a.length);
+  const name = names.find((each) => text.startsWith(`@${each} `) || text.startsWith(`@${each}\n`));
+  const end = name === undefined || beginsWithLongerName(text, name, author) ? 0 : name.length + 2;
+  return [text.slice(0, end), text.slice(end)];
+}
+
+/**
+ * Returns a reply's text without its leading mention, when the post that it replies to is not at hand.
+ * @param {string} text
+ */
+export function withoutMention(text) {
+  const rests = text[0] === '@' ? knownUsers().map((user) => splitMention(text, user)[1]) : [];
+  return rests.reduce((shortest, rest) => (rest.length < shortest.length ? rest : shortest), text);
+}
+
+/**
+ * Returns the text to send as a reply. A private conversation, and a reply to oneself or to a webhook, need no mention.
+ * The mention gets a line of its own if it would merge with the text, or change its formatting.
+ * @param {string} text
+ * @param {Post | undefined} answered
+ * @param {string} me
+ */
+export function withMention(text, answered, me) {
+  if (answered?.type !== 'channel' || !answered.user || answered.user === me || answered.bot) return text;
+  const { user } = answered;
+  // The name of a removed user called 'todos' would mention everybody.
+  if (!namesOf(user).includes(user) || splitMention(text, user)[0]) return text;
+  const joined = `@${user} ${text}`;
+  return LINE_START.test(text) || splitMention(joined, user)[1] !== text ? `@${user}\n${text}` : joined;
+}

@@ -1,0 +1,35 @@
+// @ts-check
+// A post as plain text, for quotes, pins, notifications and search results.
+
+import { beginning } from '../../basics/text.js';
+import { inWords } from '../files.js';
+import { blocks, parts } from './markup.js';
+import { withoutMention } from './mention.js';
+
+/**
+ * Returns a text without its formatting marks.
+ * @param {string} text
+ */
+export function withoutMarks(text) {
+  const lines = blocks(text).map((/** @type {{kind: string, text: string, mark?: string}} */ block) => {
+    const words = parts(block, '').map((/** @type {{text: string}} */ part) => part.text).join('');
+    return (block.mark?.replace(/^- +/, '• ') ?? '') + words;
+  });
+  return lines.join('\n');
+}
+
+/**
+ * Returns a post's text without its formatting marks, or else the names of its files.
+ * @param {Post} post
+ */
+export const plainText = (post) => withoutMarks(inWords(post));
+
+/**
+ * Returns the beginning of a post on one line, without formatting marks.
+ * @param {Post} post
+ * @param {number} length
+ */
+export function excerpt(post, length) {
+  const message = post.responde && post.type === 'channel' ? withoutMention(post.message) : post.message;
+  return beginning(plainText({ ...post, message }).replace(/\s+/g, ' ').trim(), length);
+}

@@ -1,0 +1,51 @@
+// @ts-check
+// Shows posts as they will be once the board has confirmed the user's changes in the outbox.
+
+import { withReactions } from './reactions.js';
+import { withVotes } from './votes.js';
+
+/**
+ * @typedef {object} PostChange An entry of the outbox that concerns an existing post.
+ * @property {string} id
+ * @property {'edit' | 'delete' | 'react' | 'vote' | 'follow' | 'resolve'} operation
+ * @property {Target} target
+ * @property {{message?: string, emoji?: string, remove?: boolean, options?: number[]}} fields The request's other fields.
+ */
+
+/** @typedef {{channel?: string, dst?: string, seq: number}} Target How requests name a post. */
+/** @typedef {Post & {pending?: PostChange}} ShownPost `pending` is its unconfirmed edit or deletion. */
+
+/** @type {(post: Target) => Target} */
+export const targetOf = ({ channel, dst, seq }) => ({ channel, dst, seq });
+
+/** @type {(a: Target, b: Target) => boolean} */
+export const isSamePost = (a, b) => a.seq === b.seq && a.channel === b.channel && a.dst === b.dst;
+
+/**
+ * @param {ShownPost} post
+ * @param {PostChange} change
+ * @param {string} user
+ * @returns {ShownPost}
+ */
+function withChange(post, change, user) {
+  const { operation, target, fields: { message = '', emoji = '', options = [], remove } } = change;
+  if (operation === 'edit') return { ...post, message, pending: change };
+  if (operation === 'delete') return { ...post, pending: change };
+  if (operation === 'resolve') return { ...post, resolved: !remove };
+  if (operation === 'vote') return withVotes(post, { event: 'votes', channel: target.channel ?? '', seq: target.seq, votes: { [user]: options } });
+  if (operation !== 'react') return post;
+  const own = { [emoji]: [user] };
+  return withReactions(post, { event: 'reactions', ...target, added: remove ? {} : own, removed: remove ? own : {} });
+}
+
+/**
+ * Returns a post with the changes that concern it. Applying one twice is harmless: its event may arrive before its confirmation.
+ * @param {ShownPost} post
+ * @param {PostChange[]} changes Oldest first.
+ * @param {string} user
+ * @returns {ShownPost}
+ */
+export function withChanges(post, changes, user) {
+  if (post.deleted) return post;
+  return changes.filter(({ target }) => isSamePost(target, post)).reduce((result, change) => withChange(result, change, user), post);
+}

@@ -1,0 +1,210 @@
+// @ts-check
+// The loaded part of a channel's list of threads. Events keep it current; only those that lack something make it ask the board again.
+
+import { ignoreRefusal, insist, read } from '../api/ask.js';
+import { retryDelay } from '../api/backoff.js';
+
+const PAGE = 50;
+const PAGE_MAX = 500;
+const GROWTH_MAX = 200; // new threads that are added before old ones are dropped, since the page may be open for weeks
+const PARTICIPANTS_MAX = 5; // as in the board's summaries
+const RELOAD_SECONDS = 3; // the mean delay of a reload, which every page that shows the list makes
+const RELOAD_SECONDS_MAX = 60; // the same while reloads follow each other, since any member can cause them
+
+/**
+ * @typedef {{replies: number, last: number, participants: string[], answered: boolean}} Summary
+ * @typedef {Summary & {post: Post}} Thread
+ */
+
+/** @param {ChannelSettings} settings */
+const moderatorsIn = ({ papel = {} }) => Object.keys(papel).filter((user) => papel[user] !== 'membro').sort();
+
+export class ThreadList {
+  /** @type {Thread[]} Newest first. */
+  #threads = [];
+  /** @type {Promise<unknown>} */
+  #queue = Promise.resolve();
+  /** @type {string[]} */
+  #moderators = [];
+  /** @type {string[]} */
+  #administrators = [];
+  #wanted = PAGE;
+  /** The channel's last imported post, as far as the list has it. */
+  #imported = 0;
+  #isExpired = false;
+  #lastExpiry = { time: -Infinity, seconds: 0 };
+  #isOlderThanLoad = false;
+  #isClosed = false;
+  isLoaded = false;
+  hasOlder = false;
+
+  /**
+   * @param {import('./store.js').Store} board
+   * @param {string} channel
+   * @param {boolean} onlyOpen Whether to leave out resolved threads.
+   * @param {() => void} changed
+   */
+  constructor(board, channel, onlyOpen, changed) {
+    this.board = board;
+    this.channel = channel;
+    this.onlyOpen = onlyOpen;
+    this.changed = changed;
+    this.#inTurn(() => this.#load());
+  }
+
+  /** The threads to show, newest first. */
+  get threads() {
+    return this.#threads.filter(({ post, replies }) => (this.onlyOpen ? !post.resolved && !post.deleted : !post.deleted || replies));
+  }
+
+  close() {
+    this.#isClosed = true;
+  }
+
+  loadOlder() {
+    return this.#inTurn(async () => {
+      const page = this.hasOlder && (await this.#read(PAGE, this.#threads.at(-1)?.post.seq));
+      if (!page) return;
+      this.#threads.push(...page.threads);
+      this.#wanted = Math.max(PAGE, this.#threads.length);
+      this.hasOlder = page.more;
+    });
+  }
+
+  /** @param {Change} change */
+  follow(change) {
+    const { channel } = this;
+    if (change.event === 'post' && change.post.channel === channel) this.#inTurn(() => this.#add(change.post));
+    else if (change.event === 'edit' && change.post.channel === channel) this.#inTurn(() => this.#revise(change.post, change.summary));
+    else if (change.event === 'channel' && change.channel === channel && change.settings) this.#inTurn(() => this.#updateChannel(change));
+    else if (change.event === 'people') this.#inTurn(() => this.#updateAdministrators());
+    else if (change.event === 'loading') this.#isOlderThanLoad = true;
+    else if (change.event === 'reloaded' ? change.streams.includes(channel) : change.event === 'loaded' && this.#isOlderThanLoad) this.#inTurn(() => this.#load());
+  }
+
+  /**
+   * A reply may be older than an event that arrives before it, so the event must wait.
+   * @param {() => unknown} job
+   * @returns {Promise<void>}
+   */
+  #inTurn(job) {
+    const done = this.#queue.then(job).then(this.changed, ignoreRefusal);
+    this.#queue = Promise.allSettled([done]); // a failure is its caller's
+    return done;
+  }
+
+  /** @type {(operation: string, fields?: object) => Promise<any>} Gives null once the list is closed. */
+  #ask = (operation, fields) => insist(() => read(operation, { channel: this.channel, ...fields }), () => !this.#isClosed);
+
+  /**
+   * @param {number} count
+   * @param {number} [below]
+   */
+  async #read(count, below) {
+    /** @type {Thread[]} */
+    const threads = [];
+    let more = true;
+    while (more && threads.length < count) {
+      const before = threads.at(-1)?.post.seq ?? below;
+      /** @type {PostPage & {threads: Summary[]} | null} */
+      const page = await this.#ask('threads', { limit: Math.min(count - threads.length, PAGE_MAX), open: this.onlyOpen, ...(before && { before }) });
+      if (!page) return null;
+      threads.push(...page.messages.map((post, index) => ({ ...page.threads[index], post })));
+      more = page.more && page.messages.length > 0;
+    }
+    return { threads, more };
+  }
+
+  async #load() {
+    this.#isExpired = false;
+    this.#administrators = this.#currentAdministrators();
+    this.#imported ||= new Map(Object.entries(this.board.settings.importados ?? {})).get(this.channel) ?? 0;
+    const wanted = Math.max(this.#wanted, this.#threads.length);
+    const [answer, page] = await Promise.all([this.#ask('settings'), this.#read(wanted)]);
+    if (!answer || !page) return;
+    this.#moderators = moderatorsIn(answer.settings);
+    this.#threads = page.threads;
+    this.hasOlder = page.more;
+    this.isLoaded = true;
+  }
+
+  #expire() {
+    if (this.#isExpired) return;
+    const last = this.#lastExpiry;
+    const isRepeated = (Date.now() - last.time) / 1000 < 3 * last.seconds;
+    const seconds = isRepeated ? Math.min(2 * last.seconds, RELOAD_SECONDS_MAX) : RELOAD_SECONDS;
+    this.#lastExpiry = { time: Date.now(), seconds };
+    this.#isExpired = true;
+    setTimeout(() => this.#inTurn(() => this.#isExpired && this.#load()), retryDelay(seconds, 0));
+  }
+
+  /** @param {number | undefined} root */
+  #find(root) {
+    return this.#threads.find(({ post }) => post.seq === root);
+  }
+
+  /** @param {number} root Its thread would be among the loaded ones, if it were listed. */
+  #isInRange(root) {
+    return !this.hasOlder || root > (this.#threads.at(-1)?.post.seq ?? 0);
+  }
+
+  /**
+   * @param {Post} post It may be in the loaded list already.
+   * @param {Summary} summary
+   */
+  #add(post, summary = { replies: 0, last: 0, participants: [], answered: false }) {
+    if (post.responde) return this.#count(post);
+    if (this.#find(post.seq) || !this.#isInRange(post.seq)) return;
+    const threads = [{ ...summary, post }, ...this.#threads].sort((a, b) => b.post.seq - a.post.seq);
+    this.#threads = threads.slice(0, this.#wanted + GROWTH_MAX);
+    this.hasOlder ||= this.#threads.length < threads.length;
+  }
+
+  /** @param {Post} reply */
+  #count({ seq, thread: root, user, deleted, administrator, bot }) {
+    const thread = this.#find(root);
+    // A thread whose first post is deleted is listed again once it has a reply.
+    if (!root || (!thread && !this.onlyOpen && this.#isInRange(root))) return this.#expire();
+    if (!thread || deleted || seq <= thread.last) return;
+    const { board, channel } = this;
+    // The user may have left the thread before their own reply came back.
+    if (user === board.user && !bot && thread.last <= board.threadReadTo(channel, root)) board.seeThread(channel, root, seq);
+    thread.replies += 1;
+    thread.last = seq;
+    thread.participants = [...new Set([...thread.participants, user])].slice(0, PARTICIPANTS_MAX);
+    thread.answered ||= Boolean(administrator) || (!bot && this.#moderators.includes(user));
+  }
+
+  /**
+   * @param {Post} post It was edited, deleted, resolved or reopened.
+   * @param {Summary} [summary] Of its thread. A busy board leaves it out.
+   */
+  #revise(post, summary) {
+    const thread = this.#find(post.responde ? post.thread : post.seq);
+    if (post.responde) {
+      if (thread && summary) Object.assign(thread, summary);
+      else if (post.deleted && (thread || !post.thread)) this.#expire(); // only the board knows who else has replied
+    } else if (thread) thread.post = post;
+    else if (summary) this.#add(post, summary);
+    else if (!post.deleted && !post.resolved && this.#isInRange(post.seq)) this.#expire();
+  }
+
+  /** @param {ChannelEvent} event */
+  #updateChannel({ settings = { titulo: '' }, apagado_ate: gone = 0, importado_ate: imported = 0 }) {
+    if (gone >= (this.#threads.at(-1)?.post.seq ?? Infinity)) this.hasOlder = false;
+    this.#threads = this.#threads.filter(({ post }) => post.seq > gone);
+    if (imported > this.#imported || String(moderatorsIn(settings)) !== String(this.#moderators)) this.#expire();
+    this.#imported = imported;
+  }
+
+  #currentAdministrators() {
+    return [...this.board.profiles.values()].filter(({ administrator }) => administrator).map(({ name }) => name).sort();
+  }
+
+  /** The earlier replies of a new administrator count as answers. */
+  #updateAdministrators() {
+    const administrators = this.#currentAdministrators();
+    if (this.#administrators.length && String(administrators) !== String(this.#administrators)) this.#expire();
+    this.#administrators = administrators;
+  }
+}

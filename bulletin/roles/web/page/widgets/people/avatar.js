@@ -1,0 +1,31 @@
+// @ts-check
+// A user's avatar: initials on a colour.
+
+import { element } from '../../basics/dom.js';
+import { say } from '../../basics/sentences.js';
+import { hue } from '../../basics/text.js';
+import { displayName } from '../../model/names/directory.js';
+import { initials } from '../../model/names/initials.js';
+
+/**
+ * Draws a user's avatar into an element of the class `face`. The colour depends on the user name, so it survives a new display name.
+ * @param {HTMLElement} face
+ * @param {string} user
+ */
+export function paintAvatar(face, user) {
+  face.textContent = initials(displayName(user));
+  face.style.setProperty('--hue', `${hue(user)}`);
+}
+
+/** @param {string} user */
+export function avatar(user) {
+  const face = element('span', { className: 'face', 'aria-hidden': 'true' });
+  paintAvatar(face, user);
+  return face;
+}
+
+/**
+ * Returns the tag that follows a webhook's name, or nothing for a person.
+ * @param {Post | undefined} post
+ */
+export const botTag = (post) => (post?.bot ? [element('span', { className: 'bot' }, say('bot'))] : []);

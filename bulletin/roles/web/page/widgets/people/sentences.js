@@ -1,0 +1,37 @@
+// @ts-check
+// The people picker's sentences.
+
+import { sentenceTable } from '../../basics/sentence-table.js';
+
+export const say = sentenceTable(
+  {
+    hint: 'Type or paste names',
+    chosen: 'Chosen people',
+    count: 'Chosen: {count}',
+    suggestions: 'Suggestions',
+    remove: 'Remove {name}',
+    correct: 'Correct {name}',
+    unknown: 'Not found. Check the spelling:',
+    ambiguous: 'Several people have this name. Choose one:',
+    leftOut: 'Left out until they set a password: {names}',
+    noPassword: 'no password',
+    here: 'here now',
+    nobody: 'Nobody else has this name.',
+    more: 'and {count} more',
+  },
+  {
+    hint: 'Digite ou cole nomes',
+    chosen: 'Pessoas escolhidas',
+    count: 'Pessoas escolhidas: {count}',
+    suggestions: 'Sugestões',
+    remove: 'Remover {name}',
+    correct: 'Corrigir {name}',
+    unknown: 'Não encontrado. Confira a grafia:',
+    ambiguous: 'Várias pessoas têm este nome. Escolha uma:',
+    leftOut: 'De fora até definir uma senha: {names}',
+    noPassword: 'sem senha',
+    here: 'aqui agora',
+    nobody: 'Ninguém mais tem este nome.',
+    more: 'e mais {count}',
+  },
+);

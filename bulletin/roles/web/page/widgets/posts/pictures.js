@@ -1,0 +1,155 @@
+// Shows the files of posts: pictures, which open large, videos and sounds; all else can be saved.
+
+import { CLOSE, FILE, SAVE, element, find, icon } from '../../basics/dom.js';
+import { say } from '../../basics/sentences.js';
+import { overflowOf } from '../../model/dimensions.js';
+import { path, size } from '../../model/files.js';
+import { readable } from '../../model/names/readable.js';
+import { queueLoad, queuePicture } from './load-queue.js';
+
+const WIDE = 480; // pixels at most of a picture that is alone; several stand in rows
+const HIGH = 360;
+const ROW = 150;
+const RETRIES = 3; // of a file that fails on a working connection: the browser may not know its format
+const UNKNOWN = [320, 240]; // the place of a picture whose size its sender didn't know
+
+const SHOWN = {
+  picture: /^image\/(jpeg|png|gif|webp|avif)$/,
+  video: /^video\/(mp4|webm|ogg|quicktime)$/,
+  audio: /^audio\//,
+};
+
+export const kindOf = ({ tipo = '' }) => Object.keys(SHOWN).find((kind) => SHOWN[kind].test(tipo));
+
+/** `waiting`: the post is on its way, and the board doesn't give its files yet. */
+export function filesOf(files, user, waiting) {
+  const pictures = files.filter((file) => kindOf(file) === 'picture');
+  const others = files.filter((file) => kindOf(file) !== 'picture');
+  const address = (file) => `${path(file)}?user=${encodeURIComponent(user)}`;
+  const show = (file) => {
+    const kind = kindOf(file);
+    if (!kind || waiting) return chip(file, address(file));
+    return player(kind, file, address(file));
+  };
+  const row = element('div', { className: pictures.length > 1 ? 'row many' : 'row' }, ...pictures.map((file) => picture(file, address(file), pictures.length === 1, waiting)));
+  return element('div', { className: 'files' }, ...(pictures.length ? [row] : []), ...others.map(show));
+}
+
+function player(kind, file, href) {
+  const media = element(kind, { src: href, controls: true, preload: 'none', 'aria-label': file.nome });
+  queueLoad(media, () => {
+    media.preload = 'metadata';
+    if (media.paused && !media.readyState) media.load(); // WebKit ignores a change of `preload`
+  });
+  media.onerror = () => showInstead(media, kind, chip(file, href), () => player(kind, file, href));
+  // A browser that knows only the codec of the sound, as many do for an iPhone's HEVC, reports no error and shows a black box.
+  media.onloadedmetadata = () => media.videoWidth === 0 && media.replaceWith(player('audio', file, href), chip(file, href, say('soundOnly')));
+  return media;
+}
+
+/** Its place is reserved, so that nothing moves when it comes. */
+function picture(file, href, alone, waiting) {
+  const [width, whole] = file.largura && file.altura ? [file.largura, file.altura] : UNKNOWN;
+  const tall = overflowOf({ width, height: whole }) === 'tall';
+  const height = tall ? 1.5 * width : whole; // only its top is shown
+  const scale = alone ? Math.min(1, WIDE / width, HIGH / height) : ROW / height;
+  const image = element('img', { width: Math.round(width * scale), height: Math.round(height * scale), alt: file.nome, decoding: 'async' });
+  const link = element('a', { className: 'picture', href, title: file.nome, target: '_blank' }, image);
+  image.classList.toggle('tall', tall);
+  if (!(file.largura && file.altura)) {
+    image.classList.add('unsized');
+    image.style.setProperty('--height', `${image.height}px`);
+  }
+  if (waiting) return link;
+  // Programs that upload a picture don't always say its size.
+  image.onload = () => image.classList.toggle('tall', overflowOf({ width: image.naturalWidth, height: image.naturalHeight }) === 'tall');
+  queuePicture(image, href, { width, height: whole });
+  image.onerror = () => showInstead(link, 'img', chip(file, href), () => picture(file, href, alone, false));
+  link.onclick = (event) => {
+    if (event.ctrlKey || event.metaKey || event.shiftKey) return; // another tab
+    event.preventDefault();
+    enlarge(link);
+  };
+  return link;
+}
+
+const retries = new WeakMap(); // a chip that stands for a picture or a player: {tag, create, attempts}
+
+/** The browser doesn't know a file's format, or the connection was lost. */
+function showInstead(failed, tag, substitute, create) {
+  failed.replaceWith(substitute);
+  retries.set(substitute, { tag, create, attempts: 0 });
+}
+
+/** Loads failed pictures, videos and sounds again, off the screen, so that nothing flickers. shown() is called when one has replaced its chip. */
+export function retryFiles(reconnected, shown) {
+  for (const substitute of document.querySelectorAll('#list .file')) {
+    const retry = retries.get(substitute);
+    if (!retry || (!reconnected && ++retry.attempts > RETRIES)) continue;
+    const probe = element(retry.tag, { preload: 'metadata' });
+    queueLoad(probe, () => (probe.src = substitute.href), { anchor: substitute });
+    probe.onload = probe.onloadedmetadata = () => {
+      substitute.replaceWith(retry.create());
+      shown();
+    };
+  }
+}
+
+const chip = (file, href, note) => element('a', { className: 'file', href, download: file.nome },
+  icon(FILE),
+  element('span', {}, element('bdi', {}, readable(file.nome)), element('small', { className: 'muted' }, size(file.tamanho ?? 0), note ? ` · ${note}` : '')),
+  icon(SAVE),
+);
+
+/** One picture on the whole screen. The arrows lead to the others of the conversation. */
+function enlarge(link) {
+  const image = element('img', { alt: '' });
+  const frame = element('div', { className: 'frame' }, image);
+  image.onload = () => {
+    const overflow = overflowOf({ width: image.naturalWidth, height: image.naturalHeight });
+    frame.className = `frame ${overflow}`;
+    frame.tabIndex = overflow ? 0 : -1;
+    frame.scrollTo(0, 0);
+    if (overflow) frame.focus(); // the keyboard scrolls it
+  };
+  const name = element('bdi');
+  const save = element('a', { className: 'icon', title: say('saveFile'), 'aria-label': say('saveFile') }, icon(SAVE));
+  const button = (label, drawing, onclick) => element('button', { type: 'button', className: `plain icon ${label}`, title: say(label), 'aria-label': say(label), onclick }, icon(drawing));
+  let post;
+  const move = (step) => {
+    const all = [...document.querySelectorAll('#list .post:not(.waiting) .picture')];
+    const next = all[all.indexOf(link) + step];
+    if (!next) return;
+    link = next;
+    show();
+  };
+  const before = button('previousPicture', 'M12.5 4 6.5 10l6 6', () => move(-1));
+  const after = button('nextPicture', 'M7.5 4l6 6-6 6', () => move(1));
+  const show = () => {
+    const all = [...document.querySelectorAll('#list .post:not(.waiting) .picture')];
+    post = link.closest('.post');
+    image.src = save.href = link.href;
+    image.alt = name.textContent = save.download = link.title;
+    before.disabled = link === all[0];
+    after.disabled = link === all.at(-1);
+  };
+  const dialog = element('dialog', { className: 'large', 'aria-label': say('picture') },
+    element('header', {}, name, save, button('close', CLOSE, () => dialog.close())),
+    before, frame, after);
+  dialog.onkeydown = ({ key }) => {
+    const step = { ArrowLeft: -1, ArrowRight: 1 }[key];
+    if (step && !(frame.matches('.wide:focus') && frame.scrollWidth > frame.clientWidth)) move(step);
+  };
+  dialog.onclick = ({ target }) => target === dialog && dialog.close(); // beside the picture
+  // Its post was deleted, or the reader has lost the right to see it.
+  const removal = new MutationObserver(() => link.isConnected || dialog.close());
+  removal.observe(find('list'), { childList: true, subtree: true });
+  dialog.onclose = () => {
+    removal.disconnect();
+    dialog.remove();
+    [link, post, find('scroller')].find((each) => each.isConnected).focus();
+  };
+  show();
+  document.body.append(dialog);
+  dialog.showModal();
+}

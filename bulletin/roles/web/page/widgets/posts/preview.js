@@ -1,0 +1,76 @@
+// @ts-check
+// A post in short, as a button that leads to it: for search results, pins and "For me".
+
+import { FILE, element, icon } from '../../basics/dom.js';
+import { wanted } from '../../basics/sentences.js';
+import { beginning } from '../../basics/text.js';
+import { captionOf } from '../../model/caption.js';
+import { path } from '../../model/files.js';
+import { fromFirstHit, highlighted } from '../../model/formatting/highlight.js';
+import { withoutMarks } from '../../model/formatting/plain.js';
+import { displayName } from '../../model/names/directory.js';
+import { readable } from '../../model/names/readable.js';
+import { avatar, botTag } from '../people/avatar.js';
+import { badgeOf } from '../people/badge.js';
+import { importedTag, writtenAt } from './imported.js';
+import { queuePicture } from './load-queue.js';
+import { kindOf } from './pictures.js';
+
+const LENGTH = 400; // characters
+const thisYear = new Intl.DateTimeFormat(wanted, { day: 'numeric', month: 'short', hour: 'numeric', minute: '2-digit' });
+const earlier = new Intl.DateTimeFormat(wanted, { dateStyle: 'medium' });
+
+/** @param {Date} date */
+const moment = (date) => (date.getFullYear() === new Date().getFullYear() ? thisYear : earlier).format(date);
+
+/**
+ * A small picture of an attachment, or a file symbol.
+ * @param {Attachment} file
+ * @param {string} me
+ */
+export function thumbnail(file, me) {
+  const symbol = element('span', { className: 'thumbnail' }, icon(FILE));
+  if (kindOf(file) !== 'picture') return symbol;
+  const image = element('img', { className: 'thumbnail', alt: '', decoding: 'async' });
+  queuePicture(image, `${path(file)}?user=${encodeURIComponent(me)}`);
+  image.onerror = () => image.replaceWith(symbol);
+  return image;
+}
+
+/**
+ * @param {Post} post
+ * @param {object} options
+ * @param {string} options.me
+ * @param {() => void} options.open
+ * @param {string} [options.place] The conversation, if the list has several.
+ * @param {import('../../model/formatting/highlight.js').Phrase[]} [options.terms] What to highlight.
+ * @param {string} [options.href] The post's address, which makes the preview a link.
+ */
+export function preview(post, { me, open, place, terms = [], href }) {
+  /** @param {string} text */
+  const marked = (text) => highlighted(text, terms).map((piece) => (piece.hit ? element('mark', {}, piece.text) : piece.text));
+  const author = post.src ?? post.user;
+  const text = beginning(fromFirstHit(withoutMarks(captionOf(post)).replace(/\n\s*/g, '\n').trim(), terms), LENGTH);
+  const files = (post.arquivos ?? []).map((file) => element('span', {}, thumbnail(file, me), element('bdi', {}, ...marked(readable(file.nome)))));
+  /** @param {MouseEvent} event */
+  const follow = (event) => {
+    if (event.ctrlKey || event.metaKey || event.shiftKey) return; // the browser opens another tab
+    event.preventDefault();
+    open();
+  };
+  const properties = href ? { href, onclick: follow } : { type: 'button', onclick: open };
+  return element(href ? 'a' : 'button', { className: 'plain preview', ...properties },
+    avatar(author),
+    element('span', { className: 'byline' },
+      element('b', {}, element('bdi', {}, displayName(author))), ...botTag(post), ...badgeOf(post), ' ',
+      element('span', { className: 'muted' }, ...(place ? [element('bdi', {}, place), ' · '] : []), moment(new Date(writtenAt(post) * 1000))), ...importedTag(post).flatMap((tag) => [' ', tag])),
+    ...(text ? [element('span', { className: 'excerpt', dir: 'auto' }, ...marked(text))] : []),
+    ...(files.length ? [element('span', { className: 'attachments' }, ...files)] : []));
+}
+
+/**
+ * Identifies what a preview shows, so that a list can keep those that haven't changed.
+ * @param {Post} post
+ * @param {unknown[]} more
+ */
+export const previewKey = (post, ...more) => JSON.stringify([post.clock, post.editada, displayName(post.src ?? post.user), ...more]);

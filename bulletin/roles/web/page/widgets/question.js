@@ -1,0 +1,52 @@
+// A question in a dialog: a title, perhaps fields, and a button.
+
+import { Refused, Unavailable } from '../api/ask.js';
+import { element, find } from '../basics/dom.js';
+import { say } from '../basics/sentences.js';
+
+/** What to tell a person about a request that failed. */
+export function reason(error) {
+  if (error instanceof Refused) return error.message;
+  if (error instanceof Unavailable) return say('noAnswer');
+  throw error;
+}
+
+/**
+ * `fields` are properties of inputs, each with a label. send(...values) is called for the answer. If it throws because the board refuses,
+ * the dialog stays and says why. `user` is for password managers. `details` come after the help, and `more` comes below.
+ */
+export function question({ title, help = '', user, details = /** @type {HTMLElement[]} */ ([]), fields = [], button, send, more = [] }) {
+  const dialog = find('question');
+  const problem = element('p', { className: 'error', role: 'alert' });
+  const inputs = fields.map(({ label, ...properties }) => element('input', { required: true, dir: 'auto', ...properties }));
+  const answer = element('button', {}, button);
+  const cancel = element('button', { type: 'button', className: 'plain', onclick: () => dialog.close() }, say('cancel'));
+  const form = element('form', {},
+    element('h2', { id: 'question-title' }, title),
+    element('p', { className: 'muted', dir: 'auto' }, help),
+    ...details,
+    ...(user ? [element('input', { className: 'spoken', value: user, autocomplete: 'username', tabIndex: -1, readOnly: true, 'aria-hidden': 'true' })] : []),
+    ...inputs.map((input, index) => element('label', {}, fields[index].label, input)),
+    problem,
+    element('footer', {}, cancel, answer),
+  );
+  form.onsubmit = async (event) => {
+    event.preventDefault();
+    answer.disabled = true;
+    cancel.textContent = say('close'); // a request can't be called back
+    problem.textContent = '';
+    try {
+      await send(...inputs.map((input) => input.value));
+      if (form.isConnected) dialog.close(); // else the dialog may hold another question by now
+    } catch (error) {
+      problem.textContent = reason(error);
+    } finally {
+      answer.disabled = false;
+      cancel.textContent = say('cancel');
+    }
+  };
+  dialog.replaceChildren(form, ...more);
+  dialog.onclose = () => dialog.replaceChildren(); // passwords don't stay in the page
+  dialog.showModal();
+  (inputs[0] ?? answer).focus();
+}
