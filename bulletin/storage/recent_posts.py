@@ -33,7 +33,7 @@ def recent_posts(tables: apsw.Connection, selection: ReceivedSince) -> Generator
             rows: Any = tables.execute(statement, (*keys, *names))
             with closing(rows):
                 for post in decode_posts(stream.kind, stream.name, rows):
-                    is_left = with_deleted or not post.deleted
+                    is_left = (with_deleted or not post.deleted) and post.time >= selection.time
                     if is_left and post.user in selection.authors and not post.imported:
                         yield post
 

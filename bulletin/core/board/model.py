@@ -97,6 +97,8 @@ class Post:
         without ``@``, and in the row of a legacy post (see :mod:`bulletin.core.board.legacy_mentions`).
     :param thread: for a reply in a channel, the ``seq`` of its thread's first post. It is 0 in imported replies, in
         those from before storage format 14, and in some replies to these; the search index knows their threads.
+    :param corrected_time: the board's time, if an earlier post under a wrong date holds ``received`` ahead
+        of it; otherwise None.
     :param files: the attachments. Like the fields after it, they are stored as settings, not in the post's row.
     :param resolved: whether the thread that the post begins is resolved.
     :param reaction_counts: empty, unless ``reactions`` is a summary with only a few names.
@@ -127,6 +129,7 @@ class Post:
     by_administrator: bool = False
     mentions: tuple[str, ...] | None = None
     thread: int = 0
+    corrected_time: float | None = None
     files: tuple[File, ...] = ()
     reactions: Reactions = ()
     poll: Poll | None = None
@@ -134,6 +137,11 @@ class Post:
     reaction_counts: ReactionCounts = ()
     owner: str = ""
     bulk_deleted: bool = False
+
+    @property
+    def time(self) -> float:
+        """When the board received the post. Unlike ``received``, it may decrease within a stream."""
+        return self.corrected_time or self.received
 
     @property
     def by_webhook(self) -> bool:

@@ -21,6 +21,9 @@ _CHANNEL: Final = StreamKind.CHANNEL
 _INBOX: Final = StreamKind.INBOX
 # In Python 3.11, a global is ten times as fast to look up as an enum member.
 
+_CLOCK_SKEW_SECONDS: Final = 1.0
+"""A smaller step back is the ordinary difference between two servers' clocks."""
+
 
 class BoardState:
     """The users, channels, files and settings. Only the handlers of commands may change them."""
@@ -190,5 +193,7 @@ class BoardState:
                 mentions=mentions,
                 thread=thread,
             )
+        if received - command.time > _CLOCK_SKEW_SECONDS and actor.revision >= Gate.CORRECTED_TIME:
+            post = attrs.evolve(post, corrected_time=command.time)
         self.rows.append(PostRow(stream.number, post))
         return post

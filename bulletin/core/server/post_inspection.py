@@ -162,7 +162,7 @@ class PostInspector:
 
     def _has_secret(self, request: Request, edit: EditPost, post: Post) -> bool:
         now = self._now()
-        is_usable = post.secret and self._time.read(now) - post.received <= SECRET_VALID_SECONDS
+        is_usable = post.secret and self._time.read(now) - post.time <= SECRET_VALID_SECONDS
         if not is_usable or request.auth_method is not AuthMethod.UNAUTHENTICATED or edit.user != post.user:
             return False
         is_right = secret_hash(edit.secret.encode()) == post.secret

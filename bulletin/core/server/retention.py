@@ -107,6 +107,7 @@ class Retention:
         query = PageQuery(StreamKind.CHANNEL, channel, None, gone, None, PAGE_POSTS_MAX)
         page = await Read(History(ReadLevel.LINEARIZABLE, query), trusted=True)
         assert isinstance(page, HistoryPage)
+        # Not `post.time`: a clock that was set back must never make a post expire early.
         old = [post.seq for post in page.posts if post.received < time - limit]
         if len(old) < len(page.posts):
             self._oldest[channel] = page.posts[len(old)].received

@@ -30,7 +30,7 @@ FIELDS: Final = {
     "contagens_reacoes": "reaction_counts", "nome": "name", "tipo": "type", "tamanho": "size",
     "largura": "width", "altura": "height", "enquete": "poll", "pergunta": "question", "opcoes": "options",
     "varias": "multiple", "contagens": "counts", "votantes": "voters", "votos": "votes",
-    "em_massa": "bulk_deleted",
+    "em_massa": "bulk_deleted", "hora_corrigida": "corrected_time",
     # errors
     "erro": "error", "definitivo": "definite", "tente_em": "retry_after", "campo": "field", "motivo": "reason",
     "sobre": "subject", "cabem": "fits", "parecido": "similar",

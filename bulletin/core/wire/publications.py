@@ -199,6 +199,7 @@ class Published:
     ] = ()
     owner: Annotated[str, Field("dono", validation.name, "")] = ""
     bulk_deleted: Annotated[bool, Field("em_massa", FLAG, default=False)] = False
+    corrected_time: Annotated[float | None, Field("hora_corrigida", _TIME, None)] = None
 
     @property
     def channel(self) -> str | None:
@@ -208,7 +209,7 @@ class Published:
     @property
     def written(self) -> float:
         """The time to show: when the board received the post, or the original time of an imported one."""
-        return self.timestamp if self.imported else self.received
+        return self.timestamp if self.imported else self.corrected_time or self.received
 
 
 @value

@@ -31,7 +31,7 @@ Object.assign(globalThis, {
 });
 
 const [{ Loader }, { Store }, { Stream }] = await Promise.all(
-  ['loader.js', 'store.js', 'stream.js'].map((name) => import(`../../../bulletin/roles/web/page/sync/${name}`)));
+  ['state/loader.js', 'state/store.js', 'api/stream.js'].map((name) => import(`../../../bulletin/roles/web/page/${name}`)));
 
 function openTab(receive = () => {}) {
   globalThis.document = new EventTarget();

@@ -50,7 +50,7 @@ def post_payload(settings: SettingsStore, post: Post, user: str, page: str) -> b
         place = f"{quote(post.stream, safe='')}/{post.seq}"
     else:
         place = f"@{quote(post.user, safe='')}/{post.clock}"
-    data = {"user": user, "seq": post.seq, "clock": post.clock, "time": round(post.received)}
+    data = {"user": user, "seq": post.seq, "clock": post.clock, "time": round(post.time)}
     return _encode(title, _preview(post), conversation_of(post), f"{_with_slash(page)}#{place}", data)
 
 

@@ -30,6 +30,8 @@ interface Post {
   dst?: string;
   message: string;
   recebido: number;
+  /** The real time, if an earlier post under a wrong date holds `recebido` ahead of it. */
+  hora_corrigida?: number;
   editada?: number;
   deleted?: boolean;
   em_massa?: boolean;

@@ -164,7 +164,7 @@ export function rows(posts, { me, readTo, waiting, isChain, hasReplies = () => f
   const standsAlone = (post) => hasReplies(post) || (isChain && !post.responde);
   for (const run of runs(posts.items.filter((post) => !post.em_massa || standsAlone(post)), standsAlone)) {
     const post = run.at(-1);
-    add('post', `post ${place(post)}`, post.src ?? post.user, post.imported ? post.timestamp : post.recebido, { post });
+    add('post', `post ${place(post)}`, post.src ?? post.user, post.imported ? post.timestamp : (post.hora_corrigida ?? post.recebido), { post });
     if (run.length === 1) continue;
     result.at(-1).collapsed = run.map((each) => `post ${place(each)}`);
     previous.author = null; // the row shows none
