@@ -19,7 +19,7 @@ class WrongDateTests(GroupTestCase):
         first, later = self.page()
         self.assertNotIn("hora_corrigida", first)
         self.assertEqual(later["recebido"], first["recebido"] + YEAR)
-        self.assertAlmostEqual(later["hora_corrigida"], self.cluster.now.wall, delta=5)
+        self.assertApproximates(later["hora_corrigida"], self.cluster.now.wall, 5)
 
     def test_secret_expires_by_the_real_time(self):
         self.patch(post_inspection, "SECRET_VALID_SECONDS", 5)
