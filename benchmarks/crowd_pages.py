@@ -53,8 +53,6 @@ class Page:
         self.voters = 0
         self.replies = set()
         self.is_current = asyncio.Event()
-        self.has_saved_starts = asyncio.Event()
-        self._starts = {}
         self._idle, self._slots = [], asyncio.Semaphore(CONNECTIONS_MAX)
 
     def _head(self, method, path):
@@ -103,20 +101,6 @@ class Page:
         self.token = (await self.ask("login", write=True, conferir=True, **secrets)).get("token", "")
 
     async def run(self):
-        await asyncio.gather(self._follow(), self._save_starts())
-
-    async def _save_starts(self):
-        """As in ``state/unread/read-positions.js``."""
-        await self.is_current.wait()
-        pause = 1
-        for channel, seq in self._starts.items():
-            await asyncio.sleep(pause * (0.5 + random.random()))
-            began = time.monotonic()
-            await self._save_position(channel, seq)
-            pause = min(30, max(1, 50 * (time.monotonic() - began)))
-        self.has_saved_starts.set()
-
-    async def _follow(self):
         failures = 0
         while True:
             with contextlib.suppress(OSError):  # the web role is down
@@ -158,7 +142,7 @@ class Page:
             elif any(event["event"] in ("post", "stale") for event in found):
                 await self.ask("history", channel=CHANNEL, since=max(self.arrivals), limit=80)
             if any(event["event"] == "stale" for event in found):
-                await self.ask("unread", uncounted="true")
+                await self.ask("unread", write=True, final=True)
             self._apply(found)
         else:
             self._apply(parse_events(events))
@@ -178,25 +162,17 @@ class Page:
 
     async def _load(self):
         ask = self.ask
-        account, channels, _, people = await asyncio.gather(
-            ask("settings"), ask("channels"), ask("history", limit=500), ask("people")
-        )
-        if self.token and not self.cursor:  # a new device
-            await ask("unread")
-            saved = {*account["settings"].get("lido", ()), *account["settings"].get("novos", ())}
-            heads = zip(channels["channels"], channels["seqs"], strict=True)
-            self._starts = {name: seq for name, seq in heads if seq is not None and name not in saved}
+        _, _, people = await asyncio.gather(ask("settings"), ask("channels"), ask("people"))
         while people["more"]:
             people = await ask("people", since=people["people"][-1]["name"])
         page, *_ = await asyncio.gather(
             ask("history", channel=CHANNEL, limit=80),
             ask("settings", channel=CHANNEL),
-            ask("unread", uncounted="true"),
+            ask("unread", write=True, final=True),
         )
         self.arrivals |= {post["seq"]: time.monotonic() for post in page["messages"]}
 
     async def save_read_position(self):
-        await self._save_position(CHANNEL, max(self.arrivals))
-
-    async def _save_position(self, channel, seq):
-        await self.ask("set", write=True, setting="lido", which=channel, value=seq, only_higher=True)
+        await self.ask(
+            "set", write=True, setting="lido", which=CHANNEL, value=max(self.arrivals), generation=0
+        )

@@ -12,6 +12,10 @@ from bulletin.runtime.escape import escape_controls
 
 _FILTER_PROBLEMS: Final[dict[str, str]] = {
     FilterProblem.NO_NAME: N_("{filter} needs a name after the colon."),
+    FilterProblem.NO_DATE: N_("{filter} has no date, so it was searched as text. Write it like 2026-03-31."),
+    FilterProblem.NO_SUCH_CONTENT: N_(
+        "{filter} is unknown, so it was searched as text. Use has:link or has:file."
+    ),
     FilterProblem.NO_SUCH_USER: N_("{filter} matches nobody, so it was searched as text. Check the name."),
     FilterProblem.NO_SUCH_CHANNEL: N_(
         "{filter} matches no channel that you can read, so it was searched as text. Check the name."

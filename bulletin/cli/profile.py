@@ -20,10 +20,14 @@ from bulletin.runtime.escape import escape_controls
 from bulletin.runtime.option_types import OptionType
 from bulletin.transport.endpoints import quote_input
 
+NEW_THREADS: Final = "fios"
+"""The default level of a threaded channel's moderators. It is never stored."""
+
 LEVEL_NAMES: Final = {NOTIFY_ALL: "all", NOTIFY_MENTIONS: "mentions", NOTIFY_NONE: "none"}
 """The command-line name of each notification level, by its name on the wire, which is Portuguese."""
 
 _LEVEL_DESCRIPTIONS: Final = {
+    NEW_THREADS: N_("You are notified of mentions and new threads in {channel}, because you moderate it."),
     NOTIFY_ALL: N_("all: you are notified of every post in {channel}."),
     NOTIFY_MENTIONS: N_("mentions: you are notified of mentions and replies in {channel}."),
     NOTIFY_NONE: N_("none: {channel} is muted."),
@@ -47,7 +51,8 @@ def notification_levels(settings: Mapping[str, Any]) -> dict[str, str]:
     :param settings: the result of `Board.settings` without a channel.
     """
     notifying = (*settings.get(ANNOUNCEMENTS, ()), *settings.get(GROUPS, ()))
-    return dict.fromkeys(notifying, NOTIFY_ALL) | dict(settings.get(NOTIFY, {}))
+    moderated = dict.fromkeys(settings.get("fios_moderados", ()), NEW_THREADS)
+    return moderated | dict.fromkeys(notifying, NOTIFY_ALL) | dict(settings.get(NOTIFY, {}))
 
 
 def with_display_name(user: str, display_name: str) -> str:
@@ -64,7 +69,7 @@ async def notify(host: CommandContext, channel: str, level: str | None) -> None:
     else:
         await host.board.set_notifications(channel, level)
     host.show.say(_LEVEL_DESCRIPTIONS[level], channel=channel)
-    host.show.record(channel=channel, level=LEVEL_NAMES[level])
+    host.show.record(channel=channel, level=LEVEL_NAMES[NOTIFY_MENTIONS if level == NEW_THREADS else level])
 
 
 async def name(host: CommandContext, words: tuple[str, ...]) -> None:

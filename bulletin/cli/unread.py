@@ -4,6 +4,7 @@ from bulletin.cli.members import channel_label
 from bulletin.cli.output import CommandContext
 from bulletin.core.errors import N_
 from bulletin.core.wire.fields import to_fields
+from bulletin.core.wire.group_replies import ConversationState
 from bulletin.runtime.errors import UsageError
 
 
@@ -40,15 +41,18 @@ async def _print_counts(host: CommandContext, channel: str | None) -> None:
     board, show = host.board, host.show
     if channel is not None:
         await board.settings(channel)  # refuses a wrong name, and finds the board's spelling
-    counts = [
+    # The JSON rows keep the fields of the older count, which also leaves out muted channels.
+    rows = [
         each for each in await board.unread() if channel is None or each.channel == board.spelled(channel)
     ]
+    states = {each.name: each for each in (await board.unread_state()).conversations or () if each.count}
     groups = await board.groups()
-    for each in counts:
-        label = channel_label(each.channel, groups)
-        totals = [show.language.count("{number} post", "{number} posts", each.unread)]
-        if each.mentions:
-            totals.append(show.language.count("{number} mention", "{number} mentions", len(each.mentions)))
-        show.result([f"{label}: {', '.join(totals)}"], **to_fields(each, aliases=True))
-    if not counts:
+    for row in rows:
+        state = states.get(row.channel, ConversationState(row.channel, 0))
+        totals = [show.language.count("{number} post", "{number} posts", state.count)]
+        if state.mentions:
+            totals.append(show.language.count("{number} mention", "{number} mentions", len(state.mentions)))
+        lines = [f"{channel_label(row.channel, groups)}: {', '.join(totals)}"] if state.count else []
+        show.result(lines, **to_fields(row, aliases=True), count=state.count)
+    if not any(row.channel in states for row in rows):
         show.notice(N_("There are no unread posts in the channels."))

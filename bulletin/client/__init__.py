@@ -41,7 +41,16 @@ from bulletin.core.client.reader import Caught, Delivered, Event, Failed, Revise
 from bulletin.core.client.streams import Stream
 from bulletin.core.errors import Character, Code, Reason, Refusal, Subject
 from bulletin.core.wire.bot_requests import Bot
-from bulletin.core.wire.group_replies import About, Link, LinkChecked, MentionReport, Person, Unread
+from bulletin.core.wire.group_replies import (
+    About,
+    ConversationState,
+    Link,
+    LinkChecked,
+    MentionReport,
+    Person,
+    Unread,
+    UnreadChannels,
+)
 from bulletin.core.wire.publications import Published
 from bulletin.core.wire.replies import LoggedIn, Posted, PublishedPage, Receipt, Webhook
 from bulletin.core.wire.thread_requests import ThreadList, ThreadSummary
@@ -53,6 +62,7 @@ __all__ = [
     "Caught",
     "Character",
     "Code",
+    "ConversationState",
     "Delivered",
     "Event",
     "Failed",
@@ -84,6 +94,7 @@ __all__ = [
     "TypedFilter",
     "Unreachable",
     "Unread",
+    "UnreadChannels",
     "WasReset",
     "Webhook",
     "connect",

@@ -8,6 +8,7 @@ import asyncio
 import os
 import re
 import socket
+import time
 from collections.abc import AsyncGenerator, AsyncIterator, Callable, Sequence
 from functools import partial
 from hashlib import sha256
@@ -615,7 +616,16 @@ class Board(BotOperations):
         among the words select authors and channels. The page's ``filters`` tell which of them had a ``problem``.
         """
         return await self.ask(
-            requests.Search(_read_level(local=local), self.user, words, channel, before, limit), PublishedPage
+            requests.Search(
+                _read_level(local=local),
+                self.user,
+                words,
+                channel,
+                before,
+                limit,
+                utc_offset=time.localtime().tm_gmtoff // 60,
+            ),
+            PublishedPage,
         )
 
     async def follow(

@@ -1,19 +1,24 @@
 """The coroutines of `Board` for threads, votes, group conversations and read positions."""
 
 from abc import abstractmethod
-from collections.abc import Iterable
+from collections.abc import Iterable, Mapping
 from typing import Final, Literal
 
 from bulletin.client.connection import Refused
 from bulletin.client.group import GroupOperations
-from bulletin.core.board.model import StreamKind, post_key
-from bulletin.core.board.settings import ANNOUNCEMENTS, READ_MARKER, ROLE, THREAD_READ, THREADED
-from bulletin.core.board.threads import THREAD_LIST
+from bulletin.core.board.model import StreamKind
+from bulletin.core.board.settings import ANNOUNCEMENTS, READ_MARKER, ROLE, THREADED
 from bulletin.core.client.streams import Stream
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.limits import PAGE_POSTS_DEFAULT, PAGE_POSTS_MAX
-from bulletin.core.wire.group_replies import GroupOpened, Person, PostsDeleted
-from bulletin.core.wire.group_requests import DeleteRecent, OpenGroup
+from bulletin.core.wire.group_replies import (
+    ConversationState,
+    GroupOpened,
+    Person,
+    PostsDeleted,
+    UnreadChannels,
+)
+from bulletin.core.wire.group_requests import POSITIONS_MAX, CountUnread, DeleteRecent, OpenGroup
 from bulletin.core.wire.poll_requests import CastVote
 from bulletin.core.wire.publications import Published
 from bulletin.core.wire.replies import Amended, Noted, PublishedPage, SettingsShown
@@ -144,6 +149,28 @@ class ConversationOperations(GroupOperations):
         """
         await self.ask(MarkThread(self.user, channel, thread, seq), Noted)
 
+    async def unread_state(self, positions: Mapping[str, tuple[int, int]] | None = None) -> UnreadChannels:
+        """Return the read position and the final count of unread posts of each conversation.
+
+        :param positions: the generation and ``seq`` of read positions that the board lacks, by conversation.
+        """
+        lines = [f"- {generation} {seq} {name}" for name, (generation, seq) in (positions or {}).items()]
+        text = "\n".join(lines[-POSITIONS_MAX:])
+        state = await self.ask(
+            CountUnread(ReadLevel.LINEARIZABLE, self.user, final=True, positions=text), UnreadChannels
+        )
+        if state.conversations is not None:
+            return state
+        # A server of level 18 counts every post above the stored position.
+        read = (await self.settings()).get(READ_MARKER, {})
+        estimates = {name: ConversationState(name, seq) for name, seq in read.items()} | {
+            one.channel: ConversationState(
+                one.channel, read.get(one.channel, 0), count=one.unread, mentions=one.mentions
+            )
+            for one in state.channels
+        }
+        return UnreadChannels((), tuple(estimates.values()))
+
     async def mark_unread(self, channel: str, seq: int) -> None:
         """Mark a post and the later ones of its conversation as unread, on all of the user's devices.
 
@@ -158,11 +185,13 @@ class ConversationOperations(GroupOperations):
         if name in settings.get(THREADED, ()):
             # Each thread has its own position there, so the channel's would mark unopened replies as read.
             raise Refused(Refusal(Code.INVALID_FIELD, "canal", Reason.THREADED), "")
-        read = settings.get(READ_MARKER, {}).get(name, 0 if name in settings.get("novos", ()) else seq)
-        await self.set(READ_MARKER, min(read, seq - 1), which=name)
-        for thread in (THREAD_LIST, post.thread or post.reply or seq):
-            if settings.get(THREAD_READ, {}).get(post_key(name, thread), 0) >= seq:
-                await self.mark_thread(name, thread, seq - 1)
+        state = await self.unread_state()
+        old = next(
+            (each for each in state.conversations or () if each.name == name), ConversationState(name, 0)
+        )
+        generation = old.generation + 1 if state.has_generations else None
+        change = SetSetting(self.user, READ_MARKER, "", name, min(old.read, seq - 1), generation=generation)
+        await self.ask(change, Noted)
 
     async def mark_read(self, channel: str | None = None) -> None:
         """Mark a channel as read, with all its threads. Without one, mark all channels and private messages."""

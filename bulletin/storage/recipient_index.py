@@ -142,7 +142,11 @@ def unread(
             )
             replies = replies_of_others(connection, first, selection.user, last_read, CLOCK_MAX + 1)
             sources[number].append(zip((key for _, key in replies), repeat(first)))
-    turns = deque(_union(sources[number]) for number in sorted(sources.keys() - hidden))
+    # A position that is named after a reply means that the user has seen that one.
+    turns = deque(
+        (post for post in _union(sources[number]) if post[0] > read.get(post[0], 0))
+        for number in sorted(sources.keys() - hidden)
+    )
     found: list[tuple[int, int]] = []
     while turns and len(found) < limit:
         channel = turns.popleft()

@@ -21,7 +21,7 @@ from bulletin.storage.filesystem import Files
 from bulletin.storage.server_directory import JOURNAL_SUFFIXES
 from bulletin.storage.tables import transaction
 
-VERSION: Final = f"7, Unicode {unicodedata.unidata_version}"
+VERSION: Final = f"8, Unicode {unicodedata.unidata_version}"
 """The index's version includes the Unicode version, because Unicode defines what a word is."""
 
 P = ParamSpec("P")
@@ -33,9 +33,11 @@ _STEPS_PER_CHECK: Final = 1000
 _TABLES: Final = (
     "CREATE TABLE about (version TEXT, board BLOB)",
     "CREATE TABLE reached (number INTEGER PRIMARY KEY, seq INTEGER)",
-    "CREATE TABLE clocks (key INTEGER PRIMARY KEY, clock INTEGER, deleted INTEGER)",
+    """CREATE TABLE clocks (
+        key INTEGER PRIMARY KEY, clock INTEGER, deleted INTEGER, author TEXT, time INTEGER, is_reply INTEGER
+    )""",
+    "CREATE INDEX by_author ON clocks (author)",  # A deleted post has an empty one.
     *thread_index.TABLES,
-    *thread_index.UNDELETED_INDEXES,
     *recipient_index.TABLES,
     # The words are already normalised. `prefix` speeds up searches for two-letter prefixes, which match very
     # many words.
@@ -61,6 +63,8 @@ class IndexEntry(NamedTuple):
     deleted: bool
     reply: thread_index.Reply | None
     recipients: list[recipient_index.Recipient]
+    author: str
+    time: int
 
 
 class IndexUnusable(Exception):
@@ -95,8 +99,6 @@ class SearchIndex:
         with _translate_errors():
             index = cls(_open(path, files))
             if index._belongs_to(board):
-                with close_on_failure(index._connection):
-                    index._connection.execute(";".join(thread_index.UNDELETED_INDEXES))
                 return index
             index.close()
             remove_index(path, files)
@@ -143,8 +145,8 @@ class SearchIndex:
                 [(entry.clock, entry.key, entry.places, entry.words) for entry in ordered],
             )
             connection.executemany(
-                "INSERT OR REPLACE INTO clocks VALUES (?, ?, ?)",
-                [(entry.key, entry.clock, entry.deleted) for entry in ordered],
+                "INSERT OR REPLACE INTO clocks VALUES (?, ?, ?, ?, ?, ?)",
+                [(one.key, one.clock, one.deleted, one.author, one.time, bool(one.reply)) for one in ordered],
             )
             thread_index.put(connection, [entry.reply for entry in ordered if entry.reply is not None])
             recipient_index.put(connection, {entry.key: entry.recipients for entry in ordered})
@@ -193,17 +195,28 @@ class SearchIndex:
         if is_interrupted:
             raise QueryInterrupted
 
-    def find(self, fts_query: str, before: int, hidden: frozenset[int], limit: int) -> list[tuple[int, int]]:
+    def find(
+        self,
+        fts_query: str,
+        before: int,
+        hidden: frozenset[int],
+        limit: int,
+        period: tuple[float, float] | None = None,
+    ) -> list[tuple[int, int]]:
         """Return the clocks and keys of matching posts, newest first.
 
         :param fts_query: the result of :func:`bulletin.core.board.search.fts_expression`.
         :param before: an exclusive upper bound on the posts' clocks.
         :param hidden: the numbers of the streams to exclude.
+        :param period: the half-open range of the posts' times, or None for any time.
         :raises IndexUnusable: the index is damaged.
         """
-        statement = "SELECT rowid, key FROM posts WHERE posts MATCH ? AND rowid < ? ORDER BY rowid DESC"
+        statement = "SELECT rowid, key FROM posts WHERE posts MATCH ? AND rowid < ?"
+        if period:
+            statement += " AND (SELECT time >= ? AND time < ? FROM clocks WHERE clocks.key = posts.key)"
+        statement += " ORDER BY rowid DESC"
         with _translate_errors():
-            rows: Any = self._connection.execute(statement, (fts_query, before))
+            rows: Any = self._connection.execute(statement, (fts_query, before, *(period or ())))
             with contextlib.closing(rows):
                 readable = ((clock, key) for clock, key in rows if (key or 0) >> SEQ_BITS not in hidden)
                 return list(islice(readable, limit))

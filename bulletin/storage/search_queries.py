@@ -4,6 +4,7 @@ The index only yields candidates. Each is read from the tables and checked again
 or deleted post is never found. Only counts come from the index alone.
 """
 
+import re
 from collections.abc import Callable, Iterable, Iterator
 from contextlib import closing
 from functools import partial
@@ -33,6 +34,7 @@ from bulletin.core.board.selections import (
     ThreadRoots,
     ThreadSizes,
     UnreadMessages,
+    UnreadState,
     WithFiles,
 )
 from bulletin.core.board.seq_ranges import gaps
@@ -45,9 +47,11 @@ from bulletin.storage.legacy_mentions import LegacyMentions
 from bulletin.storage.recent_posts import recent_posts
 from bulletin.storage.search_index import IndexEntry, SearchIndex
 from bulletin.storage.tables import read_posts, read_searchable_text, read_stream, transaction
-from bulletin.storage.uncounted import uncounted_posts
+from bulletin.storage.uncounted import own_or_deleted
+from bulletin.storage.unread_queries import unread_state
 
 _ROOTS_PER_READ_MAX: Final = 2000
+_LINK: Final = re.compile(r"https?://\S|\bwww\.\w", re.IGNORECASE)
 
 
 def index_entries(tables: apsw.Connection, keys: Iterable[int], legacy: LegacyMentions) -> list[IndexEntry]:
@@ -56,13 +60,15 @@ def index_entries(tables: apsw.Connection, keys: Iterable[int], legacy: LegacyMe
     for key, post in read_posts(tables, keys):
         text, parent = read_searchable_text(tables, post), _parent_key(key, post)
         # Only attachments make the searchable text differ from the message.
-        terms = index_terms(post, has_files=text != post.message)
+        terms = index_terms(post, has_files=text != post.message, has_link=bool(_LINK.search(text)))
         recipients = recipient_index.recipients_of(
             key, legacy.resolve(post), parent, _replied_to(tables, key, post)
         )
         reply = None if parent is None else thread_index.reply_of(key, post)
+        words, author = " ".join(split_words(text)), "" if post.deleted else post.user
+        time = int(post.timestamp if post.imported else post.time)
         entries.append(
-            IndexEntry(key, post.clock, terms, " ".join(split_words(text)), post.deleted, reply, recipients)
+            IndexEntry(key, post.clock, terms, words, post.deleted, reply, recipients, author, time)
         )
     return entries
 
@@ -107,9 +113,12 @@ def run_query(
             return build_search_page(_meant_for(selection, index, tables, candidates, legacy), query)
         case ForUser():
             unread = index.query(recipient_index.unread, selection, hidden, query.limit)
-            uncounted = uncounted_posts(index, selection.user, dict(selection.uncounted_after))
+            ranges = [(_bound(one, seq + 1), _bound(one, None)) for one, seq in selection.uncounted_after]
+            uncounted = index.query(own_or_deleted, selection.user, ranges)
             roots = {key: root & SEQ_MAX for key, root in unread.items()}
             return _counts(tables, dict.fromkeys(uncounted, 0) | roots)
+        case UnreadState():
+            return unread_state(index, tables, selection, hidden, query.limit)
         case Listed() | UnreadMessages() | ClockRange() | ReceivedSince():
             return run_without_index(tables, query)
         case WithFiles() | None:
@@ -134,6 +143,8 @@ def run_without_index(tables: apsw.Connection, query: SearchQuery) -> HistoryPag
             return PostCounts(
                 (), False, counts=tuple((name, seq, 1) for name, seqs in senders for seq in seqs)
             )
+        case UnreadState():
+            return unread_state(None, tables, query.selection, frozenset(), query.limit)
         case ThreadSizes() | ForUser(markers=frozenset()):
             return PostCounts((), more=False)
         case ThreadRoots():
@@ -151,7 +162,8 @@ def _matching_posts(
 ) -> Iterator[Post]:
     phrases = parse_phrases(query.text)
     expression = fts_expression(query, phrases)
-    for key in _candidates(partial(index.find, expression), query, hidden) if expression else ():
+    find = partial(index.find, expression, period=query.filters.period)
+    for key in _candidates(find, query, hidden) if expression else ():
         for _, post in read_posts(tables, [key]):
             if (
                 is_in_search_scope(query, post)
@@ -179,6 +191,12 @@ def _threads(
     """Yield the selected threads. One whose first post is deleted is not open, and is listed only while it has replies."""
     after = post_key(selection.stream, selection.since)
     before = _bound(selection.stream, selection.before)
+    if selection.by_last_reply:
+        for root, post in read_posts(
+            tables, index.query(thread_index.roots_by_last_reply, after, before, batch)
+        ):
+            yield post, index.query(thread_index.summarize, root)
+        return
     resolved = selection.resolved or ()
     while roots := index.query(thread_index.roots, after, before, selection.resolved is None, batch):
         batch = min(2 * batch, _ROOTS_PER_READ_MAX)

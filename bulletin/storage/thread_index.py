@@ -18,13 +18,10 @@ TABLES: Final = (
         key INTEGER PRIMARY KEY, root INTEGER, deleted INTEGER, clock INTEGER, author TEXT, authenticated INTEGER, badge INTEGER
     )""",
     "CREATE INDEX threads ON replies (root, key, deleted)",
+    # With these, deleted posts cost a query nothing.
+    "CREATE INDEX undeleted ON clocks (is_reply, key, deleted) WHERE NOT deleted",
+    "CREATE INDEX undeleted_replies ON replies (root, key, deleted) WHERE NOT deleted",
 )
-
-UNDELETED_INDEXES: Final = (
-    "CREATE INDEX IF NOT EXISTS undeleted ON clocks (key, deleted) WHERE NOT deleted",
-    "CREATE INDEX IF NOT EXISTS undeleted_replies ON replies (root, key, deleted) WHERE NOT deleted",
-)
-"""They make deleted posts cost a query nothing. An earlier version's file gains them without a rebuild."""
 
 
 class Reply(NamedTuple):
@@ -100,12 +97,23 @@ def roots(connection: apsw.Connection, after: int, before: int, with_deleted: bo
     # One row with all keys: a row for each would take the GIL as often.
     statement = """SELECT json_group_array(key) FROM (
         SELECT key FROM clocks INDEXED BY undeleted WHERE key > ?1 AND key < ?2 AND NOT deleted
-            AND key NOT IN (SELECT key FROM replies)
+            AND is_reply = 0
         UNION SELECT root FROM replies INDEXED BY undeleted_replies
             WHERE ?3 AND root > ?1 AND root < ?2 AND NOT deleted
         ORDER BY 1 DESC LIMIT ?4)"""
     keys: Any = connection.execute(statement, (after, before, with_deleted, limit)).get
     return sorted(json.loads(keys), reverse=True)
+
+
+def roots_by_last_reply(connection: apsw.Connection, after: int, before: int, limit: int) -> list[int]:
+    """Return the roots above ``after`` of the threads whose last reply is below ``before``, latest first."""
+    statement = """SELECT root FROM clocks INDEXED BY undeleted CROSS JOIN replies AS last USING (key)
+        WHERE is_reply = 1 AND NOT clocks.deleted AND key > ?1 AND key < ?2 AND root > ?1 AND NOT EXISTS (
+            SELECT 1 FROM replies INDEXED BY undeleted_replies
+            WHERE root = last.root AND key > last.key AND NOT deleted)
+        ORDER BY key DESC LIMIT ?3"""
+    rows: Any = connection.execute(statement, (after, before, limit))
+    return [root for (root,) in rows]
 
 
 def summarize(connection: apsw.Connection, root: int) -> ThreadReplies:

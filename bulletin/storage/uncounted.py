@@ -1,43 +1,29 @@
-"""Finds the posts that never count as unread: a user's own, and deleted ones.
+"""Finds the posts above a read position that are not unread: own and deleted ones, and those read in threads."""
 
-Every page asks for them when it loads, so they come from the search index alone, and only the recent ones.
-"""
-
-from collections.abc import Mapping
-from itertools import chain, islice
+import json
+from collections.abc import Iterable
 from typing import Any, Final
 
 import apsw
 
-from bulletin.core.board.search import Filters, SearchQuery, fts_expression
-from bulletin.core.limits import CLOCK_MAX
-from bulletin.core.store.records import SEQ_BITS, SEQ_MAX, post_key
-from bulletin.storage.search_index import SearchIndex
-
-_OWN_MAX: Final = 500
-_DELETED_MAX: Final = 2000
-_UNDELETED_PER_CHANNEL: Final = 100
-"""The search for deleted posts goes back until it has passed this many others."""
+UNCOUNTED_MAX: Final = 5000
+"""Bounds the work of one query. Beyond it, such posts count as unread in the ranges that come last."""
 
 
-def uncounted_posts(index: SearchIndex, user: str, after: Mapping[int, int]) -> list[int]:
-    """Return the keys of those posts.
-
-    :param after: maps the numbers of the channels to search to the ``seq`` above which they are searched.
-    """
-    if not after:
-        return []
-    by_user = SearchQuery("", None, frozenset(), "", None, _OWN_MAX, Filters(authors=frozenset({user})))
-    written = index.find(fts_expression(by_user, ()), CLOCK_MAX + 1, frozenset(), _OWN_MAX)
-    own = [key for _, key in written if key & SEQ_MAX > after.get(key >> SEQ_BITS, SEQ_MAX)]
-    deleted = chain.from_iterable(index.query(_deleted, stream, seq) for stream, seq in after.items())
-    return [*own, *islice(deleted, _DELETED_MAX)]
+def own_or_deleted(connection: apsw.Connection, user: str, ranges: Iterable[tuple[int, int]]) -> list[int]:
+    """Return the keys of those posts, within pairs of a first and a last key."""
+    statement = """SELECT json_group_array(key) FROM (
+        SELECT clocks.key FROM json_each(?1) AS run CROSS JOIN clocks INDEXED BY by_author
+        WHERE author IN (?2, '') AND clocks.key BETWEEN run.value ->> 0 AND run.value ->> 1 LIMIT ?3)"""
+    keys: Any = connection.execute(statement, (json.dumps(list(ranges)), user, UNCOUNTED_MAX)).get
+    return list(json.loads(keys))
 
 
-def _deleted(connection: apsw.Connection, stream: int, after: int) -> list[int]:
-    statement = """SELECT key FROM clocks WHERE deleted AND key <= ?2 AND key > coalesce(
-        (SELECT key FROM clocks WHERE key > ?1 AND key <= ?2 AND NOT deleted ORDER BY key DESC LIMIT 1 OFFSET ?3), ?1)"""
-    rows: Any = connection.execute(
-        statement, (post_key(stream, after), post_key(stream, SEQ_MAX), _UNDELETED_PER_CHANNEL)
-    )
-    return [key for (key,) in rows]
+def replies_in(connection: apsw.Connection, threads: Iterable[tuple[int, int, int]]) -> list[int]:
+    """Return the keys of undeleted replies. Each thread is given by its root, and a first and a last key."""
+    statement = """SELECT json_group_array(key) FROM (
+        SELECT replies.key FROM json_each(?1) AS thread CROSS JOIN replies INDEXED BY undeleted_replies
+        WHERE replies.root = thread.value ->> 0 AND NOT deleted
+            AND replies.key BETWEEN thread.value ->> 1 AND thread.value ->> 2 LIMIT ?2)"""
+    keys: Any = connection.execute(statement, (json.dumps(list(threads)), UNCOUNTED_MAX)).get
+    return list(json.loads(keys))

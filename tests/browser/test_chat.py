@@ -396,8 +396,8 @@ class WalkthroughTests(BrowserCase):
 
         def read_marker():
             return phone.run(
-                "const key = Object.keys(localStorage).find((key) => key.endsWith(' read/bia'));"
-                "return JSON.parse(localStorage[key] ?? 'null')?.['@dora']"
+                "const key = Object.keys(localStorage).find((key) => key.endsWith(' positions/bia'));"
+                "return new Map(JSON.parse(localStorage[key] ?? '[]')).get('@dora')?.[1]"
             )
 
         self.page.write("channel", channel="novidades")

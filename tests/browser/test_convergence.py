@@ -1,4 +1,4 @@
-"""Tests that the page's state after any sequence of changes, losses and reconnects equals a fresh load.
+"""Tests that two devices, after any changes, reading, outages and reloads, equal a fresh load and a model.
 
 Node runs the page's own modules (``unit/convergence.js``). It sends its requests through this test to a web role and
 three servers in memory, and the board changes between any two of them.
@@ -6,10 +6,13 @@ three servers in memory, and the board changes between any two of them.
 
 import json
 import subprocess
+from functools import partial
 from pathlib import Path
 from random import Random
 
+from bulletin.core.board.read_positions import stored_position
 from bulletin.core.server.feed import journal, query
+from tests.browser.unread_model import unread_model
 from tests.roles.web.test_feed import FeedTestCase
 from tests.support.optional import NODE
 
@@ -39,7 +42,7 @@ class ConvergenceTests(FeedTestCase):
     def converge(self, seed):
         self.ask("publish", **self.ana, channel="geral", message="The page keeps this thread open")
         self.rng, self.stream, self.delivered = Random(seed), self.open(self.bia), 0
-        self.is_changing = True
+        self.is_changing, self.intended = True, []
         command = [NODE.path, SCRIPT, str(ROUNDS)]
         with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as node:
             self.addCleanup(node.kill)
@@ -48,16 +51,43 @@ class ConvergenceTests(FeedTestCase):
             for line in node.stdout:
                 call = json.loads(line)
                 if "states" in call:
-                    self.assertEqual(*call["states"])
+                    self.compare(call["states"])
                     compared += 1
                     groups.add(json.dumps(call["states"][0]["groups"]))
-                answer = self.fetch(call["url"]) if "url" in call else self.next_batches(call.get("calm"))
-                print(json.dumps(answer), file=node.stdin, flush=True)
+                print(json.dumps(self.answer(call)), file=node.stdin, flush=True)
         self.assertEqual((node.returncode, compared), (0, ROUNDS))
         self.assertGreater(len(groups), 2, "groups should have come and gone")
 
-    def fetch(self, url):
-        response = self.request(f"/{url}", Authorization=f"Bearer {self.bia['token']}")
+    def answer(self, call):
+        if "url" in call:
+            return self.fetch(call["url"], call.get("body"))
+        if "calm" in call:
+            return self.next_batches(call["calm"])
+        if call.get("intended"):
+            self.intended.append((call["name"][1:], tuple(call["intended"])))
+        return [self.choose_action() for _ in range(3)] if "choose" in call else None
+
+    def choose_action(self):
+        rng, name = self.rng, self.rng.choice(("#geral", "#geral", "@ana"))
+        last = self.cluster.leader.replica.board.last_seq("geral" if name == "#geral" else "bia")
+        seq = max(1, last - rng.randrange(8))
+        action = rng.choices(("see", "mark", "save", "reload"), (6, 3, 6, 1))[0] if last else "save"
+        root = rng.choice((None, None, 0, 1, seq)) if name == "#geral" else None
+        choice = {"device": rng.randrange(2), "action": action, "outage": rng.random() < 0.4}
+        return choice | {"name": name, "seq": seq, "root": root}
+
+    def compare(self, states):
+        for state in states[:-1]:
+            for key, value in state.items():
+                self.assertEqual({key: value}, {key: states[-1][key]})
+        self.assertEqual(states[-1]["unread"], unread_model(partial(self.done, **self.bia), "bia"))
+        settings = self.cluster.leader.replica.board.settings
+        for name, position in self.intended:
+            self.assertGreaterEqual(stored_position(settings, "bia", name) or (0, 0), position)
+
+    def fetch(self, url, body):
+        authorization = f"Bearer {self.bia['token']}"
+        response = self.request(f"/{url}", body=body and json.loads(body), Authorization=authorization)
         if self.is_changing and self.rng.random() < 0.5:
             self.change_something()
         return {"status": response.status, "body": response.body.decode()}
@@ -74,12 +104,16 @@ class ConvergenceTests(FeedTestCase):
             self.stream, self.delivered = self.open(self.bia), 0
         batches = [data for name, data in self.stream.events if name == "changes"]
         batches, self.delivered = batches[self.delivered :], len(batches)
-        return [batch for batch in batches if is_calm or rng.random() < 0.8]
+        return [
+            {"batch": batch, "lost": [not is_calm and rng.random() < 0.2 for _ in range(2)]}
+            for batch in batches
+        ]
 
     def change_something(self):
         """Make a random write, which may be refused."""
         rng = self.rng
         who, channel, text = rng.choice((self.ana, self.bia)), rng.choice(CHANNELS), f"texto {rng.random()}"
+        mention = rng.choice(("", "", " @bia"))
         last = self.cluster.leader.replica.board.streams.by_name
         seq = max(1, last[channel].seq - rng.randrange(5)) if channel in last else 1
         seq = rng.choice((seq, seq, seq, 1, rng.randint(1, seq)))
@@ -94,10 +128,16 @@ class ConvergenceTests(FeedTestCase):
 
         service, fields = rng.choice(
             (
-                *[("publish", who | {"channel": channel, "message": text, "reply": rng.choice((None, seq))})]
+                *[
+                    (
+                        "publish",
+                        who
+                        | {"channel": channel, "message": text + mention, "reply": rng.choice((None, seq))},
+                    )
+                ]
                 * 6,
                 *[("react", who | post | {"emoji": rng.choice("👍🎉"), "remove": rng.random() < 0.3})] * 3,
-                ("edit", who | post | {"message": text}),
+                ("edit", who | post | {"message": text + mention}),
                 ("delete", who | post),
                 *[("resolve", self.ana | post | {"remove": rng.random() < 0.4})] * 2,
                 ("follow", self.bia | post | {"remove": not flag}),

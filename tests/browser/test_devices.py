@@ -18,7 +18,7 @@ class DeviceTests(BrowserCase):
         ana.open("/#geral")
         ana.find("#login-name").send_keys("ana", Keys.ENTER)
         ana.find("#login-password").send_keys("segredos", Keys.ENTER)
-        self.check_opening_an_older_channel_is_saved()
+        self.check_starting_position_is_not_saved()
         self.check_page_opens_where_another_device_stopped()
         self.check_posts_behind_a_dialog_stay_unread()
         self.check_reply_survives_a_reload()
@@ -44,9 +44,10 @@ class DeviceTests(BrowserCase):
     def last_post(self):
         return self.write("bia", "history", channel="geral", limit=1)["messages"][0]
 
-    def check_opening_an_older_channel_is_saved(self):
+    def check_starting_position_is_not_saved(self):
         self.ana.wait_for_posts(["post 2"])
-        self.wait_until_saved(3)
+        self.ana.run("halfAMinutePasses()")
+        self.assertEqual(self.write("ana", "settings")["settings"]["lido"], {})
 
     def check_page_opens_where_another_device_stopped(self):
         self.ana.driver.get("about:blank")

@@ -35,7 +35,7 @@ class RetentionTests(BrowserCase):
         ana.find("#text")
         self.page.write("publish", channel="geral", message="dois", **bia)
         ana.wait_until(lambda: ana.find("#channels [href='#geral'] .count").text == "1", "an unread post")
-        marks = "return localStorage.getItem('bulletin / read/ana')"
+        marks = "return localStorage.getItem('bulletin / positions/ana')"
         self.assertIn("#outro", ana.run(marks))
         self.page.write("set", channel="geral", setting="guardar_dias", value=1, **bia)
         until(

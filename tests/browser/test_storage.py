@@ -44,7 +44,7 @@ target.dispatchEvent(new KeyboardEvent('keydown', {key: 'Enter', bubbles: true, 
 DUMP_STORAGE = (
     "return JSON.stringify([{...localStorage}, {...sessionStorage}, document.cookie, location.href])"
 )
-READ_BY_ANA = "return Object.entries(localStorage).find(([key]) => key.endsWith(' read/ana'))?.[1] ?? ''"
+READ_BY_ANA = "return Object.entries(localStorage).find(([key]) => key.endsWith(' positions/ana'))?.[1] ?? ''"
 
 FILL_STORAGE = """
 let size = 2 ** 20;
@@ -235,10 +235,10 @@ class LogoutTests(BrowserCase):
 
     def test_read_markers_survive_cleared_storage(self):
         """Safari clears storage after seven days without a visit. Posts that came since still count as unread."""
+        self.page.write("login", user="ana")
         for text in ("um", "dois"):
             self.page.write("channel", channel="avisos")
             self.page.write("publish", user="bia", channel="avisos", message=text)
-        self.page.write("login", user="ana")
         self.page.write("message", user="bia", dst="ana", message="Oi")
         ana = self.person("ana", full_browser=True)
         ana.log_in("/#@bia")

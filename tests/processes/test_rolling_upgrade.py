@@ -36,6 +36,7 @@ for kind, payload in {"findings": Findings, **{k: rule.payload for k, rule in CO
 LOG_ADDITIONS = {
     "22": "raises the level",
     "findings.content": "only with Gate.REFUSED_TEXT_OMITTED",
+    "6.generation": "see SetSetting.first_level",
     "21.everything": "see DeleteRecent.first_level",
     "23": "only from add_bot",
     "24": "only from revoke_bot",

@@ -9,7 +9,7 @@
                         polls and groups
     outbox.py           queues writes until the board acknowledges them
     subscriptions.py    follows channels and the inbox, and tracks read positions
-    marker_sync.py      exchanges read positions with the board
+    read_positions.py   exchanges read positions with the board
     groups.py           follows the group conversations that have unread posts
     people.py           fetches display names and the user's settings
     presence.py         tracks who is online

@@ -151,7 +151,9 @@ class Outbox:
         """Queue a request. It is sent now, or when the board is reachable again."""
         if not isinstance(request, CreateChannel):
             request = attrs.evolve(request, secret=self._board.secret)
-            self._subscriptions.wrote_in(request.receiver if isinstance(request, Send) else request.channel)
+            self._subscriptions.positions.resume(
+                request.receiver if isinstance(request, Send) else request.channel
+            )
         id_ = self._board.link.caller.next_id()
         self.entries[id_] = OutboxEntry(id_, request, self._subscriptions.landmark())
         self._save()

@@ -22,7 +22,7 @@ from bulletin.cli.output import (
     shown_name,
     with_culprit,
 )
-from bulletin.cli.profile import with_display_name
+from bulletin.cli.profile import NEW_THREADS, with_display_name
 from bulletin.client.connection import Refused
 from bulletin.client.suggestions import NameCache
 from bulletin.core.board.mentions import find_mentions
@@ -270,7 +270,8 @@ class Renderer(Printer):
             rows.append(((Style.DETAIL, CONTINUATION_PREFIX + hint),))
         level = self.notification_levels.get(post.stream) if post.user != self.user else NOTIFY_NONE
         is_news = new and not post.imported
-        self._print(rows, bell=is_news and level != NOTIFY_NONE and (is_for_user or level == NOTIFY_ALL))
+        notifies = is_for_user or level == NOTIFY_ALL or (level == NEW_THREADS and not post.reply)
+        self._print(rows, bell=is_news and level != NOTIFY_NONE and notifies)
 
     def _remember(self, post: Published, *, new: bool) -> None:
         """Record what later posts and commands need to know about a post that is shown."""

@@ -151,7 +151,7 @@ class Session:
         if not result.existing and not show.is_authenticated and self.is_interactive:
             hint = N_("To keep others from using your name, set a password: {password}")
             show.notice(hint, password=show.command("password"))
-        await self.board.retry(partial(subscriptions.load_markers, is_newcomer=not result.existing))
+        await self.board.retry(subscriptions.load_positions)
         if self.is_interactive:
             self.client.link.on_change_notice = self.people.on_change_notice
             await self.people.load()
@@ -175,14 +175,14 @@ class Session:
         self.presence = Presence(client)
         client.every(SAVE_STATE_INTERVAL_SECONDS, self.save_state)
         client.every(
-            SAVE_MARKERS_INTERVAL_SECONDS, lambda: self.board.start(self.subscriptions.save_markers())
+            SAVE_MARKERS_INTERVAL_SECONDS, lambda: self.board.start(self.subscriptions.positions.save())
         )
         await self._groups.follow_unread(is_news=False)
         client.link.on_heads = self._groups.on_heads
         client.every(LOAD_SETTINGS_INTERVAL_SECONDS, lambda: self.board.start(self._groups.follow_unread()))
         with suppress(Refused, NoAnswer):
             await self.board.refresh_names()
-            unread_counts = (await self.subscriptions.unread_counts()).items()
+            unread_counts = (await self.subscriptions.positions.unread_counts()).items()
             news = [
                 f"{name} ({number})"
                 for name, number in unread_counts
@@ -244,7 +244,7 @@ class Session:
             self.show.report_unsent(text, N_("You quit before this line could be sent or run:"))
         self.subscriptions.mark_read()
         if not self.board.is_unreachable:
-            await self.board.wait_at_most(seconds, self.board.start(self.subscriptions.save_markers()))
+            await self.board.wait_at_most(seconds, self.board.start(self.subscriptions.positions.save()))
 
     # Input
 

@@ -95,7 +95,8 @@ async def enter(session: Session, channel: str) -> None:
     is_new = channel not in session.subscriptions.followed and not session.outbox.is_creating(channel)
     if is_new:
         await session.subscriptions.follow(channel)
-    session.subscriptions.resume_reading(channel)
+    session.subscriptions.positions.resume(channel)
+    session.board.start(session.subscriptions.positions.save())
     session.outbox.set_channel(channel)
     session.outbox.announce_channel()
     if is_new:
@@ -140,7 +141,9 @@ async def leave(session: Session, channel: str | None) -> None:
 @command("canais", "channels", N_("list the channels and their unread counts"), aliases=("list",))
 async def channels(session: Session) -> None:
     await session.board.refresh_names()
-    notes = {name: str(number) for name, number in (await session.subscriptions.unread_counts()).items()}
+    notes = {
+        name: str(number) for name, number in (await session.subscriptions.positions.unread_counts()).items()
+    }
     private = session.show.translate(N_("private"))
     for name in (await session.people.load_settings()).get("privados") or ():
         kind = session.show.group_label(name) or private
@@ -501,10 +504,10 @@ async def unread(session: Session, seq: int | None) -> None:
         await session.subscriptions.show_skipped(session.outbox.channel)
         return
     channel = session.outbox.require_channel()
-    await session.subscriptions.save_markers()
+    await session.subscriptions.positions.save()
     await mark_unread(session, channel, NUMBER.kind.parse(str(seq)))
-    session.subscriptions.keep_unread(channel)
-    await session.subscriptions.load_markers()
+    session.subscriptions.positions.hold(channel)
+    await session.subscriptions.positions.load()
 
 
 @command(
@@ -621,7 +624,7 @@ async def password(session: Session) -> None:
         raise UserError(N_("The password was not changed."))
     session.on_login(result)
     session.show.notice(N_("You are logged in."))
-    await session.subscriptions.load_markers()
+    await session.subscriptions.positions.load()
 
 
 # The session itself

@@ -1,22 +1,17 @@
 """Follows channels and the inbox, and shows each post once across sessions and devices."""
 
-from collections.abc import Collection, Mapping
-from contextlib import suppress
 from typing import Final
 
 import attrs
 from twisted.internet.defer import Deferred
 
 from bulletin.cli.chat.local_state import Landmark, LocalState, ReadState
-from bulletin.cli.chat.marker_sync import MarkerSync
 from bulletin.cli.chat.people import People
+from bulletin.cli.chat.read_positions import ReadPositions
 from bulletin.cli.chat.retrying_client import RetryingClient
-from bulletin.cli.outage_notice import is_transient
 from bulletin.cli.output import BOARD_RESET_NOTICE
 from bulletin.client.connection import NoAnswer, Refused, as_definite
-from bulletin.core.board.model import StreamKind, post_key
-from bulletin.core.board.settings import ANNOUNCEMENTS, NOTIFY_NONE, READ_MARKER, THREAD_READ, THREADED
-from bulletin.core.board.threads import THREAD_LIST
+from bulletin.core.board.model import StreamKind
 from bulletin.core.client.reader import Caught, Delivered, Failed, Revised, WasReset
 from bulletin.core.client.streams import Stream
 from bulletin.core.errors import N_, Code, Refusal
@@ -29,18 +24,6 @@ INITIAL_POSTS: Final = 10
 
 BACKLOG_POSTS_MAX: Final = 100
 """If more posts than this are unread, only the most recent ones are shown. The others come on request, this many at a time."""
-
-NEWCOMER_ANNOUNCEMENTS: Final = 5
-"""The number of posts that a new user has yet to read in each announcement channel."""
-
-STARTS_PER_SAVE: Final = 10
-"""Spreads the writes of a new user, who has a starting position for every channel."""
-
-SCANNED_CHANNELS_MAX: Final = 20
-"""The maximum number of channels whose unread posts are fetched to count them exactly.
-
-For the remaining channels, the unread count also includes deleted posts and the user's own posts.
-"""
 
 
 @attrs.define
@@ -76,25 +59,12 @@ class Subscriptions:
         self.followed: dict[str | None, Deferred[None]] = {}
         self._last_shown = saved.last
         """The number and id of the last post shown, by channel."""
-        self._markers: dict[str, int] = {}
-        """The number of the last post read on any device, by channel or conversation partner.
-
-        The board stores these read markers only for users with a password.
-        """
+        self.positions = ReadPositions(board)
         self._shown: dict[str, int] = {}
         """The number of the last post shown, short of any skipped ones, by channel or conversation partner.
 
         The user's next input marks these posts as read.
         """
-        self._written_since_poll: set[str] = set()
-        self._kept_unread: set[str] = set()
-        """The conversations in which the user has left shown posts unread. Input doesn't mark these as read."""
-        self._list_positions: dict[str, int] = {}
-        """How far the user has read the list of threads, by threaded channel."""
-        self._sync = MarkerSync(board)
-        self._unsaved: dict[str, int] = {}
-        self._unsaved_starts: dict[str, int] = {}
-        """The starting positions of channels that had no marker. Unless they are saved, the next session starts later."""
         self._gaps: dict[str | None, _Gap] = {}
         """The skipped posts, by channel. A read position is one number, so it can't advance past them."""
         self._awaited: dict[tuple[Stream, int], Deferred[None]] = {}
@@ -108,10 +78,10 @@ class Subscriptions:
 
     async def follow_if_unread(self, channel: str, head: int, *, is_news: bool) -> None:
         """Follow a channel if the user has not read it up to post ``head``. With ``is_news``, the unread posts ring the bell."""
-        if channel in self.followed or head <= self._markers.get(channel, 0):
+        if channel in self.followed or head <= (self.positions.seq(channel) or 0):
             return
-        await self.load_markers()  # another device may have read them
-        if head > (read := self._markers.get(channel, 0)):
+        await self.positions.load()  # another device may have read them
+        if head > (read := (self.positions.seq(channel) or 0)):
             await self.follow(channel, news_after=read if is_news else None)
 
     async def follow(self, channel: str | None, news_after: int | None = None) -> None:
@@ -203,16 +173,16 @@ class Subscriptions:
         gap = self._gaps.get(channel)
         (gap.shown_after if gap else self._shown)[name] = post.seq
         # An own post may come from another device, so it says nothing about the posts before it.
-        if post.user == self._board.user and post.seq == self._markers.get(name, 0) + 1:
-            self._advance_marker(name, post.seq)
+        if post.user == self._board.user and post.seq == (self.positions.seq(name) or 0) + 1:
+            self.positions.advance(name, post.seq)
         if (stream, post.seq) in self._awaited:
             self._awaited.pop((stream, post.seq)).callback(None)
 
     async def _resume_position(self, channel: str | None) -> int | None:
         """Return the post number after which to resume, or None to start with the most recent posts."""
-        if channel is not None and channel not in self._markers:
-            await self.load_markers()  # the channel may be newer than this session
-        last, marker = self._last_shown.get(channel), self._markers.get(channel or "")
+        if channel is not None and self.positions.seq(channel) is None:
+            await self.positions.load()  # the channel may be newer than this session
+        last, marker = self._last_shown.get(channel), self.positions.seq(channel or "")
         if channel is None and last is None:
             marker = await self._inbox_marker()
         if last is None and marker is None:
@@ -241,7 +211,9 @@ class Subscriptions:
             return None
         page = await self._board.page(self._stream(None), limit=PAGE_POSTS_MAX)
         unread = (
-            post for post in page.posts if not post.deleted and post.seq > self._markers.get(post.user, 0)
+            post
+            for post in page.posts
+            if not post.deleted and post.seq > (self.positions.seq(post.user) or 0)
         )
         return next((post.seq - 1 for post in unread), None)
 
@@ -268,7 +240,8 @@ class Subscriptions:
     def dismiss_skipped(self, current: str | None) -> None:
         """Mark the current channel as read in spite of its skipped posts, or else another stream that has some."""
         channel = self._stream_with_gap(current)
-        self._kept_unread -= self._gaps[channel].shown_after.keys()
+        for name in self._gaps[channel].shown_after:
+            self.positions.resume(name)
         self._close_gap(channel)
         self.mark_read()
         self._renderer.notice(N_("{stream} is marked as read."), stream=self._stream(channel).name)
@@ -341,159 +314,26 @@ class Subscriptions:
                 self._awaited.pop((stream, seq)).callback(None)
         if not self._reset_channels or channel in self._reset_channels:
             self._reset_channels.clear()
-            for markers in (
-                self._markers,
-                self._shown,
-                self._kept_unread,
-                self._unsaved,
-                self._unsaved_starts,
-                self._gaps,
-            ):
-                markers.clear()
+            for table in (self.positions, self._shown, self._gaps):
+                table.clear()
             self._board.names.clear()
             self._renderer.notice(BOARD_RESET_NOTICE)
         self._reset_channels.add(channel)
 
-    # Read markers
+    # Read positions
 
-    async def load_markers(self, *, is_newcomer: bool = False) -> None:
-        """Fetch from the board how far the user has read each conversation, on any device.
-
-        A channel that has no marker and is newer than the user's account counts as entirely unread. An older
-        one gets a starting position.
-
-        :param is_newcomer: whether the user has just registered. Without a password, only then is anything known.
-        """
-        if not (self._board.is_interactive and (self._renderer.is_authenticated or is_newcomer)):
-            return
-        await self._adopt_markers()
-        heads = await self._board.channels()  # first, so that the settings know all of them
-        try:
-            settings = await self._board.settings()
-        except Refused as refused:
-            if refused.refusal.code is not Code.UNKNOWN_OPERATION:
-                raise
-            return  # an older board has no settings
-        read = dict.fromkeys(settings.get("novos", ()), 0) | (settings.get(READ_MARKER) or {})
-        read |= {name: max(seq, read.get(name, 0)) for name, seq in settings.get("importados", {}).items()}
-        self._markers |= {name: max(seq, self._markers.get(name, 0)) for name, seq in read.items()}
-        self._list_positions = {
-            name: seq
-            for name in settings.get(THREADED, ())
-            if (seq := settings.get(THREAD_READ, {}).get(post_key(name, THREAD_LIST)))
-        }
-        unmarked = {
-            name: head for name, head in heads.items() if head is not None and name not in self._markers
-        }
-        if unmarked:
-            await self._set_starts(unmarked, settings.get(ANNOUNCEMENTS) or ())
-
-    async def _set_starts(self, heads: Mapping[str, int], announcements: Collection[str]) -> None:
-        """Start channels at their ends, but before the last few announcements, unread mentions, and posts since the last session."""
-        starts = {
-            name: max(0, heads[name] - NEWCOMER_ANNOUNCEMENTS) for name in announcements if name in heads
-        }
-        if self._renderer.is_authenticated:
-            mentions = {each.channel: each.mentions for each in await self._board.unread()}
-            for name, head in heads.items():
-                if name in self._gaps:
-                    starts[name] = self._gaps[name].since
-                elif name in self._last_shown:
-                    starts[name] = min(head, self._last_shown[name][0])
-                else:
-                    starts[name] = min([starts.get(name, head), *(seq - 1 for seq in mentions.get(name, ()))])
-        self._unsaved_starts |= starts
-        self._markers = starts | self._markers
-
-    async def _adopt_markers(self) -> None:
-        """Let the markers that other devices have set override what this session has shown."""
-        if not (self._board.is_interactive and self._renderer.is_authenticated):
-            return
-        markers = await self._sync.set_elsewhere()
-        written, self._written_since_poll = self._written_since_poll, set()
-        for name, seq in markers.items():
-            self._markers[name] = seq
-            self._unsaved_starts.pop(name, None)
-            unsaved = self._unsaved.pop(name, 0)
-            if seq < self._shown.get(name, 0) and name not in written:
-                self._kept_unread.add(name)
-            else:
-                self.resume_reading(name)
-                self._advance_marker(name, unsaved)
-
-    def _advance_marker(self, name: str, seq: int) -> None:
-        if name in self._kept_unread or seq <= self._markers.get(name, 0):
-            return
-        if self._renderer.is_authenticated:
-            self._unsaved[name] = seq
-            self._unsaved_starts.pop(name, None)
-        elif name in self._unsaved_starts:
-            self._unsaved_starts[name] = seq  # saved if the user sets a password
-        elif name not in self._markers:
-            return
-        self._markers[name] = seq
+    async def load_positions(self) -> None:
+        """Learn how far the user has read. Without a password, only the last session knows."""
+        if not self._renderer.is_authenticated:
+            for channel, (seq, _) in self._last_shown.items():
+                if channel is not None:
+                    self.positions.advance(channel, seq)
+        await self.positions.load()
 
     def mark_read(self) -> None:
         """Mark the posts shown so far as read. Only input at this terminal proves that the user has seen them."""
         for name, seq in self._shown.items():
-            self._advance_marker(name, seq)
-
-    def keep_unread(self, name: str) -> None:
-        """Stop marking a conversation as read, so that the session doesn't undo a mark as unread."""
-        self._kept_unread.add(name)
-        self._written_since_poll.discard(name)
-        for markers in (self._markers, self._unsaved, self._unsaved_starts):
-            markers.pop(name, None)
-
-    def resume_reading(self, name: str) -> None:
-        """End `keep_unread`, because the user has returned to the conversation."""
-        self._kept_unread.discard(name)
-
-    def wrote_in(self, name: str) -> None:
-        """Resume reading a conversation, even if the next poll brings an earlier marker from another device."""
-        self.resume_reading(name)
-        self._written_since_poll.add(name)
-
-    async def save_markers(self) -> None:
-        """Exchange changed read markers with the board. After a failure, the next call sends the rest."""
-        if not self._renderer.is_authenticated:
-            return
-        with suppress(NoAnswer, Refused):
-            await self._adopt_markers()
-            if self._unsaved or self._unsaved_starts:
-                await self._save(self._unsaved)
-                await self._save(self._unsaved_starts, STARTS_PER_SAVE)
-                await self._adopt_markers()  # or these writes could hide a later one with the same number
-
-    async def _save(self, unsaved: dict[str, int], limit: int | None = None) -> None:
-        """Send markers, and remove each one that the board has stored or will never accept."""
-        for name in filter(unsaved.__contains__, tuple(unsaved)[:limit]):
-            seq = unsaved[name]
-            try:
-                await self._sync.save(name, seq)
-            except Refused as refused:
-                if is_transient(refused.refusal):
-                    raise
-            if unsaved.get(name) == seq:
-                del unsaved[name]
-
-    async def unread_counts(self) -> dict[str, int]:
-        """Return the number of unread posts in each channel that has any and is not muted."""
-        await self.load_markers()
-        heads = await self._board.channels()
-        read = {name: max(seq, self._list_positions.get(name, 0)) for name, seq in self._markers.items()}
-        new = {name: (heads.get(name) or 0) - seq for name, seq in read.items()}
-        levels = self._renderer.notification_levels
-        new = {name: number for name, number in new.items() if number > 0 and levels.get(name) != NOTIFY_NONE}
-        for name in tuple(new)[:SCANNED_CHANNELS_MAX]:
-            page = await self._board.history(name, since=read[name])
-            new[name] -= max(0, page.gone - read[name])
-            new[name] -= sum(post.deleted or post.user == self._board.user for post in page.posts)
-        if self._list_positions and self._renderer.is_authenticated:
-            for each in await self._board.unread():  # a list of threads leaves its mentions unread
-                mentions = sum(seq > self._markers.get(each.channel, 0) for seq in each.mentions)
-                new[each.channel] = max(new.get(each.channel, 0), mentions)
-        return {name: number for name, number in new.items() if number > 0}
+            self.positions.advance(name, seq)
 
     def save_state(self, current: str | None) -> None:
         """Save the read positions and subscriptions for the next session."""

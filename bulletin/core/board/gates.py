@@ -71,5 +71,6 @@ class Gate:
     """Bulk deletions, and the creators of channels, are recorded."""
     REFUSED_TEXT_OMITTED: Final = 8
     CORRECTED_TIME: Final = 8
+    READ_GENERATIONS: Final = 8
     BUSIEST_DEVICE_EVICTED: Final = 8
     """A script that logs in again and again evicts its own tokens, and not those of the user's other devices."""

@@ -109,6 +109,27 @@ class PostCounts(HistoryPage):
 
 
 @value
+class UnreadPosts:
+    """The unread posts of one conversation.
+
+    :param mentions: maps those that are meant for the user to their threads' roots.
+    """
+
+    name: str
+    generation: int
+    read: int
+    ranges: Ranges
+    mentions: Mapping[int, int]
+
+
+@value
+class UnreadPage(HistoryPage):
+    """The result of `UnreadState`. Its posts are the last ones of recent private and group conversations."""
+
+    conversations: tuple[UnreadPosts, ...] = ()
+
+
+@value
 class ThreadReplies:
     """What the search index knows of a thread's undeleted replies.
 

@@ -6,12 +6,16 @@ from bulletin.core.board.model import Post, StreamKind, post_key
 from bulletin.core.board.permissions import may_read
 from bulletin.core.board.settings import (
     FOLLOWING,
+    MODERATOR,
     NOTIFY,
     NOTIFY_ALL,
     NOTIFY_MENTIONS,
     NOTIFY_NONE,
+    OWNER,
     PUSH,
     READ_MARKER,
+    ROLE,
+    THREADED,
 )
 from bulletin.core.board.settings_store import SettingsStore
 from bulletin.core.board.state_machine import StateMachine
@@ -54,6 +58,11 @@ def notification_level(settings: SettingsStore, user: str, channel: str) -> str:
     return settings.get(NOTIFY, user, channel) or default
 
 
+def watches_new_threads(settings: SettingsStore, user: str, channel: str) -> bool:
+    """Return whether a user's default level includes new threads: for a threaded channel's moderators."""
+    return bool(settings.get(THREADED, channel)) and settings.get(ROLE, channel, user) in (OWNER, MODERATOR)
+
+
 def recipients(board: StateMachine, post: Post, replied_to: str) -> set[str]:
     """Return the users with a push subscription who should be notified of a post now.
 
@@ -84,11 +93,13 @@ def _wants(settings: SettingsStore, user: str, post: Post, replied_to: str) -> b
     follows_after = (
         thread_value(settings, FOLLOWING, user, post_key(post.stream, post.thread)) if post.thread else None
     )
+    is_default = not settings.get(NOTIFY, user, post.stream)
     return (
         level != NOTIFY_NONE
         and (
             (level == NOTIFY_ALL and follows_after != UNFOLLOWED)
             or is_meant_for(user, post, replied_to, follows_after)
+            or (is_default and not post.reply and watches_new_threads(settings, user, post.stream))
         )
         and not is_read_in_thread(settings, user, post)
         and may_read(settings, user, AuthMethod.TOKEN, post.kind, post.stream)

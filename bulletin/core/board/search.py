@@ -52,6 +52,8 @@ class FilterProblem(StrEnum):
     NO_SUCH_CHANNEL = "canal_inexistente"
     AMBIGUOUS = "ambiguo"
     TOO_MANY = "filtros_demais"
+    NO_DATE = "data_invalida"
+    NO_SUCH_CONTENT = "conteudo_desconhecido"
     OTHER_CHANNEL = "outro_canal"
     """The filter works, but replaces the channel that the request names."""
 
@@ -69,11 +71,19 @@ class TypedFilter:
 
 @value
 class Filters:
-    """The filters of a search. A post must be by any of the authors and in any of the channels, if there are some."""
+    """The filters of a search. A post must be by any of the authors and in any of the places, if there are some.
+
+    :param partners: the users whose private conversation with the caller is among the places.
+    :param contents: the index terms that a post must have: `FILES_TERM` and `LINK_TERM`.
+    :param period: the half-open range of a post's time, or None for any time.
+    """
 
     authors: frozenset[str] = frozenset()
     channels: frozenset[str] = frozenset()
     typed: tuple[TypedFilter, ...] = ()
+    partners: frozenset[str] = frozenset()
+    contents: frozenset[str] = frozenset()
+    period: tuple[float, float] | None = None
 
 
 _NO_FILTERS: Final = Filters()
@@ -103,8 +113,10 @@ class SearchQuery:
 
     @property
     def channels(self) -> frozenset[str]:
-        """The only channels to search, or none to search everywhere."""
-        return self.filters.channels or frozenset(() if self.channel is None else (self.channel,))
+        """The only channels to search. Without any, and without partners, the search covers everything."""
+        if self.filters.channels or self.filters.partners or self.channel is None:
+            return self.filters.channels
+        return frozenset((self.channel,))
 
 
 @value
@@ -203,32 +215,33 @@ def is_in_search_scope(query: SearchQuery, post: Post) -> bool:
     """Return whether a post is in a channel or conversation that the query searches, and by its author."""
     if query.filters.authors and post.user not in query.filters.authors:
         return False
-    channels = query.channels
+    channels, partners = query.channels, query.filters.partners
+    is_everywhere = not (channels or partners)
     if post.kind is StreamKind.INBOX:
-        return not channels and query.inbox != "" and query.inbox in (post.stream, post.user)
-    return post.stream not in query.hidden and (not channels or post.stream in channels)
+        partner = post.user if post.stream == query.inbox else post.stream
+        return query.inbox in (post.stream, post.user) and (is_everywhere or partner in partners)
+    return post.stream not in query.hidden and (is_everywhere or post.stream in channels)
 
 
-def index_terms(post: Post, *, has_files: bool) -> str:
-    """Return the search index tokens that say where a post is, who wrote it, and whether it has attachments.
+def index_terms(post: Post, *, has_files: bool, has_link: bool = False) -> str:
+    """Return the search index tokens that say where a post is, who wrote it, and what it contains.
 
     :func:`fts_expression` matches these tokens. They are not used to exclude channels that the user may not read.
     """
     if post.deleted:
         return ""
-    terms = [_term(_AUTHOR, post.user)]
+    terms = [_ANY_TERM, _term(_AUTHOR, post.user), *[FILES_TERM] * has_files, *[LINK_TERM] * has_link]
     if post.kind is StreamKind.INBOX:
         return " ".join(
             [*terms, _PRIVATE_TERM, _term(_PARTICIPANT, post.stream), _term(_PARTICIPANT, post.user)]
         )
-    terms.append(_term(_CHANNEL, post.stream))
-    if has_files:
-        terms.append(_FILES_TERM)
-    return " ".join(terms)
+    return " ".join([*terms, _term(_CHANNEL, post.stream)])
 
 
 _PRIVATE_TERM: Final = "private"
-_FILES_TERM: Final = "withfiles"
+_ANY_TERM: Final = "x"
+FILES_TERM: Final = "withfiles"
+LINK_TERM: Final = "withlink"
 _AUTHOR: Final = "a"
 _CHANNEL: Final = "c"
 _PARTICIPANT: Final = "p"
@@ -254,11 +267,19 @@ def fts_expression(query: SearchQuery, phrases: tuple[Phrase, ...]) -> str:
         conditions.append(f"words : ({terms})")
     if query.filters.authors:
         conditions.append(_any_of(_AUTHOR, query.filters.authors))
-    if isinstance(query.selection, WithFiles):
-        conditions.append(f"places : {_FILES_TERM}")
-    if not (conditions or query.filters.channels):
-        return ""
-    if query.channels:
-        return " AND ".join([*conditions, _any_of(_CHANNEL, query.channels)])
+    filters = query.filters
+    contents = [FILES_TERM] if isinstance(query.selection, WithFiles) else sorted(filters.contents)
+    conditions += (f"places : {term}" for term in contents)
+    if not conditions:
+        if not (filters.channels or filters.partners or filters.period):
+            return ""
+        conditions.append(f"places : {_ANY_TERM}")
+    places = [_any_of(_CHANNEL, query.channels)] if query.channels else []
+    if filters.partners:
+        places.append(
+            f"({_any_of(_PARTICIPANT, filters.partners)} AND {_any_of(_PARTICIPANT, [query.inbox])})"
+        )
+    if places:
+        return " AND ".join([*conditions, f"({' OR '.join(places)})"])
     excluded = f"({_PRIVATE_TERM} NOT {_term(_PARTICIPANT, query.inbox)})" if query.inbox else _PRIVATE_TERM
     return f"({' AND '.join(conditions)}) NOT places : {excluded}"

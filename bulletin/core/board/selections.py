@@ -6,7 +6,7 @@ A query is run again if it compares unequal once its page has been read, since p
 all the time and grant nothing are left out of that comparison, or a busy user could keep others' queries from ever finishing.
 """
 
-from collections.abc import Container
+from collections.abc import Container, Mapping
 
 import attrs
 
@@ -63,12 +63,14 @@ class ThreadRoots:
 
     :param resolved: the ``seq`` of the resolved threads, as strings, if only open ones are selected; or None.
         It is not copied, so another thread may only test for membership.
+    :param by_last_reply: whether to select threads with replies instead, by the ``seq`` of their last one.
     """
 
     stream: int
     since: int
     before: int | None
     resolved: Container[str] | None = attrs.field(eq=False)
+    by_last_reply: bool = False
 
 
 @value
@@ -118,6 +120,46 @@ class UnreadMessages:
 
 
 @value
+class UnreadChannel:
+    """The state of a channel that its unread posts depend on.
+
+    :param position: the user's, or None if it is still the starting position.
+    :param floor: the last post that is expired or imported.
+    :param backlog: how many posts from before the user joined the board start out unread.
+    :param listed: the user's position in the list of threads. Up to there, only mentions are unread.
+    """
+
+    name: str
+    stream: int
+    last: int
+    position: tuple[int, int] | None
+    floor: int
+    backlog: int
+    listed: int
+    bulk_deleted: Ranges
+
+
+@value
+class UnreadState:
+    """Finds a user's unread posts in all conversations.
+
+    :param joined: the log position at which the user registered.
+    :param partners: the user's position with each other user for whom there is one.
+    :param inboxes: the stream numbers of those of them, and of the user, whose messages the caller may read.
+    :param bulk_deleted: the bulk-deleted ranges of those inboxes.
+    :param groups: the channels that are group conversations, the most recent first.
+    """
+
+    mentions: ForUser
+    joined: int
+    channels: tuple[UnreadChannel, ...] = attrs.field(eq=False)
+    partners: Mapping[str, tuple[int, int]] = attrs.field(eq=False)
+    inboxes: Mapping[str, int] = attrs.field(eq=False)
+    bulk_deleted: Mapping[str, Ranges] = attrs.field(eq=False)
+    groups: tuple[UnreadChannel, ...] = attrs.field(eq=False)
+
+
+@value
 class ClockRange:
     """Selects the posts of some streams whose Lamport clock is above ``after`` and at most ``last``, oldest first."""
 
@@ -129,6 +171,7 @@ class ClockRange:
 Selection = (
     ClockRange
     | UnreadMessages
+    | UnreadState
     | WithFiles
     | Listed
     | Thread

@@ -13,14 +13,19 @@ RANGES_MAX: Final = 500
 """Beyond this, a stream forgets its shortest ranges. Their posts then count as ordinary deleted ones."""
 
 
-def with_numbers(ranges: Ranges, numbers: Iterable[int]) -> list[list[int]]:
+def union(ranges: Ranges, numbers: Iterable[int]) -> list[list[int]]:
     merged: list[list[int]] = []
     for first, last in sorted([*map(list, ranges), *([number, number] for number in numbers)]):
         if merged and first <= merged[-1][1] + 1:
             merged[-1][1] = max(merged[-1][1], last)
         else:
             merged.append([first, last])
-    return sorted(nlargest(RANGES_MAX, merged, key=lambda pair: (pair[1] - pair[0], pair[0])))
+    return merged
+
+
+def with_numbers(ranges: Ranges, numbers: Iterable[int]) -> list[list[int]]:
+    """Return the union, without the shortest ranges beyond `RANGES_MAX`."""
+    return sorted(nlargest(RANGES_MAX, union(ranges, numbers), key=lambda pair: (pair[1] - pair[0], pair[0])))
 
 
 def range_of(ranges: Ranges, number: int) -> Sequence[int] | None:

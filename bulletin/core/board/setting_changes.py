@@ -19,6 +19,12 @@ from bulletin.core.board.permissions import (
     role_of,
 )
 from bulletin.core.board.posts import purge_posts
+from bulletin.core.board.read_positions import (
+    Position,
+    forget_thread_positions,
+    implied_generation,
+    stored_position,
+)
 from bulletin.core.board.setting_rules import Audit, Ends, Key, Writer
 from bulletin.core.board.settings import (
     ADMINISTRATOR,
@@ -38,6 +44,7 @@ from bulletin.core.board.settings import (
     PRIVATE,
     PURGED,
     PUSH,
+    READ_GENERATION,
     READ_MARKER,
     REMOVED,
     ROLE,
@@ -74,6 +81,7 @@ class SettingChange(Payload):
     :param value: the new value, or None to remove the setting.
     :param keeps_webhooks: whether the removal of a user leaves the webhooks that they created.
     :param only_higher: whether a stored number stays if the new one is lower.
+    :param generation: the generation of a read position, or None if the client knows none.
     """
 
     setting: str
@@ -82,6 +90,7 @@ class SettingChange(Payload):
     value: Value
     keeps_webhooks: bool = False
     only_higher: bool = False
+    generation: int | None = None
 
     @classmethod
     def unpack(cls, data: bytes) -> Self:
@@ -146,10 +155,12 @@ def _change_setting(board: BoardState, actor: Actor, _command: Command, change: 
         raise Refusal(Code.MUTED, "user")
     if actor.revision >= Gate.UNDELETE_IGNORED and change.setting == REMOVED and change.value is None:
         return  # The channel exists, so there is nothing to undo. Earlier revisions emptied it.
-    if change.only_higher:
-        stored = board.settings.get(change.setting, change.subject, change.which) or 0
-        if stored > change.value:  # type: ignore[operator]
-            return
+    if actor.revision >= Gate.READ_GENERATIONS and change.setting == READ_MARKER:
+        _change_read_position(board, actor, change)
+        return
+    stored = board.settings.get(change.setting, change.subject, change.which) or 0
+    if change.only_higher and stored > change.value:  # type: ignore[operator]
+        return
     if change.setting in (PRIVATE, THREADED, *ANNOUNCING):
         _check_new_kind(board.settings, actor, change)
     if change.setting in (ADMINISTRATOR, PASSWORD) and board.settings.owner_of(
@@ -166,6 +177,23 @@ def _change_setting(board: BoardState, actor: Actor, _command: Command, change: 
     ):
         for name in (change.which, *board.settings.bots_of(change.which)):
             revoke_webhooks_of(board.settings, name)
+
+
+def _change_read_position(board: BoardState, actor: Actor, change: SettingChange) -> None:
+    settings, user, name, seq = board.settings, change.subject, change.which, change.value
+    stored, generation = stored_position(settings, user, name) or Position(0, 0), change.generation
+    if not isinstance(seq, int):
+        generation = 0
+    else:
+        if generation is None:
+            generation = implied_generation(board, user, name, seq, may_lower=not change.only_higher)
+        if Position(generation, seq) < stored:
+            return
+    _store_value(board, actor, change)
+    if generation != stored.generation and name in board.streams.by_name:
+        settings.set(READ_GENERATION, user, name, generation or None)
+        if change.generation and isinstance(seq, int):
+            forget_thread_positions(settings, user, name, seq)
 
 
 def _is_stopped_by_mute(settings: SettingsStore, actor: Actor, change: SettingChange) -> bool:
@@ -207,8 +235,8 @@ SET: Final = CommandRule(
 )  # fmt: skip
 
 
-def draft_change(setting: str, subject: str, which: str, value: Value, **flags: bool) -> Draft:
-    return SET.draft("", SettingChange(setting, subject, which, value, **flags))
+def draft_change(setting: str, subject: str, which: str, value: Value, **options: Any) -> Draft:
+    return SET.draft("", SettingChange(setting, subject, which, value, **options))
 
 
 def _store_and_audit(board: BoardState, actor: Actor, change: SettingChange) -> None:

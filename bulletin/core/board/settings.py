@@ -321,6 +321,10 @@ READ_MARKER: Final = declare("lido", Scope.OWN, Key.OTHER, count(minimum=0),
     Writer.SELF, Reader.SELF, Audit.NOTHING, Ends.WITH_PASSWORD, restricts=False)
 """The last post that the user has read, in each channel and private conversation."""
 
+READ_GENERATION: Final = declare("lido_geracao", Scope.OWN, Key.OTHER, INTERNAL,
+    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_PASSWORD, restricts=False, first_level=19)
+"""The generation of a read position, unless it is 0; see :mod:`bulletin.core.board.read_positions`."""
+
 NOTIFY: Final = declare("avisos", Scope.OWN, Key.CHANNEL, one_of(NOTIFY_ALL, NOTIFY_MENTIONS, NOTIFY_NONE),
     Writer.NAME, Reader.SELF, Audit.NOTHING, Ends.WITH_CHANNEL | Ends.WITH_PASSWORD, restricts=False)
 

@@ -60,9 +60,7 @@ def is_read_in_thread(settings: SettingsStore, user: str, post: Post) -> bool:
 
     The list's position passes threads that were never on the screen, so it covers no post that is meant for the user.
     """
-    if post.reply and not post.thread:
-        return False
-    roots = [post.thread if post.reply else post.seq]
+    roots = [post.seq, post.thread or post.seq]  # A mention that was seen has a position of its own.
     if settings.get(THREADED, post.stream) and not (post.reply or is_meant_for(user, post, "", None)):
         roots.append(THREAD_LIST)
     keys = (post_key(post.stream, root) for root in roots)

@@ -11,6 +11,7 @@ from bulletin.core.board.history import PageQuery, conversation_sides, take_with
 from bulletin.core.board.imports import last_imported_seq
 from bulletin.core.board.marks import PIN
 from bulletin.core.board.model import StreamKind
+from bulletin.core.board.notifications import watches_new_threads
 from bulletin.core.board.permissions import (
     check_permission,
     has_admin_rights,
@@ -157,8 +158,8 @@ def _search_query(board: StateMachine, request: Request, search: Search) -> Sear
     if search.channel is not None:
         check_channel(board, request, search.channel)
     hidden = hidden_channels(board, request)
-    words, filters = extract_filters(board, search.text, hidden, search.channel)
-    inbox = "" if search.channel or filters.channels else request.user
+    words, filters = extract_filters(board, request, search, hidden)
+    inbox = "" if (search.channel or filters.channels) and not filters.partners else request.user
     return SearchQuery(words, search.channel, hidden, inbox, search.before, search.limit, filters)
 
 
@@ -348,6 +349,8 @@ def _user_settings(board: StateMachine, request: Request, named_user: str) -> Se
         )
         hidden = hidden_channels(board, request)
         shown["canais"] = {name: board.last_seq(name) for name in restricted if name not in hidden}
+        if moderated := [name for name in shown[THREADED] if watches_new_threads(settings, user, name)]:
+            shown["fios_moderados"] = moderated
         shown["novos"] = _unopened_channels(board, request)
     return SettingsShown(shown)
 

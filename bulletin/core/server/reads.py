@@ -19,7 +19,7 @@ what it can't serve soon (:mod:`bulletin.core.server.read_queue`).
 """
 
 from functools import partial
-from typing import Any, Final
+from typing import Any, Final, TypeVar
 
 import attrs
 
@@ -29,6 +29,7 @@ from bulletin.core.board.history import (
     PageQuery,
     PostCounts,
     ThreadPage,
+    UnreadPage,
     as_quote,
     post_bytes,
     take_within_size,
@@ -42,12 +43,12 @@ from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.limits import PAGE_BYTES_MAX
 from bulletin.core.log.interface import Log
 from bulletin.core.server import bot_queries, import_queries  # noqa: F401 - they declare their resolvers
-from bulletin.core.server.group_queries import count_reply
 from bulletin.core.server.queries import resolve
 from bulletin.core.server.read_access import TableQuery
 from bulletin.core.server.read_queue import ReadQueue, WorkerSlots
 from bulletin.core.server.request_steps import Read, Request
 from bulletin.core.server.thread_queries import thread_list
+from bulletin.core.server.unread_queries import count_reply, unread_reply
 from bulletin.core.wire.feed import ListChanges
 from bulletin.core.wire.group_requests import ListFiles, ListMentions, ListPeople, ListPins, ShowThread
 from bulletin.core.wire.replies import (
@@ -64,6 +65,8 @@ from bulletin.core.wire.requests import (
 from bulletin.core.wire.thread_requests import ListThreads
 
 _QUERIES_WITH_SUMMARIES: Final = (History, ListFiles, ListMentions, ListPins, ListThreads, Search, ShowThread)
+
+Page = TypeVar("Page", bound=HistoryPage)
 
 READS_MAX: Final = 4096
 """The maximum number of reads in progress. Further reads are refused with ``sobrecarregado``."""
@@ -227,12 +230,14 @@ class Reads:
             self._finish(reading, FileRead(stored.name, stored.type, stored.size, pieces, page.more))
         elif isinstance(page, PostCounts):
             self._finish(reading, count_reply(self._board, reading.request, page))
+        elif isinstance(page, UnreadPage):
+            self._finish(reading, unread_reply(self._board, reading.request, self._readable(page, reading)))
         elif isinstance(page, ThreadPage):
             self._finish(reading, thread_list(self._board.settings, page, self._decorate(page, reading)))
         else:
             self._finish(reading, self._decorate(self._readable(page, reading), reading))
 
-    def _readable(self, page: HistoryPage, reading: PendingRead) -> HistoryPage:
+    def _readable(self, page: Page, reading: PendingRead) -> Page:
         """Drop the posts that the user may not read, in case a resolver has selected them."""
         if reading.trusted or not isinstance(reading.table_query, SearchQuery):
             return page

@@ -1,13 +1,24 @@
-"""Extracts ``from:ana`` and ``in:geral`` from the text of a search."""
+"""Extracts filters such as ``from:ana``, ``in:geral``, ``has:link`` and ``before:2026-03-01`` from the text of a search."""
 
 import re
 from collections.abc import Collection, Iterator
+from datetime import UTC, datetime
+from math import inf
 from typing import Final
 
 from bulletin.core.board.model import StreamKind
-from bulletin.core.board.search import QUOTATION_MARKS, FilterProblem, Filters, TypedFilter
+from bulletin.core.board.search import (
+    FILES_TERM,
+    LINK_TERM,
+    QUOTATION_MARKS,
+    FilterProblem,
+    Filters,
+    TypedFilter,
+)
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.limits import NAME_BYTES_MAX
+from bulletin.core.server.request_steps import Request
+from bulletin.core.wire.requests import Search
 
 FILTERS_MAX: Final = 8
 """Further filters in one search are treated as ordinary words."""
@@ -18,7 +29,13 @@ NAME_WORDS_MAX: Final = 4
 _TYPED_LENGTH_MAX: Final = 2 * NAME_BYTES_MAX
 """Nothing longer can be a name, however its accents are encoded."""
 
-_KEYWORD: Final = r"(?:from|de|in|em)[:：]"
+_PORTUGUESE: Final = {"de": "from", "em": "in", "tem": "has", "antes": "before", "depois": "after"}
+_SELF: Final = frozenset({"me", "eu", "mim"})
+_CONTENTS: Final = {"link": LINK_TERM} | dict.fromkeys(("file", "attachment", "arquivo", "anexo"), FILES_TERM)
+_DAYS_AGO: Final = {"today": 0, "hoje": 0, "yesterday": 1, "ontem": 1}
+_DAY: Final = 86_400
+
+_KEYWORD: Final = rf"(?:{'|'.join([*_PORTUGUESE, *_PORTUGUESE.values()])})[:：]"
 _WORD: Final = rf"(?!{_KEYWORD})\S+"
 _NEXT_WORD: Final = re.compile(rf"\s+({_WORD})", re.IGNORECASE)
 
@@ -32,16 +49,15 @@ _TERM: Final = re.compile(
 
 
 def extract_filters(
-    board: StateMachine, text: str, hidden: frozenset[str], only_in: str | None
+    board: StateMachine, request: Request, search: Search, hidden: frozenset[str]
 ) -> tuple[str, Filters]:
     """Split the text of a search into its words and its filters. A filter that names nothing stays among the words.
 
     :param hidden: the channels that the user may not read. They are treated like channels that don't exist.
-    :param only_in: the channel that the request names outside its text, or None.
     """
-    authors, channels = _Authors(board), _Channels(board, hidden)
+    parser = _FilterParser(board, request, search, hidden)
     typed: list[TypedFilter] = []
-    position = 0
+    text, position = search.text, 0
     while term := _TERM.search(text, position):
         position = term.end()
         if not term["keyword"]:
@@ -49,15 +65,67 @@ def extract_filters(
         if len(typed) == FILTERS_MAX:
             typed.append(TypedFilter(term[0][:_TYPED_LENGTH_MAX], FilterProblem.TOO_MANY))
             break
-        directory = authors if term["keyword"][:-1].lower() in {"from", "de"} else channels
-        found, position, problem = _look_up(term, directory)
-        if directory is channels and found and only_in is not None and set(found) != {only_in}:
-            problem = FilterProblem.OTHER_CHANNEL
+        position, problem = parser.add(term)
         typed.append(TypedFilter(text[term.start() : position][:_TYPED_LENGTH_MAX], problem))
-        if found:
-            directory.selected.update(found)
+        if problem in {"", FilterProblem.OTHER_CHANNEL}:
             text, position = f"{text[: term.start()]} {text[position:]}", term.start()
-    return text, Filters(frozenset(authors.selected), frozenset(channels.selected), tuple(typed))
+    return text, parser.result(tuple(typed))
+
+
+class _FilterParser:
+    """Collects the filters of one search."""
+
+    def __init__(self, board: StateMachine, request: Request, search: Search, hidden: frozenset[str]) -> None:
+        caller = request.user or search.user
+        self._authors, self._partners = _Authors(board, caller), _Authors(board, caller)
+        self._channels = _Channels(board, hidden)
+        self._only_in = search.channel
+        self._now, self._utc_offset = request.time, 60 * (search.utc_offset or 0)
+        self._contents: set[str] = set()
+        self._period: tuple[float, float] | None = None
+
+    def add(self, term: re.Match[str]) -> tuple[int, str]:
+        """Apply a filter, and return where it ends and its problem, if any."""
+        typed, value = term["keyword"][:-1].lower(), (term["quoted"] or term["word"] or "").lower()
+        keyword = _PORTUGUESE.get(typed, typed)
+        if keyword == "has":
+            if content := _CONTENTS.get(value.removesuffix("s")):
+                self._contents.add(content)
+            return term.end(), "" if content else FilterProblem.NO_SUCH_CONTENT
+        if keyword in {"before", "after"}:
+            day = self._start_of_day(value, is_day_first=typed in _PORTUGUESE)
+            if day is None:
+                return term.end(), FilterProblem.NO_DATE
+            first, end = self._period or (-inf, inf)
+            self._period = (first, min(end, day)) if keyword == "before" else (max(first, day + _DAY), end)
+            return term.end(), ""
+        directory = self._authors if keyword == "from" else self._places(term)
+        found, position, problem = _look_up(term, directory)
+        directory.selected.update(found)
+        if keyword == "in" and found and self._only_in is not None and set(found) != {self._only_in}:
+            problem = FilterProblem.OTHER_CHANNEL
+        return position, problem
+
+    def _places(self, term: re.Match[str]) -> "_Authors | _Channels":
+        has_at_sign = term[0].removeprefix(term["keyword"]).lstrip().startswith("@")
+        is_channel = not has_at_sign or self._channels.is_readable(term["word"] or "")
+        return self._channels if is_channel else self._partners
+
+    def _start_of_day(self, text: str, *, is_day_first: bool) -> float | None:
+        """Parse a date. In English, 03/04 may be in March or in April, so only Portuguese has that form."""
+        if text in _DAYS_AGO:
+            return ((self._now + self._utc_offset) // _DAY - _DAYS_AGO[text]) * _DAY - self._utc_offset
+        if is_day_first and "/" in text:
+            text = "-".join(reversed(text.split("/")))
+        try:
+            return datetime.strptime(text, "%Y-%m-%d").replace(tzinfo=UTC).timestamp() - self._utc_offset
+        except ValueError:
+            return None
+
+    def result(self, typed: tuple[TypedFilter, ...]) -> Filters:
+        authors, channels = frozenset(self._authors.selected), frozenset(self._channels.selected)
+        partners = frozenset(self._partners.selected)
+        return Filters(authors, channels, typed, partners, frozenset(self._contents), self._period)
 
 
 class _Authors:
@@ -65,7 +133,8 @@ class _Authors:
 
     unknown: Final = FilterProblem.NO_SUCH_USER
 
-    def __init__(self, board: StateMachine) -> None:
+    def __init__(self, board: StateMachine, caller: str) -> None:
+        self._caller = caller
         self._board = board
         self.selected: set[str] = set()
 
@@ -74,6 +143,8 @@ class _Authors:
         for name in (typed, typed.removeprefix("@")):
             if board.has_user(name) or board.settings.is_webhook_name(name):
                 return (name,)
+        if self._caller and name.lower() in _SELF:
+            return (self._caller,)
         users = board.names.called(name) or board.names.resembling(name)
         return users or [webhook.owner for webhook in board.names.webhooks.matching(name)]
 
@@ -91,24 +162,24 @@ class _Channels:
         self._hidden = hidden
         self.selected: set[str] = set()
 
-    def _is_readable(self, channel: str) -> bool:
+    def is_readable(self, channel: str) -> bool:
         return self._board.has_channel(channel) and channel not in self._hidden
 
     def called(self, typed: str) -> Collection[str]:
         for name in (typed, typed.removeprefix("#")):
-            if self._is_readable(name):
+            if self.is_readable(name):
                 return (name,)
         similar = self._board.similar_name(StreamKind.CHANNEL, name)
-        if similar is not None and self._is_readable(similar):
+        if similar is not None and self.is_readable(similar):
             return (similar,)
         names = self._board.names
         entries = (*names.channels.matching(name), *names.titles.matching(name))
-        return {entry.owner for entry in entries if self._is_readable(entry.owner)}
+        return {entry.owner for entry in entries if self.is_readable(entry.owner)}
 
     def beginning_with(self, typed: str) -> set[str]:
         names = self._board.names
         found = names.channels.beginning_with(typed) | names.titles.beginning_with(typed)
-        return set(filter(self._is_readable, found))
+        return set(filter(self.is_readable, found))
 
 
 def _look_up(term: re.Match[str], directory: _Authors | _Channels) -> tuple[Collection[str], int, str]:

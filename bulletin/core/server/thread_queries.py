@@ -22,7 +22,11 @@ def _list_threads(board: StateMachine, _request: Request, query: ListThreads) ->
     settings, channel = board.settings, query.channel
     resolved = settings.get_all(RESOLVED, channel) if query.only_open else None
     selection = ThreadRoots(
-        board.streams.by_name[channel].number, settings.purged_seq(channel), query.before, resolved
+        board.streams.by_name[channel].number,
+        settings.purged_seq(channel),
+        query.before,
+        resolved,
+        query.by_last_reply,
     )
     return SearchQuery("", channel, frozenset(), "", None, query.limit, selection=selection)
 

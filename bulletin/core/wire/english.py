@@ -53,6 +53,7 @@ SETTINGS: Final = {
     "privados": "private_channels", "grupos": "groups", "grupos_recebido": "groups_received",
     "sem_dono": "ownerless", "importados": "imported", "seguindo": "following", "lido_fios": "threads_read",
     "canais": "restricted_channels", "novos": "new_channels", "registro": "log", "push": "push",
+    "fios_moderados": "moderated_threads",
     # only in the audit log
     "apagar_tudo_recente": "delete_all_recent",
     "apagar": "delete", "editar": "edit", "apagar_recentes": "delete_recent", "configurar": "setup",

@@ -14,11 +14,13 @@ from bulletin.core.wire.fields import (
     OneOf,
     Real,
     list_of,
+    object_list_field,
     object_of,
     of_type,
     to_fields,
 )
-from bulletin.core.wire.replies import Reply
+from bulletin.core.wire.publications import Published
+from bulletin.core.wire.replies import POSTS, Reply
 
 ENGLISH_POLICIES: Final = {"aberto": "open", "contas": "accounts", "convite": "invite"}
 
@@ -178,10 +180,43 @@ class Unread:
 
 
 @value
+class ConversationState:
+    """A user's read position in a channel or a private conversation, and the posts that are unread there.
+
+    :param name: the channel, or with ``private`` the other user.
+    :param read: the ``seq`` up to which everything is read.
+    :param count: the number of unread posts. Own, deleted, expired and imported posts are never unread.
+    :param ranges: the first and the last ``seq`` of each run of them, in ascending order.
+    :param mentions: those of a channel's unread posts that are meant for the user.
+    :param roots: for each of ``mentions``, the ``seq`` of the first post of its thread.
+    """
+
+    name: Annotated[str, Field("name", validation.name)]
+    read: Annotated[int, Field("read", _COUNT)]
+    generation: Annotated[int, Field("generation", _COUNT, 0)] = 0
+    private: Annotated[bool, Field("private", FLAG, default=False)] = False
+    count: Annotated[int, Field("count", _COUNT, 0)] = 0
+    ranges: Annotated[tuple[int, ...], Field("ranges", list_of(_COUNT), ())] = ()
+    mentions: Annotated[tuple[int, ...], Field("mentions", list_of(_COUNT), ())] = ()
+    roots: Annotated[tuple[int, ...], Field("roots", list_of(_COUNT), ())] = ()
+
+
+@value
 class UnreadChannels(Reply):
-    """The channels with unread posts, except those that the user has muted."""
+    """The channels with unread posts, except those that the user has muted.
+
+    :param conversations: for a request with ``final``, the user's conversations, in place of ``channels``.
+    :param latest: for the same request, an excerpt of the last post of recent private and group conversations.
+    :param has_generations: whether the board's level lets it store the generations of read positions.
+    """
 
     channels: Annotated[tuple[Unread, ...], objects_field("canais channels", Unread)]
+    conversations: Annotated[
+        tuple[ConversationState, ...] | None,
+        object_list_field("conversations", ConversationState, CLOCK_MAX, default=None),
+    ] = None
+    latest: Annotated[tuple[Published, ...], Field("latest", POSTS.check, (), pack=POSTS.pack)] = ()
+    has_generations: Annotated[bool, Field("generations", FLAG, default=False)] = False
 
 
 @value

@@ -329,14 +329,35 @@ class ListMentions(Query):
     summary_for: Annotated[str, SUMMARY_FOR] = ""
 
 
+POSITIONS_MAX: Final = 2000
+POSITION_LINE: Final = re.compile(r"^(-|[0-9]{1,13}) ([0-9]{1,13}) ([0-9]{1,13}) (.+?)\r?$", re.MULTILINE)
+"""Positions are lines of a text, since a request can have only about a thousand values."""
+
+
+def _positions(raw: object, field: str) -> str:
+    text = of_type(str, raw, field).strip()
+    if text.count("\n") >= POSITIONS_MAX:
+        raise Refusal(Code.INVALID_FIELD, field, Reason.TOO_MANY_ITEMS)
+    if not all(map(POSITION_LINE.fullmatch, text.split("\n"))):
+        raise Refusal(Code.INVALID_FIELD, field, Reason.NOT_DECODABLE)
+    return text
+
+
 @operation("nao lidas", "unread", result=UnreadChannels, budget=budgets.UNREAD)
 @value
 class CountUnread(Query):
-    """A request for a user's unread posts and mentions in each channel, or with ``private`` from each sender."""
+    """A request for a user's unread posts and mentions in each channel, or with ``private`` from each sender.
+
+    :param final: whether to return the final counts and read positions of all conversations instead.
+    :param positions: with ``final``, read positions that the board lacks. Each is a line
+        ``THREAD GENERATION SEQ NAME``, in which the thread ``-`` is the whole conversation.
+    """
 
     user: Annotated[str, OPTIONAL_USER]
     private: Annotated[bool, Field("privadas private", is_true, default=False)] = False
     uncounted: Annotated[bool, Field("descontadas uncounted", is_true, default=False)] = False
+    final: Annotated[bool, Field("final", is_true, default=False)] = False
+    positions: Annotated[str, Field("posicoes positions", _positions, "")] = ""
 
 
 @operation("conferir mencoes", "check_mentions", result=MentionReport, budget=budgets.LOOKUP, safe=False)

@@ -25,7 +25,16 @@ from bulletin.core.board.history import PageQuery
 from bulletin.core.board.model import StreamKind
 from bulletin.core.board.outcome import Answer
 from bulletin.core.board.setting_rules import Key, Scope
-from bulletin.core.board.settings import BANNED, BOARD_NAME, DISPLAY_NAME, INVITE, READ_MARKER, RULES, TOPIC
+from bulletin.core.board.settings import (
+    BANNED,
+    BOARD_NAME,
+    DISPLAY_NAME,
+    INVITE,
+    READ_GENERATION,
+    READ_MARKER,
+    RULES,
+    TOPIC,
+)
 from bulletin.core.errors import CODE_BY_WIRE_NAME, Code, Reason, Refusal
 from bulletin.core.levels import FIRST_LEVEL
 from bulletin.core.limits import (
@@ -647,6 +656,7 @@ class Search(Query):
     :param user: the user whose private messages are searched too, or empty.
     :param channel: the only channel to search, or None.
     :param before: select only posts with a Lamport clock below this; or None.
+    :param utc_offset: the user's time zone in minutes east of UTC, for the dates in the text.
     """
 
     user: Annotated[str, OPTIONAL_USER]
@@ -656,6 +666,7 @@ class Search(Query):
     limit: Annotated[int, LIMIT]
     voter: Annotated[str, VOTER] = ""
     summary_for: Annotated[str, SUMMARY_FOR] = ""
+    utc_offset: Annotated[int | None, number_field("fuso utc_offset", -1440, 1440)] = None
 
 
 _PLACE_OF_POST: Final = (("channel", OPTIONAL_CHANNEL), ("receiver", _OPTIONAL_RECEIVER))
@@ -738,6 +749,7 @@ class React(Write):
         return marks.REACT.draft(self.stream, marks.Reaction(self.inbox, self.seq, self.emoji, self.removes))
 
 
+_GENERATION: Final = number_field("geracao generation", 0, 2**40)
 _KEEP_WEBHOOKS: Final = Field("manter_ganchos keep_webhooks", is_true, default=False)
 
 
@@ -768,7 +780,10 @@ def _read_set(fields: Fields) -> "SetSetting":
         which = WHICH.read(fields)
     keeps_webhooks = what == BANNED and _KEEP_WEBHOOKS.read(fields)
     only_higher = what == READ_MARKER and raw is not None and ONLY_HIGHER.read(fields)
-    return SetSetting(OPTIONAL_USER.read(fields), what, channel, which, raw, keeps_webhooks, only_higher)
+    generation = _GENERATION.read(fields) if what == READ_MARKER else None
+    return SetSetting(
+        OPTIONAL_USER.read(fields), what, channel, which, raw, keeps_webhooks, only_higher, generation
+    )
 
 
 @operation("ajustar", "set", result=Noted, budget=budgets.WRITE, read=_read_set)
@@ -780,6 +795,7 @@ class SetSetting(Write):
     :param value: the new value, or None to remove the setting.
     :param keeps_webhooks: whether the removal of a user leaves the webhooks that they created.
     :param only_higher: whether a read position stays if the new one is lower.
+    :param generation: of a read position. The higher pair of generation and value stays.
     """
 
     user: Annotated[str, OPTIONAL_USER]
@@ -789,9 +805,10 @@ class SetSetting(Write):
     value: Annotated[Value, _VALUE]
     keeps_webhooks: Annotated[bool, _KEEP_WEBHOOKS] = False
     only_higher: Annotated[bool, ONLY_HIGHER] = False
+    generation: Annotated[int | None, _GENERATION] = None
 
     def first_level(self) -> int:
-        return RULES[self.what].first_level
+        return RULES[self.what if self.generation is None else READ_GENERATION].first_level
 
     def draft(self) -> Draft:
         what, subject, which, new = self.what, self.channel, self.which, self.value
@@ -804,7 +821,13 @@ class SetSetting(Write):
         elif RULES[what].scope is Scope.USER:
             subject, which = which, ""
         return setting_changes.draft_change(
-            what, subject, which, new, keeps_webhooks=self.keeps_webhooks, only_higher=self.only_higher
+            what,
+            subject,
+            which,
+            new,
+            keeps_webhooks=self.keeps_webhooks,
+            only_higher=self.only_higher,
+            generation=self.generation,
         )
 
 

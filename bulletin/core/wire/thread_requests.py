@@ -46,6 +46,7 @@ class ListThreads(ChannelQuery):
     """A request for the threads that begin below the ``seq`` ``before``.
 
     :param only_open: whether to leave out the resolved ones.
+    :param by_last_reply: whether to list all threads with replies instead, by the ``seq`` of their last one.
     """
 
     only_open: Annotated[bool, Field("abertos open", is_true, default=False)] = False
@@ -53,6 +54,7 @@ class ListThreads(ChannelQuery):
     limit: Annotated[int, LIMIT] = PAGE_POSTS_DEFAULT
     voter: Annotated[str, VOTER] = ""
     summary_for: Annotated[str, SUMMARY_FOR] = ""
+    by_last_reply: Annotated[bool, Field("por_resposta by_last_reply", is_true, default=False)] = False
 
 
 @operation("resolver", "resolve", result=Amended, budget=budgets.WRITE)

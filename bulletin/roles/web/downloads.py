@@ -115,6 +115,8 @@ async def download(link: BoardConnection, cache: FileCache, request: StreamingRe
         is_same_file = header(request, "if-range") in {None, etag}
         span = _parse_range(header(request, "range") if is_same_file else None, file.size)
         response = _response_head(file, span)
+        if user:  # A browser's cache would outlast the logout.
+            response = attrs.evolve(response, headers={**response.headers, "Cache-Control": "no-store"})
         request.setHeader("etag", etag)
         known = {
             tag.strip().removeprefix("W/") for tag in (header(request, "if-none-match") or "").split(",")

@@ -1,9 +1,9 @@
 // The page's side of tests/browser/test_convergence.py, with which it exchanges lines of JSON.
 
-import './navigator.js';
-
 import { createInterface } from 'node:readline';
 import { setImmediate as settled } from 'node:timers/promises';
+
+import { load, newStorage } from './page.js';
 
 const lines = createInterface({ input: process.stdin });
 const answers = [];
@@ -15,20 +15,19 @@ function call(message) {
 }
 
 let timers = [];
+let isDown = false;
 Object.assign(globalThis, {
-  window: {},
-  isSecureContext: false,
-  location: new URL('http://board/'),
-  document: { cookie: '', hidden: true }, // a hidden page marks nothing as read
-  addEventListener() {},
-  requestAnimationFrame() {},
+  document: { cookie: '', hidden: true }, // a hidden page marks nothing as read by itself
   setTimeout: (job) => timers.push(job),
-  fetch: (url) => call({ url }).then(({ status, body }) => new Response(body, { status })),
+  fetch: async (url, request) => {
+    if (isDown) throw new TypeError('offline');
+    const { status, body } = await call({ url, body: request.body });
+    return new Response(body, { status });
+  },
 });
 
-const page = '../../../bulletin/roles/web/page/';
-const [{ askAs }, { Conversation }, { Loader }, { Store }, { ThreadList }] = await Promise.all(
-  ['api/ask.js', 'features/conversation/conversation.js', 'state/loader.js', 'state/store.js', 'state/thread-list.js'].map((name) => import(page + name)));
+const { Conversation, Loader, Store, ThreadList, askAs, savePositions } = await load(
+  'api/ask', 'features/conversation/conversation', 'state/loader', 'state/store', 'state/thread-list', 'state/unread/requests');
 askAs('bia', () => {});
 
 /** Runs requests and timers until nothing is left. */
@@ -42,38 +41,48 @@ async function settle() {
 }
 
 class Page {
-  /** @param {string} key Each page is in a browser of its own. */
-  constructor(key) {
-    this.store = new Store('bia');
-    this.store.marks.key = key;
-    this.store.marks.set({});
-    this.store.reload();
+  constructor(storage = newStorage()) {
+    this.storage = storage;
+    this.store = new Store('bia', storage);
     this.loader = new Loader(this.store, () => process.exit(2));
-    const log = { following: true, inView: () => new Set(), height: () => 0, above: () => 0, below: () => 0, show() {}, start() {}, toEnd() {} };
-    const parts = { board: this.store, log, outbox: { entries: () => [] }, changed() {} };
+    const log = { following: true, inView: () => new Set(), height: () => 0, above: () => 0, below: () => 0, show() {}, start() {}, toEnd() {}, isAtEnd() {} };
+    const parts = { board: this.store, log, sender: { outbox: { entries: () => [] } }, changed() {} };
     this.conversations = ['#geral', '@ana'].map((name) => new Conversation(name, parts));
     this.conversations.push(new Conversation('#geral', { ...parts, chain: 1, isThreaded: true }));
     for (const conversation of this.conversations) {
       this.store.onChange((change) => conversation.follow(change));
       conversation.start();
     }
-    this.lists = [false, true].map((onlyOpen) => new ThreadList(this.store, 'geral', onlyOpen, () => {}));
+    this.lists = ['all', 'open', 'replies'].map((view) => new ThreadList(this.store, 'geral', view, () => {}));
     for (const list of this.lists) this.store.onChange((change) => list.follow(change));
   }
 
+  /** Does what the test has chosen, and returns the position that the board must have, at least, in the end. */
+  async act({ action, name, seq, root, outage }) {
+    const { unread, isLoaded } = this.store;
+    if (!isLoaded) return null;
+    if (action === 'see') unread.see(name, seq, root ?? undefined);
+    if (action === 'mark') unread.markUnread(name, seq);
+    isDown = outage;
+    const saved = action === 'save' && savePositions(this.store);
+    isDown = false;
+    await saved;
+    return unread.positions.get(name).slice(0, 2);
+  }
+
   get state() {
-    const { store } = this;
+    const { store, store: { unread } } = this;
     const sorted = (items) => [...items].sort();
     const post = ({ id, message, resolved = false, reacoes = {} }) => [id, message, resolved, sorted(Object.entries(reacoes).map(([emoji, users]) => [emoji, sorted(users)]))];
     const thread = ({ post: { seq, message, resolved = false }, replies, last, participants, answered }) => [seq, message, resolved, replies, last, participants, answered];
     return {
-      ...Object.fromEntries(['channels', 'secret', 'titles', 'archived', 'announcements', 'threaded', 'levels', 'people', 'removed', 'profiles', 'received']
+      ...Object.fromEntries(['channels', 'secret', 'titles', 'archived', 'announcements', 'threaded', 'levels', 'people', 'removed', 'profiles']
         .map((name) => [name, sorted(store[name])])),
       groups: sorted([...store.groups].map(([channel, members]) => [channel, sorted(members)])),
       name: store.settings.nome,
-      read: store.read['#geral'] ?? 0,
-      following: sorted(store.threads.following),
-      readInThreads: sorted(store.threads.saved),
+      following: sorted(unread.following),
+      positions: sorted([...unread.positions.all].filter(([key, [, seq]]) => /#geral|@/.test(key) && seq > (/^\d/.test(key) ? unread.readTo('#geral') : 0))),
+      unread: Object.fromEntries([...unread.posts.keys()].filter(unread.count).map((name) => [name, [unread.count(name), unread.mentions(name).size]])),
       threads: this.lists.map(({ threads }) => threads.slice(0, 40).map(thread)),
       isResolved: Boolean(this.conversations[2].chain.root.resolved),
       posts: this.conversations.map(({ posts }) => posts.items.slice(-60).map(post)),
@@ -81,20 +90,33 @@ class Page {
   }
 }
 
-const open = new Page('open');
+const devices = [new Page(), new Page()];
+
+/** Each device loses other batches. */
+async function deliver(calm, pages = devices) {
+  for (const { batch, lost } of await call({ calm })) pages.forEach((page, index) => lost[index] || page.loader.follower.receive(batch));
+}
+
 for (let round = 0; round < Number(process.argv[2]); round += 1) {
-  for (let step = 0; step < 3; step += 1) for (const batch of await call({})) open.loader.follower.receive(batch);
-  const fresh = [];
-  await settle();
-  for (const batch of await call({ calm: true })) {
-    fresh.push(batch);
-    open.loader.follower.receive(batch);
+  for (let step = 0; step < 3; step += 1) {
+    await deliver(false);
+    for (const choice of await call({ choose: true })) {
+      if (choice.action === 'reload') {
+        await settle();
+        devices[choice.device] = new Page(devices[choice.device].storage);
+      }
+      await call({ intended: await devices[choice.device].act(choice), name: choice.name });
+    }
   }
-  const other = new Page(`fresh ${round}`);
-  other.loader.follower.receive(fresh[0]);
   await settle();
-  for (const conversation of [...open.conversations, ...other.conversations]) conversation.toNewest();
+  await deliver(true);
   await settle();
-  await call({ states: [open.state, other.state], calm: true });
+  for (const { store } of devices) await savePositions(store);
+  const pages = [...devices, new Page()];
+  await deliver(true, pages);
+  await settle();
+  for (const { conversations } of pages) for (const conversation of conversations) conversation.toNewest();
+  await settle();
+  await call({ states: pages.map(({ state }) => state) });
 }
 lines.close();

@@ -46,7 +46,7 @@ test('the posts of an earlier version are sent, and its tabs see no entries', as
 test('a page keeps naming its own board after that was replaced, except for a login', async (t) => {
   open(t, 'dora');
   const [store, replaced] = [new Store('dora'), t.mock.fn()];
-  store.marks.setBoard('a');
+  local.set('board-of-read/dora', 'a');
   await new Loader(store, replaced).follower.receive({ since: 'b:1', cursor: 'b:1', events: [] });
   for (const operation of ['set', 'login']) await write(operation, {});
   assert.equal(replaced.mock.callCount(), 1);

@@ -8,8 +8,8 @@ import './navigator.js';
 
 Object.assign(globalThis, { window: {}, isSecureContext: false, location: new URL('http://board/'), document: { cookie: '', hidden: true }, addEventListener() {} });
 const page = '../../../bulletin/roles/web/page/';
-const [{ Store }, { Loader }, { MentionWatcher }, { Conversation }] = await Promise.all(
-  ['state/store.js', 'state/loader.js', 'state/unread/watcher.js', 'features/conversation/conversation.js'].map((name) => import(page + name)));
+const [{ Store }, { Loader }, { Conversation }] = await Promise.all(
+  ['state/store.js', 'state/loader.js', 'features/conversation/conversation.js'].map((name) => import(page + name)));
 
 const post = (seq, thread) => ({ type: 'channel', channel: 'geral', user: 'bia', seq, message: 'text', recebido: 1, responde: thread, thread });
 
@@ -30,27 +30,25 @@ function open(t, last, more = {}) {
   const board = new Store(t.name);
   if (last) board.setChannels({ channels: ['geral'], seqs: [last] });
   const log = { following: true, inView: () => [], height: () => 0, above: () => 0, below: () => 0, show() {}, start() {}, toPost() {} };
-  const conversation = new Conversation('#geral', { board, log, outbox: { entries: () => [] }, changed() {}, ...more });
+  const conversation = new Conversation('#geral', { board, log, sender: { outbox: { entries: () => [] } }, changed() {}, ...more });
   board.onChange((change) => conversation.follow(change));
   return { board, conversation };
 }
 
-test('one request corrects the counts of all unread channels', async (t) => {
+test('one request brings the counts of all unread channels', async (t) => {
   const channels = Array.from({ length: 30 }, (_, number) => `c${number}`);
-  const found = [{ uncounted: [1, 2, 3] }, { apagado_ate: 3 }, { apagado_ate: 1, uncounted: [1, 3] }];
+  const found = [{ ranges: [] }, { read: 3 }, { ranges: [2, 2] }];
   const asked = mockBoard(t, {
     settings: () => ({ settings: { novos: channels } }),
     channels: () => ({ channels, seqs: channels.map(() => 3) }),
     people: () => ({ people: [] }),
-    history: () => ({ messages: [] }),
-    unread: () => ({ channels: channels.map((channel, index) => ({ channel, mentions: [], ...found[index] })) }),
+    unread: () => ({ conversations: channels.map((name, index) => ({ name, read: 0, ranges: [1, 3], ...found[index] })) }),
   });
   const store = new Store('ana');
   await new Loader(store, assert.fail).follower.receive({ since: 'a:1', cursor: 'a:1', events: [] });
-  await new MentionWatcher(store, { changed() {} }).reload();
   await settled();
-  assert.equal(asked.length, 5);
-  assert.deepEqual(channels.slice(0, 4).map((channel) => store.unread(`#${channel}`)), [0, 0, 1, 3]);
+  assert.equal(asked.length, 4);
+  assert.deepEqual(channels.slice(0, 4).map((channel) => store.unread.count(`#${channel}`)), [0, 0, 1, 3]);
 });
 
 test('a page that is behind counts each new reply once, without a request', async (t) => {

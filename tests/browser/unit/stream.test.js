@@ -30,8 +30,8 @@ Object.assign(globalThis, {
   },
 });
 
-const [{ Loader }, { Store }, { Stream }] = await Promise.all(
-  ['state/loader.js', 'state/store.js', 'api/stream.js'].map((name) => import(`../../../bulletin/roles/web/page/${name}`)));
+const [{ Loader }, { Store }, { Stream }, { setKnownBoard }] = await Promise.all(
+  ['state/loader.js', 'state/store.js', 'api/stream.js', 'state/known-users.js'].map((name) => import(`../../../bulletin/roles/web/page/${name}`)));
 
 function openTab(receive = () => {}) {
   globalThis.document = new EventTarget();
@@ -69,17 +69,17 @@ test('all tabs learn that the web role has lost the servers', () => {
 
 /** Loads a page at the cursor `a:50`, reads a post, and reconnects. Returns whether the page starts anew, and the positions that it would save. */
 async function reconnect(cursor, changes) {
-  const answer = { settings: {}, channels: ['geral'], seqs: [9], people: [], messages: [], deliveries: [], ...changes };
+  const answer = { settings: {}, channels: ['geral'], seqs: [9], people: [], conversations: [], deliveries: [], ...changes };
   globalThis.fetch = async () => Response.json(answer);
   const store = new Store('bia');
-  store.marks.setBoard('a');
+  setKnownBoard('bia', 'a');
   let isReplaced = false;
   const { follower } = new Loader(store, () => (isReplaced = true));
   await follower.receive({ since: 'a:50', cursor: 'a:50', events: [] });
-  store.see('#geral', 9);
+  store.unread.see('#geral', 9);
   await follower.receive({ since: cursor, cursor, events: [] });
   await settled();
-  return [isReplaced, [...store.seen.values()]];
+  return [isReplaced, store.unread.positions.unsaved().map(({ seq }) => seq)];
 }
 
 test('a page starts anew on a restored board, or one that has gone back to a copy, and saves no read position there', async () => {
@@ -89,15 +89,4 @@ test('a page starts anew on a restored board, or one that has gone back to a cop
 test('a page goes on if only its stream is behind, or the servers have restarted', async () => {
   assert.deepEqual(await reconnect('a:30', { cursor: 'a:50', complete: true }), [false, [9]]);
   assert.deepEqual(await reconnect('a:70', { cursor: 'a:70', complete: false }), [false, [9]]);
-});
-
-test('one sender who fills the first page of the inbox hides no other', async () => {
-  const answers = {
-    history: { messages: [{ src: 'eva', dst: 'dora', seq: 900, recebido: 1 }], more: true },
-    unread: { channels: [{ channel: 'eva', mentions: [899, 900] }, { channel: 'prof', mentions: [1] }] },
-  };
-  globalThis.fetch = async (url) => Response.json(answers[url.match(/api\/(\w+)/)[1]] ?? { settings: {}, channels: [], seqs: [], people: [] });
-  const store = new Store('dora');
-  await new Loader(store, assert.fail).follower.receive({ since: 'a:1', cursor: 'a:1', events: [] });
-  assert.deepEqual([store.unread('@eva'), store.unread('@prof')], [2, 1]);
 });

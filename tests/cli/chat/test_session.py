@@ -532,7 +532,7 @@ class FailureTests(SessionTestCase):
 
         self.patch(self.board, "names", names)
         self.type("/channels", seconds=1)
-        self.assertEqual(len(cursors), 5 + 3 + 5)  # channels are listed again for the unread counts
+        self.assertEqual(len(cursors), 5 + 3)
         self.assertIn("n5", self.lines[-1])
 
     def test_discard_drops_the_unsent_messages(self):

@@ -362,28 +362,6 @@ class ReadMarkerTests(AuthenticatedTestCase):
         self.begin()
         self.assertEqual(self.texts(), [])
 
-    def test_posts_read_on_another_device_are_neither_shown_nor_counted_as_unread(self):
-        self.board.write("avisos", *"abc")
-        self.stop_session()
-        self.board.write("geral", "dois", "três")
-        self.board.settings[READ_MARKER, "ana", "geral"] = 2
-        self.board.settings[READ_MARKER, "ana", "avisos"] = 1
-        self.begin()
-        self.assertEqual(self.texts(), ["três"])
-        self.assertTrue(any("avisos (2)" in notice for notice in self.notices))
-        self.type("/channels", seconds=1)
-        self.assertTrue(any("avisos (2)" in line and "geral (" not in line for line in self.lines[-2:]))
-
-    def test_own_and_deleted_posts_do_not_count_as_unread(self):
-        self.board.write("avisos", "um", "dois", "três")
-        self.board.write("avisos", "quatro", user="ana")
-        self.board.write("notas", "um", user="ana")
-        self.board.edit_or_delete(Stream(StreamKind.CHANNEL, "avisos"), 2, None)
-        for channel in ("avisos", "notas"):
-            self.board.settings[READ_MARKER, "ana", channel] = 0
-        self.begin()
-        self.assertTrue(any("avisos (2)" in notice and "notas" not in notice for notice in self.notices))
-
     def test_new_device_shows_all_unread_posts_and_at_least_the_last_ten(self):
         self.board.write("avisos", *(f"{number}" for number in range(40)))
         self.board.settings[READ_MARKER, "ana", "avisos"] = 10
@@ -396,15 +374,6 @@ class ReadMarkerTests(AuthenticatedTestCase):
         self.begin()
         self.type("/join novo", seconds=1)
         self.assertEqual(self.texts(), [f"{number}" for number in range(30, 40)])
-
-    def test_unopened_channel_counts_as_unread_only_if_created_after_the_user_registered(self):
-        for channel in ("antigo", "prova"):
-            self.board.write(channel, *"abc")
-        self.board.unopened.append("prova")
-        self.begin()
-        (notice,) = (notice for notice in self.notices if "(3)" in notice)
-        self.assertIn("prova (3)", notice)
-        self.assertNotIn("antigo", notice)
 
     def test_session_works_with_an_older_board_without_settings_or_presence(self):
         apply = self.board.apply

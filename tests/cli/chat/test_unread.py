@@ -2,7 +2,6 @@
 
 from bulletin.cli.chat.subscriptions import BACKLOG_POSTS_MAX, INITIAL_POSTS
 from bulletin.core.errors import Code, Refusal
-from bulletin.core.wire.feed import ListChanges
 from bulletin.core.wire.requests import SetSetting
 from tests.support.core_backed_board import CoreBoard
 from tests.support.fake_terminal import SessionTestCase
@@ -85,6 +84,26 @@ class OtherDeviceTests(UnreadTestCase):
         self.begin()
         self.answer("a password")
 
+    def test_posts_read_on_another_device_are_neither_shown_nor_counted_as_unread(self):
+        self.write("prova", "a")
+        self.type("/join prova", seconds=1)
+        self.stop_session()
+        self.board.do("channel", **self.bia, channel="avisos")
+        for channel, seq in (("prova", 3), ("avisos", 1)):
+            self.write(channel, "bcd")
+            self.board.do("set", **self.ana, setting="lido", which=channel, value=seq)
+        self.begin()
+        self.assertEqual(self.texts(), ["d"])
+        self.type("/channels", seconds=1)
+        self.assertTrue(any("avisos (2)" in line and "prova (" not in line for line in self.lines[-2:]))
+
+    def test_own_and_deleted_posts_do_not_count_as_unread(self):
+        self.write("prova", "abc")
+        self.board.do("publish", **self.ana, channel="prova", message="d")
+        self.board.do("delete", **self.bia, channel="prova", seq=2)
+        self.type("/channels", seconds=1)
+        self.assertIn("prova (2)", self.lines[-1])
+
     def test_own_post_from_elsewhere_marks_nothing_as_read(self):
         for texts in (TEXTS[:3], TEXTS):
             channel = f"c{len(texts)}"
@@ -118,14 +137,11 @@ class OtherDeviceTests(UnreadTestCase):
         self.assertEqual(self.marker("prova"), 4)
 
     def test_poll_for_markers_gets_no_other_events(self):
-        requests = []
-        self.board.refuses = requests.append
-        self.pass_time(11)
-        poll = next(request for request in requests if isinstance(request, ListChanges))
+        cursor = self.board.do("changes", **self.ana)["cursor"]
         self.write("prova", "ab")
         self.board.do("set", **self.bia, setting="apelido", value="Beatriz")
         self.board.do("set", **self.ana, setting="lido", which="prova", value=1)
-        reply = self.board.do("changes", **self.ana, cursor=poll.cursor, only_read=poll.only_read)
+        reply = self.board.do("changes", **self.ana, cursor=cursor, only_read=True)
         self.assertEqual([one["event"] for each in reply["deliveries"] for one in each["events"]], ["read"])
 
     def test_only_mentions_stay_unread_in_a_list_of_threads_that_was_read(self):
@@ -155,15 +171,13 @@ class NewcomerTests(UnreadTestCase):
         self.assertNotIn("(5)", self.lines[-1])
 
     def test_later_announcements_add_to_the_five_on_every_device(self):
-        token = self.board.do("login", user="ana", password="segredos")["token"]
+        self.board.do("login", user="ana", password="segredos")
         self.begin()
         self.answer("segredos")
         self.stop_session()
         self.write("avisos", TEXTS[8:10])
         self.begin()
         self.assert_greeted_with("avisos (7)")
-        counts = self.board.do("unread", user="ana", token=token)["channels"]
-        self.assertEqual({each["channel"]: each["unread"] for each in counts}["avisos"], 7)
 
     def test_posts_since_the_first_session_are_unread_in_a_channel_that_was_never_opened(self):
         self.begin()
@@ -175,19 +189,26 @@ class NewcomerTests(UnreadTestCase):
         self.begin()
         self.assert_greeted_with("avisos (7), geral (2)")
 
-    def test_starting_positions_are_saved_after_an_outage(self):
+    def test_positions_are_saved_after_an_outage_but_starting_positions_never(self):
         self.board.refuses = lambda request: isinstance(request, SetSetting) and Refusal(Code.NO_LEADER)
         self.begin()
         self.set_password()
-        self.pass_time(60)
+        self.type("/join avisos", seconds=1)
+        self.type("/status", seconds=60)
         self.board.refuses = lambda _request: None
         self.pass_time(11)
-        self.assertEqual((self.marker("avisos"), self.marker("geral")), (3, 8))
+        self.assertEqual((self.marker("avisos"), self.marker("geral")), (8, None))
 
     def test_mention_before_the_first_session_stays_unread(self):
         self.board.do("login", user="ana", password="segredos")
         self.write("geral", ["@ana oi", "depois"])
         self.begin()
         self.answer("segredos")
-        self.stop_session()
-        self.assertEqual(self.marker("geral"), 8)
+        self.assert_greeted_with("avisos (5), geral (2)")
+
+    def test_unopened_channel_counts_as_unread_only_if_created_after_the_user_registered(self):
+        self.board.do("login", user="ana")
+        self.board.do("channel", **self.bia, channel="prova")
+        self.write("prova", "abc")
+        self.begin()
+        self.assert_greeted_with("avisos (5), prova (3)")

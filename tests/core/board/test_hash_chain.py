@@ -41,6 +41,7 @@ NOT_COVERED = {
     "reactions",
     "reaction_counts",
     "thread",
+    "corrected_time",
     "poll",
     "resolved",
 }

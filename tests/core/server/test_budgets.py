@@ -30,10 +30,10 @@ REQUESTS = (
         for text in ("pergunta", "spam", "from:bia", "in:geral pergunta")
     ),
     *(("thread", FIRST | PAGE | extra) for extra in ({}, SKIP | {"before": 10**9})),
-    *(("threads", PAGE | extra) for extra in ({}, {"open": True}, {"before": 2})),
+    *(("threads", PAGE | extra) for extra in ({}, {"open": True}, {"by_last_reply": True}, {"before": 2})),
     ("reply_counts", HERE),
     ("mentions", {"limit": 10}),
-    *(("unread", extra) for extra in ({}, {"uncounted": True}, {"private": True})),
+    *(("unread", extra) for extra in ({}, {"uncounted": True}, {"private": True}, {"final": True})),
     ("updates", {"cursor": ..., "limit": 10}),
     ("changes", {}),
     ("settings", HERE),
@@ -161,6 +161,8 @@ class BudgetTests(GroupTestCase):
             items = 1 if budget.item == "request" else count_results(reply)
             if budget is budgets.UNREAD:
                 items += sum(len(channel["mentions"]) for channel in reply["channels"])
+                for each in reply.get("conversations", ()):
+                    items += each["count"] if each.get("private") else len(each["mentions"])
             if budget is budgets.THREAD_SUMMARIES:
                 items = 3 * items if given == PAGE else self.undeleted
             size = len(json.dumps(reply))

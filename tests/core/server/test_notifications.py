@@ -4,7 +4,7 @@ from bulletin.core.board.history import PageQuery
 from bulletin.core.board.model import StreamKind
 from bulletin.core.board.notifications import recipients, subscriptions
 from bulletin.core.limits import MENTIONS_MAX
-from bulletin.core.server import group_queries
+from bulletin.core.server import unread_queries
 from bulletin.storage import recipient_index
 from bulletin.storage.history import read_page
 from tests.core.server.group_case import GroupTestCase
@@ -101,7 +101,7 @@ class MentionTests(GroupTestCase):
         self.assertEqual(self.unread_mentions(self.bia), {"geral": []})
 
     def test_flood_in_one_channel_hides_no_mention_in_another(self):
-        self.patch(group_queries, "COUNTED_MAX", 6)
+        self.patch(unread_queries, "COUNTED_MAX", 6)
         self.patch(recipient_index, "_KEYS_PER_READ", 2)
         self.done("channel", channel="livre")
         self.say(self.ana, "@bia, important")
@@ -167,6 +167,19 @@ class SubscriptionTests(GroupTestCase):
             self.cluster.leader.disk.database, PageQuery(kind, stream, None, None, None, 1), numbers
         )
         return recipients(self.board, page.posts[0], replied_to)
+
+    def test_moderators_of_a_threaded_channel_are_notified_of_new_threads_by_default(self):
+        self.change(self.ana, "fios", True, channel="geral")
+        for who in (self.ana, self.bia):
+            self.subscribe(who, who["user"])
+        root = self.say(self.caio, "a question")
+        self.assertEqual(self.notified(), {"ana"})
+        self.say(self.caio, "a reply", reply=root)
+        self.assertEqual(self.notified(), set())
+        self.change(self.ana, "papel", "moderador", channel="geral", which="bia")
+        self.change(self.ana, "avisos", "mencoes", which="geral")
+        self.say(self.caio, "another question")
+        self.assertEqual(self.notified(), {"bia"})
 
     def test_subscription_follows_its_browser_and_ends_with_its_login(self):
         self.refused("nao_autorizado", "subscribe_push", **self.caio)

@@ -21,6 +21,7 @@ from bulletin.core.board.settings import (
     PURGED,
     PUSH,
     REACTION,
+    READ_GENERATION,
     READ_MARKER,
     REMOVED,
     RESOLVED,
@@ -134,7 +135,7 @@ class Journal:
             return [Change(Kind.EDIT, subject, int(which))]
         if setting in (FOLLOWING, THREAD_READ):
             return [Change(Kind.THREAD, subject, detail=which)]
-        if setting == READ_MARKER:
+        if setting in (READ_MARKER, READ_GENERATION):
             return [Change(Kind.READ, subject, detail=which)]
         if rule.of_user:
             candidates = {

@@ -17,13 +17,13 @@ from bulletin.core.board.imports import last_imported_seq
 from bulletin.core.board.model import Post, StreamKind, post_key, split_post_key
 from bulletin.core.board.permissions import is_private, is_read_restricted
 from bulletin.core.board.polls import StoredPoll, count_votes
+from bulletin.core.board.read_positions import stored_position
 from bulletin.core.board.setting_rules import Reader, Scope
 from bulletin.core.board.settings import (
     FOLLOWING,
     OPEN,
     POLL,
     REACTION,
-    READ_MARKER,
     THREAD_READ,
     THREADED,
     VOTE,
@@ -289,8 +289,9 @@ def _events(
         yield listeners.of_users([user]), {"event": "account"}
     for kind, user, _, conversation in changes:
         if kind is Kind.READ and user in listeners:
-            seq = board.settings.get(READ_MARKER, user, conversation) or 0
-            yield listeners.of_users([user]), {"event": "read", "conversation": conversation, "seq": seq}
+            generation, seq = stored_position(board.settings, user, conversation) or (0, 0)
+            event = {"event": "read", "conversation": conversation, "seq": seq}
+            yield listeners.of_users([user]), event | ({"generation": generation} if generation else {})
 
 
 def _post_events(

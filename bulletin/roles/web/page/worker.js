@@ -1,5 +1,6 @@
 // @ts-check
-// The service worker: it shows pushes, and opens the post when one is clicked. It has no fetch handler, so it never serves a stale page.
+// The service worker: it shows pushes, and opens the post when one is clicked.
+// It also serves the page and its pictures without a connection, from the caches of state/offline/caches.js.
 // Every push must show a notification. Otherwise Firefox and Safari end the subscription, and Chrome shows a message of its own.
 
 /**
@@ -14,7 +15,7 @@
  *
  * @typedef {object} WorkerScope TypeScript can't load its types for workers together with those for the DOM.
  * @property {ServiceWorkerRegistration} registration
- * @property {{matchAll: (options: object) => Promise<Tab[]>, openWindow: (url: string) => Promise<unknown>}} clients
+ * @property {{matchAll: (options: object) => Promise<Tab[]>, openWindow: (url: string) => Promise<unknown>, claim: () => Promise<void>}} clients
  * @property {() => Promise<void>} skipWaiting
  * @property {(type: string, listener: (event: any) => void) => void} addEventListener
  */
@@ -22,6 +23,9 @@
 const worker = /** @type {WorkerScope} */ (/** @type {unknown} */ (self));
 const PAGE = worker.registration.scope;
 
+const PAGE_TIMEOUT_MS = 4000;
+const PICTURES_MAX = 60;
+const PICTURE_BYTES_MAX = 2_000_000;
 const POSTS_REMEMBERED = 500;
 const LATE_SECONDS = 20; // the board has checked a younger push just before sending it
 const BOARD_TIMEOUT_MS = 1500; // Firefox looks for a visible notification 3 s after a push
@@ -72,7 +76,7 @@ async function isOutdated(conversation, { user, seq, time }) {
   const isLoggedIn = Boolean(settings?.canais);
   if (!isLoggedIn || settings.lido[name] >= seq || messages?.[0]?.seq !== seq || messages[0].deleted) return true;
   const { responde, thread, todos, mencoes } = messages[0];
-  const roots = responde ? [thread] : todos || mencoes?.includes(user) || !settings.fios?.includes(name) ? [seq] : [seq, 0]; // 0 is the list of threads
+  const roots = responde ? [thread, seq] : todos || mencoes?.includes(user) || !settings.fios?.includes(name) ? [seq] : [seq, 0]; // 0 is the list of threads
   return roots.some((root) => settings.lido_fios?.[`${name} ${root}`] >= seq);
 }
 
@@ -121,6 +125,45 @@ async function openPost(hash) {
   tab.postMessage({ hash });
   return tab.focus();
 }
+
+/** @type {(kind: string, url: string) => Promise<Response | void>} */
+const cached = (kind, url) => caches.match(url, { cacheName: `${kind} ${PAGE}`, ignoreVary: true }).catch(console.warn);
+
+/** @param {Request} request The board comes first, so that an upgrade takes effect at once. */
+async function servePage(request) {
+  const stored = await cached('page', PAGE);
+  if (!stored) return fetch(request);
+  const fresh = fetch(request).then((response) => (response.status >= 500 ? stored : response), () => stored);
+  return Promise.race([fresh, new Promise((resolve) => setTimeout(resolve, PAGE_TIMEOUT_MS, stored))]);
+}
+
+/** @param {Request} request Attachments bypass the browser's own cache, which a logout could not clear. */
+async function servePicture(request) {
+  const stored = await cached('pictures', request.url);
+  if (stored) return stored;
+  // It is opened first, so that a logout during the download also discards this picture.
+  const name = `pictures ${PAGE}`;
+  const cache = (await caches.has(name).catch(console.warn)) && (await caches.open(name));
+  const response = await fetch(request);
+  if (cache && response.status === 200 && Number(response.headers.get('Content-Length') ?? Infinity) <= PICTURE_BYTES_MAX) {
+    const evictOldest = async () => Promise.all((await cache.keys()).slice(0, -PICTURES_MAX).map((old) => cache.delete(old)));
+    cache.put(request.url, response.clone()).then(evictOldest).catch(console.warn);
+  }
+  return response;
+}
+
+worker.addEventListener('fetch', (event) => {
+  /** @type {Request} */
+  const request = event.request;
+  const [path] = request.url.replace(PAGE, '').split(/[?#]/);
+  if (request.mode === 'navigate' && ['', 'index.html'].includes(path)) event.respondWith(servePage(request));
+  else if (request.destination === 'image' && path.startsWith('api/file/')) event.respondWith(servePicture(request));
+  else if (path.startsWith('assets/') || path === 'icon.svg') {
+    event.respondWith(cached('page', request.url).then((stored) => stored ?? fetch(request)));
+  }
+});
+
+worker.addEventListener('activate', (event) => event.waitUntil(worker.clients.claim()));
 
 /** @type {Promise<unknown>} Pushes are handled one by one, so that a repetition finds the record of its original. */
 let previousPush = Promise.resolve();

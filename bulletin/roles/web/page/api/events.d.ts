@@ -27,8 +27,9 @@ interface AccountSettings {
   novos?: string[];
   /** The members of each of the user's group conversations. */
   grupos?: Record<string, string[]>;
-  /** The time of the last post in each of them. */
-  grupos_recebido?: Record<string, number>;
+  /** The threaded channels that the user owns or moderates. */
+  fios_moderados?: string[];
+  arquivo_max?: number;
   importados?: Record<string, number>;
   /** The last post of each channel that only members may read. It is there only for a user with a password. */
   canais?: Record<string, number>;
@@ -43,6 +44,21 @@ interface ChannelList {
   titulos?: Record<string, string>;
   arquivados?: string[];
   more: boolean;
+}
+
+/** The reply of `unread` with `final`. */
+interface UnreadReply {
+  conversations: {
+    name: string;
+    private?: boolean;
+    generation?: number;
+    read: number;
+    ranges?: number[];
+    mentions?: number[];
+    roots?: number[];
+  }[];
+  latest?: Post[];
+  generations?: boolean;
 }
 
 interface ReactionsEvent {
@@ -97,22 +113,25 @@ type BoardEvent =
   | { event: 'people'; people: Profile[] }
   | { event: 'board'; settings: AccountSettings }
   | { event: 'account' }
-  | { event: 'read'; conversation: string; seq: number }
+  | { event: 'read'; conversation: string; seq: number; generation?: number }
   | { event: 'present'; here: string[]; gone: string[] };
 
-/** `unread`: a conversation's read position has gone down. `lowered`: the board has saved that. */
-type UnreadChange = { event: 'unread'; name: string } | { event: 'lowered' };
+type UnreadChange =
+  /** A post was marked as unread, here or on another device. */
+  | { event: 'unread'; name: string }
+  /** The counts have changed. `news` are the conversations with posts that notify and had no event. */
+  | { event: 'counts'; news?: string[] }
+  /** Only the board can tell what is unread now. `isShared`: the pages of other users need to ask, too. */
+  | { event: 'recount'; isShared?: boolean };
 
 /** What the store tells its listeners: an event of the board, or that it has loaded something. */
-type Change = (BoardEvent | UnreadChange | { event: 'settings' | 'channels' | 'loading' | 'loaded' | 'counts' } | { event: 'reloaded'; streams: string[] }) & {
+type Change = (BoardEvent | UnreadChange | { event: 'settings' | 'channels' | 'loading' | 'loaded' } | { event: 'reloaded'; streams: string[] }) & {
   /** It happened while the page was disconnected. */
   missed?: boolean;
-  /** For a post: the store did not know it. */
+  /** For a post: it is somebody else's, and the store did not know it. */
   isNew?: boolean;
   /** The store lacks earlier posts of the channel, so it can't count the unread ones. */
   hasGap?: boolean;
-  /** For a thread: only the board can tell which of its replies are for the user now. */
-  needsRecount?: boolean;
 };
 
 /** The events between two cursors. */

@@ -63,6 +63,7 @@ interface ChannelSettings {
   privado?: boolean;
   grupo?: boolean;
   papel?: Record<string, string>;
+  silenciado?: Record<string, number>;
   arquivado?: boolean;
   anuncios?: boolean;
   fios?: boolean;

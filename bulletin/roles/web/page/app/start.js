@@ -1,6 +1,7 @@
 // The start of the page: who is it?
 
 import { Refused, askAs, insist, pause, write } from '../api/ask.js';
+import { database } from '../basics/database.js';
 import { element, find, ignoreDoubleClicks } from '../basics/dom.js';
 import { say, translate } from '../basics/sentences.js';
 import { forget, local, onChange, session } from '../basics/storage.js';
@@ -15,8 +16,9 @@ import { showBadges } from '../features/inbox/badges.js';
 import { offerSound } from '../features/inbox/chime.js';
 import { offerPush } from '../features/push/menu.js';
 import { unsubscribe } from '../features/push/subscription.js';
-import { isKnown, welcome } from '../state/unread/marks.js';
-import { saveOnLeaving } from '../state/unread/read-positions.js';
+import { isKnown, welcome } from '../state/known-users.js';
+import { wipeCopy } from '../state/offline/copy.js';
+import { savePositions } from '../state/unread/requests.js';
 import { closeNotifications, closeOutdatedNotifications, offerNotifications } from '../widgets/attention.js';
 import { showBoardName } from '../widgets/board-name.js';
 import { startMenu } from '../widgets/menu.js';
@@ -28,6 +30,8 @@ const AGAIN = 'again';
 const LATER = 3000; // ms after which the browser may read what only an installation needs: first come the posts
 const SENDING = 2; // seconds that posts have for being sent before the person leaves
 
+let chat = null;
+
 /** Firefox would put what was typed back into the fields, where the next person could find it. */
 function reloadWithEmptyForms() {
   for (const form of document.forms) form.reset();
@@ -35,7 +39,8 @@ function reloadWithEmptyForms() {
 }
 
 /** Shows the first screen with this name, and there the reason why the board doesn't take it. */
-function startAgain(user) {
+async function startAgain(user) {
+  await chat?.copy.wipe();
   session.remove(NAME);
   if (local.get(NAME) === user) local.remove(NAME);
   session.set(AGAIN, user);
@@ -50,6 +55,7 @@ async function leave(user) {
   history.replaceState(null, '', location.pathname);
   find('chat').hidden = true;
   document.body.append(say('left')); // this is seen for as long as the page's server is away
+  await Promise.all([chat.copy.wipe(), database.close()]);
   await unsubscribe(user).catch(console.warn); // if that fails, the subscription still ends with the login
   while (!(await fetch(location.pathname).catch(() => null))?.ok) await pause(1);
   reloadWithEmptyForms();
@@ -61,7 +67,6 @@ addEventListener('keydown', (event) => {
 }, true);
 
 async function start() {
-  let chat = null;
   translate(document);
   showBoardName();
   restartOnLinks((channel) => Boolean(chat?.board.exists(`#${channel}`)));
@@ -71,6 +76,7 @@ async function start() {
   setTimeout(() => document.head.append(element('link', { rel: 'manifest', href: 'manifest.json', crossOrigin: 'use-credentials' })), LATER);
 
   const known = [session.get(NAME), local.get(NAME)].find((name) => name !== null && isKnown(name));
+  if (!known) wipeCopy(); // the page may have been closed during a logout
   const { user, isChecked } = await identify(known, session.get(AGAIN) ?? '');
   const previous = session.get(NAME) ?? session.get(AGAIN) ?? user;
   if (previous !== user) for (const key of session.keys()) session.remove(key);
@@ -114,7 +120,7 @@ async function start() {
   button.onclick = async () => {
     button.disabled = true;
     button.textContent = say('entering');
-    await Promise.race([Promise.all([chat.outbox.flush(), chat.board.proven && saveOnLeaving(chat.board)]), pause(SENDING)]);
+    await Promise.race([Promise.all([chat.outbox.flush(), chat.board.proven && savePositions(chat.board)]), pause(SENDING)]);
     button.disabled = false;
     chat.show();
     const count = chat.outbox.entries().length;
@@ -125,7 +131,7 @@ async function start() {
   onChange(leaveWithOthers);
   addEventListener('pageshow', leaveWithOthers); // the browser may show a page again as it was before
   addEventListener('beforeunload', (event) => {
-    if (local.risks('outbox/') || local.risks('unsent/') || session.risks('draft/')) event.preventDefault();
+    if (chat.outbox.isVolatile || local.risks('unsent/') || session.risks('draft/')) event.preventDefault();
   });
   if (!isChecked) await check(); // the board may be a new one
 }

@@ -200,7 +200,7 @@ const ENGLISH = {
   newPoll: 'Create a poll',
   removeFile: 'Remove',
   wholePhotos: 'Send original photos: full size, including location and time',
-  sendsLater: 'Your message will be sent when the upload finishes.',
+  sendsLater: 'Your message will be sent when its files are ready.',
   photoNotCleaned: 'This browser can’t remove the location and camera data that this photo may contain. Save it as a JPEG or PNG first, or send it as it is.',
   videoHasLocation: 'This video contains the location where it was recorded, which can’t be removed here. Export it without the location, or send it as it is.',
   sendAnyway: 'Send as it is',
@@ -209,7 +209,7 @@ const ENGLISH = {
   waitingForBoard: 'waiting for the board…',
   diskFull: 'The board’s disks are full. Tell the person who runs it. Trying again…',
   unreadableFile: 'The browser can’t read this file. If it was changed or moved, attach it again. To send a folder, compress it into a ZIP file first.',
-  fileTooLarge: 'Too large for this board. Make it smaller, or send a link to it.',
+  fileTooLarge: 'Too large: files can have up to {size}. Make it smaller, or send a link to it.',
   picture: 'Picture',
   saveFile: 'Save',
   soundOnly: 'This browser can only play the audio of this video. Save it to open it in another app.',
@@ -222,7 +222,7 @@ const ENGLISH = {
   boardReplaced: 'The board was restored or replaced. Check the conversation before you try again.',
   discard: 'Discard',
   noFilesInEdit: 'An edit can’t add files. Send them in a new post.',
-  mutedUntil: 'You can write there again after {time}.',
+  mutedUntil: 'You are muted, and can write here again after {time}.',
   // keyboard
   keySend: 'Send',
   keyLine: 'New line',
@@ -234,6 +234,10 @@ const ENGLISH = {
   keyHome: 'Go to the first post (in the list of posts)',
   keyEscape: 'Close; go to the newest posts',
   close: 'Close',
+  uploading: 'Uploading…',
+  fileNotKept: 'This browser could not keep or read the file. Attach it again.',
+  notKept: 'This browser’s storage is blocked or full, so it can’t keep unsent messages, files or posts for offline reading. Keep this page open until everything is sent.',
+  mutedForGood: 'You are muted, and can’t write here. Ask a moderator.',
 };
 
 const PORTUGUESE = {
@@ -430,7 +434,7 @@ const PORTUGUESE = {
   newPoll: 'Criar uma enquete',
   removeFile: 'Remover',
   wholePhotos: 'Enviar as fotos originais: tamanho completo, com local e hora',
-  sendsLater: 'A mensagem será enviada assim que os arquivos forem carregados.',
+  sendsLater: 'Sua mensagem será enviada quando os arquivos estiverem prontos.',
   photoNotCleaned: 'Este navegador não consegue remover o local e os dados da câmera que esta foto pode conter. Salve-a antes como JPEG ou PNG ou envie-a como está.',
   videoHasLocation: 'Este vídeo informa onde foi gravado, e a página não consegue remover isso. Exporte-o sem o local ou envie-o como está.',
   sendAnyway: 'Enviar como está',
@@ -439,7 +443,7 @@ const PORTUGUESE = {
   waitingForBoard: 'esperando o mural…',
   diskFull: 'Os discos do mural estão cheios. Avise quem cuida dele. Tentando de novo…',
   unreadableFile: 'O navegador não consegue ler isto. Se o arquivo foi alterado ou movido, anexe-o de novo. Para enviar uma pasta, compacte-a em um arquivo, como um ZIP.',
-  fileTooLarge: 'Grande demais para este mural. Diminua o arquivo ou envie um link.',
+  fileTooLarge: 'Grande demais: os arquivos podem ter até {size}. Reduza-o ou envie um link.',
   picture: 'Imagem',
   saveFile: 'Salvar',
   soundOnly: 'Este navegador só reproduz o som. Salve o arquivo para abri-lo em outro programa.',
@@ -452,7 +456,7 @@ const PORTUGUESE = {
   boardReplaced: 'O mural foi restaurado ou substituído. Confira a conversa antes de tentar de novo.',
   discard: 'Descartar',
   noFilesInEdit: 'Uma edição não aceita arquivos. Envie-os em outra mensagem.',
-  mutedUntil: 'Você pode escrever lá de novo depois de {time}.',
+  mutedUntil: 'Você foi silenciado e poderá escrever aqui de novo após {time}.',
   keySend: 'Enviar',
   keyLine: 'Nova linha',
   keyFind: 'Buscar canal ou pessoa',
@@ -463,6 +467,10 @@ const PORTUGUESE = {
   keyHome: 'Ir para a primeira mensagem (na lista de mensagens)',
   keyEscape: 'Fechar; ir para as mensagens mais recentes',
   close: 'Fechar',
+  uploading: 'Enviando…',
+  fileNotKept: 'Este navegador não conseguiu guardar ou ler o arquivo. Anexe-o de novo.',
+  notKept: 'O armazenamento deste navegador está bloqueado ou cheio, então ele não guarda mensagens e arquivos não enviados, nem mensagens para ler sem conexão. Mantenha esta página aberta até tudo ser enviado.',
+  mutedForGood: 'Você foi silenciado e não pode escrever aqui. Fale com um moderador.',
 };
 
 /** The person's language and region, for hours and names in order. */

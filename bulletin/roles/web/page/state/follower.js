@@ -20,7 +20,7 @@ function isAhead(cursor, other) {
 
 export class Follower {
   /** The store has all changes up to this cursor. Empty until it is loaded. */
-  #cursor = '';
+  cursor = '';
   /** @type {Promise<unknown>} */
   #queue = Promise.resolve();
 
@@ -50,31 +50,31 @@ export class Follower {
 
   /** @param {Batch} batch */
   async #apply({ since, cursor, events }) {
-    if (!this.#cursor) return this.#reload(cursor);
+    if (!this.cursor) return this.#reload(cursor);
     // An empty range is where the board is now. If that is behind this page, the board may have gone back to a copy of its data.
-    if (isAhead(since, this.#cursor) || (since === cursor && cursor !== this.#cursor)) return this.#catchUp();
-    if (!isAhead(cursor, this.#cursor)) return; // another tab's stream has brought it
-    this.#cursor = cursor;
+    if (isAhead(since, this.cursor) || (since === cursor && cursor !== this.cursor)) return this.#catchUp();
+    if (!isAhead(cursor, this.cursor)) return; // another tab's stream has brought it
+    this.cursor = cursor;
     this.store.applyAll(events);
   }
 
   async #catchUp() {
     /** @type {{cursor: string, complete: boolean, deliveries: {events: BoardEvent[]}[]}} */
-    const { cursor, complete, deliveries } = await insist(() => read('changes', { cursor: this.#cursor, reaction_counts: true }));
+    const { cursor, complete, deliveries } = await insist(() => read('changes', { cursor: this.cursor, reaction_counts: true }));
     if (!complete) {
       await backOff(RELOAD_SECONDS, 0);
-      return this.#reload(cursor, isAhead(this.#cursor, cursor));
+      return this.#reload(cursor, isAhead(this.cursor, cursor));
     }
-    this.#cursor = cursor;
+    this.cursor = cursor;
     this.store.applyAll(deliveries.flatMap(({ events }) => events), true);
   }
 
   /** @param {string} cursor One that the board had reached before the load. */
   async #reload(cursor, hasGoneBack = false) {
-    this.#cursor = '';
+    this.cursor = '';
     try {
       await this.loadAll(boardOf(cursor), hasGoneBack);
-      this.#cursor = cursor;
+      this.cursor = cursor;
     } catch (error) {
       if (!(error instanceof Refused)) throw error; // the login has ended, or else the next batch tries again
     }

@@ -3,11 +3,12 @@
 
 import { expectBoard, ignoreRefusal, insist, read } from '../api/ask.js';
 import { coalesced } from '../basics/coalesced.js';
+import { spread } from '../basics/spread.js';
 import { hasGroupName } from '../model/names/group-title.js';
 import { Follower } from './follower.js';
+import { knownBoard, setKnownBoard } from './known-users.js';
+import { fetchUnread } from './unread/requests.js';
 
-const COUNTED_CHANNELS = 2; // whose posts are fetched, to leave those that were read in their threads out of the counts
-const INBOX_POSTS = 500;
 const STALE_MS_MIN = 500;
 const STALE_MS_MAX = 8000;
 
@@ -28,9 +29,12 @@ export class Loader {
     this.store = store;
     this.replaced = replaced;
     /** The id of the board that this page shows. It stays when the board is replaced, so that late writes are refused. */
-    this.boardId = store.marks.board();
+    this.boardId = knownBoard(store.user);
     expectBoard(this.boardId);
     this.follower = new Follower(store, (board, hasGoneBack) => this.#loadAll(board, hasGoneBack));
+    /** Asks which posts are unread. On a new board, the user may not be registered yet. */
+    this.recount = coalesced(() => insist(() => store.count(() => fetchUnread(store))).catch(ignoreRefusal));
+    this.recountSoon = spread(this.recount);
     /** Reads the user's settings and the channels again. */
     this.reloadLists = coalesced(() => this.follower.inTurn(() => this.#loadLists()).catch(ignoreRefusal));
     this.reloadSettings = coalesced(() => this.follower.inTurn(() => this.#loadSettings()).catch(ignoreRefusal));
@@ -42,18 +46,19 @@ export class Loader {
    * @param {boolean} hasGoneBack
    */
   async #loadAll(board, hasGoneBack) {
-    this.store.marks.setBoard(board);
+    setKnownBoard(this.store.user, board);
     if (hasGoneBack || (this.boardId && this.boardId !== board)) {
-      this.store.seen.clear(); // saving these would mark the board's next posts as read
-      this.store.threads.clear();
+      this.store.unread.positions.clear(); // saving these would mark the board's next posts as read
+      this.store.isLoaded = false;
       return this.replaced();
     }
     this.boardId = board;
     expectBoard(board);
     this.store.signal({ event: 'loading' });
-    await Promise.all([this.#loadLists(), this.#loadPeople(), this.#loadInbox()]);
+    await Promise.all([this.#loadLists(), this.#loadPeople()]);
+    this.store.recent.places.clear(); // their events are lost
+    this.store.isLoaded = true;
     this.store.signal({ event: 'loaded' });
-    this.#discount([...this.store.channels.keys()]); // events need not wait for it: a post never counts again
   }
 
   async #loadSettings() {
@@ -65,10 +70,10 @@ export class Loader {
 
   async #loadLists() {
     const [{ settings }, list] = await Promise.all([ask('settings'), this.#channels()]);
-    const isNewDevice = 'canais' in settings && this.store.marks.missing();
-    const unread = isNewDevice ? await ask('unread').catch(ignoreRefusal) : undefined;
     this.store.setSettings(settings);
-    this.store.setChannels(list, unread?.channels);
+    // Not in parallel: if the settings were newer than the count, the events in between would seem to change nothing.
+    await this.recount();
+    this.store.setChannels(list);
   }
 
   /** @returns {Promise<ChannelList>} */
@@ -90,36 +95,14 @@ export class Loader {
       people.push(...page.people);
       more = page.more && page.people.length > 0;
     }
-    this.store.apply({ event: 'people', people });
-  }
-
-  async #loadInbox() {
-    // On a new board, the user may not be registered yet.
-    const page = await ask('history', { limit: INBOX_POSTS, skip_bulk_deleted: true }).catch(ignoreRefusal);
-    // One sender may have filled the page.
-    const unread = page?.more ? await ask('unread', { private: true }).catch(ignoreRefusal) : undefined;
-    this.store.setInbox(page?.messages ?? [], unread?.channels);
-  }
-
-  /**
-   * Only this browser may know what was read in threads. Own and deleted posts come with the mentions; see state/unread/watcher.js.
-   * @param {string[]} channels
-   */
-  async #discount(channels) {
-    const { store } = this;
-    const partlyRead = channels.filter((name) => store.unread(`#${name}`) && store.threads.furthest(name) > store.countedFrom(name));
-    for (const channel of partlyRead.slice(0, COUNTED_CHANNELS)) {
-      const range = { since: store.countedFrom(channel), before: store.threads.furthest(channel) + 1, limit: 100 };
-      const page = await ask('history', { channel, ...range }).catch(ignoreRefusal);
-      store.discount(page?.messages ?? []);
-      store.signal({ event: 'counts' });
-    }
+    this.store.setPeople(people);
   }
 
   /** @param {Change} change */
   #follow(change) {
     if (change.event === 'account') this.reloadSettings();
-    else if (change.event === 'unread' && change.name[0] === '#') this.#discount([change.name.slice(1)]);
+    else if (change.event === 'recount' && !change.isShared) this.recount();
+    else if (change.event === 'recount' || (change.event === 'post' && change.hasGap)) this.recountSoon();
     else if (change.event === 'stale') this.#expire(change.channel ?? '');
     else if (change.event === 'channel' && change.hasGap) this.#expire(change.channel);
   }
@@ -141,8 +124,7 @@ export class Loader {
     const stale = [...this.#stale];
     this.#stale.clear();
     this.#staleAt = Date.now();
-    if (stale.includes('')) await this.follower.inTurn(() => this.#loadInbox());
     this.store.signal({ event: 'reloaded', streams: stale });
-    await this.#discount(stale);
+    await this.recount();
   }
 }

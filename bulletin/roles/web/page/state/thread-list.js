@@ -3,6 +3,7 @@
 
 import { ignoreRefusal, insist, read } from '../api/ask.js';
 import { retryDelay } from '../api/backoff.js';
+import { LIST, placeKey } from '../model/places.js';
 
 const PAGE = 50;
 const PAGE_MAX = 500;
@@ -14,7 +15,11 @@ const RELOAD_SECONDS_MAX = 60; // the same while reloads follow each other, sinc
 /**
  * @typedef {{replies: number, last: number, participants: string[], answered: boolean}} Summary
  * @typedef {Summary & {post: Post}} Thread
+ * @typedef {'all' | 'open' | 'replies'} View `open` has no resolved threads; `replies` is ordered by the last reply.
  */
+
+/** @type {Summary} */
+const NO_REPLIES = { replies: 0, last: 0, participants: [], answered: false };
 
 /** @param {ChannelSettings} settings */
 const moderatorsIn = ({ papel = {} }) => Object.keys(papel).filter((user) => papel[user] !== 'membro').sort();
@@ -41,20 +46,41 @@ export class ThreadList {
   /**
    * @param {import('./store.js').Store} board
    * @param {string} channel
-   * @param {boolean} onlyOpen Whether to leave out resolved threads.
+   * @param {View} view
    * @param {() => void} changed
    */
-  constructor(board, channel, onlyOpen, changed) {
+  constructor(board, channel, view, changed) {
     this.board = board;
     this.channel = channel;
-    this.onlyOpen = onlyOpen;
+    this.view = view;
+    this.onlyOpen = view === 'open';
     this.changed = changed;
     this.#inTurn(() => this.#load());
   }
 
   /** The threads to show, newest first. */
   get threads() {
-    return this.#threads.filter(({ post, replies }) => (this.onlyOpen ? !post.resolved && !post.deleted : !post.deleted || replies));
+    const threads = this.isLoaded || !this.board.isOffline ? this.#threads : this.#copied();
+    if (this.view === 'replies') return threads.filter(({ replies }) => replies).sort((a, b) => b.last - a.last);
+    return threads.filter(({ post, replies }) => (this.onlyOpen ? !post.resolved && !post.deleted : !post.deleted || replies));
+  }
+
+  /** @returns {Thread[]} */
+  #copied() {
+    /** @type {(Post & {summary?: Summary})[]} */
+    const posts = this.board.recent.places.get(placeKey(`#${this.channel}`, LIST))?.items ?? [];
+    return posts.map((post) => ({ ...NO_REPLIES, ...post.summary, post }));
+  }
+
+  #keepCopy() {
+    if (this.view !== 'all' || !this.isLoaded || this.#isClosed || this.#isOlderThanLoad) return;
+    const items = this.#threads.slice(0, PAGE).map(({ post, ...summary }) => ({ ...post, summary }));
+    this.board.recent.keep(placeKey(`#${this.channel}`, LIST), { items, atStart: false, atEnd: false });
+  }
+
+  /** @param {Thread} [last] Returns the `before` of the page that follows it. */
+  #cursor(last) {
+    return this.view === 'replies' ? last?.last : last?.post.seq;
   }
 
   close() {
@@ -63,7 +89,7 @@ export class ThreadList {
 
   loadOlder() {
     return this.#inTurn(async () => {
-      const page = this.hasOlder && (await this.#read(PAGE, this.#threads.at(-1)?.post.seq));
+      const page = this.hasOlder && (await this.#read(PAGE, this.#cursor((this.view === 'replies' ? this.threads : this.#threads).at(-1))));
       if (!page) return;
       this.#threads.push(...page.threads);
       this.#wanted = Math.max(PAGE, this.#threads.length);
@@ -78,7 +104,7 @@ export class ThreadList {
     else if (change.event === 'edit' && change.post.channel === channel) this.#inTurn(() => this.#revise(change.post, change.summary));
     else if (change.event === 'channel' && change.channel === channel && change.settings) this.#inTurn(() => this.#updateChannel(change));
     else if (change.event === 'people') this.#inTurn(() => this.#updateAdministrators());
-    else if (change.event === 'loading') this.#isOlderThanLoad = true;
+    else if (change.event === 'loading' || (change.event === 'stale' && change.channel === channel)) this.#isOlderThanLoad = true;
     else if (change.event === 'reloaded' ? change.streams.includes(channel) : change.event === 'loaded' && this.#isOlderThanLoad) this.#inTurn(() => this.#load());
   }
 
@@ -88,7 +114,7 @@ export class ThreadList {
    * @returns {Promise<void>}
    */
   #inTurn(job) {
-    const done = this.#queue.then(job).then(this.changed, ignoreRefusal);
+    const done = this.#queue.then(job).then(() => this.#keepCopy()).then(this.changed, ignoreRefusal);
     this.#queue = Promise.allSettled([done]); // a failure is its caller's
     return done;
   }
@@ -103,11 +129,12 @@ export class ThreadList {
   async #read(count, below) {
     /** @type {Thread[]} */
     const threads = [];
+    const order = this.view === 'replies' && { by_last_reply: true };
     let more = true;
     while (more && threads.length < count) {
-      const before = threads.at(-1)?.post.seq ?? below;
+      const before = this.#cursor(threads.at(-1)) ?? below;
       /** @type {PostPage & {threads: Summary[]} | null} */
-      const page = await this.#ask('threads', { limit: Math.min(count - threads.length, PAGE_MAX), open: this.onlyOpen, ...(before && { before }) });
+      const page = await this.#ask('threads', { limit: Math.min(count - threads.length, PAGE_MAX), open: this.onlyOpen, ...order, ...(before && { before }) });
       if (!page) return null;
       threads.push(...page.messages.map((post, index) => ({ ...page.threads[index], post })));
       more = page.more && page.messages.length > 0;
@@ -117,6 +144,7 @@ export class ThreadList {
 
   async #load() {
     this.#isExpired = false;
+    if (this.board.isLoaded) this.#isOlderThanLoad = false;
     this.#administrators = this.#currentAdministrators();
     this.#imported ||= new Map(Object.entries(this.board.settings.importados ?? {})).get(this.channel) ?? 0;
     const wanted = Math.max(this.#wanted, this.#threads.length);
@@ -145,17 +173,17 @@ export class ThreadList {
 
   /** @param {number} root Its thread would be among the loaded ones, if it were listed. */
   #isInRange(root) {
-    return !this.hasOlder || root > (this.#threads.at(-1)?.post.seq ?? 0);
+    return !this.hasOlder || this.view === 'replies' || root > (this.#threads.at(-1)?.post.seq ?? 0);
   }
 
   /**
    * @param {Post} post It may be in the loaded list already.
    * @param {Summary} summary
    */
-  #add(post, summary = { replies: 0, last: 0, participants: [], answered: false }) {
+  #add(post, summary = NO_REPLIES) {
     if (post.responde) return this.#count(post);
     if (this.#find(post.seq) || !this.#isInRange(post.seq)) return;
-    const threads = [{ ...summary, post }, ...this.#threads].sort((a, b) => b.post.seq - a.post.seq);
+    const threads = [{ ...summary, post }, ...this.#threads].sort((a, b) => (this.#cursor(b) || b.post.seq) - (this.#cursor(a) || a.post.seq));
     this.#threads = threads.slice(0, this.#wanted + GROWTH_MAX);
     this.hasOlder ||= this.#threads.length < threads.length;
   }
@@ -168,7 +196,7 @@ export class ThreadList {
     if (!thread || deleted || seq <= thread.last) return;
     const { board, channel } = this;
     // The user may have left the thread before their own reply came back.
-    if (user === board.user && !bot && thread.last <= board.threadReadTo(channel, root)) board.seeThread(channel, root, seq);
+    if (user === board.user && !bot && thread.last <= board.unread.readTo(`#${channel}`, root)) board.unread.see(`#${channel}`, seq, root);
     thread.replies += 1;
     thread.last = seq;
     thread.participants = [...new Set([...thread.participants, user])].slice(0, PARTICIPANTS_MAX);

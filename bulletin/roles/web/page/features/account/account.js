@@ -98,7 +98,6 @@ export class Account {
         const passwords = had ? { password: typed[0], new_password: chosen } : { password: chosen };
         await enter({ user, ...passwords, device: device() });
         await this.loginChanged();
-        if (!had) this.board.seen = new Map(Object.entries(this.board.read).filter(([, seq]) => seq)); // other devices are to know it, too
         changed();
       },
     });

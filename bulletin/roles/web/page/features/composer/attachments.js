@@ -1,29 +1,26 @@
 // Files that people choose, drop or paste. They go to the board while their owner still writes.
 
-import { pause } from '../../api/ask.js';
-import { cancelUpload, upload } from '../../api/upload.js';
+import { Refused, random } from '../../api/ask.js';
 import { CLOSE, FILE, arrange, element, find, icon } from '../../basics/dom.js';
 import { say } from '../../basics/sentences.js';
 import { size } from '../../model/files.js';
 import { speak } from '../../widgets/attention.js';
 import { reason } from '../../widgets/question.js';
 import { toast } from '../../widgets/toast.js';
+import { explainDelay } from '../conversation/upload-state.js';
 import { prepare } from './prepare.js';
 
 const MOST = 20; // files of a post
-const CANCEL_WAIT = 5; // seconds at most that the next upload waits for a cancellation
 
 export class Attachments {
   /** here() is the open conversation. Each has its own files. changed() is called after the person did something with them. */
-  constructor(user, here, changed) {
-    Object.assign(this, { user, here, changed });
-    this.all = []; // {key, place, file, whole, share, …}; `sent` is there when the board has the file, `question` while it waits for consent
-    this.posted = new Map(); // id: the item of a file whose post the board has not confirmed yet
-    this.count = 0;
+  constructor({ board, outbox: { uploads } }, here, changed) {
+    Object.assign(this, { board, uploads, here, changed });
+    this.all = []; // {key, place, file, whole, …}; `about` is there once its upload is queued, `question` while it waits for consent
     this.problem = '';
-    this.waiting = new Map(); // conversation: {text, then}, the post that goes out when its files are up
+    this.waiting = new Map(); // conversation: {text, then}, the post that goes out when its files are prepared
     this.queue = Promise.resolve();
-    this.cancelling = Promise.resolve();
+    uploads.listeners.push(() => this.show());
     const chooser = find('files');
     let chosenFor; // the page may go elsewhere while the file chooser is open
     find('attach').onclick = () => {
@@ -38,7 +35,10 @@ export class Attachments {
     find('composer').addEventListener('paste', (event) => this.#paste(event));
     this.#takeDrops(find('conversation'));
     addEventListener('beforeunload', (event) => this.all.length && event.preventDefault());
-    addEventListener('pagehide', (event) => event.persisted || this.all.forEach((item) => this.#cancel(item)));
+    addEventListener('pagehide', (event) => {
+      const isLost = ([key, { isComplete }]) => !isComplete || this.all.some((item) => item.key === key);
+      if (!event.persisted) for (const [, { id }] of [...uploads.all].filter(isLost)) uploads.freeOnBoard(id);
+    });
   }
 
   /** Cells of a spreadsheet come as a text and as its picture: then people want the text. With a file, some systems copy its name. */
@@ -66,7 +66,7 @@ export class Attachments {
 
   #of = (place) => this.all.filter((each) => each.place === place);
 
-  #item = (place, file, isPhoto = false) => ({ key: `${++this.count}`, place, file, isPhoto, whole: find('whole').checked, share: 0 });
+  #item = (place, file, isPhoto = false) => ({ key: random(16), place, file, isPhoto, whole: find('whole').checked });
 
   add(files, place = this.here()) {
     if (place === this.here() && !find('editing').hidden) {
@@ -83,16 +83,17 @@ export class Attachments {
   }
 
   /** The files of a post that the board refused. `expired`: it has dropped one of them, so all that this page can still read are uploaded again. */
-  giveBack(place, files, expired) {
+  async giveBack(place, { files = [], uploads: keys = [] }, expired) {
     this.waiting.delete(place); // the refused post must not go out with the next one
-    for (const sent of files) {
-      const item = this.posted.get(sent.id) ?? { ...this.#item(place, { name: sent.nome, size: sent.tamanho }), share: 1, id: sent.id, sent };
-      if (expired) this.#cancel(item);
-      if (!expired) this.all.push(item);
-      else if (item.file instanceof File) this.all.push({ ...item, share: 0, id: undefined, sent: undefined });
-    }
-    this.forget(files);
-    this.#send();
+    const contents = await Promise.all(keys.map(this.uploads.content));
+    files.forEach((about, index) => {
+      const item = { ...this.#item(place, { name: about.nome, size: about.tamanho }), about };
+      if (about.id && !expired) return this.all.push({ ...item, key: keys[index] ?? item.key });
+      this.uploads.cancel(keys[index]);
+      this.all.push(item);
+      if (contents[index]) this.#upload(item, contents[index], about);
+      else item.problem = say('fileNotKept');
+    });
     this.show();
   }
 
@@ -100,58 +101,39 @@ export class Attachments {
     for (const item of this.#of(from)) item.place = to;
   }
 
-  /** The board has answered the post of these files. */
-  forget(files) {
-    for (const { id } of files) this.posted.delete(id);
-  }
-
-  /** One file after the other, so that the first ones arrive soon. */
+  /** One file after the other, since a photo takes much memory. */
   #send() {
     this.queue = this.queue.then(async () => {
-      const item = this.all.find((each) => !each.sent && !each.problem && !each.question);
+      const item = this.all.find((each) => !each.about && !each.problem && !each.question);
       if (!item) return;
       try {
         const { content, about, preview, isPhoto, uncleaned } = await prepare(item.file, item.whole);
         Object.assign(item, { preview, isPhoto });
+        const limit = this.board.settings.arquivo_max;
+        if (content.size > limit) throw new Refused({ description: say('fileTooLarge', { size: size(limit) }) });
         if (uncleaned && !item.consented) item.question = say(uncleaned === 'video' ? 'videoHasLocation' : 'photoNotCleaned');
-        this.show();
-        if (!item.question) await this.#upload(item, content, about);
+        if (!item.question && this.all.includes(item)) this.#upload(item, content, about);
       } catch (error) {
-        item.problem = error instanceof DOMException ? say('unreadableFile') : this.#problem(error);
-        this.waiting.delete(item.place); // the person decides what to do without this file
+        this.#fail(item, error);
       }
-      if (item.problem || !this.all.includes(item)) this.#cancel(item);
       this.#send();
       this.show();
       this.#finish(item.place);
     });
   }
 
-  async #upload(item, content, about) {
-    await this.cancelling; // this file may need the space of one that was removed
-    const id = await upload(this.user, content, {
-      wanted: () => this.all.includes(item),
-      started: (begun) => (item.id = begun),
-      told: (share) => {
-        Object.assign(item, { share, state: '' });
-        this.show();
-      },
-      delayed: ({ code }) => {
-        item.state = say(code === 'disco_cheio' ? 'diskFull' : 'waitingForBoard');
-        this.show();
-      },
-    });
-    if (id) item.sent = { id, ...about, tamanho: content.size };
+  #upload(item, content, about) {
+    item.about = { ...about, tamanho: content.size, id: '' };
+    const { done } = this.uploads.start(item.key, content);
+    done.then((id) => (item.about.id = id ?? ''), (error) => this.#fail(item, error)).then(() => this.show());
   }
 
-  #cancel({ id }) {
-    if (id) this.cancelling = Promise.all([this.cancelling, Promise.race([cancelUpload(this.user, id), pause(CANCEL_WAIT)])]);
+  #fail(item, error) {
+    item.problem = error instanceof DOMException ? say('unreadableFile') : reason(error);
+    this.waiting.delete(item.place); // the person decides what to do without this file
   }
 
-  /** An upload in progress is cancelled by #send() instead, after its current piece: that might arrive after the cancellation. */
-  #discard(item) {
-    if (item.sent) this.#cancel(item);
-  }
+  #discard = (item) => this.uploads.cancel(item.key);
 
   #consent(item) {
     Object.assign(item, { question: '', consented: true });
@@ -159,8 +141,6 @@ export class Attachments {
     this.show();
     this.changed();
   }
-
-  #problem = (error) => (error.code === 'grande_demais' ? say('fileTooLarge') : reason(error));
 
   #remove(item) {
     this.#discard(item);
@@ -172,14 +152,14 @@ export class Attachments {
 
   /** Photos as they are, or smaller: those that are there begin anew. */
   #startAgain() {
-    const again = ({ place, file, isPhoto, sent, id }) => file instanceof File && (isPhoto || !(sent || id)) && place === this.here();
+    const again = ({ place, file, isPhoto, about }) => file instanceof File && (isPhoto || !about) && place === this.here();
     for (const item of this.all.filter(again)) this.#discard(item);
     this.all = this.all.map((item) => (again(item) ? this.#item(item.place, item.file, item.isPhoto) : item));
     this.#send();
     this.show();
   }
 
-  /** Calls then(files) when all files of a conversation are up. `text` goes out with them. */
+  /** Calls then({files, uploads}) when all files of a conversation are prepared. `text` goes out with them. */
   whenReady(place, text, then) {
     this.waiting.set(place, { text, then });
     this.#finish(place);
@@ -196,12 +176,12 @@ export class Attachments {
   #finish(place) {
     const items = this.#of(place);
     const then = this.waiting.get(place)?.then;
-    if (!then || items.some(({ sent, problem }) => !sent && !problem)) return;
+    if (!then || items.some(({ about, problem }) => !about && !problem)) return;
     this.waiting.delete(place);
     this.all = this.all.filter((each) => each.place !== place);
-    for (const item of items) if (item.sent) this.posted.set(item.sent.id, item);
     this.show();
-    then(items.filter(({ sent }) => sent).map(({ sent }) => sent));
+    const ready = items.filter(({ problem }) => !problem);
+    then(ready.length ? { files: ready.map(({ about }) => about), uploads: ready.map(({ key }) => key) } : {});
   }
 
   any = () => this.#of(this.here()).some(({ problem }) => !problem);
@@ -219,10 +199,10 @@ export class Attachments {
       if (item.question && consent.hidden) speak(`${item.file.name}: ${item.question}`);
       consent.hidden = !item.question;
       row.classList.toggle('asking', Boolean(item.question));
-      about.lastElementChild.textContent = item.problem || item.question || item.state || size(item.file.size);
+      about.lastElementChild.textContent = item.problem || item.question || explainDelay(this.uploads.all.get(item.key)) || size(item.file.size);
       row.classList.toggle('failed', Boolean(item.problem));
-      progress.hidden = Boolean(item.sent || item.problem || item.question);
-      progress.value = item.share;
+      progress.hidden = Boolean(item.about?.id || item.problem || item.question);
+      progress.value = this.uploads.all.get(item.key)?.share ?? 0;
     });
   }
 

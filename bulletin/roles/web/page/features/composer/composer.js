@@ -27,10 +27,10 @@ export class Composer {
    * save(edit) gets a finished edit: see state/writing/edits.js.
    * `sources` are for completion: see features/composer/suggestions.js.
    */
-  constructor(user, { send, save, editLast, latest, chainRoot, typed, ...sources }) {
+  constructor(user, { sender, send, save, editLast, latest, chainRoot, typed, ...sources }) {
     Object.assign(this, { user, send, save, editLast, latest, chainRoot, typed });
     this.answers = new Answers(user);
-    this.attachments = new Attachments(user, () => this.draft, () => this.focus());
+    this.attachments = new Attachments(sender, () => this.draft, () => this.focus());
     this.drafts = new Drafts(user, () => this.draft);
     this.edits = new Edits(user);
     this.editing = null; // the edit that the field shows
@@ -192,7 +192,7 @@ export class Composer {
     const draft = draftOf(name, root?.seq);
     const answered = chosen ?? root;
     // Only a chosen post's author is mentioned: the root's would otherwise be notified of every reply, even after they stopped following.
-    this.send(name, withMention(text, chosen, this.user), { ...(files.length && { files }), ...(answered && { reply: place(answered) }), chain: root?.seq });
+    this.send(name, withMention(text, chosen, this.user), { ...files, ...(answered && { reply: place(answered) }), chain: root?.seq });
     this.drafts.remove(draft, text);
     if (this.answers.get(draft)?.id === chosen?.id) this.answers.delete(draft);
     if (this.editing || draft !== this.draft) return;

@@ -2,21 +2,17 @@
 
 import { ignoreRefusal, insist, read } from '../../api/ask.js';
 import { postAddress } from '../../basics/address.js';
-import { isNavigating } from '../../basics/navigation.js';
+import { parsePlace, placeKey, placeOf } from '../../model/places.js';
 import { PAGE, Posts, followsNews, place, rows } from '../../model/posts.js';
 import { withReactions } from '../../model/reactions.js';
 import { withVotes } from '../../model/votes.js';
 import { Chain } from '../../state/chain.js';
 import { ReplyCounts } from '../../state/reply-counts.js';
-import { Hold } from '../../state/unread/hold.js';
-import { isInBackground } from '../../widgets/attention.js';
-import { placeOf } from '../inbox/search.js';
+import { Reading, isCovered } from './reading.js';
 
 const REREAD = 500; // posts in a page that is read again: the most that the board gives
+const SLOW = 2000; // ms without an answer after which the offline copy is shown
 const DRAW = 100; // ms between two drawings of what others write: a busy channel must leave time for everything else
-
-/** Whether the reader can't see the posts: the page is in the background or about to show others, or a dialog or the sidebar lies over them. */
-export const isCovered = () => isInBackground() || isNavigating() || Boolean(document.querySelector('dialog[open], #conversation[inert]'));
 
 export class Conversation {
   /**
@@ -26,8 +22,8 @@ export class Conversation {
    * `root`: that chain's first post, if it is known.
    * `isThreaded`: the channel is, so the chain has a read position of its own.
    */
-  constructor(name, { board, log, outbox, changed, actions, react, vote, pins, missing, chain, root, isThreaded = false }) {
-    Object.assign(this, { name, board, log, outbox, changed, actions, react, vote, pins, missing, isThreaded });
+  constructor(name, { board, log, sender, changed, actions, react, vote, pins, missing, chain, root, isThreaded = false }) {
+    Object.assign(this, { name, board, log, sender, changed, actions, react, vote, pins, missing, isThreaded });
     this.open = true; // false after the reader went elsewhere: answers that come later are dropped
     this.posts = new Posts();
     this.chain = chain ? new Chain(name.slice(1), chain, root) : null;
@@ -35,14 +31,13 @@ export class Conversation {
     this.counts = name[0] === '#' && !chain ? new ReplyCounts(name.slice(1), this.posts, hooks) : null;
     this.others = new Map(); // posts by their numbers that are answered here, but not loaded
     this.sent = []; // entries of the outbox that are confirmed, while the post itself has not come yet
-    this.readTo = null; // the line "new posts" is after this number
-    this.hold = new Hold(name, board);
+    this.reading = new Reading(this);
+    this.isCopy = false; // the posts are from the offline copy
+    this.isOutdated = false; // they lack events, and must not go into that copy
     this.archived = false;
     this.behind = false;
-    this.guessedStart = null; // the read position at which it was opened before the board had told its own
+    this.guessedStart = undefined; // the read position at which it was opened before the board had told its own
     this.isOlderThanLoad = false; // it was read before the store's cursor was taken, so it may lack changes
-    this.away = false; // posts came while the page was in the background or disconnected
-    this.inOrder = false; // the reader got here without jumping over unread posts, or chose to skip them
     this.loading = 0;
     this.sought = null; // the reader's last request for a certain post: {isLoading}
     this.drawn = 0; // when
@@ -56,20 +51,10 @@ export class Conversation {
     return insist(() => read('history', { ...where, skip_bulk_deleted: true, ...range }), () => this.open);
   }
 
-  /** A reply chain has no read position, except in a threaded channel. */
-  get #tracksReading() {
-    return !this.chain || this.isThreaded;
-  }
-
-  #position() {
-    const { board, chain } = this;
-    return chain ? Math.max(chain.first, board.threadReadTo(chain.channel, chain.first)) : board.readTo(this.name);
-  }
-
   /** Whether this is somebody else's thread that the user has never read, loaded from its first post. */
   #isUnopenedThread() {
     const { board, chain, posts: { items: [top] } } = this;
-    return Boolean(chain) && top?.seq === chain.first && top.user !== board.user && !board.threads.position(chain.channel, chain.first);
+    return Boolean(chain) && top?.seq === chain.first && top.user !== board.user && !board.unread.positions.seq(placeKey(this.name, chain.first));
   }
 
   /** One request after the other, so that the posts stay without gaps. range() may be null: nothing to do any more. */
@@ -79,7 +64,6 @@ export class Conversation {
       const wanted = range();
       const asked = wanted && (this.chain ? insist(() => this.chain.read(wanted), () => this.open) : this.#read(wanted));
       const page = await Promise.resolve(asked).finally(() => (this.loading -= 1));
-      if (page?.apagado_ate) this.board.see(this.name, page.apagado_ate); // what is gone is no news
       if (page) this.#keepQuotes(page);
       if (page) add(page);
     });
@@ -113,7 +97,7 @@ export class Conversation {
   look(number) {
     const sought = { isLoading: !this.posts.items.some((post) => place(post) === number) };
     this.sought = sought;
-    this.inOrder = this.away = false;
+    this.reading.isInOrder = this.reading.wasAway = false;
     if (!sought.isLoading) return this.log.toPost(`post ${number}`);
     this.#open({ since: number - 1, limit: PAGE }, null, number).finally(() => {
       sought.isLoading = false;
@@ -124,16 +108,22 @@ export class Conversation {
   /** Opens at the post with this number, or else at the first unread one, or else at the newest ones. */
   async start(number = null) {
     this.show(); // what is waiting to be sent, even without a connection
-    if (!this.#tracksReading) return this.#open({ limit: PAGE });
+    if (this.board.isOffline) this.showCopy();
+    else setTimeout(() => this.showCopy(), SLOW);
+    if (!this.reading.hasPosition) return this.#open({ limit: PAGE });
     if (this.chain && !this.chain.root) await insist(() => this.chain.loadRoot(), () => this.open);
     if (number) return this.#open({ since: number - 1, limit: PAGE }, null, number);
-    this.guessedStart = this.board.ready ? null : this.#position();
-    return this.#open({ limit: PAGE }, this.#position());
+    this.guessedStart = this.board.ready ? undefined : this.reading.position;
+    return this.#open({ limit: PAGE }, this.reading.position);
   }
 
   #open(range, readTo = null, number = null) {
     const { sought } = this;
     return this.#load(() => range, (page) => {
+      const wasCopy = this.isCopy;
+      this.isCopy = false;
+      if (wasCopy) this.#refresh().catch(ignoreRefusal);
+      if (wasCopy && !number) return; // the reader keeps their place
       if (readTo !== null && sought !== this.sought) return; // a post that was chosen meanwhile wins over the first unread one
       if (number && !page.messages.some((post) => place(post) === number)) {
         this.missing();
@@ -148,8 +138,8 @@ export class Conversation {
       if ('since' in range) this.posts.since(page);
       else if ('before' in range) this.posts.before(page);
       else this.posts.newest(page);
-      this.inOrder = !page.messages.length;
-      this.readTo = this.posts.hasNews(readTo, this.board.user) ? readTo : null;
+      this.reading.isInOrder = !page.messages.length;
+      this.reading.line = this.posts.hasNews(readTo, this.board.user) ? readTo : null;
       this.#draw();
       if (number) this.log.toPost(`post ${number}`);
       else this.log.start();
@@ -174,8 +164,8 @@ export class Conversation {
     };
     this.#load(range, (page) => {
       const { following } = this.log;
-      if ((back || isCovered()) && page.messages.some((post) => place(post) > this.posts.last)) this.#noteAbsence();
-      if (following && page.messages.length) this.inOrder = false;
+      if ((back || isCovered()) && page.messages.some((post) => place(post) > this.posts.last)) this.reading.noteAbsence();
+      if (following && page.messages.length) this.reading.isInOrder = false;
       this.posts.newer(page);
       this.show();
       if (page.more && following) back ? this.start() : this.#open({ limit: PAGE }); // too much to let all of it pass by
@@ -187,6 +177,8 @@ export class Conversation {
     const { event, post, quoted, missed } = change;
     const channel = this.name[0] === '#' ? this.name.slice(1) : '';
     if (post && placeOf(post, this.board.user) !== this.name) return;
+    if (event === 'loading' || (event === 'stale' && (change.channel ?? '') === channel)) this.isOutdated = true;
+    if (event === 'channels' && this.board.isOffline) this.showCopy();
     if (quoted && post.responde < this.posts.first && !this.others.get(quoted.seq)) this.others.set(quoted.seq, quoted);
     if (event === 'post' && missed) this.catchUp(true);
     else if (event === 'post') this.#live(post);
@@ -194,7 +186,7 @@ export class Conversation {
     else if (event === 'reactions' && (change.channel ?? '') === channel) this.#afterLoads(() => this.posts.map((each) => withReactions(each, change)));
     else if (event === 'votes') this.#afterLoads(() => this.posts.map((each) => withVotes(each, change)));
     else if (event === 'channel' && change.channel === channel && change.apagado_ate) this.#afterLoads(() => this.#expire(change.apagado_ate));
-    else if (event === 'channels' && this.guessedStart !== null) this.#correctStart();
+    else if (event === 'channels' && this.guessedStart !== undefined) this.#correctStart();
     else if (event === 'unread' && change.name === this.name) this.#keepUnread();
     else if (event === 'loading') this.isOlderThanLoad = true;
     else if (event === 'loaded' ? this.isOlderThanLoad : change.streams?.includes(channel)) this.#refresh().catch(ignoreRefusal);
@@ -205,15 +197,14 @@ export class Conversation {
 
   /** A post was marked as unread, here or on another device. */
   #keepUnread() {
-    this.hold.begin();
-    if (!this.chain) this.readTo = this.board.readTo(this.name);
+    this.reading.hold();
     this.#drawSoon();
   }
 
   /** Another device may have read further than this browser knew, or marked a post as unread. */
   #correctStart() {
-    if (this.#position() !== this.guessedStart) this.start().catch(ignoreRefusal);
-    this.guessedStart = null;
+    if (this.reading.position !== this.guessedStart) this.start().catch(ignoreRefusal);
+    this.guessedStart = undefined;
   }
 
   #live(post, isLoading = this.loading > 0) {
@@ -221,18 +212,11 @@ export class Conversation {
     if (chain?.root && post.thread && post.thread !== chain.first) return;
     const isInChain = () => post.thread === chain.first || posts.items.some(({ seq }) => seq === post.responde);
     if (chain && !(post.responde && (isLoading || !posts.atStart || isInChain()))) return;
-    if (isCovered()) this.#noteAbsence();
-    if (this.log.following) this.inOrder = false; // many at once may push each other out of view
+    if (isCovered()) this.reading.noteAbsence();
+    if (this.log.following) this.reading.isInOrder = false; // many at once may push each other out of view
     if (isLoading) this.queue.then(() => this.open && place(post) > posts.last && this.#live(post, false));
     else if ((!chain || isInChain()) && posts.live(post, this.log.following, Boolean(chain))) this.#drawSoon();
     else this.catchUp();
-  }
-
-  #noteAbsence() {
-    if (this.away || !this.#tracksReading) return;
-    this.away = true;
-    this.inOrder = false;
-    this.readTo = this.#position();
   }
 
   /** Changes the loaded posts. A page that is on its way may have them as they were before. change() returns whether they look different. */
@@ -273,11 +257,13 @@ export class Conversation {
     this.catchUp(true);
     await this.queue;
     this.counts?.expire();
+    this.isOutdated &&= this.posts.items.length > 0;
     if (!this.posts.items.length) return this.others.clear();
     if (this.chain) await insist(() => this.chain.loadRoot(), () => this.open);
     await this.#reread(this.posts.first, this.posts.last);
     for (const [number, post] of outdated) if (this.others.get(number) === post) this.others.delete(number);
     if (!this.open) return;
+    this.isOutdated = false;
     if (!this.posts.items.length && !this.posts.atEnd) await this.#open({ since: 0, limit: PAGE }); // all that were loaded have expired
     else this.moved(); // the reader may have reached an end meanwhile
   }
@@ -305,13 +291,15 @@ export class Conversation {
     this.sent.push(entry);
   }
 
-  /** The reader chooses to skip what is unread. */
-  async toNewest() {
+  /** `skips`: the reader chooses to skip what is unread. Unseen mentions stay, unless they choose that again at the end. */
+  async toNewest(skips = true) {
+    const wasAtEnd = this.posts.atEnd && this.log.isAtEnd();
     if (!this.posts.atEnd) await this.#open({ limit: PAGE });
     if (!this.open) return;
     this.log.toEnd();
-    this.hold.end();
-    this.inOrder = true;
+    this.reading.release();
+    this.reading.isInOrder = skips;
+    if (skips && wasAtEnd) this.reading.see({ dismissesMentions: true });
     this.moved();
   }
 
@@ -344,27 +332,23 @@ export class Conversation {
     requestAnimationFrame(() => this.open && this.moved());
   }
 
-  /** Whether the reader has jumped over unread posts, such as by a link. */
-  hasSkipped() {
-    if (this.inOrder || !this.#tracksReading || !this.posts.items.length) return false;
-    const [top] = this.log.inView();
-    return this.posts.hasNewsAbove(top, this.#position() ?? Infinity, this.board.user);
+  see() {
+    if (!this.sought?.isLoading && this.reading.see({ isLoading: this.loading > 0 && !this.isCopy })) this.start().catch(ignoreRefusal);
   }
 
-  /** What was on the screen counts as read. The read position is one number, so it can't pass skipped posts, or those that a reply chain leaves out. */
-  see() {
-    if (this.hold.isOn && !this.chain) return;
-    if (isCovered() || this.sought?.isLoading || !this.#tracksReading || !this.board.ready || !this.posts.items.length) return;
-    const isBack = this.away;
-    this.away = false;
-    if (this.hasSkipped()) {
-      if (isBack && this.log.following) this.start().catch(ignoreRefusal);
-      return;
-    }
-    this.inOrder = true;
-    const seen = this.posts.numberAt(this.log.lastSeen(), this.board.user);
-    if (seen && this.chain) this.board.seeThread(this.chain.channel, this.chain.first, seen, this.posts.items);
-    else if (seen) this.board.see(this.name, seen);
+  /** Shows the offline copy of the posts, unless the board has answered. */
+  showCopy() {
+    const { board, chain, posts, reading } = this;
+    const holdsChain = ([key, { items }]) => parsePlace(key).name === this.name && parsePlace(key).root && items.some(({ seq }) => seq === chain.seq);
+    const copy = chain ? [...board.recent.places].find(holdsChain)?.[1] : board.recent.places.get(this.name);
+    if (!copy?.items.length || !this.open || this.isCopy || posts.items.length || posts.atEnd) return;
+    Object.assign(posts, { items: [...copy.items], atStart: copy.atStart, atEnd: copy.atEnd });
+    if (chain) chain.root ??= copy.items[0];
+    this.isCopy = this.isOutdated = true;
+    reading.line = posts.hasNews(reading.position, board.user) ? reading.position : null;
+    this.#draw();
+    this.log.start();
+    this.moved();
   }
 
   show() {
@@ -378,12 +362,15 @@ export class Conversation {
     const there = new Set(this.posts.items.map((post) => post.id));
     this.sent = this.sent.filter((entry) => !there.has(entry.id));
     const belongs = (entry) => entry.to === this.name && (!this.chain || entry.reply === this.chain.root?.seq || this.posts.items.some((post) => post.seq === entry.reply));
-    const waiting = [...this.sent, ...this.outbox.entries()].filter(belongs);
+    const waiting = [...this.sent, ...this.sender.outbox.entries()].filter(belongs);
     const { name, board, actions, react, archived } = this;
     const { user: me, people } = board;
     this.counts?.update();
+    const isCurrent = this.open && board.isLoaded && board.exists(name) && !this.loading && !this.isOutdated;
+    if (isCurrent && this.posts.items.length) board.recent.keep(placeKey(name, this.chain?.first), this.posts);
     const context = {
       me, people, channels: board.labels(), name: board.shown(name), isChannel: name[0] === '#', archived, actions, react,
+      sender: this.sender,
       isGroup: board.isGroup(name),
       answered: (number) => this.answered(number),
       vote: (post, choices) => this.vote(post, choices).then(() => this.queue).then(() => this.open && this.show()),
@@ -393,6 +380,6 @@ export class Conversation {
       chainAddress: (post) => postAddress({ name, post: post.seq, chain: true }, (each) => board.exists(each)),
       chainRoot: this.chain?.root?.seq,
     };
-    this.log.show(rows(this.posts, { me, readTo: this.readTo, waiting, isChain: Boolean(this.chain), hasReplies: context.repliesTo }), context);
+    this.log.show(rows(this.posts, { me, readTo: this.reading.line, waiting, isChain: Boolean(this.chain), hasReplies: context.repliesTo }), context);
   }
 }

@@ -22,6 +22,7 @@ import { filesOf } from '../../widgets/posts/pictures.js';
 import { pollOf } from '../polls/view.js';
 import { Actions, DRAWINGS } from './actions.js';
 import { labelChip } from './reaction-names.js';
+import { showUploadState } from './upload-state.js';
 
 const BLOCKS_MAX = 50; // shown before "Show all"; each costs several elements, however short it is
 const LONG = 3000; // characters after which a text is folded
@@ -123,6 +124,7 @@ export class Log {
         console.error(error);
         showUnformatted(child, row);
       }
+      if (row.entry?.uploads) showUploadState(child, row.entry, context.sender);
       if (row.post) this.actions.set(child, () => (row.post.deleted || row.post.pending?.operation === 'delete' ? {} : context.actions(row.post)));
     });
     // Of all posts and their buttons, only the newest one is reached with the tabulator. The arrows lead to the others.

@@ -5,7 +5,7 @@ import { hasPassword, objection } from '../../api/passwords.js';
 import { find } from '../../basics/dom.js';
 import { say } from '../../basics/sentences.js';
 import { local } from '../../basics/storage.js';
-import { isKnown } from '../../state/unread/marks.js';
+import { isKnown } from '../../state/known-users.js';
 import { boardName, showBoardName } from '../../widgets/board-name.js';
 import { device, endLogin, endLogins, requireCookies } from '../account/account.js';
 import { newPasswordField } from './fields.js';

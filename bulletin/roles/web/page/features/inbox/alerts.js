@@ -1,34 +1,63 @@
 // @ts-check
-// Tells the user of a post that notifies: through a screen reader, or, in the background, with a notification and a sound.
+// Tells the user of posts that notify: through a screen reader, or in the background with a notification and a sound.
 
 import { pause } from '../../api/ask.js';
 import { plainText } from '../../model/formatting/plain.js';
 import { displayName } from '../../model/names/directory.js';
 import { groupLabel, notificationTitle } from '../../model/names/push-title.js';
+import { placeOf } from '../../model/places.js';
 import { isInBackground, notify, speak } from '../../widgets/attention.js';
 import { spokenAuthor } from '../../widgets/people/badge.js';
 import { isPushOn } from '../push/subscription.js';
 import { chime } from './chime.js';
-import { placeOf } from './search.js';
+import { say } from './sentences.js';
 
-const GRACE = 0.5; // seconds that another tab, in which the user is reading the post, has for saying so
+const GRACE_SECONDS = 0.5; // for another tab, in which the user is reading the post, to say so
 
-/**
- * @param {Post} post
- * @param {import('../../state/store.js').Store} board
- * @param {object} hooks
- * @param {boolean} hooks.isOpen Whether the post's conversation is open, and so is read out already.
- * @param {() => Promise<boolean>} hooks.confirm Whether the post still notifies.
- * @param {() => void} hooks.open
- */
-export async function alertTo(post, board, { isOpen, confirm, open }) {
-  const name = placeOf(post, board.user);
-  const author = displayName(post.src ?? post.user);
-  if (!document.hidden && !isOpen) speak(`${spokenAuthor(post)} (${board.shown(name)}): ${plainText(post)}`);
-  await pause(GRACE);
-  if (!isInBackground() || isPushOn(board.user) || !(await confirm()) || board.hasRead(post, name)) return;
-  const others = board.groups.get(post.channel ?? '')?.filter((user) => user !== board.user && user !== post.user);
-  const title = notificationTitle(author, Boolean(post.administrator), name[0] === '#' && !others ? board.shown(name).slice(1) : '');
-  notify(others ? `${title} · ${groupLabel(others.map(displayName))}` : title, plainText(post), post.id, open);
-  await chime();
+export class Alerts {
+  /** @type {(Post | string)[]} The posts of an outage, or their conversations if their events are lost. */
+  #missed = [];
+
+  /**
+   * @param {import('../../state/store.js').Store} board
+   * @param {import('./inbox.js').Hooks} hooks
+   */
+  constructor(board, hooks) {
+    this.board = board;
+    this.hooks = hooks;
+  }
+
+  /** @param {Change} change */
+  follow(change) {
+    if (change.event === 'counts') for (const name of change.news ?? []) this.#addMissed(name);
+    if (change.event !== 'post' || !change.isNew || !this.board.unread.notifies(change.post)) return;
+    const { post } = change;
+    const name = placeOf(post, this.board.user);
+    if (change.missed) return this.#addMissed(post);
+    if (!document.hidden && name !== this.hooks.current()) speak(`${spokenAuthor(post)} (${this.board.shown(name)}): ${plainText(post)}`);
+    pause(GRACE_SECONDS).then(() => this.#alert([post]));
+  }
+
+  /** @param {Post | string} news All that a reconnection brings shares one alert. */
+  #addMissed(news) {
+    if (this.#missed.push(news) === 1) pause(GRACE_SECONDS).then(() => this.#alert(this.#missed.splice(0)));
+  }
+
+  /** @param {(Post | string)[]} candidates The last one that is still unread is shown. */
+  async #alert(candidates) {
+    const { board, hooks } = this;
+    const news = candidates.filter((each) => (typeof each === 'string' ? board.unread.count(each) : board.unread.notifies(each))).at(-1);
+    if (!news || !isInBackground() || isPushOn(board.user)) return;
+    if (typeof news === 'string') notify(board.shown(news), say('missedPosts'), news, () => hooks.go(news));
+    else notify(this.#title(news), plainText(news), news.id, () => hooks.open(news));
+    await chime();
+  }
+
+  /** @param {Post} post */
+  #title({ channel, src, user, administrator = false }) {
+    const { board } = this;
+    const others = board.groups.get(channel ?? '')?.filter((member) => member !== board.user && member !== user);
+    const title = notificationTitle(displayName(src ?? user), administrator, channel && !others ? board.shown(`#${channel}`).slice(1) : '');
+    return others ? `${title} · ${groupLabel(others.map(displayName))}` : title;
+  }
 }

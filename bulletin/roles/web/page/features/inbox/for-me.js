@@ -81,7 +81,7 @@ export class ForMe {
   show() {
     const { board } = this;
     const channels = [...board.channels.keys()];
-    showCount(this.#badge, channels.reduce((sum, channel) => sum + board.addressed(`#${channel}`), 0), 'unread');
+    showCount(this.#badge, channels.reduce((sum, channel) => sum + board.unread.mentions(`#${channel}`).size, 0), 'unread');
     if (!this.dialog.open) return;
     const rows = (this.#posts ?? []).filter((post) => board.channels.has(post.channel ?? '')).map((post) => {
       const name = `#${post.channel}`;
@@ -90,7 +90,7 @@ export class ForMe {
     });
     arrange(this.#list, rows, (/** @type {typeof rows[0]} */ row) => this.#item(row), (/** @type {HTMLElement} */ item, /** @type {typeof rows[0]} */ { post, name }) => {
       const dot = /** @type {HTMLElement} */ (item.querySelector('.dot'));
-      dot.hidden = !board.unread(name) || board.hasRead(post, name);
+      dot.hidden = !board.unread.mentions(name).has(post.seq);
     });
     this.#empty.hidden = this.#posts === null || rows.length > 0;
   }

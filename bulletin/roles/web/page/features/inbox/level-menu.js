@@ -3,7 +3,7 @@
 
 import { write } from '../../api/ask.js';
 import { element, icon } from '../../basics/dom.js';
-import { EVERYTHING, LEVEL_ICONS, MENTIONS, MUTED } from '../../model/levels.js';
+import { EVERYTHING, LEVEL_ICONS, MENTIONS, MUTED, NEW_THREADS } from '../../model/levels.js';
 import { itemForKey } from '../../widgets/arrows.js';
 import { reason } from '../../widgets/question.js';
 import { toast } from '../../widgets/toast.js';
@@ -11,9 +11,9 @@ import { say } from './sentences.js';
 
 /** @typedef {import('../../model/levels.js').Level} Level */
 
-const NAMES = /** @type {const} */ ({ [EVERYTHING]: 'everything', [MENTIONS]: 'mentions', [MUTED]: 'muted' });
+const NAMES = /** @type {const} */ ({ [EVERYTHING]: 'everything', [NEW_THREADS]: 'threads', [MENTIONS]: 'mentions', [MUTED]: 'muted' });
 /** @type {Level[]} */
-const LEVELS = [EVERYTHING, MENTIONS, MUTED];
+const LEVELS = [EVERYTHING, NEW_THREADS, MENTIONS, MUTED];
 const CHECK = 'm4.5 10.5 3.5 3.5 7.5-8';
 
 export class LevelMenu {
@@ -56,7 +56,7 @@ export class LevelMenu {
     const channel = this.#channel;
     const usual = board.usualLevel(channel);
     this.#heading.textContent = say('notificationsIn', { name: board.shown(`#${channel}`) });
-    this.#menu.replaceChildren(...LEVELS.map((level) => {
+    this.#menu.replaceChildren(...LEVELS.filter((level) => level !== NEW_THREADS || level === usual).map((level) => {
       const isChosen = level === board.level(channel);
       const onclick = () => this.#choose(channel, level);
       return element('button', { type: 'button', className: 'plain', role: 'menuitemradio', 'aria-checked': isChosen, 'data-level': level, autofocus: isChosen, onclick },
@@ -85,7 +85,7 @@ export class LevelMenu {
   async #choose(channel, level) {
     this.#dialog.close();
     try {
-      await write('set', { user: this.board.user, setting: 'avisos', which: channel, value: level });
+      await write('set', { user: this.board.user, setting: 'avisos', which: channel, value: level === NEW_THREADS ? null : level });
     } catch (error) {
       toast(say('notSaved', { reason: reason(error) }));
       return;

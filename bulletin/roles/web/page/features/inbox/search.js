@@ -6,6 +6,7 @@ import { arrange, element, find } from '../../basics/dom.js';
 import { say } from '../../basics/sentences.js';
 import { spread } from '../../basics/spread.js';
 import { searchTerms } from '../../model/formatting/highlight.js';
+import { placeOf } from '../../model/places.js';
 import { preview, previewKey } from '../../widgets/posts/preview.js';
 import { reason } from '../../widgets/question.js';
 
@@ -21,9 +22,6 @@ const PROBLEMS = {
   filtros_demais: 'filterTooMany',
   outro_canal: 'filterOtherChannel',
 };
-
-/** The conversation that a post belongs to. */
-export const placeOf = (post, me) => (post.type === 'user' ? `@${post.src === me ? post.dst : post.src}` : `#${post.channel}`);
 
 export class Search {
   #insist = serialReads(find('search-state'));

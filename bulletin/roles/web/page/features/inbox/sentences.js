@@ -33,6 +33,10 @@ export const say = sentenceTable({
   allWillBeDenied: 'Only moderators can notify everybody in this channel. Mention people by name instead.',
   outsiders: 'Not notified: {names}. Only the two of you see this conversation.',
   dismiss: 'Dismiss',
+  threads: 'New threads',
+  threadsHelp: 'Each new thread, and also mentions and replies',
+  threadsSet: 'New threads in {name} will notify you.',
+  missedPosts: 'New messages have arrived.',
 }, {
   forMe: 'Para mim',
   empty: 'Nada para você ainda',
@@ -64,4 +68,8 @@ export const say = sentenceTable({
   allWillBeDenied: 'Só moderadores podem notificar todos neste canal. Mencione as pessoas pelo nome.',
   outsiders: 'Sem notificação para {names}. Só vocês dois veem esta conversa.',
   dismiss: 'Dispensar',
+  threads: 'Novos tópicos',
+  threadsHelp: 'Cada novo tópico, além de menções e respostas',
+  threadsSet: 'Novos tópicos em {name} vão notificar você.',
+  missedPosts: 'Chegaram novas mensagens.',
 });

@@ -2,7 +2,7 @@
 // The sidebar's button that marks everything as read.
 
 import { find, icon } from '../../basics/dom.js';
-import { savePositions } from '../../state/unread/read-positions.js';
+import { savePositions } from '../../state/unread/requests.js';
 import { toast } from '../../widgets/toast.js';
 import { say } from './sentences.js';
 
@@ -19,11 +19,13 @@ export function offerAllRead(board, button) {
   button.append(icon(CHECKS));
   button.onclick = () => {
     if (document.activeElement === button) find('for-me-open')?.focus();
-    board.seeAll();
+    board.unread.seeAll();
     savePositions(board);
     toast(say('allRead'));
   };
   return () => {
-    button.hidden = !board.mayHaveAnyUnread();
+    // The count of a threaded channel leaves out the replies that its list has shown as new.
+    const hasNewReplies = (/** @type {string} */ channel) => (board.channels.get(channel) ?? 0) > board.unread.readTo(`#${channel}`);
+    button.hidden = !board.unread.totals().count && ![...board.threaded].some(hasNewReplies);
   };
 }

@@ -24,14 +24,14 @@ const groupsOf = (board) => [...board.groups.keys()].filter((channel) => board.c
  * @param {string} [current]
  */
 export function recentConversations(board, current = '') {
-  const times = board.activity.all();
+  const { latest, unread } = board;
   const drafted = withDrafts(board);
-  const partners = [...[...board.received.keys()].map((user) => `@${user}`), ...Object.keys(board.read), ...times.keys(), ...drafted].filter((name) => name[0] === '@');
+  const partners = [...[...unread.posts.keys()].filter(unread.count), ...unread.positions.all.keys(), ...latest.keys(), ...drafted].filter((name) => name[0] === '@');
   const open = current[0] === '@' || board.isGroup(current) ? [current] : [];
   return [...new Set([...partners, ...groupsOf(board), ...open])]
     .filter((name) => board.exists(name) && name !== `@${board.user}`)
-    .sort((a, b) => (times.get(b) ?? 0) - (times.get(a) ?? 0))
-    .filter((name, index) => index < RECENT || name === current || board.unread(name) || drafted.includes(name));
+    .sort((a, b) => (latest.get(b)?.clock ?? 0) - (latest.get(a)?.clock ?? 0))
+    .filter((name, index) => index < RECENT || name === current || unread.count(name) || drafted.includes(name));
 }
 
 /**
@@ -41,7 +41,7 @@ export function recentConversations(board, current = '') {
  * @param {number} most
  */
 export function findConversations(board, text, most) {
-  const hasHistory = (/** @type {string} */ user) => board.received.has(user) || `@${user}` in board.read;
+  const hasHistory = (/** @type {string} */ user) => board.unread.posts.has(`@${user}`) || board.latest.has(`@${user}`);
   const others = [...board.people].filter((user) => user !== board.user && (!board.removed.has(user) || hasHistory(user)));
   const { names, left } = choose(others, text, hasHistory, most, displayName);
   const fits = (/** @type {string} */ user) => user !== board.user && fold(`${user} ${displayName(user)}`).includes(fold(text));

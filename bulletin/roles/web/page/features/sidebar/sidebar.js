@@ -5,7 +5,6 @@ import { address } from '../../basics/address.js';
 import { arrange, element, find, icon } from '../../basics/dom.js';
 import { say } from '../../basics/sentences.js';
 import { choose } from '../../basics/text.js';
-import { EVERYTHING } from '../../model/levels.js';
 import { GROUP_ICON } from '../../model/names/group-title.js';
 import { say as sayOfNames } from '../../model/names/sentences.js';
 import { newCount, showCount } from '../../widgets/count.js';
@@ -149,7 +148,7 @@ export class Sidebar {
     const { board } = this;
     const filter = find('filter').value.trim();
     find('leave').textContent = say(this.account.proven ? 'logOutHere' : 'leave');
-    const important = (mark) => (name) => board.unread(mark + name) > 0 || this.current() === mark + name;
+    const important = (mark) => (name) => board.unread.count(mark + name) > 0 || this.current() === mark + name;
     const { sign, text } = parseFilter(filter);
     const channels = choose(sign === '@' ? [] : board.namedChannels(), text, important('#'), MOST, (name) => board.shown(`#${name}`).slice(1));
     channels.names.sort((a, b) => board.archived.has(a) - board.archived.has(b));
@@ -173,8 +172,8 @@ export class Sidebar {
       this.inSight = here; // once: the person may scroll away from it
       open.scrollIntoView({ block: 'nearest' });
     }
-    showCount(find('elsewhere'), board.news().calls - (here && !board.isThreaded(here) ? board.calls(here) : 0), 'unreadForYou');
-    const hasNotified = (channel) => `#${channel}` !== here && board.level(channel) === EVERYTHING && board.unread(`#${channel}`) > 0;
+    showCount(find('elsewhere'), board.unread.totals().calls - (here && !board.isThreaded(here) ? board.unread.calls(here) : 0), 'unreadForYou');
+    const hasNotified = (channel) => `#${channel}` !== here && board.unread.isProminent(`#${channel}`) && board.unread.count(`#${channel}`) > 0;
     this.dot.hidden = !find('elsewhere').hidden || !board.namedChannels().some(hasNotified);
     this.showAllRead();
     this.pointToUnread();
@@ -208,7 +207,7 @@ export class Sidebar {
       }
       if (key === this.current()) link.setAttribute('aria-current', 'page');
       else link.removeAttribute('aria-current');
-      const unread = this.board.unread(key);
+      const unread = this.board.unread.count(key);
       const here = key[0] === '@' && this.board.here.has(key.slice(1));
       const kind = key[0] === '@' || isGroup ? '' : this.board.secret.has(key.slice(1)) ? 'private' : this.board.announcements.has(key.slice(1)) ? 'announcements' : this.board.isThreaded(key) ? 'threads' : '';
       link.classList.toggle('here', here);
@@ -219,7 +218,7 @@ export class Sidebar {
       if (kind !== (sign.dataset.kind ?? '')) sign.replaceChildren(kind ? icon(SIGNS[kind]) : '#');
       sign.dataset.kind = kind;
       link.classList.toggle('unread', unread > 0);
-      const calls = this.board.calls(key);
+      const calls = this.board.unread.calls(key);
       const [unreadBadge, callsBadge] = link.querySelectorAll('.count');
       showCount(unreadBadge, unread > calls ? unread : 0, 'unread');
       showCount(callsBadge, calls, 'unreadForYou');

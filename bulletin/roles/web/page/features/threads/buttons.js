@@ -4,7 +4,7 @@
 import { element, find, icon } from '../../basics/dom.js';
 import { LEVEL_ICONS, MENTIONS, MUTED } from '../../model/levels.js';
 import { isSamePost, withChanges } from '../../model/pending.js';
-import { UNFOLLOWED, rootOf } from '../../state/unread/thread-marks.js';
+import { UNFOLLOWED, rootOf } from '../../model/places.js';
 import { toast } from '../../widgets/toast.js';
 import { CHECK } from './card.js';
 import { say } from './sentences.js';
@@ -71,7 +71,7 @@ export class ThreadButtons {
   #follows(root) {
     const pending = this.hooks.pending().filter(({ operation, target }) => operation === 'follow' && isSamePost(target, root)).at(-1);
     if (pending) return !pending.fields.remove;
-    const after = this.board.threads.followsAfter(root.channel ?? '', rootOf(root) ?? root.seq);
+    const after = this.board.unread.followsAfter(root.channel ?? '', rootOf(root) ?? root.seq);
     return after === undefined ? this.#isMine(root) : after !== UNFOLLOWED;
   }
 
@@ -83,10 +83,10 @@ export class ThreadButtons {
   followed({ target: { channel = '' }, fields: { remove: stops } }, { seq }) {
     const { board } = this;
     toast(say(stops ? 'unfollowed' : board.isMuted(channel) ? 'followedInMuted' : 'followed'));
-    const after = board.threads.followsAfter(channel, seq);
+    const after = board.unread.followsAfter(channel, seq);
     if (after !== undefined && (after === UNFOLLOWED) === stops) return;
     // The event may take a second.
     const following = stops ? UNFOLLOWED : (board.channels.get(channel) ?? seq);
-    board.apply({ event: 'thread', channel, seq, following, read: board.threads.position(channel, seq) || null });
+    board.unread.setFollowing(channel, seq, following);
   }
 }

@@ -10,6 +10,8 @@ export class Overview extends Conversation {
 
   confirmed() {}
 
+  showCopy() {}
+
   async toNewest() {}
 
   show() {

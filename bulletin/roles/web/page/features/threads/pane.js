@@ -3,16 +3,18 @@
 
 import { address, postAddress } from '../../basics/address.js';
 import { arrange, element, find, icon } from '../../basics/dom.js';
+import { LIST } from '../../model/places.js';
 import { ThreadList } from '../../state/thread-list.js';
-import { LIST } from '../../state/unread/thread-marks.js';
 import { ScrollAnchor } from '../../widgets/anchor.js';
 import { itemForKey } from '../../widgets/arrows.js';
 import { THREADS_SIGN } from '../channels/kind.js';
-import { isCovered } from '../conversation/conversation.js';
+import { isCovered } from '../conversation/reading.js';
 import { newCard, updateCard } from './card.js';
 import { say } from './sentences.js';
 
 const TOP = 80; // pixels that may be scrolled out of view while the newest thread still counts as seen
+const VIEWS = /** @type {const} */ (['all', 'open', 'replies']);
+const LABELS = /** @type {const} */ ({ all: 'all', open: 'onlyOpen', replies: 'byReply' });
 const PLUS = 'M10 4v12M4 10h12';
 
 /** @typedef {{id: string, to: string, text: string, time: number, reply?: number, files?: Attachment[]}} Entry An entry of the outbox. */
@@ -26,8 +28,11 @@ export class ThreadPane {
   #listedBefore;
   /** @type {number | undefined} The root of the open thread. */
   #current;
-  #filters = [false, true].map((onlyOpen) =>
-    element('button', { type: 'button', id: onlyOpen ? 'threads-open' : 'threads-all', className: 'plain', onclick: () => this.#filter(onlyOpen) }, say(onlyOpen ? 'onlyOpen' : 'all')));
+  /** Shows that the channel had unread replies, which may be in threads far down the list. */
+  #dot = element('span', { className: 'dot', role: 'img', 'aria-label': say('newReplies'), hidden: true });
+  #filters = VIEWS.map((view) =>
+    element('button', { type: 'button', id: `threads-${view}`, className: 'plain', onclick: () => this.#filter(view) },
+      say(LABELS[view]), view === 'replies' ? this.#dot : ''));
   #start = element('a', { id: 'threads-new' }, icon(PLUS), say('start'));
   #items = element('ol', { className: 'previews' });
   #empty = element('div', { className: 'empty', hidden: true }, icon(THREADS_SIGN), element('h2'), element('p', { className: 'muted' }));
@@ -67,7 +72,8 @@ export class ThreadPane {
     if (channel === (this.list?.channel ?? '')) return;
     this.#sent = [];
     this.#listedBefore = this.#current = undefined;
-    this.#replaceList(channel, false);
+    this.#dot.hidden = true;
+    this.#replaceList(channel, 'all');
   }
 
   /** @param {Change} change */
@@ -94,8 +100,8 @@ export class ThreadPane {
   show(current) {
     const { list, board } = this;
     if (!list) return;
-    if (board.ready) this.#listedBefore ??= board.threadReadTo(list.channel, LIST);
-    const forUser = board.addressed(`#${list.channel}`) ? board.mentions.rootsAfter(list.channel, board.read[`#${list.channel}`] ?? 0) : [];
+    if (board.ready) this.#listedBefore ??= board.unread.readTo(`#${list.channel}`, LIST);
+    const forUser = [...board.unread.mentions(`#${list.channel}`).values()];
     const cards = [...this.#waiting(list), ...list.threads.map((thread) => this.#card(list.channel, thread, forUser))];
     this.#anchor.keep(() => arrange(this.#items, cards, newCard, (/** @type {HTMLElement} */ item, /** @type {import('./card.js').Card} */ card) => {
       updateCard(item, card, board.user);
@@ -108,7 +114,7 @@ export class ThreadPane {
     if (current !== this.#current && current !== 0) this.#moveTo(current);
     this.#older.hidden = !list.hasOlder;
     this.#empty.hidden = !list.isLoaded || list.hasOlder || cards.length > 0;
-    this.#empty.children[1].textContent = say(list.onlyOpen ? 'noneOpen' : 'none');
+    this.#empty.children[1].textContent = say(list.onlyOpen ? 'noneOpen' : list.view === 'replies' ? 'noReplies' : 'none');
     this.#empty.children[2].textContent = say(list.onlyOpen ? 'noneOpenHelp' : 'noneHelp');
     this.#see();
   }
@@ -121,21 +127,23 @@ export class ThreadPane {
     if (!current && document.activeElement === document.body) link?.focus(); // on a phone, the composer doesn't take the focus
   }
 
-  /** @param {boolean} onlyOpen */
-  #filter(onlyOpen) {
-    if (this.list && this.list.onlyOpen !== onlyOpen) this.#replaceList(this.list.channel, onlyOpen);
+  /** @param {typeof VIEWS[number]} view */
+  #filter(view) {
+    if (view === 'replies') this.#dot.hidden = true;
+    if (this.list && this.list.view !== view) this.#replaceList(this.list.channel, view);
+    this.changed();
   }
 
   /**
    * @param {string} channel
-   * @param {boolean} onlyOpen
+   * @param {typeof VIEWS[number]} view
    */
-  #replaceList(channel, onlyOpen) {
+  #replaceList(channel, view) {
     this.list?.close();
-    this.list = channel ? new ThreadList(this.board, channel, onlyOpen, this.changed) : null;
+    this.list = channel ? new ThreadList(this.board, channel, view, this.changed) : null;
     this.#items.replaceChildren();
     this.#empty.hidden = this.#older.hidden = true;
-    this.#filters.forEach((button, index) => button.setAttribute('aria-pressed', Boolean(index) === onlyOpen));
+    this.#filters.forEach((button, index) => button.setAttribute('aria-pressed', VIEWS[index] === view));
   }
 
   /** @param {Entry} entry */
@@ -167,7 +175,7 @@ export class ThreadPane {
   #card(channel, thread, forUser) {
     const { board } = this;
     const { seq, user } = thread.post;
-    const readTo = board.ready ? board.threadReadTo(channel, seq) : Infinity;
+    const readTo = board.ready ? board.unread.readTo(`#${channel}`, seq) : Infinity;
     const isNew = user !== board.user && seq > Math.max(readTo, this.#listedBefore ?? 0);
     const href = postAddress({ name: `#${channel}`, post: seq, chain: true }, (name) => board.exists(name));
     const calls = forUser.filter((root) => root === seq).length;
@@ -179,7 +187,10 @@ export class ThreadPane {
     const { list, board } = this;
     if (!list?.isLoaded || this.#listedBefore === undefined || this.#scroller.scrollTop > TOP) return;
     if (isCovered() || getComputedStyle(this.#section).visibility === 'hidden') return;
-    if (board.seeThread(list.channel, LIST, board.channels.get(list.channel) ?? 0)) this.changed();
+    if (list.view === 'replies') return; // it doesn't show new threads
+    const name = `#${list.channel}`;
+    if (board.unread.count(name) > list.threads.filter(({ post }) => board.unread.has(post)).length) this.#dot.hidden = false;
+    board.unread.see(name, board.channels.get(list.channel) ?? 0, LIST);
   }
 
   /** @returns {HTMLAnchorElement[]} */

@@ -35,6 +35,7 @@ export const say = sentenceTable({
   unfollowed: 'You no longer follow this thread.',
   resolve: 'Resolve',
   reopen: 'Reopen',
+  byReply: 'Replies',
 }, {
   kind: 'Tipo de canal',
   discussion: 'Discussão',
@@ -68,4 +69,5 @@ export const say = sentenceTable({
   unfollowed: 'Você deixou de seguir este tópico.',
   resolve: 'Resolver',
   reopen: 'Reabrir',
+  byReply: 'Respostas',
 });

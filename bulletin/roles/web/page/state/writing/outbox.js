@@ -1,93 +1,174 @@
-// What a person sent and the board has not confirmed yet: new posts, and changes of posts. It survives a reload and a lost connection.
+// @ts-check
+// The user's posts and changes that the board has not confirmed. They survive a reload and an outage.
 //
 // Each entry has its own key in the browser's storage, so several tabs can add and remove at the same time.
-// Each tab sends all entries, oldest first. The board runs a request with the same id once, so sending one twice does no harm.
+// Each tab sends all entries, oldest first. The board deduplicates them by their ids.
 
-import { Unavailable, ignoreRefusal, insist, random, write } from '../../api/ask.js';
+import { Refused, Unavailable, ignoreRefusal, insist, random, write } from '../../api/ask.js';
 import { backOff } from '../../api/backoff.js';
 import { local, secretOf } from '../../basics/storage.js';
+import { Uploads } from './uploads.js';
+
+/**
+ * @typedef {object} NewPost
+ * @property {string} to The conversation.
+ * @property {string} text
+ * @property {Attachment[]} [files] One has an empty id until it is uploaded.
+ * @property {string[]} [uploads] For each file, its key in `Uploads`.
+ * @property {number} [reply] The post that it answers.
+ * @property {number} [chain] The root of the reply chain in which it was written.
+ *
+ * @typedef {{id: string, time: number, board?: string}} Stamp
+ * @typedef {NewPost & Stamp} PostEntry
+ * @typedef {import('../../model/pending.js').PostChange & Stamp & {name: string, edit?: Edit}} ChangeEntry
+ * @typedef {import('./edits.js').Edit} Edit
+ * @typedef {PostEntry | ChangeEntry} Entry
+ */
+
+/** @param {PostEntry} entry */
+export const isUploading = ({ files = [] }) => files.some(({ id }) => !id);
 
 export class Outbox {
-  /** send(entry) is a promise of the board's answer. `sent` and `refused` are called in one tab for each entry. */
-  constructor(user, { send, sent, refused }) {
-    Object.assign(this, { user, send, sent, refused });
+  #count = 0;
+  /** @type {Promise<void> | null} */
+  #sending = null;
+  /** @type {Set<string>} The ids of the entries whose files this tab is uploading. */
+  #uploading = new Set();
+
+  /**
+   * @param {string} user
+   * @param {object} hooks For each entry, `sent` or `refused` is called in one tab.
+   * @param {(entry: Entry) => Promise<any>} hooks.send
+   * @param {(entry: Entry, answer: any) => void} hooks.sent
+   * @param {(entry: Entry, error: any) => void} hooks.refused
+   */
+  constructor(user, hooks) {
+    this.user = user;
+    this.hooks = hooks;
+    this.uploads = new Uploads(user);
     this.prefix = `outbox/${encodeURIComponent(user)}/`;
     const kept = local.get(secretOf(user)) ?? random(24);
     local.set(secretOf(user), kept);
-    this.mark = kept.slice(0, 8); // the ids of this browser's posts begin with it, so that it knows them again
-    this.secret = kept.slice(8); // goes with each post, and lets this browser change it
+    /** Begins the ids of this browser's posts. */
+    this.mark = kept.slice(0, 8);
+    /** Goes with each post, and lets this browser change it without a password. */
+    this.secret = kept.slice(8);
     this.session = this.mark + random(8);
-    this.count = 0;
-    this.sending = null;
-    this.#adopt(`waiting/${encodeURIComponent(user)}/`);
-  }
-
-  /** An earlier version kept its posts under another prefix. Its open tabs must not see our entries, which they would mishandle. */
-  #adopt(prefix) {
-    for (const key of local.keys(prefix)) {
+    // An earlier version had this prefix. Its open tabs would mishandle our entries.
+    for (const key of local.keys(`waiting/${encodeURIComponent(user)}/`)) {
       const entry = local.get(key);
       local.remove(key);
-      if (entry) local.set(this.prefix + key.slice(prefix.length), entry);
+      if (entry) local.set(key.replace('waiting', 'outbox'), entry);
     }
   }
 
-  /** An id for a request that takes effect once, however often it is sent. */
-  newId = () => `${this.session}:${++this.count}`;
+  /** Returns an id for a request that takes effect once, however often it is sent. */
+  newId = () => `${this.session}:${++this.#count}`;
 
-  /** All entries, oldest first. */
+  /** @returns {Entry[]} Oldest first. */
   entries() {
     const entries = local.keys(this.prefix).map((key) => JSON.parse(local.get(key)));
     return entries.filter(Boolean).sort((a, b) => a.time - b.time || (a.id < b.id ? -1 : 1));
   }
 
-  /** The entries that are no new posts: see model/pending.js. */
-  changes = () => this.entries().filter((entry) => entry.operation);
+  changes = () => this.entries().filter((entry) => 'operation' in entry);
 
+  posts = () => this.entries().filter((entry) => 'to' in entry);
+
+  /** Returns the entries that wait only for the board. An upload holds up the later posts of its conversation. */
+  sendable() {
+    const blocked = new Set();
+    return this.entries().filter((entry) => {
+      if ('to' in entry && isUploading(entry)) blocked.add(entry.to);
+      return !('to' in entry && blocked.has(entry.to));
+    });
+  }
+
+  /** Whether closing the page would lose an entry or one of its files. */
+  get isVolatile() {
+    const keys = this.posts().filter(isUploading).flatMap(({ uploads = [] }) => uploads);
+    return local.risks(this.prefix) || keys.some((key) => this.uploads.all.get(key)?.isVolatile);
+  }
+
+  /** @type {(post: Post) => boolean} */
   isMine = (post) => Boolean(post.id?.startsWith(this.mark));
 
-  /** Keeps a change, or a new post: {to, text}, its `files`, the number of the post that it answers (`reply`), and the `chain` in which it was written. */
+  /** @param {(NewPost | Omit<ChangeEntry, keyof Stamp>) & {board?: string}} content */
   add(content) {
-    const last = this.entries().at(-1);
-    const time = Math.max(Date.now(), last ? last.time + 1 : 0); // the order stays even if the clock is set back
+    const time = Math.max(Date.now(), (this.entries().at(-1)?.time ?? 0) + 1); // the clock may be set back
     const entry = { id: this.newId(), time, ...content };
     local.set(this.prefix + entry.id, JSON.stringify(entry));
+    if ('uploads' in entry) for (const key of entry.uploads ?? []) this.uploads.persist(key);
     this.flush();
-    return entry;
   }
 
-  #remove(entry) {
-    const there = local.get(this.prefix + entry.id) !== null;
+  /** @param {Entry} entry Returns false if another tab has removed it first. */
+  remove(entry) {
+    const isThere = local.get(this.prefix + entry.id) !== null;
     local.remove(this.prefix + entry.id);
-    return there;
+    return isThere;
   }
 
-  /** Removes and returns the entries that may have been made for a board that is gone. */
+  /** @param {string} boardId Removes and returns the entries that may have been made for this lost board. */
   withdraw(boardId) {
-    return this.entries().filter((entry) => (entry.board ?? boardId) === boardId && this.#remove(entry));
+    return this.entries().filter((entry) => (entry.board ?? boardId) === boardId && this.remove(entry));
   }
 
-  /** A 401 can also mean that only this request needs a password. It must not hold up the others then. */
-  async #hasLoginEnded(error) {
-    return error.doubtsLogin && !(await insist(() => write('login', { user: this.user })).catch(ignoreRefusal));
-  }
-
-  /** Sends all entries. The promise is kept when none is left, or when they have to wait for the next login. */
+  /** Sends all entries. It resolves when the rest have to wait for an upload or for the next login. */
   flush() {
-    this.sending ??= this.#flush().finally(() => (this.sending = null));
-    return this.sending;
+    for (const entry of this.posts()) if (isUploading(entry) && !this.#uploading.has(entry.id)) this.#upload(entry);
+    // It starts in a later microtask, so that `#sending` is set before it can end.
+    return (this.#sending ??= Promise.resolve().then(() => this.#sendAll()));
   }
 
-  async #flush() {
-    for (let entry, failures = 0; (entry = this.entries()[0]); ) {
-      try {
-        const answer = await this.send(entry);
-        failures = 0;
-        if (this.#remove(entry)) this.sent(entry, answer);
-      } catch (error) {
-        if (error instanceof Unavailable) await backOff(error.after, failures++);
-        else if (await this.#hasLoginEnded(error)) return;
-        else if (this.#remove(entry)) this.refused(entry, error);
+  async #sendAll() {
+    try {
+      for (let entry, failures = 0; (entry = this.sendable()[0]); ) {
+        try {
+          const answer = await this.hooks.send(entry);
+          failures = 0;
+          if (this.remove(entry)) this.hooks.sent(entry, answer);
+        } catch (error) {
+          if (error instanceof Unavailable) await backOff(error.after, failures++);
+          else if (await this.#hasLoginEnded(error)) return;
+          else if (this.remove(entry)) this.hooks.refused(entry, error);
+        }
       }
+    } finally {
+      this.#sending = null;
     }
+  }
+
+  /** @param {PostEntry} entry If several tabs upload one file, the first to finish wins. */
+  async #upload(entry) {
+    const { uploads } = this;
+    /** @type {() => Required<PostEntry> | null} */
+    const stored = () => JSON.parse(local.get(this.prefix + entry.id));
+    this.#uploading.add(entry.id);
+    try {
+      for (const [index, key] of (entry.uploads ?? []).entries()) {
+        const content = await uploads.content(key);
+        if (stored()?.files[index].id !== '') continue;
+        if (!content) throw new DOMException('The file was not stored.', 'NotFoundError');
+        const id = await (uploads.all.get(key) ?? uploads.start(key, content)).done;
+        const current = stored();
+        if (id && current?.files[index].id === '') {
+          current.files[index].id = id;
+          local.set(this.prefix + entry.id, JSON.stringify(current));
+        } else if (current) uploads.freeOnBoard(id ?? undefined);
+      }
+    } catch (error) {
+      if (await this.#hasLoginEnded(error)) return;
+      const current = stored();
+      if (current && isUploading(current) && this.remove(current)) this.hooks.refused(current, error);
+    }
+    this.#uploading.delete(entry.id);
+    this.flush();
+  }
+
+  /** @param {unknown} error A 401 can also mean that only this request needs a password. */
+  async #hasLoginEnded(error) {
+    const logIn = () => write('login', { user: this.user });
+    return error instanceof Refused && error.doubtsLogin && !(await insist(logIn).catch(ignoreRefusal));
   }
 }

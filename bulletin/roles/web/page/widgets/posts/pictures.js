@@ -32,7 +32,7 @@ export function filesOf(files, user, waiting) {
     return player(kind, file, address(file));
   };
   const row = element('div', { className: pictures.length > 1 ? 'row many' : 'row' }, ...pictures.map((file) => picture(file, address(file), pictures.length === 1, waiting)));
-  return element('div', { className: 'files' }, ...(pictures.length ? [row] : []), ...others.map(show));
+  return element('div', { className: 'files', inert: waiting }, ...(pictures.length ? [row] : []), ...others.map(show));
 }
 
 function player(kind, file, href) {

@@ -1,0 +1,104 @@
+"""Keeps a chat session's read positions, and merges them with the board's."""
+
+from contextlib import suppress
+
+from bulletin.cli.chat.retrying_client import RetryingClient
+from bulletin.cli.outage_notice import is_transient
+from bulletin.client.connection import NoAnswer, Refused
+from bulletin.core.board.read_positions import Position
+from bulletin.core.board.settings import NOTIFY_NONE, READ_MARKER
+from bulletin.core.errors import Code
+from bulletin.core.wire.group_replies import ConversationState
+from bulletin.core.wire.replies import Noted
+from bulletin.core.wire.requests import SetSetting
+
+
+class ReadPositions:
+    """The position in each channel, and with each conversation partner. Without a password, none is saved."""
+
+    def __init__(self, board: RetryingClient) -> None:
+        self._board = board
+        self._known: dict[str, Position] = {}
+        self._unsaved: set[str] = set()
+        self._held: set[str] = set()
+        """The conversations that were marked as unread. They stay so until the user returns to them."""
+        self._resumed: set[str] = set()
+        """Those to which the user has returned since the last load. An earlier mark doesn't hold them."""
+        self._has_generations = False
+
+    def seq(self, name: str) -> int | None:
+        return self._known[name].seq if name in self._known else None
+
+    def advance(self, name: str, seq: int) -> None:
+        generation, read = self._known.get(name, (0, 0))
+        if seq > read and name not in self._held:
+            self._known[name] = Position(generation, seq)
+            self._unsaved.add(name)
+
+    def hold(self, name: str) -> None:
+        self._held.add(name)
+        self._resumed.discard(name)
+        self._unsaved.discard(name)
+        self._known.pop(name, None)
+
+    def resume(self, name: str) -> None:
+        self._held.discard(name)
+        self._resumed.add(name)
+
+    def clear(self) -> None:
+        for each in (self._known, self._unsaved, self._held, self._resumed):
+            each.clear()
+
+    async def load(self) -> tuple[ConversationState, ...]:
+        """Merge the board's positions into this session's, and return the board's counts. A script has none."""
+        if not self._board.is_interactive:
+            return ()
+        try:
+            state = await self._board.unread_state({name: self._known[name] for name in self._unsaved})
+        except Refused as refused:
+            if refused.refusal.code not in (Code.UNKNOWN_OPERATION, Code.NO_SUCH_USER):
+                raise
+            return ()  # an older board, or one that has lost its history
+        self._has_generations = state.has_generations
+        for each in state.conversations or ():
+            position, known = Position(each.generation, each.read), self._known.get(each.name)
+            if (
+                known is not None
+                and position.generation > known.generation
+                and each.name not in self._resumed
+            ):
+                self.hold(each.name)
+            self._known[each.name] = max(position, known or position)
+        self._resumed.clear()
+        return state.conversations or ()
+
+    async def unread_counts(self) -> dict[str, int]:
+        """Return the number of unread posts in each channel that has any and is not muted."""
+        levels = self._board.renderer.notification_levels
+        channels = (each for each in await self.load() if each.count and not each.private)
+        return {each.name: each.count for each in channels if levels.get(each.name) != NOTIFY_NONE}
+
+    async def save(self) -> None:
+        """Send the changed positions. After a failure, the next call sends the rest."""
+        if (
+            self._board.is_interactive
+            and self._board.renderer.is_authenticated
+            and (self._unsaved or self._resumed)
+        ):
+            with suppress(NoAnswer, Refused):
+                await self.load()
+                for name in filter(self._unsaved.__contains__, sorted(self._unsaved)):
+                    await self._save(name, self._known[name])
+
+    async def _save(self, name: str, position: Position) -> None:
+        generation = position.generation if self._has_generations else None
+        change = SetSetting(
+            self._board.user, READ_MARKER, "", name, position.seq, only_higher=True, generation=generation
+        )
+        try:
+            await self._board.ask(change, Noted)
+        except Refused as refused:
+            if is_transient(refused.refusal):
+                raise
+        if self._known.get(name) == position:
+            self._unsaved.discard(name)

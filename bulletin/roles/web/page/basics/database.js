@@ -1,0 +1,57 @@
+// @ts-check
+// A key-value table in IndexedDB, for what is too large for storage.js. It may be blocked or full.
+
+const NAME = `bulletin ${new URL('.', location.href).pathname}`;
+const TABLE = 'values';
+
+/** @type {Promise<IDBDatabase> | undefined} */
+let connection;
+let isClosed = false;
+
+/** @returns {Promise<IDBDatabase>} */
+const connect = () => new Promise((resolve, reject) => {
+  const request = indexedDB.open(NAME);
+  request.onupgradeneeded = () => request.result.createObjectStore(TABLE);
+  request.onsuccess = () => resolve(request.result);
+  request.onerror = () => reject(request.error);
+});
+
+/**
+ * Runs one transaction. Returns its request once it is committed, or null if the browser refuses.
+ * @param {IDBTransactionMode} mode
+ * @param {(table: IDBObjectStore) => IDBRequest} operation
+ * @returns {Promise<IDBRequest | null>}
+ */
+async function transact(mode, operation) {
+  if (isClosed) return null;
+  try {
+    const transaction = (await (connection ??= connect())).transaction(TABLE, mode);
+    const request = operation(transaction.objectStore(TABLE));
+    transaction.commit?.(); // the page may be about to close
+    return await new Promise((resolve, reject) => {
+      transaction.oncomplete = () => resolve(request);
+      transaction.onabort = () => reject(transaction.error);
+    });
+  } catch (error) {
+    connection = undefined; // Safari drops the connection of a page in the background
+    console.warn('IndexedDB is not available', error);
+    return null;
+  }
+}
+
+export const database = {
+  /** @type {(key: string) => Promise<any>} */
+  get: async (key) => (await transact('readonly', (table) => table.get(key)))?.result,
+  /** @type {() => Promise<string[]>} */
+  keys: async () => (await transact('readonly', (table) => table.getAllKeys()))?.result ?? [],
+  /** @type {(key: string, value: unknown) => Promise<boolean>} Returns whether the value is stored. */
+  set: async (key, value) => Boolean(await transact('readwrite', (table) => table.put(value, key))),
+  /** @type {(key: string) => Promise<unknown>} */
+  remove: (key) => transact('readwrite', (table) => table.delete(key)),
+  /** Removes everything, and ignores later writes of this page. */
+  close() {
+    const cleared = transact('readwrite', (table) => table.clear());
+    isClosed = true;
+    return cleared;
+  },
+};

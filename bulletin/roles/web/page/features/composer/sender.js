@@ -1,0 +1,165 @@
+// @ts-check
+// Puts the user's posts and changes into the outbox, and handles the board's answers.
+// An answer may come much later, so each entry names its own conversation.
+
+import { write } from '../../api/ask.js';
+import { say } from '../../basics/sentences.js';
+import { joined } from '../../basics/storage.js';
+import { withLines } from '../../model/files.js';
+import { splitMention, withMention } from '../../model/formatting/mention.js';
+import { isSamePost, targetOf } from '../../model/pending.js';
+import { placeOf } from '../../model/places.js';
+import { Outbox } from '../../state/writing/outbox.js';
+
+const NEED_SECRET = ['edit', 'delete']; // without a password, it proves who wrote the post
+const NO_ACCESS = ['sem_permissao', 'nao_autorizado', 'canal_inexistente', 'usuario_inexistente', 'usuario_removido'];
+
+/**
+ * @typedef {import('../../state/writing/outbox.js').Entry} Entry
+ * @typedef {import('../../state/writing/outbox.js').PostEntry} PostEntry
+ * @typedef {import('../../state/writing/edits.js').Edit} Edit
+ * @typedef {import('../../api/ask.js').Refused} Refused
+ *
+ * @typedef {object} Hooks
+ * @property {() => string} boardId
+ * @property {() => import('./composer.js').Composer} composer
+ * @property {import('./unsent.js').Unsent} unsent
+ * @property {(name: string, number: number) => Post | undefined} loaded Finds a post, if its conversation is open.
+ * @property {(entry: Entry, answer: any) => void} confirmed
+ * @property {(problem: string) => void} changed The outbox has changed. A refusal comes with its explanation.
+ */
+
+/** @type {(entry: Entry) => string} */
+const conversationOf = (entry) => ('to' in entry ? entry.to : entry.name);
+
+export class Sender {
+  /**
+   * @param {import('../../state/store.js').Store} board
+   * @param {Hooks} hooks
+   */
+  constructor(board, hooks) {
+    this.board = board;
+    this.hooks = hooks;
+    /** @type {Outbox} */
+    this.outbox = new Outbox(board.user, {
+      send: (entry) => this.#send(entry),
+      sent: (entry, answer) => {
+        if ('to' in entry) for (const key of entry.uploads ?? []) this.outbox.uploads.forget(key);
+        hooks.confirmed(entry, answer);
+      },
+      refused: (entry, error) => this.#refused(entry, error),
+    });
+    this.outbox.uploads.sweep(() => this.outbox.posts().flatMap(({ uploads = [] }) => uploads));
+  }
+
+  /** @param {Parameters<Outbox['add']>[0]} content */
+  add(content) {
+    this.outbox.add({ ...content, board: this.hooks.boardId() || undefined });
+    if ('to' in content && content.to[0] === '@') this.board.unread.see(content.to, 0);
+    this.hooks.changed('');
+  }
+
+  /**
+   * @param {import('../../model/pending.js').PostChange['operation']} operation
+   * @param {import('../../model/pending.js').Target} post
+   * @param {import('../../model/pending.js').PostChange['fields']} fields
+   * @param {Edit} [edit] It returns to the composer if the board refuses.
+   */
+  change(operation, post, fields, edit) {
+    this.add({ operation, target: targetOf(post), fields, name: placeOf(post, this.board.user), edit });
+  }
+
+  /** @param {Edit} edit */
+  saveEdit(edit) {
+    const { target, text, original, files, answered } = edit;
+    const message = withLines(withMention(text, /** @type {Post} */ (answered), this.board.user), files);
+    if (text !== original) this.change('edit', target, { message }, edit);
+  }
+
+  /** @param {PostEntry} entry Its uploads stop, and its text returns to the composer. */
+  cancel(entry) {
+    if (!this.outbox.remove(entry)) return;
+    for (const key of entry.uploads ?? []) this.outbox.uploads.cancel(key);
+    this.#giveBack({ ...entry, files: [] }, false);
+    this.outbox.flush();
+    this.hooks.changed('');
+  }
+
+  /** The board was replaced, so nothing that was written for it may be sent. */
+  withdrawAll() {
+    /** @type {Entry[]} */
+    const edits = this.hooks.composer().forgetPosts().map((edit) => ({
+      id: this.outbox.newId(), time: Date.now(), name: placeOf(edit.target, this.board.user),
+      operation: 'edit', target: edit.target, fields: {}, edit,
+    }));
+    for (const entry of [...this.outbox.withdraw(this.hooks.boardId()), ...edits]) this.#keepUnsent(entry, say('boardReplaced'));
+  }
+
+  /** @param {Entry} entry */
+  #send(entry) {
+    const [{ id, board }, { user, secret }] = [entry, this.outbox];
+    if ('operation' in entry) {
+      const { operation, target, fields } = entry;
+      return write(operation, { user, ...target, ...fields, ...(NEED_SECRET.includes(operation) && { secret }), id }, { board });
+    }
+    const { to, text, files = [], reply } = entry;
+    const post = { user, message: withLines(text, files), ...(files.length && { files }), reply, secret, id };
+    if (to[0] === '@') return write('message', { ...post, dst: to.slice(1) }, { board });
+    return write('publish', { ...post, channel: to.slice(1) }, { board });
+  }
+
+  /** @type {(entry: Entry, error: Refused) => void} */
+  #refused = (entry, error) => {
+    const why = this.#explain(entry, error);
+    if (error.isOtherBoard || error instanceof DOMException || this.#mayLackComposer(entry, error)) {
+      this.#keepUnsent(entry, why);
+      return this.hooks.changed('');
+    }
+    if ('to' in entry) this.#giveBack(entry, error.code === 'arquivo_inexistente');
+    else if (entry.edit && !this.outbox.changes().some((later) => later.edit && isSamePost(later.target, entry.target))) {
+      this.hooks.composer().giveBackEdit(entry.edit);
+    }
+    this.hooks.changed(this.#refusal(entry, why));
+  };
+
+  /** @type {(entry: Entry, error: Refused) => string} */
+  #explain = (entry, error) => {
+    if (error instanceof DOMException) return say('fileNotKept');
+    if (error.isOtherBoard) return say('boardReplaced');
+    if (error.code !== 'sem_permissao') return error.message;
+    if (this.board.isArchived(conversationOf(entry))) return say('isArchived');
+    const isTooLate = 'operation' in entry && NEED_SECRET.includes(entry.operation) && !this.board.proven;
+    return isTooLate ? say('tooLate') : error.message;
+  };
+
+  /** @type {(entry: Entry, reason: string) => string} */
+  #refusal = (entry, reason) => say('to' in entry ? 'refused' : 'changeRefused', { name: this.board.shown(conversationOf(entry)), reason });
+
+  /**
+   * Whether the field in which a text was written may be gone. The refusal can arrive before the event that says so.
+   * @type {(entry: Entry, error: Refused) => boolean}
+   */
+  #mayLackComposer = (entry, { code }) => {
+    const [{ board }, name] = [this, conversationOf(entry)];
+    if ('operation' in entry && !entry.edit) return false;
+    if ('to' in entry && entry.chain && code === 'mensagem_inexistente') return true;
+    return NO_ACCESS.includes(code) || board.isArchived(name) || (board.isLoaded && !board.exists(name));
+  };
+
+  /** @type {(entry: Entry, why: string) => void} */
+  #keepUnsent = (entry, why) => {
+    const { text: typed, files = [], uploads = [] } = 'to' in entry ? entry : { text: entry.edit?.text };
+    const text = joined(typed, ...files.map(({ nome }) => nome));
+    for (const key of uploads) this.outbox.uploads.cancel(key);
+    const key = text ? entry.id : conversationOf(entry);
+    this.hooks.unsent.add({ key, time: entry.time, reason: this.#refusal(entry, why), text });
+  };
+
+  /** @type {(entry: PostEntry, haveFilesExpired: boolean) => void} */
+  #giveBack = (entry, haveFilesExpired) => {
+    const { to, chain, text, reply } = entry;
+    const answered = reply ? this.hooks.loaded(to, reply) : undefined;
+    const [, typed] = splitMention(text, to[0] === '#' ? answered?.user : undefined);
+    this.hooks.composer().giveBack(to, chain, typed, entry, answered, haveFilesExpired);
+  };
+}

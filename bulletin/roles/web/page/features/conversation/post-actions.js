@@ -1,0 +1,115 @@
+// @ts-check
+// What the user can do with a post. Each action gets its post and its conversation as arguments.
+
+import { postAddress } from '../../basics/address.js';
+import { copy } from '../../basics/dom.js';
+import { navigate } from '../../basics/navigation.js';
+import { publicUrl } from '../../basics/page-url.js';
+import { say } from '../../basics/sentences.js';
+import { captionOf } from '../../model/caption.js';
+import { splitMention } from '../../model/formatting/mention.js';
+import { excerpt } from '../../model/formatting/plain.js';
+import { targetOf, withChanges } from '../../model/pending.js';
+import { place } from '../../model/posts.js';
+import { savePositions } from '../../state/unread/requests.js';
+import { chooseEmoji } from '../../widgets/emojis.js';
+import { writtenAt } from '../../widgets/posts/imported.js';
+import { question } from '../../widgets/question.js';
+import { toast } from '../../widgets/toast.js';
+import { openSheet } from './sheet.js';
+
+/** How long a post can be changed without a password. The board's clock may be a little ahead. */
+const SECRET_VALID_SECONDS = 590;
+
+/** @typedef {import('./conversation.js').Conversation & {name: string}} Conversation */
+
+/** @type {(text: string, confirmation: string) => void} */
+const copyAndConfirm = (text, confirmation) => toast(say(copy(text) ? confirmation : 'notCopied'));
+
+export class PostActions {
+  /**
+   * @param {import('../composer/sender.js').Sender} sender
+   * @param {import('../composer/composer.js').Composer} composer
+   * @param {import('../channels/topic.js').Topic} topic
+   * @param {(request: Promise<unknown>) => void} report Shows the reason if the board refuses.
+   */
+  constructor(sender, composer, topic, report) {
+    this.board = sender.board;
+    this.sender = sender;
+    this.composer = composer;
+    this.topic = topic;
+    this.report = report;
+  }
+
+  /**
+   * Returns the actions by name. Each gets the element that was pressed.
+   * @param {Post} post
+   * @param {Conversation} conversation
+   */
+  of(post, conversation) {
+    const { board, topic: { pins, onlyReads, moderates } } = this;
+    const { name, archived, chain } = conversation;
+    const [isMine, inChannel, isPinned] = [this.#isMine(post), post.type === 'channel', pins.has(post)];
+    const writes = !archived && !onlyReads && !board.isRemoved(name);
+    const isCounted = (post.src ?? post.user) !== board.user && !post.imported && !archived && !board.isMuted(post.channel ?? '');
+    const link = (isChain = false) => postAddress({ name, post: place(post), chain: isChain }, (each) => board.exists(each));
+    const react = (/** @type {string} */ emoji, remove = false) => this.react(post, emoji, remove);
+    const offered = {
+      react: !archived && (inChannel || post.dst === board.user) && ((/** @type {HTMLElement} */ anchor) => chooseEmoji(anchor, react)),
+      reply: writes && (() => this.composer.answer(post)),
+      showChain: inChannel && post.responde && !chain && (() => navigate(link(true))),
+      copyLink: () => copyAndConfirm(publicUrl() + link(), 'linkCopied'),
+      copyText: captionOf(post) && (() => copyAndConfirm(captionOf(post), 'copied')),
+      markUnread: !chain && isCounted && (() => this.#markUnread(post, conversation)),
+      [isPinned ? 'unpin' : 'pin']: inChannel && pins.mayPin && (() => this.report(pins.set(post, !isPinned))),
+      edit: writes && isMine && !post.enquete && (() => this.#edit(post, conversation)),
+      delete: !archived && (isMine || (inChannel && moderates)) && (() => this.#delete(post)),
+    };
+    const actions = Object.fromEntries(Object.entries(offered).flatMap(([key, act]) => (act ? [[key, act]] : [])));
+    const moreActions = (/** @type {HTMLElement} */ anchor) => openSheet({ post, me: board.user, anchor, actions, react });
+    return { ...actions, moreActions };
+  }
+
+  /** @type {(post: Post, emoji: string, remove?: boolean) => void} By default, it toggles the reaction. */
+  react = (post, emoji, remove = post.reacoes?.[emoji].includes(this.board.user)) =>
+    this.sender.change('react', post, { emoji, remove });
+
+  /** @param {Conversation} conversation */
+  editLast(conversation) {
+    const { board: { user }, sender: { outbox } } = this;
+    const { name, chain, posts, sent } = conversation;
+    const isPending = [...sent, ...outbox.posts()].some((entry) =>
+      entry.to === name && (!chain || entry.chain === chain.root?.seq) && !posts.items.some(({ id }) => id === entry.id));
+    if (isPending) return; // the last post has no number yet
+    const changes = outbox.changes();
+    const own = posts.items.filter((post) => (post.src ?? post.user) === user).map((post) => withChanges(post, changes, user));
+    const last = own.filter((post) => !post.deleted && post.pending?.operation !== 'delete').at(-1);
+    if (last && this.#isMine(last) && !last.enquete) this.#edit(last, conversation);
+  }
+
+  /** @param {Post} post Without a password, only the browser that sent a post may change it, for a while. */
+  #isMine(post) {
+    if ((post.src ?? post.user) !== this.board.user) return false;
+    return this.board.proven || (this.sender.outbox.isMine(post) && writtenAt(post) > Date.now() / 1000 - SECRET_VALID_SECONDS);
+  }
+
+  /** @type {(post: Post, conversation: Conversation) => void} */
+  #markUnread = (post, { name, posts }) => {
+    this.board.unread.markUnread(name, post.seq, posts.items);
+    savePositions(this.board);
+  };
+
+  /** @type {(post: Post, conversation: Conversation) => void} */
+  #edit = (post, conversation) => {
+    const quoted = post.type === 'channel' && post.responde ? conversation.answered(post.responde) : undefined;
+    const [mention, text] = splitMention(captionOf(post), quoted?.user);
+    const answered = mention ? { type: quoted.type, user: quoted.user, bot: quoted.bot } : undefined;
+    this.composer.edit({ target: targetOf(post), text, original: text, files: post.arquivos ?? [], answered });
+  };
+
+  /** @param {Post} post */
+  #delete(post) {
+    const send = () => this.sender.change('delete', post, {});
+    question({ title: say('deleteQuestion'), help: excerpt(post, 200), user: '', button: say('delete'), send });
+  }
+}

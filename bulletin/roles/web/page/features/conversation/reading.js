@@ -1,0 +1,113 @@
+// @ts-check
+// Decides which posts of the open conversation count as read: those that were on the screen.
+
+import { isNavigating } from '../../basics/navigation.js';
+import { session } from '../../basics/storage.js';
+import { place } from '../../model/posts.js';
+import { isInBackground } from '../../widgets/attention.js';
+
+const HOLD = 'unread';
+
+/** Whether the user can't see the posts: the page is in the background or about to change, or something is over them. */
+export const isCovered = () =>
+  isInBackground() || isNavigating() || Boolean(document.querySelector('dialog[open]:not(.beside), #conversation[inert]'));
+
+export class Reading {
+  /** @type {number | null} The line "new posts" follows this number. */
+  line = null;
+  /** The user got here without jumping over unread posts, or chose to skip them. */
+  isInOrder = false;
+  /** Posts came while the page was covered or disconnected. */
+  wasAway = false;
+  /** @type {number | null} The position at which a post was marked as unread. It outlasts a reload. */
+  #held = null;
+
+  /**
+   * @param {object} conversation
+   * @param {string} conversation.name
+   * @param {import('../../state/store.js').Store} conversation.board
+   * @param {import('../../model/posts.js').Posts} conversation.posts
+   * @param {import('./log.js').Log} conversation.log
+   * @param {import('../../state/chain.js').Chain | null} conversation.chain
+   * @param {boolean} conversation.isThreaded
+   */
+  constructor({ name, board, posts, log, chain, isThreaded }) {
+    this.name = name;
+    this.board = board;
+    this.posts = posts;
+    this.log = log;
+    this.chain = chain;
+    /** A reply chain has no read position, except in a threaded channel. */
+    this.hasPosition = !chain || isThreaded;
+    const [held, position] = JSON.parse(session.get(HOLD) ?? '[]');
+    if (held === name) this.#held = position;
+    else session.remove(HOLD);
+  }
+
+  /** It is null while neither the board nor this browser has told it. */
+  get position() {
+    const { board: { ready, unread }, chain, name } = this;
+    if (!ready && !unread.positions.all.has(name)) return null;
+    const start = chain?.first ?? (ready && name[0] === '#' ? unread.beforeFirst(name) : 0);
+    return Math.max(start, unread.readTo(name, chain?.first));
+  }
+
+  /** Whether a mark as unread keeps the conversation from being read. Reading on elsewhere ends that. */
+  get isHeld() {
+    return !this.chain && this.#held === this.board.unread.readTo(this.name);
+  }
+
+  hold() {
+    this.#held = this.board.unread.readTo(this.name);
+    session.set(HOLD, JSON.stringify([this.name, this.#held]));
+    if (!this.chain) this.line = this.#held;
+  }
+
+  release() {
+    this.#held = null;
+    session.remove(HOLD);
+  }
+
+  noteAbsence() {
+    if (this.wasAway || !this.hasPosition) return;
+    this.wasAway = true;
+    this.isInOrder = false;
+    this.line = this.position;
+  }
+
+  /** Whether the user has jumped over unread posts, such as by a link. */
+  hasSkipped() {
+    if (this.isInOrder || !this.hasPosition || !this.posts.items.length) return false;
+    const [top] = this.log.inView();
+    return this.posts.hasNewsAbove(top, this.position ?? Infinity, this.board.user);
+  }
+
+  /**
+   * Marks what is on the screen as read. The position passes neither skipped posts nor an unseen mention, so a
+   * mention beyond those gets a position of its own. Returns whether the user is back, below posts that they missed.
+   * @param {object} options
+   * @param {boolean} [options.dismissesMentions] The user asked for all of it to be marked as read.
+   * @param {boolean} [options.isLoading] The next page may show that nothing was skipped.
+   */
+  see({ dismissesMentions, isLoading }) {
+    const { board: { ready, unread, user }, name, chain, log } = this;
+    /** @type {Post[]} */
+    const posts = this.posts.items;
+    if (this.isHeld || isCovered() || !ready || !posts.length) return false;
+    const [isBack, hasSkipped] = [this.wasAway, this.hasSkipped()];
+    this.wasAway = false;
+    if (isBack && hasSkipped && log.following) return true;
+    const last = this.posts.numberAt(log.lastSeen(), user);
+    const inView = unread.mentions(name).size ? log.inView() : new Set();
+    const shown = posts.filter((post) => post.seq <= last && inView.has(`post ${place(post)}`)).map(({ seq }) => seq);
+    if (this.hasPosition && !hasSkipped) {
+      const unseen = [...unread.mentions(name)]
+        .filter(([seq, root]) => !dismissesMentions && !shown.includes(seq) && (!chain || root === chain.first));
+      const seq = Math.min(last, ...unseen.map(([mention]) => mention - 1));
+      this.isInOrder = seq === last;
+      if (seq) unread.see(name, seq, chain?.first, chain ? posts : []);
+    }
+    for (const seq of shown) if (!isLoading && unread.mentions(name).has(seq)) unread.see(name, seq, seq);
+    return false;
+  }
+}

@@ -1,0 +1,19 @@
+// @ts-check
+// Who uses the board in this browser, and which board that is. Tabs of earlier versions read the same keys.
+
+import { local, session } from '../basics/storage.js';
+
+/** @param {string} user */
+export const isKnown = (user) => local.get(`read/${user}`) !== null;
+
+/** @param {string} user Is known from now on, until they log out. */
+export const welcome = (user) => isKnown(user) || local.set(`read/${user}`, 'null');
+
+/** @type {(user: string) => string} The id of the board that their stored data belongs to, or ''. */
+export const knownBoard = (user) =>
+  session.get(`board-of-read/${user}`) ?? local.get(`board-of-read/${user}`) ?? '';
+
+/** @type {(user: string, id: string) => void} */
+export const setKnownBoard = (user, id) => {
+  for (const storage of [local, session]) storage.set(`board-of-read/${user}`, id);
+};

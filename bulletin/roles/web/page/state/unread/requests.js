@@ -1,0 +1,86 @@
+// @ts-check
+// Exchanges read positions with the board. A name without a password keeps them in a cookie instead.
+
+import { Refused, Unavailable, read, write } from '../../api/ask.js';
+import { remember } from '../../basics/storage.js';
+
+const SAVE_INTERVAL_MS = 30_000;
+const BEFORE_PUSH_MS = 2000; // the board waits 5 s before it pushes a post
+const WRITES_AT_ONCE = 30; // browsers limit the requests that may outlive their page
+const SENT_POSITIONS_MAX = 2000;
+
+/** @typedef {import('../store.js').Store} Store */
+
+/** @type {(store: Store) => Promise<UnreadReply>} */
+export const fetchUnread = async ({ user, unread }) => {
+  const positions = unread.positions.unsaved().slice(-SENT_POSITIONS_MAX)
+    .map(({ root = '-', generation, seq, name }) => `${root} ${generation} ${seq} ${name.slice(1)}`).join('\n');
+  const reply = await write('unread', { user, final: true, positions });
+  return reply.conversations ? reply : estimateUnread(reply.channels, unread.positions);
+};
+
+/**
+ * Stands in for the reply while servers of level 18 still run. Own and deleted posts count meanwhile.
+ * @param {{channel: string, mentions: number[]}[]} counted
+ * @param {import('./positions.js').Positions} positions
+ * @returns {Promise<UnreadReply>}
+ */
+async function estimateUnread(counted, positions) {
+  /** @type {[{settings: AccountSettings}, ChannelList, {channels: typeof counted}]} */
+  const [{ settings }, list, inbox] = await Promise.all([read('settings'), read('channels'), read('unread', { private: true })]);
+  const stored = new Map(Object.entries(settings.lido ?? {}));
+  const mentions = new Map([...counted, ...inbox.channels].map((each) => [each.channel, each.mentions]));
+  const channels = list.channels.map((name, index) => {
+    const last = list.seqs[index] ?? 0;
+    const seq = stored.get(name) ?? positions.all.get(`#${name}`)?.[1] ?? (settings.novos?.includes(name) ? 0 : last);
+    return { name, read: seq, ranges: last > seq ? [seq + 1, last] : [], mentions: mentions.get(name) };
+  });
+  const partners = [...new Set([...stored.keys(), ...mentions.keys()])].filter((name) => !list.channels.includes(name));
+  const messages = partners.map((name) =>
+    ({ name, private: true, read: stored.get(name) ?? 0, ranges: mentions.get(name)?.flatMap((seq) => [seq, seq]) }));
+  return { conversations: [...channels, ...messages] };
+}
+
+/**
+ * Returns false if the board did not answer. The next save then tries again.
+ * @param {Store} store
+ * @param {ReturnType<import('./positions.js').Positions['unsaved']>[0]} position
+ */
+async function save({ user, unread }, { key, name, root, generation, seq }) {
+  const order = unread.hasGenerations ? { generation } : { only_higher: !generation };
+  const [operation, fields] = root === undefined
+    ? ['set', { setting: 'lido', which: name.slice(1), value: seq, ...order }]
+    : ['mark_thread', { channel: name.slice(1), thread: root, seq, only_higher: true }];
+  try {
+    await write(operation, { user, ...fields }, { keepalive: true });
+  } catch (error) {
+    if (error instanceof Unavailable || (error instanceof Refused && error.doubtsLogin)) return false;
+    if (!(error instanceof Refused)) throw error; // a refused position would be refused again
+  }
+  if (unread.positions.all.has(key)) unread.positions.merge([[key, [generation, seq, true]]]);
+  return true;
+}
+
+/** @param {Store} store */
+export async function savePositions(store) {
+  if (!store.isLoaded) return;
+  store.unread.hasReadNotification = false;
+  const unsaved = store.unread.positions.unsaved();
+  if (!store.proven) {
+    const inConversations = unsaved.filter(({ root }) => root === undefined);
+    await remember(store.user, Object.fromEntries(inConversations.map(({ name, seq }) => [name, seq])));
+    return;
+  }
+  while (unsaved.length) {
+    const answered = await Promise.all(unsaved.splice(0, WRITES_AT_ONCE).map((each) => save(store, each)));
+    if (answered.includes(false)) return;
+  }
+}
+
+/** @param {Store} store */
+export function keepPositionsSaved(store) {
+  setInterval(() => savePositions(store), SAVE_INTERVAL_MS);
+  setInterval(() => store.unread.hasReadNotification && store.settings.push && savePositions(store), BEFORE_PUSH_MS);
+  document.addEventListener('visibilitychange', () => document.hidden && savePositions(store));
+  store.onChange(({ event }) => event === 'loaded' && store.proven && savePositions(store));
+}

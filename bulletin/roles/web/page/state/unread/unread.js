@@ -1,0 +1,324 @@
+// @ts-check
+// Which posts are unread. The board's `unread` reply says so; this module applies events and reading to it.
+
+import { EVERYTHING, MUTED, NEW_THREADS } from '../../model/levels.js';
+import { LIST, UNFOLLOWED, fromThreadKey, parsePlace, placeKey, placeOf, rootOf } from '../../model/places.js';
+import { fromBounds, overlaps, sizeOf, withNumber, without } from '../../model/ranges.js';
+import { Positions } from './positions.js';
+
+/** How many unsaved positions in threads a browser keeps: as many as the board keeps saved ones. */
+export const THREAD_POSITIONS_MAX = 500;
+
+/**
+ * @typedef {object} UnreadPosts
+ * @property {Map<number, number | undefined>} mentions Those meant for the user, with their threads' roots.
+ * @property {import('../../model/ranges.js').Ranges} others
+ * @property {number} newest The last post that was considered for an alert.
+ */
+
+export class Unread {
+  /** @type {Map<string, UnreadPosts>} By conversation. */
+  posts = new Map();
+  /** @type {Map<string, number>} For each thread, the `seq` after which the user follows it, or UNFOLLOWED. */
+  following = new Map();
+  /** Whether the board stores generations. It doesn't until an upgrade from level 18 is complete. */
+  hasGenerations = false;
+  /** Whether the board would push a post that was read, unless it learns that soon. */
+  hasReadNotification = false;
+  /** @type {Set<string>} The `placeKey` of new replies of which only the board knows whom they are for. */
+  #undecided = new Set();
+
+  /**
+   * @param {import('../store.js').Store} store
+   * @param {import('./positions.js').Storage} storage
+   */
+  constructor(store, storage) {
+    this.store = store;
+    this.positions = new Positions(store.user, storage, (key, hasFallen) => this.#moved(key, hasFallen));
+  }
+
+  // Replies and events
+
+  /** @param {AccountSettings} settings */
+  setSettings({ seguindo = {}, lido_fios: read = {} }) {
+    this.following = new Map(Object.entries(seguindo).map(([key, seq]) => [fromThreadKey(key), seq]));
+    this.positions.replace(
+      Object.entries(read).map(([key, seq]) => [fromThreadKey(key), [0, seq, true]]),
+      (key) => parsePlace(key).root !== undefined);
+  }
+
+  /**
+   * Takes in the board's count, and returns the conversations with posts that notify and had no event.
+   * @param {UnreadReply} reply
+   * @param {Positions['all']} asked The positions at the time of the request. The reply may repeat them.
+   */
+  load({ conversations, generations = false }, asked) {
+    const states = new Map(conversations.map((state) => [(state.private ? '@' : '#') + state.name, state]));
+    const before = this.posts;
+    this.hasGenerations = generations;
+    this.positions.replace([...states].map(([name, { generation = 0, read }]) => {
+      const own = asked.get(name);
+      return [name, [generation, read, !own || own[2] || own[0] < generation]];
+    }), (key) => parsePlace(key).root === undefined && this.positions.all.get(key) === asked.get(key));
+    this.posts = new Map([...states].map(([name, { read, ranges = [], mentions = [], roots = [] }]) => [name, {
+      mentions: new Map(mentions.map((seq, index) => [seq, roots[index]])),
+      others: mentions.reduce((rest, seq) => without(rest, seq), fromBounds(ranges)),
+      newest: Math.max(read, ranges.at(-1) ?? 0, before.get(name)?.newest ?? 0),
+    }]));
+    for (const name of this.posts.keys()) this.#prune(name);
+    for (const [key, [, seq]] of this.positions.all) {
+      if (parsePlace(key).root && seq !== asked.get(key)?.[1]) this.#moved(key, false);
+    }
+    return [...this.posts.keys()].filter((name) => this.#hasNews(name, before.get(name)?.newest ?? 0));
+  }
+
+  /** @param {Unread['posts']} posts From the offline copy. The user may have read on since. */
+  restore(posts) {
+    this.posts = posts;
+    for (const name of posts.keys()) this.#prune(name);
+  }
+
+  /** @type {(name: string, after: number) => boolean} */
+  #hasNews = (name, after) => {
+    const { mentions, others } = this.#of(name);
+    const fresh = [...mentions.keys()].filter((seq) => this.#undecided.delete(placeKey(name, seq)) || seq > after);
+    return this.count(name) > 0 && (fresh.length > 0 || (this.isProminent(name) && overlaps(others, after + 1, Infinity)));
+  };
+
+  /**
+   * Applies an event, which may be a repetition. Returns whether it brings a post that is new here.
+   * @param {BoardEvent} event
+   */
+  apply(event) {
+    if (event.event === 'post' || event.event === 'edit') return this.#classify(event.post, event.quoted, event.event === 'post');
+    if (event.event === 'read') {
+      const { conversation, generation = 0, seq } = event;
+      this.hasGenerations ||= generation > 0;
+      this.positions.merge([[this.store.conversationOf(conversation), [generation, seq, true]]]);
+    } else if (event.event === 'thread') this.#applyThread(event);
+    else if (event.event === 'channel' && event.settings) this.#applyChannel(event);
+    return false;
+  }
+
+  /** @param {ThreadEvent} event */
+  #applyThread({ channel, seq: root, following, read }) {
+    const key = placeKey(`#${channel}`, root);
+    this.setFollowing(channel, root, following);
+    this.positions.replace(read === null ? [] : [[key, [0, read, true]]], (other) => other === key);
+  }
+
+  /** @type {(channel: string, root: number, following: number | null) => void} */
+  setFollowing = (channel, root, following) => {
+    const key = placeKey(`#${channel}`, root);
+    const before = this.following.get(key);
+    if (following === null) this.following.delete(key);
+    else this.following.set(key, following);
+    if (before === undefined ? following === UNFOLLOWED : before !== following) this.#recount();
+  };
+
+  /** @param {ChannelEvent} event */
+  #applyChannel({ channel, apagado_ate: expired = 0, importado_ate: imported = 0, em_massa: deleted }) {
+    const name = `#${channel}`;
+    const [generation, seq, isSaved] = this.positions.get(name);
+    const floor = Math.max(expired, imported);
+    if (floor > seq) this.positions.merge([[name, [generation, floor, isSaved]]]);
+    for (const [first, last] of fromBounds(deleted)) this.#remove(name, first, last);
+  }
+
+  /** @type {(post: Post, quoted: Post | undefined, isNew: boolean) => boolean} */
+  #classify = (post, quoted, isNew) => {
+    const { seq } = post;
+    if ((post.src ?? post.user) === this.store.user) return false;
+    const name = placeOf(post, this.store.user);
+    const unread = this.#of(name);
+    const isForUser = this.isForUser(post, quoted);
+    const isMention = isForUser ?? unread.mentions.has(seq);
+    const root = rootOf(post) ?? unread.mentions.get(seq);
+    this.#remove(name, seq, seq);
+    if (!post.deleted && !post.imported && !this.#isCovered(name, seq, root)) {
+      if (isMention) unread.mentions.set(seq, root);
+      else unread.others = withNumber(unread.others, seq);
+      this.#prune(name);
+      if (isForUser === undefined && isNew) this.#undecided.add(placeKey(name, seq));
+      if (isForUser === undefined) this.store.signal({ event: 'recount', isShared: true });
+    }
+    if (!isNew || seq <= unread.newest) return false;
+    unread.newest = seq;
+    return true;
+  };
+
+  /**
+   * Whether a channel's post mentions the user, replies to them, or is in a thread that they follow.
+   * It is undefined if only the board can tell.
+   * @param {Post} post
+   * @param {Post} [quoted] The post that it replies to.
+   */
+  isForUser(post, quoted) {
+    const { user } = this.store;
+    if (!post.channel || post.deleted || post.imported || post.user === user) return false;
+    if (post.todos || post.mencoes?.includes(user)) return true;
+    if (!post.responde) return false;
+    const answersUser = quoted && quoted.user === user && !quoted.bot;
+    if (!post.thread) return answersUser || undefined;
+    const after = this.followsAfter(post.channel, post.thread);
+    // A reply to the user makes them follow its thread.
+    if (after === undefined) return Boolean(answersUser);
+    return after !== UNFOLLOWED && (post.seq > after || answersUser);
+  }
+
+  /** @param {string} name A conversation that no longer exists. */
+  drop(name) {
+    this.positions.remove((key) => parsePlace(key).name === name);
+    this.posts.delete(name);
+  }
+
+  // Reading
+
+  /**
+   * The user has read a conversation, or a thread or the list of threads, up to a number.
+   * @param {string} name
+   * @param {number} seq
+   * @param {number} [root]
+   * @param {Post[]} posts The thread's loaded posts.
+   */
+  see(name, seq, root = undefined, posts = []) {
+    const isFirstMessage = name[0] === '@' && !this.positions.all.has(name); // lists it on other devices
+    if (!this.store.ready || (seq <= this.readTo(name, root) && !isFirstMessage)) return;
+    const notifying = () => (this.isProminent(name) ? this.count(name) : this.calls(name));
+    const before = notifying();
+    for (const post of posts) if (post.seq <= seq) this.#remove(name, post.seq, post.seq);
+    this.positions.advance(placeKey(name, root), seq);
+    this.hasReadNotification ||= notifying() < before;
+    const inThreads = root === undefined ? [] : this.positions.unsaved().filter((each) => each.root !== undefined);
+    for (const oldest of inThreads.slice(0, -THREAD_POSITIONS_MAX)) {
+      this.positions.advance(oldest.name, oldest.seq); // as on the board, or its posts would be unread again
+      this.positions.remove((key) => key === oldest.key);
+    }
+  }
+
+  /** Marks every conversation as read. */
+  seeAll() {
+    for (const [channel, seq] of this.store.channels) this.see(`#${channel}`, seq);
+    for (const [name, { newest }] of this.posts) if (name[0] === '@' && this.count(name)) this.see(name, newest);
+  }
+
+  /**
+   * Makes a post, and those after it, unread on all the user's devices.
+   * @param {string} name
+   * @param {number} seq
+   * @param {Post[]} loaded These are counted until the board has answered.
+   */
+  markUnread(name, seq, loaded = []) {
+    const { positions } = this;
+    const [generation, before] = positions.get(name);
+    const read = Math.min(before, seq - 1);
+    // The board removes the saved positions in threads that would keep these posts read.
+    const inThreads = positions.unsaved().filter((each) => each.root && each.name === name && each.seq > read);
+    if (!this.store.isThreaded(name)) positions.remove((key) => inThreads.some((each) => each.key === key));
+    positions.merge([[name, [generation + 1, read, false]]]);
+    for (const post of loaded) this.#classify(post, undefined, false);
+    this.store.signal({ event: 'unread', name });
+  }
+
+  /** @type {(key: string, hasFallen: boolean) => void} */
+  #moved = (key, hasFallen) => {
+    const { name, root } = parsePlace(key);
+    this.#prune(name);
+    if (!this.store.ready || !this.store.exists(name)) return;
+    if (hasFallen && root === undefined) this.store.signal({ event: 'unread', name });
+    // Only the board knows the threads of the unread posts, and which posts there are below the old position.
+    if (hasFallen || (root && overlaps(this.#of(name).others, root, this.positions.seq(key)))) this.#recount();
+    else this.store.signal({ event: 'counts' });
+  };
+
+  #recount() {
+    this.store.signal({ event: 'recount' });
+  }
+
+  /** @param {string} name */
+  #of(name) {
+    const posts = this.posts.get(name) ?? { mentions: new Map(), others: [], newest: 0 };
+    this.posts.set(name, posts);
+    return posts;
+  }
+
+  /** @type {(name: string, first: number, last: number) => void} */
+  #remove = (name, first, last) => {
+    const unread = this.#of(name);
+    unread.others = without(unread.others, first, last);
+    for (const seq of unread.mentions.keys()) if (first <= seq && seq <= last) unread.mentions.delete(seq);
+  };
+
+  /** @param {string} name Drops the posts that its positions cover. That in its list of threads covers no mention. */
+  #prune(name) {
+    const unread = this.#of(name);
+    unread.others = without(unread.others, 0, this.readTo(name, this.store.threaded.has(name.slice(1)) ? LIST : undefined));
+    for (const [seq, root] of unread.mentions) if (this.#isCovered(name, seq, root)) unread.mentions.delete(seq);
+  }
+
+  /** @type {(name: string, seq: number, root?: number) => boolean} A seen mention has a position of its own. */
+  #isCovered = (name, seq, root) => seq <= this.readTo(name, root) || seq <= this.readTo(name, seq);
+
+  // Queries
+
+  /** @type {(name: string, root?: number) => number} */
+  readTo = (name, root) => Math.max(this.positions.seq(name), this.positions.seq(placeKey(name, root)));
+
+  /** @param {string} name A channel. Returns the number before its first unread post, or else that of its last post. */
+  beforeFirst(name) {
+    const { mentions, others } = this.#of(name);
+    return Math.min(...mentions.keys(), others[0]?.[0] ?? (this.store.channels.get(name.slice(1)) ?? 0) + 1) - 1;
+  }
+
+  /** @type {(channel: string, root: number) => number | undefined} */
+  followsAfter = (channel, root) => this.following.get(placeKey(`#${channel}`, root));
+
+  /** @param {string} name */
+  #isCounted(name) {
+    const { channels, archived } = this.store;
+    const channel = name.slice(1);
+    return name[0] === '@' || (channels.has(channel) && !archived.has(channel) && !this.store.isMuted(channel));
+  }
+
+  /** @type {(name: string) => UnreadPosts['mentions']} */
+  mentions = (name) => (this.#isCounted(name) && this.posts.get(name)?.mentions) || new Map();
+
+  /** @type {(name: string) => number} */
+  count = (name) => this.mentions(name).size + sizeOf((this.#isCounted(name) && this.posts.get(name)?.others) || []);
+
+  /** @param {string} name Whether posts notify there even if they are not meant for the user in particular. */
+  isProminent(name) {
+    return name[0] === '@' || [EVERYTHING, NEW_THREADS].includes(this.store.level(name.slice(1)));
+  }
+
+  /** @param {string} name Counts private messages, posts in groups, mentions and replies. */
+  calls(name) {
+    const isPersonal = name[0] === '@' || (this.store.isGroup(name) && this.isProminent(name));
+    return isPersonal ? this.count(name) : this.mentions(name).size;
+  }
+
+  /** @param {Post} post */
+  has(post) {
+    const unread = this.posts.get(placeOf(post, this.store.user));
+    if (!unread || post.src === this.store.user) return false; // an own message has a number of another inbox
+    return unread.mentions.has(post.seq) || overlaps(unread.others, post.seq);
+  }
+
+  /** @param {Post} post Whether it is unread, and calls for an alert at its conversation's level. */
+  notifies(post) {
+    const { channel, seq, thread, responde } = post;
+    const level = channel ? this.store.level(channel) : EVERYTHING;
+    if (!this.has(post) || level === MUTED) return false;
+    if (!channel || this.mentions(`#${channel}`).has(seq) || (level === NEW_THREADS && !responde)) return true;
+    return level === EVERYTHING && !(thread && this.followsAfter(channel, thread) === UNFOLLOWED);
+  }
+
+  /** Returns the sums of `calls` and of `count` over all conversations. */
+  totals() {
+    const names = [...this.posts.keys()];
+    return {
+      calls: names.reduce((sum, name) => sum + this.calls(name), 0),
+      count: names.reduce((sum, name) => sum + this.count(name), 0),
+    };
+  }
+}

@@ -1,0 +1,41 @@
+// Loads the page's modules in Node, with a stand-in for the browser.
+
+import './navigator.js';
+
+Object.assign(globalThis, {
+  window: {},
+  isSecureContext: false,
+  location: new URL('http://board/'),
+  document: { cookie: '', addEventListener() {}, hasFocus: () => true, querySelector: () => null },
+  addEventListener() {},
+  requestAnimationFrame() {},
+  matchMedia: () => ({ matches: false }),
+});
+
+/** Returns the exports of all these modules. */
+export const load = async (...names) =>
+  Object.assign({}, ...(await Promise.all(names.map((name) => import(`../../../bulletin/roles/web/page/${name}.js`)))));
+
+const { Store } = await load('state/store');
+
+/** Returns the storage of another browser. */
+export function newStorage(values = {}) {
+  const items = new Map(Object.entries(values).map(([key, value]) => [key, JSON.stringify(value)]));
+  return { get: (key) => items.get(key) ?? null, set: (key, value) => items.set(key, value) };
+}
+
+/** Returns ana's loaded store with the channel #geral. `state` is the board's count for it. */
+export function newStore(last, { settings, state, storage = newStorage() } = {}) {
+  const store = new Store('ana', storage);
+  const { read = 0 } = state ?? {};
+  const conversations = [{ name: 'geral', read, ranges: last > read ? [read + 1, last] : [], ...state }];
+  store.unread.load({ conversations, generations: true }, new Map(store.unread.positions.all));
+  store.setSettings({ canais: {}, ...settings });
+  store.setChannels({ channels: ['geral'], seqs: [last] });
+  store.isLoaded = true;
+  return store;
+}
+
+export const post = (seq, more = {}) => ({ type: 'channel', channel: 'geral', user: 'bia', seq, clock: seq, message: 'text', recebido: 1, ...more });
+export const reply = (seq, thread, more = {}) => post(seq, { responde: thread, thread, ...more });
+export const message = (seq, src = 'bia') => post(seq, { type: 'user', channel: undefined, user: src, src, dst: 'ana' });

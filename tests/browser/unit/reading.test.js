@@ -1,0 +1,164 @@
+// The open conversation marks nothing as read that was not on the screen.
+
+import assert from 'node:assert/strict';
+import test from 'node:test';
+import { setImmediate as settled } from 'node:timers/promises';
+
+import { load, message, newStore, post } from './page.js';
+
+const { AGE_MAX_MS, Conversation, PLACES_MAX } = await load('features/conversation/conversation', 'state/offline/recent-posts');
+
+const ROWS = 10;
+
+/** A screen with room for ten posts. */
+class Screen {
+  following = true;
+  keys = [];
+  top = 0;
+  height = () => 0;
+  above = () => this.top;
+  below = () => Math.max(0, this.keys.length - this.top - ROWS);
+  isAtEnd = () => !this.below();
+  inView = () => new Set(this.keys.slice(this.top, this.top + ROWS));
+  lastSeen = () => [...this.inView()].at(-1);
+  toEnd = () => this.scrollTo(Infinity);
+  toPost = (key) => this.scrollTo(this.keys.indexOf(key));
+  start = () => (this.firstNew ? this.toPost(this.firstNew) : this.toEnd());
+
+  scrollTo(top) {
+    this.top = Math.max(0, Math.min(top, this.keys.length - ROWS));
+    this.following = this.isAtEnd();
+  }
+
+  show(rows) {
+    this.keys = rows.filter((row) => row.post).map(({ key }) => key);
+    this.firstNew = rows.find((_, index) => rows[index - 1]?.kind === 'new')?.key;
+    if (this.following) this.toEnd();
+  }
+}
+
+function setUp(t, count, mentions = [], create = post) {
+  const [posts, store, network] = [[], newStore(0), { isUp: true }];
+  const name = create === post ? '#geral' : '@bia';
+  t.mock.timers.enable({ apis: ['setTimeout', 'Date'] });
+  t.mock.method(globalThis, 'fetch', async (url) => {
+    if (!network.isUp) throw new TypeError('offline');
+    const { since, before = Infinity, limit } = Object.fromEntries(new URL(url, 'http://board/').searchParams);
+    const found = posts.filter(({ seq }) => seq > (since ?? 0) && seq < before);
+    return { ok: true, json: async () => ({ messages: since ? found.slice(0, limit) : found.slice(-limit), more: found.length > limit, replies: {} }) };
+  });
+  const wait = async () => {
+    await settled();
+    t.mock.timers.tick(20000);
+    await settled();
+  };
+  const publish = (number) => {
+    for (let left = number; left; left -= 1) {
+      posts.push({ ...create(posts.length + 1), todos: mentions.includes(posts.length + 1) });
+      store.apply({ event: 'post', post: posts.at(-1) });
+    }
+    return wait();
+  };
+  let conversation;
+  store.onChange((change) => conversation?.follow(change));
+  const open = async (number) => {
+    if (conversation) conversation.open = false;
+    conversation = new Conversation(name, { board: store, log: new Screen(), sender: { outbox: { entries: () => [] } }, changed() {} });
+    conversation.start(number);
+    await wait();
+    return conversation;
+  };
+  publish(count);
+  return { store, posts, network, open, publish, wait, counts: () => [store.unread.count(name), store.unread.calls(name)] };
+}
+
+for (const create of [post, message]) {
+  test(`a conversation opens at its first unread ${create.name}`, async (t) => {
+    const { open, counts } = setUp(t, 260, [], create);
+    assert.deepEqual([(await open()).log.lastSeen(), counts()[0]], ['post 10', 250]);
+  });
+}
+
+test('a mention that is opened behind unread posts is read, and they are not', async (t) => {
+  const { open, counts } = setUp(t, 60, [5, 31]);
+  assert.ok((await open(31)).reading.hasSkipped());
+  assert.deepEqual(counts(), [59, 1]);
+});
+
+test('replying while catching up skips nothing', async (t) => {
+  const { open, counts } = setUp(t, 95, [40]);
+  await (await open()).toNewest(false);
+  assert.deepEqual(counts(), [85, 1]);
+});
+
+test('skipping to the end stops at an unseen mention, unless it is repeated', async (t) => {
+  const { open, counts } = setUp(t, 95, [40]);
+  const conversation = await open();
+  await conversation.toNewest();
+  assert.deepEqual(counts(), [56, 1]);
+  await conversation.toNewest();
+  assert.deepEqual(counts(), [0, 0]);
+});
+
+test('scrolling past a mention reads it without a position of its own', async (t) => {
+  const { store, open, counts } = setUp(t, 30, [15]);
+  const conversation = await open();
+  for (const top of [8, 16, 24]) {
+    conversation.log.scrollTo(top);
+    conversation.moved();
+  }
+  assert.deepEqual([counts(), store.unread.positions.unsaved().length], [[0, 0], 1]);
+});
+
+test('a window without the focus reads nothing, and returns to the first post that it missed', async (t) => {
+  const { open, publish, wait, counts } = setUp(t, 5);
+  const conversation = await open();
+  const { mock } = t.mock.method(globalThis.document, 'hasFocus', () => false);
+  await publish(70);
+  assert.equal(counts()[0], 70);
+  mock.restore();
+  conversation.moved();
+  await wait();
+  assert.deepEqual([conversation.log.lastSeen(), counts()[0]], ['post 15', 60]);
+});
+
+test('what was read stays readable without a connection, and is corrected when it is back', async (t) => {
+  const { store, posts, network, open, wait } = setUp(t, 3);
+  await open();
+  network.isUp = false;
+  posts[1] = post(2, { message: 'edited' });
+  const conversation = await open();
+  const texts = ({ items }) => items.map((each) => each.message).join();
+  assert.equal(texts(conversation.posts), 'text,text,text');
+  network.isUp = true;
+  await wait();
+  await wait();
+  assert.deepEqual([conversation.posts, store.recent.places.get('#geral')].map(texts), ['text,edited,text', 'text,edited,text']);
+});
+
+test('the offline copy loses deleted and expired posts, and channels that may have lost any', () => {
+  const channel = { event: 'channel', channel: 'geral' };
+  for (const [event, expected] of [
+    [{ event: 'post', post: post(4) }, [1, 2, 3, 4]],
+    [{ event: 'edit', post: post(2, { deleted: true }) }, [1, 3]],
+    [{ ...channel, settings: {}, apagado_ate: 1, em_massa: [3, 3] }, [2]],
+    [channel, undefined],
+    [{ ...channel, deleted: true }, undefined],
+    [{ ...channel, event: 'stale' }, undefined],
+  ]) {
+    const store = newStore(3);
+    store.recent.keep('#geral', { items: [post(1), post(2), post(3)], atEnd: true });
+    store.apply(event);
+    assert.deepEqual(store.recent.places.get('#geral')?.items.filter(({ deleted }) => !deleted).map(({ seq }) => seq), expected);
+  }
+});
+
+test('the offline copy is bounded in size and age', (t) => {
+  t.mock.timers.enable({ apis: ['Date'] });
+  const { recent } = newStore(0);
+  for (let root = 1; root <= 2 * PLACES_MAX; root += 1) recent.keep(`${root}#geral`, { items: [post(root)] });
+  assert.equal(recent.places.size, PLACES_MAX);
+  t.mock.timers.tick(AGE_MAX_MS + 1);
+  recent.trim();
+  assert.equal(recent.places.size, 0);
+});

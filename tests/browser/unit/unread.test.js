@@ -1,0 +1,211 @@
+import assert from 'node:assert/strict';
+import test from 'node:test';
+import { setImmediate as settled } from 'node:timers/promises';
+
+import { load, message, newStorage, newStore, post, reply } from './page.js';
+
+const { LIST, Loader, THREAD_POSITIONS_MAX, savePositions } = await load('model/places', 'state/loader', 'state/unread/unread', 'state/unread/requests');
+
+const NAME = '#geral';
+const counts = ({ unread }) => [unread.count(NAME), unread.calls(NAME)];
+
+/** Has ten posts in #geral, of which ana has read three. */
+class Board {
+  position = { generation: 0, read: 3 };
+  /** 'up', 'down', or 'unanswered': the write arrives, but its page is gone. */
+  state = 'up';
+  storages = { laptop: newStorage(), phone: newStorage() };
+
+  constructor(t) {
+    t.mock.timers.enable({ apis: ['setTimeout'] });
+    t.mock.method(globalThis, 'fetch', async (_, { body }) => {
+      if (this.state === 'down') throw new TypeError('offline');
+      const { generation, value: read } = JSON.parse(body);
+      if ((generation - this.position.generation || read - this.position.read) > 0) this.position = { generation, read };
+      return this.state === 'up' ? Response.json({}) : new Promise(() => {});
+    });
+  }
+
+  open = (device) => newStore(10, { state: this.position, storage: this.storages[device] });
+}
+
+test('a post stays unread although another device has read it and not saved that yet', async (t) => {
+  const board = new Board(t);
+  const devices = ['laptop', 'phone'].map(board.open);
+  for (const { unread } of devices) unread.see(NAME, 10);
+  devices[0].unread.markUnread(NAME, 8);
+  for (const store of devices) await savePositions(store);
+  assert.deepEqual([board.position.read, board.open('phone').unread.count(NAME)], [7, 3]);
+});
+
+test('a device that was closed while it saved does not save again over a post that was marked as unread', async (t) => {
+  const board = new Board(t);
+  const phone = board.open('phone');
+  phone.unread.see(NAME, 10);
+  board.state = 'unanswered';
+  savePositions(phone);
+  board.state = 'up';
+  const laptop = board.open('laptop');
+  laptop.unread.markUnread(NAME, 4);
+  await savePositions(laptop);
+  await savePositions(board.open('phone'));
+  assert.equal(board.position.read, 3);
+});
+
+test('what was read or marked as unread without a connection is saved at the next visit', async (t) => {
+  const board = new Board(t);
+  const offline = async (act) => {
+    const store = board.open('phone');
+    board.state = 'down';
+    act(store.unread);
+    await savePositions(store);
+    board.state = 'up';
+    await savePositions(board.open('phone'));
+    return board.position.read;
+  };
+  assert.equal(await offline((unread) => unread.seeAll()), 10);
+  assert.equal(await offline((unread) => unread.markUnread(NAME, 6)), 5);
+});
+
+test('starting positions are never saved, but a new private conversation is', () => {
+  const { unread } = newStore(10, { state: { read: 10 } });
+  unread.see(NAME, 10);
+  unread.see('@caio', 0);
+  assert.deepEqual(unread.positions.unsaved().map(({ key }) => key), ['@caio']);
+});
+
+test('the positions that a page of format 18 stored are saved if the board lacks them', () => {
+  const storage = newStorage({
+    'read/ana': { '#geral': 7, '@bia': 2, '@caio': 4 },
+    'saved-read/ana': { '#geral': 3, '@bia': 5, '@caio': 4 },
+    'lowered-read/ana': ['@bia'],
+    'threads-read/ana': [['geral 8', 9]],
+  });
+  const unsaved = newStore(10, { storage }).unread.positions.unsaved().map(({ key, generation, seq }) => [key, generation, seq]);
+  assert.deepEqual(unsaved, [['#geral', 0, 7], ['@bia', 1, 2], ['8#geral', 0, 9]]);
+});
+
+test('two tabs keep what the other has read', () => {
+  const storage = newStorage();
+  const [first, second] = [newStore(10, { storage }), newStore(10, { storage })];
+  first.unread.see(NAME, 7);
+  second.unread.see(NAME, 2);
+  second.unread.positions.reload();
+  assert.equal(second.unread.count(NAME), 3);
+});
+
+/** Returns a store with a loader, the posts and conversations that notified, and a counter of requests. */
+function watch(t, settings, answer = {}) {
+  t.mock.timers.enable({ apis: ['setTimeout'] });
+  const { mock } = t.mock.method(globalThis, 'fetch', async (url) => ({ ok: true, json: async () => answer[url] ?? answer }));
+  const store = newStore(0, { settings });
+  const loader = new Loader(store, assert.fail);
+  const notified = [];
+  store.onChange((change) => notified.push(...(change.isNew && store.unread.notifies(change.post) ? [change.post.seq] : (change.news ?? []))));
+  const requestsAfter = async (event, posts) => {
+    for (const each of posts) store.apply({ event, post: each, quoted: CONVERSATION[each.responde - 1] });
+    t.mock.timers.tick(60000);
+    await settled();
+    return mock.callCount();
+  };
+  return { store, loader, notified, requestsAfter };
+}
+
+const CONVERSATION = [
+  post(1, { user: 'ana', mencoes: ['ana'] }),
+  post(2),
+  post(3, { message: '@Old Name', mencoes: ['ana'] }),
+  reply(4, 1),
+  reply(5, 2),
+  post(6, { todos: true }),
+  post(7, { message: '@all, @ana maria', mencoes: ['maria'] }),
+];
+
+for (const [level, expected] of [['tudo', [2, 3, 4, 5, 6, 7]], ['mencoes', [3, 4, 6]], ['nada', []], [null, [2, 3, 4, 6, 7]]]) {
+  test(`the level ${level ?? 'of a moderator'} decides which live posts notify, once and without a request`, async (t) => {
+    const { notified, requestsAfter } = watch(t, { avisos: { geral: level }, fios_moderados: ['geral'] });
+    assert.deepEqual([await requestsAfter('post', [...CONVERSATION, ...CONVERSATION]), notified], [0, expected]);
+  });
+}
+
+for (const level of ['mencoes', 'tudo']) {
+  test(`at the level ${level}, a followed thread notifies and an unfollowed one is silent, without a request`, async (t) => {
+    const { store, notified, requestsAfter } = watch(t, { avisos: { geral: level }, seguindo: { 'geral 2': 3, 'geral 1': 0 } });
+    store.channels.set('geral', 3);
+    const requests = await requestsAfter('post', [reply(4, 2), reply(5, 1), reply(6, 1, { mencoes: ['ana'] }), reply(7, 3)]);
+    assert.deepEqual([notified, requests], [level === 'tudo' ? [4, 6, 7] : [4, 6], 0]);
+  });
+}
+
+test('edits and deletions change the count, and notify nobody', async (t) => {
+  const { store, notified, requestsAfter } = watch(t);
+  await requestsAfter('post', CONVERSATION);
+  for (const [edited, expected] of [[post(2, { mencoes: ['ana'] }), [6, 4]], [post(3), [6, 3]], [reply(4, 1, { deleted: true }), [5, 2]]]) {
+    await requestsAfter('edit', [edited]);
+    assert.deepEqual(counts(store), expected);
+  }
+  assert.deepEqual(notified, [3, 4, 6]);
+});
+
+test('a hundred replies to posts that the page never saw share one request', async (t) => {
+  const { store, notified, requestsAfter } = watch(t, {}, { conversations: [{ name: 'geral', read: 0, ranges: [1, 200], mentions: [150] }] });
+  assert.equal(await requestsAfter('post', Array.from({ length: 100 }, (_, index) => post(101 + index, { responde: 50 }))), 1);
+  assert.deepEqual([await requestsAfter('post', []), notified, counts(store)], [1, [NAME], [200, 1]]);
+});
+
+test('a private message whose event was lost notifies once', async (t) => {
+  const { loader, notified, requestsAfter } = watch(t, {}, { conversations: [{ name: 'bia', private: true, read: 0, ranges: [1, 1] }] });
+  for (const step of [loader.recount, () => requestsAfter('post', [message(1)]), loader.recount]) await step();
+  assert.deepEqual(notified, ['@bia']);
+});
+
+test('a server of level 18 gives an estimate', async (t) => {
+  const { store, loader } = watch(t, {}, {
+    'api/unread': { channels: [{ channel: 'geral', mentions: [5] }] },
+    'api/unread?private=true': { channels: [{ channel: 'bia', mentions: [1, 3] }] },
+    settings: { lido: { geral: 3 } }, channels: ['geral'], seqs: [9],
+  });
+  await loader.recount();
+  assert.deepEqual([counts(store), store.unread.count('@bia'), store.unread.hasGenerations], [[6, 1], 2, false]);
+});
+
+test('an answer of the board does not undo what happened while it was on its way', async () => {
+  const store = newStore(3);
+  await store.count(async () => {
+    store.unread.see(NAME, 1);
+    store.applyAll([{ event: 'edit', post: post(3, { deleted: true }) }, { event: 'post', post: post(4, { todos: true }) }]);
+    return { conversations: [{ name: 'geral', read: 0, ranges: [1, 3], mentions: [1, 2, 3] }] };
+  });
+  assert.deepEqual([...store.unread.mentions(NAME).keys()], [2, 4]);
+});
+
+test('the list marks first posts as read unless they are for the user, and a thread all its posts', () => {
+  const store = newStore(0, { settings: { fios: ['geral'], seguindo: { 'geral 1': 1 } } });
+  for (const each of [post(1), reply(2, 1), post(3, { mencoes: ['ana'] }), reply(4, 3)]) store.apply({ event: 'post', post: each });
+  assert.deepEqual(counts(store), [4, 2]);
+  store.unread.see(NAME, 4, LIST);
+  assert.deepEqual(counts(store), [2, 2]);
+  store.apply({ event: 'post', post: post(5) });
+  assert.deepEqual(counts(store), [3, 2]);
+  store.unread.see(NAME, 3, 3);
+  store.apply({ event: 'thread', channel: 'geral', seq: 1, following: 1, read: 2 }); // on another device
+  assert.deepEqual(counts(store), [1, 0]);
+  assert.deepEqual(store.unread.positions.unsaved().map(({ root, seq }) => [root, seq]), [[LIST, 4], [3, 3]]);
+});
+
+test('marking everything as read includes the replies that the list has left unread', () => {
+  const { unread } = newStore(2, { settings: { fios: ['geral'], lido_fios: { 'geral 0': 2 } } });
+  assert.equal(unread.readTo(NAME, 1), 0);
+  unread.seeAll();
+  assert.equal(unread.readTo(NAME, 1), 2);
+});
+
+test('a browser keeps a bounded number of positions, and what was read stays read', () => {
+  const roots = Array.from({ length: THREAD_POSITIONS_MAX + 3 }, (_, index) => 2 * index + 1);
+  const storage = newStorage();
+  const store = newStore(2000, { storage });
+  for (const root of roots) store.unread.see(NAME, root + 1, root);
+  const { unread } = newStore(2000, { storage });
+  assert.equal(unread.positions.all.size, THREAD_POSITIONS_MAX + 1);
+  assert.ok(roots.every((root) => unread.readTo(NAME, root) > root) && unread.has(post(2000)));
+});

@@ -1,0 +1,24 @@
+"""What is unread, decided post by post from the history and the settings, for a user who was there from the start."""
+
+
+def unread_model(ask, user):
+    """Return the numbers of unread posts and of unread mentions, for each conversation that has any."""
+    settings, channels = ask("settings")["settings"], ask("channels")
+    posts = ask("history", limit=500)["messages"]
+    for name, last in zip(channels["channels"], channels["seqs"], strict=True):
+        if last and name not in channels.get("arquivados", ()):
+            posts += ask("history", channel=name, limit=500)["messages"]
+    mentions = {post["id"] for post in ask("mentions", limit=500)["messages"]}
+    counts = {}
+    for post in posts:
+        name, seq, is_mention = post.get("channel", post["user"]), post["seq"], post["id"] in mentions
+        roots = [seq, post.get("thread", seq), *([0] if name in settings["fios"] and not is_mention else [])]
+        positions = [
+            settings["lido"].get(name, 0),
+            *(settings["lido_fios"].get(f"{name} {root}", 0) for root in roots),
+        ]
+        if post["user"] != user and not post.get("deleted") and seq > max(positions):
+            count = counts.setdefault(("#" if "channel" in post else "@") + name, [0, 0])
+            count[0] += 1
+            count[1] += is_mention
+    return counts
