@@ -19,7 +19,7 @@ const UNTYPED = [
   'features/composer/attachments', 'features/composer/composer', 'features/conversation/actions',
   'features/conversation/conversation', 'features/conversation/log', 'features/entry/login',
   'features/inbox/search', 'features/sidebar/sidebar', 'model/files', 'model/formatting/markup',
-  'model/posts', 'state/writing/drafts', 'widgets/attention', 'widgets/emojis',
+  'model/posts', 'state/writing/drafts', 'widgets/attention',
   'widgets/posts/pictures', 'widgets/question',
 ].map((name) => `${PAGE}/${name}.js`);
 

@@ -207,8 +207,6 @@ class Hall:
         rest = self.options.pages - JOINING
         with self.part(f"{rest} more join"):
             await self.join(rest, rest / 4)
-        with self.part("the pages save their remaining starting positions"):
-            await asyncio.gather(*(page.has_saved_starts.wait() for page in self.pages))
         await asyncio.sleep(3)
         with self.part(f"{len(self.pages)} pages are idle"):
             await asyncio.sleep(60 * self.options.idle)

@@ -12,8 +12,16 @@ from itertools import islice
 from typing import Final, assert_never
 
 import apsw
+import attrs
 
-from bulletin.core.board.history import HistoryPage, PostCounts, ThreadPage, ThreadReplies, build_search_page
+from bulletin.core.board.history import (
+    QUOTES_MAX,
+    HistoryPage,
+    PostCounts,
+    ThreadPage,
+    ThreadReplies,
+    build_search_page,
+)
 from bulletin.core.board.mentions import is_meant_for
 from bulletin.core.board.model import Post, StreamKind
 from bulletin.core.board.search import (
@@ -110,13 +118,16 @@ def run_query(
             candidates = _candidates(
                 lambda *batch: index.query(recipient_index.newest, selection, *batch), query, hidden
             )
-            return build_search_page(_meant_for(selection, index, tables, candidates, legacy), query)
+            roots: dict[int, None] = {}
+            page = build_search_page(_meant_for(selection, index, tables, candidates, legacy, roots), query)
+            quoted = read_posts(tables, islice(roots, QUOTES_MAX if selection.with_roots else 0))
+            return attrs.evolve(page, quoted=tuple(post for _, post in quoted))
         case ForUser():
             unread = index.query(recipient_index.unread, selection, hidden, query.limit)
             ranges = [(_bound(one, seq + 1), _bound(one, None)) for one, seq in selection.uncounted_after]
             uncounted = index.query(own_or_deleted, selection.user, ranges)
-            roots = {key: root & SEQ_MAX for key, root in unread.items()}
-            return _counts(tables, dict.fromkeys(uncounted, 0) | roots)
+            mentions = {key: root & SEQ_MAX for key, root in unread.items()}
+            return _counts(tables, dict.fromkeys(uncounted, 0) | mentions)
         case UnreadState():
             return unread_state(index, tables, selection, hidden, query.limit)
         case Listed() | UnreadMessages() | ClockRange() | ReceivedSince():
@@ -214,13 +225,17 @@ def _meant_for(
     tables: apsw.Connection,
     keys: Iterable[int],
     legacy: LegacyMentions,
+    roots: dict[int, None],
 ) -> Iterator[Post]:
+    """Yield the posts that are still meant for the user, and add the keys of their threads to ``roots``."""
     following = {post_key(stream, root): after for stream, root, after in selection.following}
     for key in keys:
         for _, stored in read_posts(tables, [key]):
             post = legacy.resolve(stored)
             follows_after = following.get(index.query(thread_index.root_of, key)) if post.reply else None
             if is_meant_for(selection.user, post, _replied_to(tables, key, post), follows_after):
+                if post.thread:
+                    roots[post_key(key >> SEQ_BITS, post.thread)] = None
                 yield post
 
 

@@ -1,11 +1,12 @@
 """The base class of the browser tests, and a script that several of them inject."""
 
+import os
 import tempfile
 from pathlib import Path
 
 from bulletin.torture.cluster import ProcessCluster
 from tests.browser.driver import Person, WebRole
-from tests.support.optional import CHROMEDRIVER, CHROMIUM, PartialCase, skip_reason
+from tests.support.optional import AXE_CORE, CHROMEDRIVER, CHROMIUM, PartialCase, skip_reason
 
 IS_DOWNLOADED = "return arguments[0].complete && arguments[0].currentSrc.startsWith('http')"
 """Whether a picture has replaced its placeholder."""
@@ -37,3 +38,13 @@ class BrowserCase(PartialCase):
         person = Person(self.page, name, **options)
         self.addCleanup(person.quit)
         return person
+
+    def check_screen(self, person, name):
+        """Run axe-core. If the variable ``SCREENSHOTS`` names a folder, save the screen there, light and dark."""
+        if folder := os.environ.get("SCREENSHOTS"):
+            size = person.run("return [innerWidth, innerHeight]")
+            for scheme in ("dark", "light"):
+                person.set_viewport(*size, dark=scheme == "dark")
+                person.save_screenshot(Path(folder) / f"{size[0]}x{size[1]}-{name}-{scheme}.png")
+        if self.can_use(AXE_CORE):
+            self.assertEqual(person.accessibility_violations(), {}, name)

@@ -10,6 +10,7 @@ from pathlib import Path
 from selenium import webdriver
 from selenium.common.exceptions import StaleElementReferenceException, WebDriverException
 from selenium.webdriver.chrome.service import Service
+from selenium.webdriver.common.action_chains import ActionChains
 from selenium.webdriver.common.by import By
 from selenium.webdriver.common.keys import Keys
 from selenium.webdriver.remote.webelement import WebElement
@@ -211,6 +212,20 @@ class Person:
         if self.find("#me").get_attribute("aria-expanded") == "false":
             self.find("#me").click()
         return self.find(selector)
+
+    def log_in_with_password(self, password, path="/"):
+        self.open(path)
+        self.find("#login-name").send_keys(self.name, Keys.ENTER)
+        self.find("#login-password").send_keys(password, Keys.ENTER)
+        self.find("#conversation")
+
+    def confirm(self):
+        """Answer the open question with its main button."""
+        self.find("#question footer button:not(.plain)").click()
+
+    def press(self, *keys):
+        """Send keys to whatever has the focus."""
+        ActionChains(self.driver).send_keys(*keys).perform()
 
     def write_to(self, name):
         """Open the private conversation with somebody, through the sidebar's search field."""

@@ -368,6 +368,7 @@ class WalkthroughTests(BrowserCase):
         )
         bia.find("#settings-topic").send_keys("Livros")
         bia.find("#settings-days").send_keys("30", Keys.ENTER)
+        bia.confirm()
         bia.wait_until_gone("#settings")
         ana.wait_until(lambda: ana.find("#topic").text == "Livros", "the topic")
 

@@ -141,6 +141,7 @@ class IncidentTests(PartialCase):
         WebRole.write(self.board, "message", user="monitor", dst="ana", message="500")
         ana.find("#people .calls")
         ana.find("#all-read").click()
+        ana.confirm()
         ana.wait_until(
             lambda: [self.saved_position("ana", name) for name in (self.channel, "monitor")] == [4, 1],
             "everything is read",

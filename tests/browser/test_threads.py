@@ -5,7 +5,6 @@ from selenium.webdriver.common.keys import Keys
 from bulletin.core.board.polls import FEW_VOTERS_MAX
 from tests.browser.base import MANUAL_TIMER, BrowserCase
 from tests.browser.test_channel import DROP_FILE, post, texts, wait_for_texts
-from tests.support.optional import AXE_CORE
 
 COMPUTER, PHONE = (1280, 800), (390, 780)
 QUESTIONS = (
@@ -72,10 +71,6 @@ class ThreadTests(BrowserCase):
 
     def publish(self, user, message, **fields):
         return self.page.write("publish", user=user, channel="duvidas", message=message, **fields)["seq"]
-
-    def check_screen(self, person, name):
-        if self.can_use(AXE_CORE):
-            self.assertEqual(person.accessibility_violations(), {}, name)
 
     def create_the_channel(self):
         teacher = self.teacher

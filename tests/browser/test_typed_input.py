@@ -137,7 +137,7 @@ class TypedInputTests(PartialCase):
         person = self.person
         person.find("#new-channel").click()
         fill(person, "#channel-name", "dúvidas", Keys.ENTER)
-        person.find("#channel-problem")
+        person.find("#question .error")
         self.assertEqual(person.run("return location.hash"), "#geral")
         self.check_screen("archived")
         fill(person, "#channel-name", "festa", Keys.ENTER)
@@ -181,7 +181,7 @@ class TypedInputTests(PartialCase):
         self.assertEqual(person.find_all("[maxlength]"), [])
         person.find("#new-channel").click()
         fill(person, "#channel-name", "a" * 70, Keys.ENTER)
-        wait_for_text(person, "#channel-problem", "64")
+        wait_for_text(person, "#question .error", "64")
         self.check_screen("long-name")
         person.set_viewport(390, 640)
         person.find("#settings-open").click()

@@ -1,4 +1,4 @@
-"""The page marks nothing as read that was not on the screen, and keeps a draft where it was written."""
+"""Reading in a real layout. ``unit/reading.test.js`` has the rules that need no browser."""
 
 from selenium.webdriver.common.keys import Keys
 
@@ -10,20 +10,10 @@ IN_VIEW = """
     return [...document.querySelectorAll('.post')].filter(isInView).map((post) => post.querySelector('.text').textContent);
 """
 
-SET_HIDDEN = """
-    Object.defineProperty(document, 'hidden', { value: arguments[0], configurable: true });
-    document.dispatchEvent(new Event('visibilitychange'));
-"""
-
-SET_FOCUSED = """
-    document.hasFocus = () => arguments[0];
-    dispatchEvent(new Event(arguments[0] ? 'focus' : 'blur'));
-"""
-
 
 class UnreadTests(BrowserCase):
-    def test_unseen_posts_stay_unread_and_drafts_stay_in_place(self):
-        """The steps share one board and one browser, because starting them takes longer than any step."""
+    def setUp(self):
+        super().setUp()
         self.bia = {
             "user": "bia",
             "token": self.page.write("login", user="bia", password="segredos")["token"],
@@ -34,19 +24,8 @@ class UnreadTests(BrowserCase):
         self.publish("avisos", range(1, 9))
         self.ana = self.person("ana")
         self.ana.log_in("/#geral")
-        self.check_newcomer_has_five_unread_announcements()
-        self.check_unopened_channel_opens_at_its_first_post()
-        self.check_link_and_scrolling_skip_nothing()
-        self.check_posts_that_came_to_a_hidden_tab()
-        self.check_private_conversation_opens_at_its_first_unread_post()
-        self.check_each_reply_chain_has_its_own_draft()
-        self.check_window_without_the_focus_reads_nothing()
-        self.check_rotating_keeps_the_place()
-        self.check_leaving_a_covered_conversation_reads_nothing()
-        self.check_search_result_wins_over_posts_that_came_meanwhile()
-        self.check_address_drops_its_post_at_the_end()
-        self.check_list_follows_behind_a_long_draft()
-        self.check_list_follows_if_it_shrinks_right_after_a_post()
+
+    def tearDown(self):
         self.assertEqual(self.ana.console_errors(), [])
 
     def publish(self, channel, numbers):
@@ -75,21 +54,13 @@ class UnreadTests(BrowserCase):
     def go(self, address):
         self.ana.run("location.hash = arguments[0]", address)
 
-    def check_newcomer_has_five_unread_announcements(self):
-        self.wait_for_unread("#avisos", 5)
-        self.resize(390, 780)
-        self.ana.find("#menu .dot")
-        self.resize(1200, 800)
-
-    def check_unopened_channel_opens_at_its_first_post(self):
+    def test_link_and_scrolling_skip_nothing(self):
         self.page.write("channel", **self.bia, channel="prova")
         self.publish("prova", range(1, 261))
-        self.ana.wait_until(lambda: self.ana.find_all("[href='#prova'] .count:not([hidden])"), "a badge")
+        self.wait_for_unread("#prova", 260)
         self.go("#prova")
         self.wait_for_view("n1")
         self.wait_for_unread("#prova", 220, 259)
-
-    def check_link_and_scrolling_skip_nothing(self):
         ana, before = self.ana, self.unread("#prova")
         self.go("#prova/250")
         self.wait_for_view("n250")
@@ -106,22 +77,7 @@ class UnreadTests(BrowserCase):
         ana.find("#text").send_keys(Keys.ESCAPE)
         self.wait_for_unread("#prova", 0)
 
-    def check_posts_that_came_to_a_hidden_tab(self):
-        self.ana.run(SET_HIDDEN, True)
-        self.publish("prova", range(261, 331))
-        self.ana.wait_for_posts(["n330"])
-        self.ana.run(SET_HIDDEN, False)
-        self.wait_for_view("n261")
-        self.wait_for_unread("#prova", 30, 69)
-
-    def check_private_conversation_opens_at_its_first_unread_post(self):
-        for number in range(1, 101):
-            self.page.write("message", **self.bia, dst="ana", message=f"p{number}")
-        self.go("#@bia")
-        self.wait_for_view("p1")
-        self.wait_for_unread("#@bia", 60, 99)
-
-    def check_each_reply_chain_has_its_own_draft(self):
+    def test_each_reply_chain_has_its_own_draft(self):
         ana = self.ana
 
         def enter(address, numbers, draft):
@@ -141,18 +97,11 @@ class UnreadTests(BrowserCase):
         ana.wait_until(lambda: ana.post_numbers() == [1, 3, 4], "the reply")
         enter("#geral", [1, 2, 3, 4], "no canal")
 
-    def check_window_without_the_focus_reads_nothing(self):
-        self.ana.run(SET_FOCUSED, False)
-        self.publish("geral", [5])
-        self.wait_for_view("n5")
-        self.publish("geral", [6])
-        self.wait_for_unread("#geral", 2)
-        self.ana.run(SET_FOCUSED, True)
-        self.wait_for_unread("#geral", 0)
-
-    def check_rotating_keeps_the_place(self):
+    def test_newcomer_starts_at_five_announcements_and_rotating_keeps_the_place(self):
+        self.wait_for_unread("#avisos", 5)
         self.publish("avisos", (f"{number} {'palavra ' * 40}" for number in range(9, 30)))
         self.resize(390, 780)
+        self.ana.find("#menu .dot")
         self.go("#avisos")
         self.wait_for_view("n4")
         self.ana.run(
@@ -171,7 +120,11 @@ class UnreadTests(BrowserCase):
         self.ana.find("#search-text").send_keys(text, Keys.ENTER)
         self.ana.wait_until(lambda: text in self.ana.find("#found .preview").text, "the result")
 
-    def check_leaving_a_covered_conversation_reads_nothing(self):
+    def test_covered_conversation_reads_nothing(self):
+        self.page.write("channel", **self.bia, channel="prova")
+        self.publish("prova", range(271, 331))
+        self.publish("geral", [6])
+        self.resize(390, 780)
         for number, cover, link in (
             (7, lambda: self.ana.find("#menu").click(), "#lists [href='#prova']"),
             (8, lambda: self.search("n330"), "#found .preview"),
@@ -185,6 +138,7 @@ class UnreadTests(BrowserCase):
             self.ana.find(link).click()
             self.ana.wait_until(lambda: self.ana.find_all("[href='#prova'][aria-current]"), "the channel")
             self.assertEqual(self.unread("#geral"), 1)
+        self.check_search_result_wins_over_posts_that_came_meanwhile()
 
     def check_search_result_wins_over_posts_that_came_meanwhile(self):
         self.wait_for_view("n330")
@@ -198,21 +152,20 @@ class UnreadTests(BrowserCase):
         self.publish("prova", [371])
         self.wait_for_unread("#prova", 41)
         self.assertIn("n290", self.ana.run(IN_VIEW))
-
-    def check_address_drops_its_post_at_the_end(self):
-        self.assertEqual(self.ana.run("return location.hash"), "#prova/290")
+        self.assertEqual(self.ana.run("return location.hash"), "#prova/20")
         self.ana.send_posts("obrigada")
         self.ana.wait_until(lambda: self.ana.run("return location.hash") == "#prova", "the channel's address")
 
-    def check_list_follows_behind_a_long_draft(self):
-        self.ana.wait_for_posts(["obrigada"])
+    def test_list_follows_behind_a_growing_draft(self):
+        self.resize(390, 780)
+        self.wait_for_unread("#avisos", 5)
+        self.publish("geral", range(40))
+        self.wait_for_view("n39")
         for text in ("uma frase comum. " * 8, "a"):
             self.ana.find("#text").send_keys(text)
             self.wait_for_frame()
-        self.publish("prova", [373])
+        self.publish("geral", [373])
         self.wait_for_view("n373")
-
-    def check_list_follows_if_it_shrinks_right_after_a_post(self):
         self.ana.run("""
             const text = document.getElementById('text');
             const type = (value) => Object.assign(text, { value }).dispatchEvent(new Event('input'));
@@ -221,5 +174,5 @@ class UnreadTests(BrowserCase):
         """)
         self.wait_for_frame()
         for number in (374, 375):
-            self.publish("prova", [number])
+            self.publish("geral", [number])
             self.wait_for_view(f"n{number}")

@@ -109,6 +109,7 @@ class ForUser:
     following: ThreadValues = attrs.field(default=frozenset(), eq=False)
     thread_markers: ThreadValues = attrs.field(default=frozenset(), eq=False)
     uncounted_after: tuple[tuple[int, int], ...] = attrs.field(default=(), eq=False)
+    with_roots: bool = False
 
 
 @value

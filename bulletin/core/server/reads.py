@@ -242,13 +242,13 @@ class Reads:
         if reading.trusted or not isinstance(reading.table_query, SearchQuery):
             return page
         settings, user, auth = self._board.settings, reading.request.user, reading.request.auth_method
-        posts = (
-            post
-            for post in page.posts
-            if may_read(settings, user, auth, post.kind, post.stream)
-            or (post.kind is StreamKind.INBOX and post.user == user)
-        )
-        return attrs.evolve(page, posts=tuple(posts))
+
+        def is_readable(post: Post) -> bool:
+            is_own_message = post.kind is StreamKind.INBOX and post.user == user
+            return is_own_message or may_read(settings, user, auth, post.kind, post.stream)
+
+        posts, quoted = (tuple(filter(is_readable, each)) for each in (page.posts, page.quoted))
+        return attrs.evolve(page, posts=posts, quoted=quoted)
 
     def _has_removed_posts(self, page: HistoryPage) -> bool:
         """Return whether any of a page's posts was removed while the page was being read.

@@ -84,7 +84,7 @@ def _for_user(board: StateMachine, request: Request, query: ListMentions | Count
     hidden = hidden_channels(board, request)
     following = _thread_values(board, FOLLOWING, user)
     if isinstance(query, ListMentions):
-        selection = ForUser(user, joined, following=following)
+        selection = ForUser(user, joined, following=following, with_roots=query.with_roots)
         return SearchQuery("", None, hidden, "", query.before, query.limit, selection=selection)
     if query.final:
         state = _unread_state(board, request, query, ForUser(user, joined, following=following), hidden)

@@ -320,13 +320,17 @@ class ShowThread(ChannelQuery):
 @operation("listar mencoes", "mentions", result=PublishedPage, budget=budgets.PAGE)
 @value
 class ListMentions(Query):
-    """A request for the posts that mention a user, reply to them or are in their threads, newest first. ``before`` is a Lamport clock."""
+    """A request for the posts that mention a user, reply to them or are in their threads, newest first. ``before`` is a Lamport clock.
+
+    :param with_roots: whether to add excerpts of the first posts of their threads, as ``quoted``.
+    """
 
     user: Annotated[str, OPTIONAL_USER]
     before: Annotated[int | None, BEFORE] = None
     limit: Annotated[int, LIMIT] = PAGE_POSTS_DEFAULT
     voter: Annotated[str, VOTER] = ""
     summary_for: Annotated[str, SUMMARY_FOR] = ""
+    with_roots: Annotated[bool, Field("raizes roots", is_true, default=False)] = False
 
 
 POSITIONS_MAX: Final = 2000

@@ -46,7 +46,7 @@ class StaticFile:
             content = content.replace(b"<html ", f'<html data-build="{escape(str(build))}" '.encode(), 1)
         self._content = content
         self._type = mimetypes.guess_type(url_path)[0] or "application/octet-stream"
-        self._is_text = self._type.startswith("text/") or url_path.endswith((".js", ".svg"))
+        self._is_text = self._type.startswith("text/") or url_path.endswith((".js", ".svg", "table.json"))
         if self._is_text:
             self._type += "; charset=utf-8"
         self._hash = hashlib.sha256(content).hexdigest()[:32]

@@ -81,5 +81,6 @@ interface ChannelSettings {
 interface PostPage {
   messages: Post[];
   more: boolean;
+  quoted?: Post[];
   apagado_ate?: number;
 }

@@ -10,6 +10,7 @@ import { say } from '../basics/sentences.js';
 import { local, onChange } from '../basics/storage.js';
 import { Account } from '../features/account/account.js';
 import { PrivacyNotice } from '../features/account/privacy.js';
+import { createChannel } from '../features/channels/new-channel.js';
 import { Topic } from '../features/channels/topic.js';
 import { Composer, notice } from '../features/composer/composer.js';
 import { MentionHint } from '../features/composer/mention-hint.js';
@@ -27,7 +28,7 @@ import { Inbox } from '../features/inbox/inbox.js';
 import { Search } from '../features/inbox/search.js';
 import { createPoll } from '../features/polls/create.js';
 import { say as sayOfCatchUp } from '../features/sidebar/sentences.js';
-import { Sidebar, createChannel } from '../features/sidebar/sidebar.js';
+import { Sidebar } from '../features/sidebar/sidebar.js';
 import { ThreadButtons } from '../features/threads/buttons.js';
 import { Overview } from '../features/threads/overview.js';
 import { ThreadPane } from '../features/threads/pane.js';
@@ -61,7 +62,7 @@ export class Chat {
       composer: () => this.composer,
       unsent: new Unsent(user, find('unsent'), () => this.composer.focus()),
       loaded: (name, number) => this.#ifOpen(name)?.answered(number),
-      confirmed: (entry, answer) => (entry.operation ? this.#changeSent(entry, answer) : this.#sent(entry)),
+      confirmed: (entry, answer) => (entry.operation ? this.#changeSent(entry, answer) : this.#sent(entry, answer)),
       changed: (problem) => {
         this.problem = problem;
         this.conversation?.show();
@@ -136,7 +137,7 @@ export class Chat {
     find('list').addEventListener('click', ({ target }) => target.closest('a')?.href === location.href && this.route()); // no hashchange follows
     find('list').addEventListener('click', ({ target }) => {
       const { user, bot } = target.closest('.who')?.dataset ?? {};
-      if (user) openCard(user, bot === 'true', this.topic.settings.papel ?? {});
+      if (user) openCard(user, bot === 'true', this.board, this.topic);
     });
     this.board.onChange((change) => this.#follow(change));
     onChange((key) => {
@@ -172,7 +173,7 @@ export class Chat {
     const pages = { PageUp: -1, PageDown: 1 }[key];
     const steps = event.altKey && { ArrowUp: -1, ArrowDown: 1 }[key];
     const isK = /^[ -~]$/.test(key) ? key.toLowerCase() === 'k' : event.code === 'KeyK' && !event.altKey; // by position, if the layout isn't Latin; AltGr types a letter
-    if (document.querySelector('dialog[open]')) return;
+    if (event.defaultPrevented || document.querySelector('dialog[open]:not(.beside)')) return;
     if ((event.ctrlKey || event.metaKey) && isK) this.sidebar.search();
     else if (steps) {
       const names = this.sidebar.names();
@@ -184,7 +185,9 @@ export class Chat {
       if (find('scroller').hidden) this.threads.scrollBy(pages * 0.85);
       else find('scroller').scrollBy({ top: pages * 0.85 * this.log.height() });
     } else if (key === 'Escape') {
-      if (!this.sidebar.drawer(false)) {
+      const beside = document.querySelector('dialog.beside[open]');
+      if (beside) beside.close();
+      else if (!this.sidebar.drawer(false)) {
         if (this.conversation?.chain) find('chain-back').click();
         else this.conversation?.toNewest();
         find('text').focus();
@@ -220,7 +223,7 @@ export class Chat {
     if (event === 'loaded') this.outbox.flush();
     if (['loaded', 'channels', 'channel', 'settings', 'people'].includes(event) && board.ready) {
       const isKnown = board.people.size > 0 || (conversation?.name ?? this.#addressed()?.name ?? local.get(`last/${this.user}`))?.[0] !== '@'; // a channel need not wait for the people
-      if (conversation && board.isGroup(conversation.name) && !board.exists(conversation.name)) history.replaceState(null, '', '#'); // the user has left it
+      if (conversation && board.isGroup(conversation.name) && !board.exists(conversation.name)) history.replaceState(history.state, '', '#'); // the user has left it
       if (isKnown && !(conversation && board.exists(conversation.name) && conversation.isThreaded === board.isThreaded(conversation.name))) this.route();
     }
     this.show();
@@ -257,10 +260,13 @@ export class Chat {
   }
 
   /** Points out mentions that reach nobody, except the one that the page puts before a reply. */
-  #checkMentions({ to, text, reply }) {
+  #checkMentions({ to, text, reply, files = [] }, seq) {
+    const edit = { target: { channel: to.slice(1), seq }, text, files };
     const answered = reply && this.conversation.answered(reply);
-    this.hint.check(to, answered ? splitMention(text, answered.user)[1] : reply ? withoutMention(text) : text);
+    this.hint.check(to, answered ? splitMention(text, answered.user)[1] : reply ? withoutMention(text) : text, this.#corrector(edit));
   }
+
+  #corrector = (edit) => (correct) => this.sender.saveEdit({ draft: this.composer.draft, ...edit, original: edit.text, text: correct(edit.text) });
 
   // Writing
 
@@ -301,15 +307,15 @@ export class Chat {
     if (chain?.root) chain.root = apply(chain.root);
     const loaded = [...posts.items, chain?.root].find((post) => post && isSamePost(post, target));
     if (loaded && ['edit', 'delete', 'resolve'].includes(operation)) conversation.readAgain(loaded).catch(ignoreRefusal);
-    if (edit) this.hint.check(name, edit.text);
+    if (edit) this.hint.check(name, edit.text, this.#corrector(edit));
   }
 
-  #sent(entry) {
+  #sent(entry, { seq }) {
     this.show();
     if (this.conversation?.name !== entry.to) return;
     this.conversation.confirmed(entry);
     this.threads.confirmed(entry);
-    this.#checkMentions(entry);
+    this.#checkMentions(entry, seq);
   }
 
   // What is open
@@ -334,7 +340,7 @@ export class Chat {
     if (location.hash !== this.postHash) return;
     this.postHash = null;
     const { name, chain } = this.conversation;
-    history.replaceState(null, '', chain ? this.#postAddress({ name, post: chain.seq, chain: true }) : address(name));
+    history.replaceState(history.state, '', chain ? this.#postAddress({ name, post: chain.seq, chain: true }) : address(name));
   }
 
   #close() {
@@ -363,7 +369,7 @@ export class Chat {
     if (!name) {
       const [first] = board.namedChannels();
       name = [local.get(last), first && `#${first}`].find(exists);
-      if (name) history.replaceState(null, '', address(name));
+      if (name) history.replaceState(history.state, '', address(name));
     }
     const there = exists(name);
     const isThreaded = there && board.isThreaded(name);
@@ -455,8 +461,7 @@ export class Chat {
     button.textContent = say('createIt', { name: wanted });
     if (document.activeElement === document.body) button.focus();
     button.onclick = async () => {
-      help.textContent = await createChannel(wanted, this.board);
-      this.route();
+      await createChannel(wanted, this.board).then(() => this.route(), (error) => (help.textContent = reason(error)));
     };
   }
 

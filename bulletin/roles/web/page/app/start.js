@@ -16,12 +16,15 @@ import { showBadges } from '../features/inbox/badges.js';
 import { offerSound } from '../features/inbox/chime.js';
 import { offerPush } from '../features/push/menu.js';
 import { unsubscribe } from '../features/push/subscription.js';
+import { startWelcome } from '../features/welcome/welcome.js';
 import { isKnown, welcome } from '../state/known-users.js';
 import { wipeCopy } from '../state/offline/copy.js';
 import { savePositions } from '../state/unread/requests.js';
 import { closeNotifications, closeOutdatedNotifications, offerNotifications } from '../widgets/attention.js';
 import { showBoardName } from '../widgets/board-name.js';
+import { startKeyboard } from '../widgets/keyboard.js';
 import { startMenu } from '../widgets/menu.js';
+import { startOverlays } from '../widgets/overlays.js';
 import { question } from '../widgets/question.js';
 import { Chat } from './chat.js';
 
@@ -106,6 +109,8 @@ async function start() {
   askAs(user, check);
 
   startMenu();
+  startKeyboard(find('text'));
+  startOverlays();
   find('chat').hidden = false;
   chat = new Chat(user);
   const refresh = () => chat.loader.reloadLists();
@@ -114,6 +119,7 @@ async function start() {
   offerAdministration(chat.account, refresh);
   offerPush(user, chat.account);
   offerSound();
+  startWelcome(chat.board);
   closeOutdatedNotifications(chat.board);
 
   const button = find('leave');

@@ -18,3 +18,19 @@ export function panel(id, title, ...content) {
   document.body.append(dialog);
   return dialog;
 }
+
+/** @param {HTMLDialogElement} dialog Opens it beside the conversation if there is room, and else over it. */
+export function showBeside(dialog) {
+  const hasRoom = matchMedia('(min-width: 70rem)');
+  for (const other of document.querySelectorAll('dialog')) if (other !== dialog && other.matches('.beside')) other.close();
+  if (dialog.open) return;
+  dialog.classList.toggle('beside', hasRoom.matches);
+  if (!hasRoom.matches) return dialog.showModal();
+  dialog.show();
+  hasRoom.addEventListener('change', () => dialog.matches('.beside') && dialog.close(), { once: true });
+}
+
+/** @param {HTMLDialogElement} dialog Closes it, unless the conversation is visible beside it. */
+export function uncover(dialog) {
+  if (!dialog.matches('.beside')) dialog.close();
+}

@@ -13,9 +13,9 @@ export function reason(error) {
 
 /**
  * `fields` are properties of inputs, each with a label. send(...values) is called for the answer. If it throws because the board refuses,
- * the dialog stays and says why. `user` is for password managers. `details` come after the help, and `more` comes below.
+ * the dialog stays and says why. `user` is for password managers. `details` come after the help.
  */
-export function question({ title, help = '', user, details = /** @type {HTMLElement[]} */ ([]), fields = [], button, send, more = [] }) {
+export function question({ title, help = '', user, details = /** @type {HTMLElement[]} */ ([]), fields = [], button, send }) {
   const dialog = find('question');
   const problem = element('p', { className: 'error', role: 'alert' });
   const inputs = fields.map(({ label, ...properties }) => element('input', { required: true, dir: 'auto', ...properties }));
@@ -45,8 +45,8 @@ export function question({ title, help = '', user, details = /** @type {HTMLElem
       cancel.textContent = say('cancel');
     }
   };
-  dialog.replaceChildren(form, ...more);
-  dialog.onclose = () => dialog.replaceChildren(); // passwords don't stay in the page
+  dialog.replaceChildren(form);
+  dialog.onclose = () => dialog.open || dialog.replaceChildren(); // passwords don't stay in the page
   dialog.showModal();
   (inputs[0] ?? answer).focus();
 }

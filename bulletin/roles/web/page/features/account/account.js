@@ -2,10 +2,12 @@
 
 import { Refused, read, write } from '../../api/ask.js';
 import { enter, objection } from '../../api/passwords.js';
+import { find } from '../../basics/dom.js';
 import { setPageUrl } from '../../basics/page-url.js';
 import { say } from '../../basics/sentences.js';
 import { keepsCookies, local } from '../../basics/storage.js';
 import { showBoardName } from '../../widgets/board-name.js';
+import { panel } from '../../widgets/panel.js';
 import { question } from '../../widgets/question.js';
 import { devices } from './devices.js';
 
@@ -43,8 +45,14 @@ export class Account {
   constructor(board, loginChanged) {
     this.board = board;
     this.loginChanged = loginChanged;
+    find('devices-open').onclick = () => {
+      const dialog = panel('devices', say('devices'), devices(board.user));
+      dialog.onclose = () => dialog.remove();
+      dialog.showModal();
+    };
     board.onChange(({ event }) => {
       if (event !== 'settings' && event !== 'board') return;
+      find('devices-open').hidden = !board.proven;
       setPageUrl(board.settings.pagina);
       showBoardName(board.settings.nome);
     });
@@ -88,7 +96,6 @@ export class Account {
         field('repeatPassword', 'new-password'),
       ],
       button: say('save'),
-      more: had ? [devices(user)] : [],
       send: async (...typed) => {
         const repeated = typed.pop();
         const chosen = typed.at(-1);

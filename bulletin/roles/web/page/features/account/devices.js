@@ -9,7 +9,7 @@ const moment = new Intl.DateTimeFormat(wanted, { dateStyle: 'short', timeStyle: 
 
 /** The list, which fills itself. */
 export function devices(user) {
-  const heading = element('h3', { tabIndex: -1 }, say('devices'));
+  const heading = element('h3', { tabIndex: -1 }, say('devicesHelp'));
   const list = element('ul', { className: 'rows' });
   const problem = element('p', { className: 'error', role: 'alert' });
 

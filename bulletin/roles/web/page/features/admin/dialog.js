@@ -11,6 +11,7 @@ import { auditTab } from './audit-tab.js';
 import { boardTab } from './board-tab.js';
 import { inviteTab } from './invite-tab.js';
 import { peopleTab } from './people-tab.js';
+import { personView } from './person-view.js';
 import { say } from './sentences.js';
 
 /**
@@ -55,8 +56,11 @@ export class AdminDialog {
     account.onChange(() => (account.administers ? this.reload() : this.#dialog.close()));
   }
 
-  /** @param {Tab} tab */
-  open(tab) {
+  /**
+   * @param {Tab} tab
+   * @param {import('./people.js').Person} [person] Shown in place of the list of people.
+   */
+  open(tab, person) {
     const chosen = this.#tabs[TAB_NAMES.indexOf(tab)];
     for (const button of this.#tabs) {
       button.setAttribute('aria-selected', button === chosen);
@@ -65,7 +69,7 @@ export class AdminDialog {
     this.#panel.setAttribute('aria-labelledby', chosen.id);
     if (!this.#dialog.open) this.#dialog.showModal();
     chosen.focus();
-    this.show(TABS[tab](this));
+    this.show(person ? personView(this, person, () => this.open(tab)) : TABS[tab](this));
   }
 
   /**

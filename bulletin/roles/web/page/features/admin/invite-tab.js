@@ -5,6 +5,7 @@ import { read, write } from '../../api/ask.js';
 import { arrange, element } from '../../basics/dom.js';
 import { publicUrl } from '../../basics/page-url.js';
 import { displayName } from '../../model/names/directory.js';
+import { question } from '../../widgets/question.js';
 import { say } from './sentences.js';
 import { createLink, shareBox } from './share.js';
 import { time } from './times.js';
@@ -50,11 +51,14 @@ function invitations(admin) {
 
   /** @param {Invitation} invitation */
   const createRow = ({ id, creator, expires }) => {
-    const onclick = () => admin.attempt(async () => {
+    const send = () => admin.attempt(async () => {
       await write('revoke_link', { user: admin.user, link: id });
       if (id === shownId) box.replaceChildren();
-      create.focus();
     });
+    const onclick = () => {
+      create.focus(); // the question returns the focus there, since this row may be gone
+      question({ title: say('revokeQuestion'), help: say('revokeHelp'), user: '', button: say('revoke'), send });
+    };
     const until = element('span', { id: `invitation-${id}` }, say('validUntil', { time: time(expires) }));
     return element('li', {},
       element('div', {}, until, element('small', { className: 'muted' }, say('createdBy', { name: creator ? displayName(creator) : say('operator') }))),

@@ -11,6 +11,12 @@ const say = sentenceTable(
   { invite: 'Convidar pessoas', people: 'Gerenciar pessoas', board: 'Configurações do mural' },
 );
 
+/** @type {(tab: import('./dialog.js').Tab, person?: import('./people.js').Person) => Promise<void>} */
+let open;
+
+/** @param {import('./people.js').Person} person */
+export const managePerson = (person) => open('people', person);
+
 /**
  * Adds the administrators' entries to the menu and the sidebar. They are hidden from everybody else.
  * @param {import('../account/account.js').Account} account
@@ -19,12 +25,11 @@ const say = sentenceTable(
 export function offerAdministration(account, refresh) {
   /** @type {import('./dialog.js').AdminDialog | undefined} */
   let dialog;
-  /** @param {import('./dialog.js').Tab} tab */
-  const open = async (tab) => {
+  open = async (tab, person) => {
     const module = await orOfferReload(import('./dialog.js'));
     if (!module) return;
     dialog ??= new module.AdminDialog(account, refresh);
-    dialog.open(tab);
+    dialog.open(tab, person);
   };
   const tabs = /** @type {const} */ (['invite', 'people', 'board']);
   const entries = tabs.map((tab) => element('button', { type: 'button', id: `open-${tab}`, hidden: true, onclick: () => open(tab) }, say(tab)));

@@ -99,6 +99,8 @@ export const say = sentenceTable({
   needPassword: 'People without a password ({count}) will be asked to choose one.',
   saved: 'Saved.',
   auditHelp: 'What administrators and moderators did. The board keeps 1,000 entries.',
+  revokeQuestion: 'Revoke this invitation?',
+  revokeHelp: 'Its link and QR code will stop working. Those who have joined stay.',
 }, {
   close: 'Fechar',
   peopleTab: 'Pessoas',
@@ -192,4 +194,6 @@ export const say = sentenceTable({
   needPassword: 'As pessoas sem senha ({count}) terão de escolher uma.',
   saved: 'Salvo.',
   auditHelp: 'O que fez quem administra ou modera. O mural guarda 1.000 registros.',
+  revokeQuestion: 'Revogar este convite?',
+  revokeHelp: 'O link e o código QR deixarão de funcionar. Quem já entrou continua no mural.',
 });

@@ -1,7 +1,12 @@
 // @ts-check
 // "About this channel": what every reader sees of it, and its webhooks. The forms for owners and moderators are in settings.js.
 
-import { element } from '../../basics/dom.js';
+import { arrange, element, find } from '../../basics/dom.js';
+import { say as sayCommon } from '../../basics/sentences.js';
+import { displayName } from '../../model/names/directory.js';
+import { byDisplayName } from '../../model/names/group-title.js';
+import { uncover } from '../../widgets/panel.js';
+import { personRow } from '../../widgets/people/row.js';
 import { renderText } from '../conversation/log.js';
 import { ChannelFiles } from './files.js';
 import { say } from './sentences.js';
@@ -18,6 +23,8 @@ function facts({ privado, papel: roles = {}, anuncios, fios, arquivado, guardar_
   ];
 }
 
+const LISTED_MAX = 200;
+
 export class About {
   #topic = element('div', { className: 'whole-topic' });
   #facts = element('p', { className: 'muted facts' });
@@ -30,7 +37,7 @@ export class About {
   constructor(dialog, board, pins) {
     this.board = board;
     this.files = new ChannelFiles(board.user, (post) => {
-      dialog.close();
+      uncover(dialog);
       pins.open(post);
     });
     this.webhooks = new Webhooks(board);
@@ -38,6 +45,16 @@ export class About {
     dialog.querySelector('#members')?.before(element('section', {}, element('h3', {}, say('pins')), pins.list()), this.files.section);
     dialog.querySelector('#settings-danger')?.before(this.webhooks.section);
     dialog.addEventListener('close', () => this.webhooks.close());
+  }
+
+  /** @param {ChannelSettings} settings In a public channel, people without a role are members too. */
+  showEverybody({ privado, papel: roles = {} }) {
+    const details = /** @type {HTMLDetailsElement} */ (find('everybody'));
+    const others = privado ? [] : [this.board.user, ...this.board.others()].filter((user) => !Object.hasOwn(roles, user));
+    details.hidden = !others.length;
+    details.children[0].textContent = sayCommon('everybodyElse', { count: others.length });
+    const rows = byDisplayName(others.slice(0, LISTED_MAX)).map((user) => ({ user, key: `${user} ${displayName(user)}` }));
+    arrange(details.children[1], rows, (/** @type {{user: string}} */ { user }) => personRow(user, ''));
   }
 
   /** @param {string} channel */

@@ -5,16 +5,18 @@ import { arrange, element, find } from '../../basics/dom.js';
 import { say, wanted } from '../../basics/sentences.js';
 import { MUTE_SECONDS, isPermanent } from '../../model/mute-durations.js';
 import { displayName } from '../../model/names/directory.js';
+import { showBeside } from '../../widgets/panel.js';
 import { PeoplePicker } from '../../widgets/people/picker.js';
 import { personRow } from '../../widgets/people/row.js';
 import { question, reason } from '../../widgets/question.js';
 import { toast } from '../../widgets/toast.js';
 import { deleteRecentPosts, deletionOffer } from '../admin/recent-posts.js';
 import { About } from './about.js';
+import { consequences } from './consequences.js';
 import { KindChoice } from './kind.js';
 
 const ROLES = { membro: 'member', moderador: 'moderator', dono: 'owner' };
-export const moment = new Intl.DateTimeFormat(wanted, { dateStyle: 'short', timeStyle: 'short' });
+const moment = new Intl.DateTimeFormat(wanted, { dateStyle: 'short', timeStyle: 'short' });
 
 export class Settings {
   /** `topic` knows the channel, its settings, and what this person may change. */
@@ -54,7 +56,7 @@ export class Settings {
     for (const problem of this.dialog.querySelectorAll('.error')) problem.textContent = '';
     for (const picker of Object.values(this.pickers)) picker.clear();
     this.deleted.textContent = '';
-    this.dialog.showModal();
+    showBeside(this.dialog);
     this.dialog.scrollTop = 0;
     this.about.open(this.topic.channel);
     this.show();
@@ -96,13 +98,14 @@ export class Settings {
     const now = Date.now() / 1000;
     const rank = ([, role]) => Object.keys(ROLES).indexOf(role);
     this.#list('members', owns, Object.entries(settings.papel).sort((a, b) => rank(b) - rank(a)), (...entry) => this.#member(...entry));
+    this.about.showEverybody(settings);
     this.#list('muted', moderates, Object.entries(settings.silenciado).filter(([, until]) => until > now), (...entry) => this.#muted(...entry));
   }
 
   /** `may`: this person may change the list. */
   #list(id, may, entries, create) {
     const form = find(id);
-    form.hidden = !may && !entries.length;
+    form.hidden = !may && !entries.length && id !== 'members';
     form.querySelector('.add').hidden = !may;
     const rows = entries.map(([name, value]) => ({ key: JSON.stringify([name, displayName(name), value, may]), name, value }));
     arrange(form.querySelector('ul'), rows, ({ name, value }) => create(name, value, may));
@@ -205,8 +208,8 @@ export class Settings {
   async #save(channel) {
     const changes = this.#changes(channel);
     const send = () => this.#apply(channel, changes);
-    const locksOut = changes.some(({ setting, value }) => setting === 'privado' && value) && !Object.hasOwn(this.topic.settings.papel, this.board.user);
-    if (locksOut) question({ title: say('lockOutQuestion', { name: this.board.shown(`#${channel}`) }), help: say('lockOutHelp'), button: say('makePrivate'), send });
+    const help = consequences(changes, this.topic.settings, this.board).join('\n\n');
+    if (help) question({ title: say('saveQuestion', { name: this.board.shown(`#${channel}`) }), help, button: say('save'), send });
     else await send();
   }
 

@@ -99,6 +99,7 @@ export class Completion {
     const items = [...this.list.children];
     this.#selected = items.length ? (index + items.length) % items.length : 0;
     items.forEach((item, each) => item.setAttribute('aria-selected', `${each === this.#selected}`));
+    items[this.#selected]?.scrollIntoView({ block: 'nearest' });
     if (items.length) this.field.setAttribute('aria-activedescendant', items[this.#selected].id);
     else this.field.removeAttribute('aria-activedescendant');
   }

@@ -16,6 +16,7 @@ import { question } from '../../widgets/question.js';
 import { Attachments } from './attachments.js';
 import { Completion } from './completion.js';
 import { fittedLabel } from './placeholder.js';
+import { isInCodeBlock } from './suggestions.js';
 
 /** Names a draft. A reply chain has its own, by the number of its first post. A conversation's name never begins with a digit. */
 const draftOf = (name, chain) => `${chain ?? ''}${name}`;
@@ -241,7 +242,7 @@ export class Composer {
 
   #key(event) {
     if (this.completion.press(event)) event.preventDefault();
-    else if (event.key === 'Enter' && (event.ctrlKey || event.metaKey || !(event.shiftKey || this.touch.matches))) this.#submit(); // a tablet may have a keyboard, too
+    else if (event.key === 'Enter' && (event.ctrlKey || event.metaKey || !(event.shiftKey || this.touch.matches || isInCodeBlock(this.text.value.slice(0, this.text.selectionStart))))) this.#submit(); // a tablet may have a keyboard, too
     else if (event.key === 'Escape' && this.editing) this.#endEdit();
     else if (event.key === 'Escape' && this.answers.has(this.draft)) this.answer(null);
     else if (event.key === 'ArrowUp' && !event.altKey && !this.text.value) this.editLast();

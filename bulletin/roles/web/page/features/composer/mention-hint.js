@@ -3,9 +3,14 @@
 
 import { ignoreRefusal, insist, write } from '../../api/ask.js';
 import { CLOSE, element, icon } from '../../basics/dom.js';
+import { complete } from '../../basics/text.js';
 import { timesCalled } from '../../model/formatting/markup.js';
+import { withFullName } from '../../model/formatting/mention.js';
+import { displayName, namesOf } from '../../model/names/directory.js';
 import { say } from '../inbox/sentences.js';
 import { missedInChannel, missedInPrivate } from './reach.js';
+
+const OFFERS_MAX = 4;
 
 export class MentionHint {
   #checks = 0;
@@ -46,22 +51,39 @@ export class MentionHint {
    * Checks a text that the user has just posted or edited in the open conversation.
    * @param {string} name
    * @param {string} text
+   * @param {(correct: (text: string) => string) => void} [edit] Edits that post.
    */
-  async check(name, text) {
+  async check(name, text, edit) {
     this.clear();
     if (!text.includes('@')) return;
     const { user, people } = this.board;
-    const sentences = name[0] === '@' ? missedInPrivate(text, [user, name.slice(1)], people) : await this.#askBoard(name.slice(1), text);
-    if (sentences.length) this.region.replaceChildren(element('div', {}, ...sentences.map((sentence) => element('p', {}, sentence))), this.button);
+    const check = this.#checks;
+    const ask = () => write('check_mentions', { user, channel: name.slice(1), text });
+    const report = name[0] === '#' && (await insist(ask, () => check === this.#checks).catch(ignoreRefusal));
+    /** @type {string[]} */
+    const unknown = report?.unknown ?? [];
+    const offers = unknown.map((word, index) => (edit && index < OFFERS_MAX ? this.#offer(name, word, edit) : null));
+    const sentences = name[0] === '@' ? missedInPrivate(text, [user, name.slice(1)], people)
+      : report ? missedInChannel({ ...report, unknown: unknown.filter((_, index) => !offers[index]) }) : [];
+    const lines = [...offers.filter(Boolean), ...sentences.map((sentence) => element('p', {}, sentence))];
+    if (lines.length) this.region.replaceChildren(element('div', {}, ...lines), this.button);
   }
 
   /**
-   * @param {string} channel
-   * @param {string} text
+   * Returns a line with the people whom an unknown name may mean, or null if there are none.
+   * @param {string} conversation
+   * @param {string} word
+   * @param {(correct: (text: string) => string) => void} edit
    */
-  async #askBoard(channel, text) {
-    const check = this.#checks;
-    const report = await insist(() => write('check_mentions', { user: this.board.user, channel, text }), () => check === this.#checks).catch(ignoreRefusal);
-    return report ? missedInChannel(report) : [];
+  #offer(conversation, word, edit) {
+    const users = this.board.othersIn(conversation).filter((user) => complete(namesOf(user), word).length);
+    const buttons = users.slice(0, OFFERS_MAX).map((user) => {
+      const onclick = () => {
+        edit((text) => withFullName(text, word, user));
+        this.button.click();
+      };
+      return element('button', { type: 'button', className: 'plain offer', onclick }, `@${displayName(user)}`);
+    });
+    return users.length ? element('p', {}, say('didYouMean', { name: `@${word}` }), ...buttons) : null;
   }
 }

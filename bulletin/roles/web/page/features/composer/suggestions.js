@@ -4,7 +4,7 @@
 import { complete, fold } from '../../basics/text.js';
 import { timesCalled } from '../../model/formatting/markup.js';
 import { displayName, everyoneWords, namesOf } from '../../model/names/directory.js';
-import { EMOJI } from '../../widgets/emoji.js';
+import { EMOJI } from '../../widgets/emoji/short-codes.js';
 import { say } from '../inbox/sentences.js';
 
 const MOST = 6;
@@ -26,6 +26,9 @@ const MOST = 6;
  * @property {(typed: string) => string[]} channels Titles, or names where there is none or the name is typed in full.
  */
 
+/** @param {string} before The text before the cursor. */
+export const isInCodeBlock = (before) => before.split('```').length % 2 === 0;
+
 /**
  * Whether the end of a text is inside code, where everything is meant literally: after an open backtick or `a[`, or in an indented line.
  * @param {string} text
@@ -33,7 +36,7 @@ const MOST = 6;
 function endsInCode(text) {
   const sections = text.split('```');
   const line = sections[sections.length - 1].split('\n').pop() ?? '';
-  if (sections.length % 2 === 0 || line.split('`').length % 2 === 0 || /[\w)\]]\[[^[\]]*$/.test(line)) return true;
+  if (isInCodeBlock(text) || line.split('`').length % 2 === 0 || /[\w)\]]\[[^[\]]*$/.test(line)) return true;
   // Not every indented line is code. It is if a mention there would not count.
   return /^\s/.test(line) && timesCalled(`${text} @x`, 'x') === timesCalled(text, 'x');
 }

@@ -1,11 +1,12 @@
 // The posts on the screen: keeps the reader's place while rows come and go above and below.
 
-import { arrange, copy, element, find, icon } from '../../basics/dom.js';
+import { arrange, copy, element, icon } from '../../basics/dom.js';
 import { onThisPage } from '../../basics/page-url.js';
 import { language, say, wanted } from '../../basics/sentences.js';
 import { beginning, hue } from '../../basics/text.js';
 import { captionOf } from '../../model/caption.js';
 import { linkChannels } from '../../model/formatting/channel-links.js';
+import { linkMailAddresses } from '../../model/formatting/mail-links.js';
 import { blocks, partsFor, timesCalled } from '../../model/formatting/markup.js';
 import { splitMention } from '../../model/formatting/mention.js';
 import { excerpt } from '../../model/formatting/plain.js';
@@ -14,7 +15,7 @@ import { withChanges } from '../../model/pending.js';
 import { reactionCount } from '../../model/reactions.js';
 import { ScrollAnchor } from '../../widgets/anchor.js';
 import { speak } from '../../widgets/attention.js';
-import { inColor } from '../../widgets/emojis.js';
+import { inColor } from '../../widgets/emoji/picker.js';
 import { avatar, botTag } from '../../widgets/people/avatar.js';
 import { badgeOf, shieldOf } from '../../widgets/people/badge.js';
 import { importedTag } from '../../widgets/posts/imported.js';
@@ -59,7 +60,7 @@ export class Log {
       const step = { ArrowUp: -1, ArrowDown: 1 }[event.key];
       const posts = this.#posts();
       const at = posts.indexOf(event.target.closest('.post'));
-      if (!step || event.altKey || at < 0 || event.target.controls) return; // a video has a use for them
+      if (!step || event.altKey || at < 0 || event.target.controls || event.target.matches('.option')) return; // a video has a use for them
       event.preventDefault();
       posts[at + step]?.focus();
     };
@@ -73,12 +74,6 @@ export class Log {
       this.actions.openSheet(event.target);
     }, true);
     addEventListener('beforeprint', () => list.querySelectorAll('.text > button').forEach((all) => all.click()));
-    // Safari's keyboard covers the page, and moves it up, instead of making it smaller.
-    const seen = window.visualViewport;
-    seen.onresize = seen.onscroll = () => {
-      const whole = seen.scale > 1.01; // the reader magnifies a part of the page
-      Object.assign(find('chat').style, whole ? { height: '', top: '' } : { height: `${seen.height}px`, top: `${seen.offsetTop}px` });
-    };
   }
 
   above = () => this.scroller.scrollTop;
@@ -240,7 +235,7 @@ function content(row, context, shown, oldText) {
       ...(post && context.isPinned(post) ? [element('span', { className: 'pin-mark' }, icon(DRAWINGS.pin), say('pinned'))] : []),
     ),
     ...(number && number !== context.chainRoot && !post?.deleted ? [quote(number, context)] : []),
-    ...(post?.deleted ? [element('p', { className: 'text muted' }, say('deleted'))] : text || !files.length ? [body(text, { ...context, me: highlightedUser(post, context), withAll: post?.todos }, oldText)] : []),
+    ...(post?.deleted ? [element('p', { className: 'text muted' }, say('deleted'))] : text || !files.length ? [body(text, { ...context, me: highlightedUser(post, context), withAll: post?.todos, named: post?.mencoes }, oldText)] : []),
     ...(files.length ? [shown ?? filesOf(files, context.me, !post)] : []),
     ...(post?.enquete ? [pollOf(post, context, shown)] : []),
     ...(note ? [element('p', { className: 'muted edited' }, say(note))] : []),
@@ -319,12 +314,12 @@ function shortened(all) {
 }
 
 function shown(all, context) {
-  const parts = partsFor(context.me, context.people, context.withAll);
+  const parts = partsFor(context.me, context.people, context.withAll, context.named);
   const result = [];
   let list = null;
   for (const block of all) {
     const isCode = block.kind === 'code' || block.kind === 'typed';
-    const inside = parts(block).flatMap((part) => (isCode ? part : linkChannels(part, context.channels))).flatMap(inline);
+    const inside = parts(block).flatMap((part) => (isCode ? part : linkChannels(part, context.channels).flatMap(linkMailAddresses))).flatMap(inline);
     if (block.kind !== 'item') list = null;
     if (block.kind === 'text') result.push(...inside);
     else if (block.kind === 'typed') result.push(element('div', { className: 'code', dir: 'auto' }, ...inside));
@@ -355,7 +350,7 @@ function program({ text, whole = text, language: name }, inside) {
   return element('figure', { className: name ? '' : 'bare', dir: 'ltr' }, element('figcaption', {}, element('span', {}, name), button), element('pre', { className: 'code', tabIndex: 0 }, ...inside));
 }
 
-const STYLES = Object.entries({ mention: 'mark', code: 'code', bold: 'strong', italic: 'em', struck: 's' });
+const STYLES = Object.entries({ mention: 'mark', named: 'b', code: 'code', bold: 'strong', italic: 'em', struck: 's' });
 
 function inline(part) {
   let result = part.text;

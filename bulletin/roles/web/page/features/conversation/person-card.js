@@ -13,6 +13,7 @@ import { panel } from '../../widgets/panel.js';
 import { avatar } from '../../widgets/people/avatar.js';
 import { badge } from '../../widgets/people/badge.js';
 import { reason } from '../../widgets/question.js';
+import { moderationButtons } from './moderation.js';
 
 const CHANNEL_ROLES = /** @type {const} */ ({ dono: 'channelOwner', moderador: 'channelModerator' });
 
@@ -37,9 +38,10 @@ function roleOf({ name, administrator, removed, owner }, roles) {
 /**
  * @param {string} user
  * @param {boolean} isWebhook Whether a webhook wrote the post. A person may have the same name.
- * @param {Record<string, string>} roles The roles in the open channel.
+ * @param {import('../../state/store.js').Store} board
+ * @param {import('./moderation.js').Channel} open
  */
-export async function openCard(user, isWebhook, roles) {
+export async function openCard(user, isWebhook, board, { channel, settings, owns, moderates }) {
   const facts = element('dl', {}, ...fact(say('userName'), element('bdi', {}, readable(user))));
   const note = element('p', { className: 'muted', role: 'status' });
   const dialog = panel('person-card', '', facts, note);
@@ -52,7 +54,7 @@ export async function openCard(user, isWebhook, roles) {
   try {
     /** @type {import('../admin/people.js').Person | undefined} The list leaves out a name that a webhook has taken since. */
     const person = isWebhook ? undefined : (await read('people', { which: user })).people[0];
-    facts.append(...fact(say('role'), person ? roleOf(person, roles) : sayCommon('bot')));
+    facts.append(...fact(say('role'), person ? roleOf(person, settings.papel ?? {}) : sayCommon('bot')));
     if (person?.owner) facts.append(...fact(say('owner'), element('bdi', {}, displayName(person.owner))));
     if (person?.removed) return;
     note.textContent = !person ? say('webhook') : person.has_password ? '' : say('noPassword');
@@ -62,6 +64,9 @@ export async function openCard(user, isWebhook, roles) {
       navigate(address(`@${user}`));
     };
     dialog.append(element('button', { type: 'button', id: 'card-write', onclick: write }, say('write')));
+    const actions = element('div', { className: 'entries' }, ...moderationButtons(person, board, { channel, settings, owns, moderates }));
+    actions.addEventListener('click', () => dialog.close(), true);
+    dialog.append(actions);
   } catch (error) {
     note.textContent = reason(error);
   }

@@ -12,7 +12,7 @@ import { excerpt } from '../../model/formatting/plain.js';
 import { targetOf, withChanges } from '../../model/pending.js';
 import { place } from '../../model/posts.js';
 import { savePositions } from '../../state/unread/requests.js';
-import { chooseEmoji } from '../../widgets/emojis.js';
+import { chooseEmoji } from '../../widgets/emoji/picker.js';
 import { writtenAt } from '../../widgets/posts/imported.js';
 import { question } from '../../widgets/question.js';
 import { toast } from '../../widgets/toast.js';

@@ -6,7 +6,7 @@ import { say } from '../../basics/sentences.js';
 import { excerpt } from '../../model/formatting/plain.js';
 import { displayName } from '../../model/names/directory.js';
 import { keyOf, reactionCount } from '../../model/reactions.js';
-import { COMMON, inColor } from '../../widgets/emojis.js';
+import { COMMON, inColor } from '../../widgets/emoji/picker.js';
 import { shieldOf } from '../../widgets/people/badge.js';
 import { DRAWINGS } from './actions.js';
 import { fetchWhoReacted, whoReacted } from './reaction-names.js';

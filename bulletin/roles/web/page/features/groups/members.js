@@ -6,7 +6,7 @@ import { arrange, element, icon } from '../../basics/dom.js';
 import { displayName } from '../../model/names/directory.js';
 import { GROUP_ICON, byDisplayName } from '../../model/names/group-title.js';
 import { say as sayOfNames } from '../../model/names/sentences.js';
-import { panel } from '../../widgets/panel.js';
+import { panel, showBeside } from '../../widgets/panel.js';
 import { personRow } from '../../widgets/people/row.js';
 import { question } from '../../widgets/question.js';
 import { say } from './sentences.js';
@@ -29,7 +29,7 @@ export class GroupMembers {
     this.button = button;
     this.reload = reload;
     button.append(icon(GROUP_ICON), this.#count);
-    button.onclick = () => this.#dialog.showModal();
+    button.onclick = () => showBeside(this.#dialog);
   }
 
   /** @param {string} [name] The open conversation. */

@@ -8,18 +8,23 @@ import { coalesced } from '../../basics/coalesced.js';
 import { arrange, element, icon } from '../../basics/dom.js';
 import { spread } from '../../basics/spread.js';
 import { splitMention } from '../../model/formatting/mention.js';
+import { excerpt } from '../../model/formatting/plain.js';
+import { placeKey } from '../../model/places.js';
 import { newCount, showCount } from '../../widgets/count.js';
-import { panel } from '../../widgets/panel.js';
+import { panel, showBeside, uncover } from '../../widgets/panel.js';
 import { preview, previewKey } from '../../widgets/posts/preview.js';
 import { reason } from '../../widgets/question.js';
 import { say } from './sentences.js';
 
 const PAGE = 20;
+const THREAD_NAME_MAX = 60; // characters
 const AT_SIGN = 'M13 10a3 3 0 1 1-6 0 3 3 0 0 1 6 0zM13 7v4a2.1 2.1 0 0 0 4.2 0v-1a7.2 7.2 0 1 0-2.9 5.8';
 
 export class ForMe {
   /** @type {Post[] | null} Null until the board has answered. */
   #posts = null;
+  /** @type {Map<string, Post>} The first posts of the listed replies' threads, by `placeKey`. */
+  #roots = new Map();
   #wanted = PAGE;
   #loading = Promise.resolve();
   #badge = newCount('calls');
@@ -44,14 +49,14 @@ export class ForMe {
     button.append(element('span', { className: 'hash' }, icon(AT_SIGN)), element('span', { className: 'label' }, say('forMe')), this.#badge);
     button.onclick = () => {
       this.#posts = null;
+      this.#roots.clear();
       this.#wanted = PAGE;
       this.#older.hidden = true;
       this.#problem.textContent = '';
-      this.dialog.showModal();
+      showBeside(this.dialog);
       this.show();
       this.refresh();
     };
-    this.#list.onkeydown = (/** @type {KeyboardEvent} */ event) => this.#step(event);
   }
 
   /**
@@ -59,11 +64,15 @@ export class ForMe {
    * @param {Post} post
    * @param {boolean | undefined} isForMe
    * @param {boolean} isEdit
+   * @param {Post} [quoted]
    */
-  async update(post, isForMe, isEdit) {
+  async update(post, isForMe, isEdit, quoted) {
     if (!this.dialog.open) return;
     await this.#loading; // its answer may predate the post
     if (!this.#posts) return;
+    const keyOf = (/** @type {Post} */ { seq }) => placeKey(`#${post.channel}`, seq);
+    if (this.#roots.has(keyOf(post))) this.#roots.set(keyOf(post), post);
+    if (isForMe && quoted && !quoted.responde) this.#roots.set(keyOf(quoted), quoted);
     const posts = this.#posts.filter(({ clock }) => clock !== post.clock);
     const isListed = posts.length < this.#posts.length;
     const isInRange = this.#older.hidden || posts.some(({ clock }) => clock < post.clock);
@@ -85,7 +94,9 @@ export class ForMe {
     if (!this.dialog.open) return;
     const rows = (this.#posts ?? []).filter((post) => board.channels.has(post.channel ?? '')).map((post) => {
       const name = `#${post.channel}`;
-      const place = say(post.responde ? 'replyIn' : 'mentionIn', { name: board.shown(name) });
+      const root = this.#roots.get(placeKey(name, post.thread));
+      const thread = root && !root.deleted ? excerpt(root, THREAD_NAME_MAX) : '';
+      const place = say(thread ? 'replyTo' : post.responde ? 'replyIn' : 'mentionIn', { name: board.shown(name), thread });
       return { post, name, place, key: previewKey(post, place) };
     });
     arrange(this.#list, rows, (/** @type {typeof rows[0]} */ row) => this.#item(row), (/** @type {HTMLElement} */ item, /** @type {typeof rows[0]} */ { post, name }) => {
@@ -101,21 +112,12 @@ export class ForMe {
     const href = postAddress({ name, post: post.seq }, (each) => this.board.exists(each));
     const message = post.responde ? splitMention(post.message, me)[1] : post.message;
     const open = () => {
-      this.dialog.close();
+      uncover(this.dialog);
       this.open(post);
     };
     const link = preview({ ...post, message }, { me, open, place, href });
     link.prepend(element('span', { className: 'dot', role: 'img', 'aria-label': say('isUnread') }));
     return element('li', {}, link);
-  }
-
-  /** @param {KeyboardEvent} event */
-  #step(event) {
-    const item = /** @type {HTMLElement} */ (event.target).closest('li');
-    const next = { ArrowDown: item?.nextElementSibling, ArrowUp: item?.previousElementSibling }[event.key];
-    if (!next) return;
-    next.querySelector('a')?.focus();
-    event.preventDefault();
   }
 
   async #showOlder() {
@@ -133,11 +135,12 @@ export class ForMe {
     try {
       while (more && posts.length < this.#wanted) {
         const before = posts.at(-1)?.clock;
-        const range = { limit: Math.min(500, this.#wanted - posts.length), ...(before && { before }) };
+        const range = { roots: true, limit: Math.min(500, this.#wanted - posts.length), ...(before && { before }) };
         /** @type {PostPage | null} */
         const page = await this.#insist(() => read('mentions', range), () => this.dialog.open);
         if (!page) return;
         posts.push(...page.messages);
+        for (const root of page.quoted ?? []) this.#roots.set(placeKey(`#${root.channel}`, root.seq), root);
         more = page.more && page.messages.length > 0;
       }
     } catch (error) {

@@ -7,6 +7,7 @@ import { say } from '../../basics/sentences.js';
 import { spread } from '../../basics/spread.js';
 import { searchTerms } from '../../model/formatting/highlight.js';
 import { placeOf } from '../../model/places.js';
+import { showBeside, uncover } from '../../widgets/panel.js';
 import { preview, previewKey } from '../../widgets/posts/preview.js';
 import { reason } from '../../widgets/question.js';
 
@@ -20,6 +21,8 @@ const PROBLEMS = {
   canal_inexistente: 'filterNoChannel',
   ambiguo: 'filterAmbiguous',
   filtros_demais: 'filterTooMany',
+  data_invalida: 'filterNoDate',
+  conteudo_desconhecido: 'filterNoContent',
   outro_canal: 'filterOtherChannel',
 };
 
@@ -45,7 +48,7 @@ export class Search {
       const isOutdated = only.checked || this.busy; // closing the dialog abandons a search
       only.checked = false; // it was meant for another channel
       this.channel = name.slice(1);
-      find('search').showModal();
+      showBeside(find('search'));
       field.select();
       if (isOutdated) this.#ask();
       else this.refresh();
@@ -69,7 +72,7 @@ export class Search {
     clearTimeout(this.due);
     const text = find('search-text').value.trim();
     const number = ++this.asked;
-    const query = text && { text, limit: PAGE, ...(find('search-here').checked && { channel: this.channel }) };
+    const query = text && { text, limit: PAGE, utc_offset: -new Date().getTimezoneOffset(), ...(find('search-here').checked && { channel: this.channel }) };
     let page = { messages: [], more: false };
     let problem = '';
     this.busy = true;
@@ -133,7 +136,7 @@ export class Search {
 
   #item({ post, place, terms }) {
     const open = () => {
-      find('search').close();
+      uncover(find('search'));
       this.open(post);
     };
     return element('li', {}, preview(post, { me: this.user, open, place, terms }));

@@ -37,6 +37,8 @@ export const say = sentenceTable({
   threadsHelp: 'Each new thread, and also mentions and replies',
   threadsSet: 'New threads in {name} will notify you.',
   missedPosts: 'New messages have arrived.',
+  replyTo: 'replied to “{thread}” in {name}',
+  didYouMean: '{name} notified nobody. Did you mean:',
 }, {
   forMe: 'Para mim',
   empty: 'Nada para você ainda',
@@ -72,4 +74,6 @@ export const say = sentenceTable({
   threadsHelp: 'Cada novo tópico, além de menções e respostas',
   threadsSet: 'Novos tópicos em {name} vão notificar você.',
   missedPosts: 'Chegaram novas mensagens.',
+  replyTo: 'respondeu a “{thread}” em {name}',
+  didYouMean: '{name} não notificou ninguém. Você quis dizer:',
 });

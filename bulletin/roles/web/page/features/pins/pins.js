@@ -7,7 +7,7 @@ import { arrange, element, icon } from '../../basics/dom.js';
 import { spread } from '../../basics/spread.js';
 import { excerpt } from '../../model/formatting/plain.js';
 import { displayName } from '../../model/names/directory.js';
-import { panel } from '../../widgets/panel.js';
+import { panel, showBeside } from '../../widgets/panel.js';
 import { shieldOf } from '../../widgets/people/badge.js';
 import { preview, previewKey } from '../../widgets/posts/preview.js';
 import { reason } from '../../widgets/question.js';
@@ -42,7 +42,7 @@ export class Pins {
     this.changed = changed;
     this.reload = coalesced(() => this.#load());
     this.dialog = panel('pins', say('pins'), this.list());
-    strip.onclick = () => this.dialog.showModal();
+    strip.onclick = () => showBeside(this.dialog);
   }
 
   /**

@@ -21,6 +21,7 @@ export const say = sentenceTable({
   showVotes: 'Show votes',
   votesTitle: 'Votes',
   unlisted: 'and {count} more',
+  openLink: 'Open {host}',
 }, {
   poll: 'Enquete',
   create: 'Criar uma enquete',
@@ -40,4 +41,5 @@ export const say = sentenceTable({
   showVotes: 'Ver votos',
   votesTitle: 'Votos',
   unlisted: 'e mais {count}',
+  openLink: 'Abrir {host}',
 });

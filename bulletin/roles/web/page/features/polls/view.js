@@ -4,6 +4,7 @@
 import { ignoreRefusal, insist, read } from '../../api/ask.js';
 import { coalesced } from '../../basics/coalesced.js';
 import { element, icon } from '../../basics/dom.js';
+import { parts } from '../../model/formatting/markup.js';
 import { withoutMarks } from '../../model/formatting/plain.js';
 import { displayName } from '../../model/names/directory.js';
 import { choicesOf } from '../../model/votes.js';
@@ -37,6 +38,15 @@ export function pollOf(post, context, shown) {
 /** @param {number} count */
 const votesLabel = (count) => say(count === 1 ? 'oneVote' : 'votes', { count });
 
+/** @param {string} option Its addresses get a line below it, since a button can't contain links. */
+function linksIn(option) {
+  /** @type {{href?: string}[]} */
+  const found = parts({ kind: 'code', text: option }, '');
+  return found.flatMap(({ href }) => (href
+    ? element('a', { href, title: href, target: '_blank', rel: 'noopener noreferrer nofollow' }, say('openLink', { host: new URL(href).host }))
+    : []));
+}
+
 class PollView {
   /** @type {Poll['votos']} The history lists only the user's own vote in a large poll. */
   #fetchedVotes = {};
@@ -58,7 +68,7 @@ class PollView {
       element('span', { className: 'count', 'aria-hidden': 'true' }), element('span', { className: 'spoken' })));
     this.element = element('div', { className: varias ? 'poll multiple' : 'poll', role: 'group', 'aria-label': withoutMarks(pergunta) },
       element('p', { className: 'muted' }, `${say(varias ? 'chooseSeveral' : 'chooseOne')} ${say('isPublic')}`),
-      ...this.options,
+      ...this.options.flatMap((button, index) => [button, ...linksIn(opcoes[index])]),
       element('footer', { className: 'muted' }, this.#total, this.#showVotes));
     views.set(this.element, this);
   }

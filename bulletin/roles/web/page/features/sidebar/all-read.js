@@ -3,6 +3,7 @@
 
 import { find, icon } from '../../basics/dom.js';
 import { savePositions } from '../../state/unread/requests.js';
+import { question } from '../../widgets/question.js';
 import { toast } from '../../widgets/toast.js';
 import { say } from './sentences.js';
 
@@ -17,11 +18,14 @@ export function offerAllRead(board, button) {
   button.title = say('markAllRead');
   button.setAttribute('aria-label', button.title);
   button.append(icon(CHECKS));
-  button.onclick = () => {
-    if (document.activeElement === button) find('for-me-open')?.focus();
+  const send = () => {
     board.unread.seeAll();
     savePositions(board);
     toast(say('allRead'));
+  };
+  button.onclick = () => {
+    find('for-me-open')?.focus(); // the dialog returns the focus there, since this button may be gone
+    question({ title: say('allReadQuestion'), help: say('allReadHelp', board.unread.totals()), user: '', button: say('markRead'), send });
   };
   return () => {
     // The count of a threaded channel leaves out the replies that its list has shown as new.

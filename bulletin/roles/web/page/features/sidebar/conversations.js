@@ -4,15 +4,16 @@
 import { local, session } from '../../basics/storage.js';
 import { choose, fold } from '../../basics/text.js';
 import { displayName } from '../../model/names/directory.js';
+import { parsePlace } from '../../model/places.js';
 
 const RECENT = 20; // conversations that are listed although they have nothing unread
 
 /** @typedef {import('../../state/store.js').Store} Store */
 
 /** @param {Store} board */
-function withDrafts({ user }) {
+export function withDrafts({ user }) {
   const prefix = `draft/${encodeURIComponent(user)}/`;
-  return [...session.keys(prefix), ...local.keys(prefix)].map((key) => key.slice(prefix.length));
+  return [...session.keys(prefix), ...local.keys(prefix)].map((key) => parsePlace(key.slice(prefix.length)).name);
 }
 
 /** @type {(board: Store) => string[]} A group appears with its first post or draft. */

@@ -1,9 +1,21 @@
 // @ts-check
-// The sentences for marking conversations as read.
 
 import { sentenceTable } from '../../basics/sentence-table.js';
 
-export const say = sentenceTable(
-  { markAllRead: 'Mark everything as read', allRead: 'Everything is marked as read', markRead: 'Mark as read' },
-  { markAllRead: 'Marcar tudo como lido', allRead: 'Tudo foi marcado como lido', markRead: 'Marcar como lido' },
-);
+export const say = sentenceTable({
+  markAllRead: 'Mark everything as read',
+  allReadQuestion: 'Mark everything as read?',
+  allReadHelp: 'Unread posts: {count}. Private messages and mentions among them: {calls}.',
+  allRead: 'Everything is marked as read',
+  markRead: 'Mark as read',
+  draft: 'Draft',
+  you: 'You',
+}, {
+  markAllRead: 'Marcar tudo como lido',
+  allReadQuestion: 'Marcar tudo como lido?',
+  allReadHelp: 'Mensagens não lidas: {count}. Mensagens privadas e menções entre elas: {calls}.',
+  allRead: 'Tudo foi marcado como lido',
+  markRead: 'Marcar como lido',
+  draft: 'Rascunho',
+  you: 'Você',
+});

@@ -1,6 +1,5 @@
 // Channels and recent conversations. On a narrow screen this is a drawer.
 
-import { Refused, write } from '../../api/ask.js';
 import { address } from '../../basics/address.js';
 import { arrange, element, find, icon } from '../../basics/dom.js';
 import { say } from '../../basics/sentences.js';
@@ -9,11 +8,12 @@ import { GROUP_ICON } from '../../model/names/group-title.js';
 import { say as sayOfNames } from '../../model/names/sentences.js';
 import { newCount, showCount } from '../../widgets/count.js';
 import { avatar, paintAvatar } from '../../widgets/people/avatar.js';
-import { toast } from '../../widgets/toast.js';
-import { KindChoice, THREADS_SIGN } from '../channels/kind.js';
+import { THREADS_SIGN } from '../channels/kind.js';
+import { askForChannel } from '../channels/new-channel.js';
 import { say as sayOfInbox } from '../inbox/sentences.js';
 import { offerAllRead } from './all-read.js';
-import { findConversations, recentConversations } from './conversations.js';
+import { findConversations, recentConversations, withDrafts } from './conversations.js';
+import { newDetails, showDetails } from './last-line.js';
 import { bestMatch, parseFilter } from './match.js';
 import { unreadCue } from './unread-cue.js';
 
@@ -35,10 +35,9 @@ export class Sidebar {
     const filter = find('filter');
     filter.oninput = () => this.show();
     filter.onblur = () => this.show();
-    filter.onkeydown = (event) => {
-      if (event.key === 'Enter' && filter.value) this.#openBestMatch();
-      else if (event.key === 'ArrowDown') find('side').querySelector('li a')?.focus();
-      else if (event.key === 'Escape' && filter.value) filter.value = '';
+    find('side').onkeydown = (event) => {
+      if (event.key === 'Enter' && event.target === filter && filter.value) this.#openBestMatch();
+      else if (event.key === 'Escape' && this.narrow.matches && !filter.value) this.drawer(false);
       else if (event.key === 'Escape') this.chosen(); // else it would skip the unread posts
       else return;
       event.stopPropagation();
@@ -66,43 +65,10 @@ export class Sidebar {
     this.narrow.onchange = () => this.drawer(false);
     this.drawer(false);
 
-    find('channel-form').onkeydown = (event) => {
-      if (event.key !== 'Escape') return;
-      event.stopPropagation();
-      this.form(false);
-    };
-    this.kind = new KindChoice(find('channel-kind'));
-    find('channel-private').onchange = () => this.#offerKinds();
-    find('new-channel').onclick = () => this.form(find('channel-form').hidden);
-    find('channel-form').onsubmit = async (event) => {
-      event.preventDefault();
-      const name = find('channel-name').value.trim().replace(/^#(?=.)/, ''); // the page shows it, so people type it
-      const problem = await createChannel(name, board, find('channel-private').checked, this.kind.value);
-      find('channel-problem').textContent = problem;
-      if (problem) return;
-      this.form(false);
+    find('new-channel').onclick = () => askForChannel(account, (name) => {
+      go(name);
       this.chosen();
-      go(`#${name}`);
-    };
-  }
-
-  form(open) {
-    find('channel-form').hidden = !open;
-    find('new-channel').setAttribute('aria-expanded', open);
-    find('channel-form').reset();
-    find('channel-problem').textContent = '';
-    const { proven, channelPolicy } = this.account;
-    const onlyPrivate = proven && channelPolicy === 'nenhum';
-    find('channel-private').checked = onlyPrivate;
-    find('channel-private').disabled = !proven || onlyPrivate; // without a password it would have no owner
-    find('channel-private').nextElementSibling.textContent = say(onlyPrivate ? 'onlyPrivate' : proven ? 'onlyMembers' : 'privateNeedsPassword');
-    this.#offerKinds();
-    find(open ? 'channel-name' : 'new-channel').focus();
-  }
-
-  #offerKinds() {
-    const mayAnnounce = this.account.channelPolicy !== 'sem_anuncios' || find('channel-private').checked;
-    this.kind.offer(!this.account.proven ? [] : mayAnnounce ? ['threads', 'announcements'] : ['threads']);
+    });
   }
 
   /** On a wide screen the side bar is always there, and this changes nothing that can be seen. */
@@ -190,10 +156,11 @@ export class Sidebar {
   }
 
   #list(list, mark, names) {
+    const drafted = withDrafts(this.board);
     arrange(list, names.map((name) => ({ key: mark + name })), ({ key }) => {
       const face = this.board.isGroup(key) ? element('span', { className: 'face group' }, icon(GROUP_ICON))
         : key[0] === '#' ? element('span', { className: 'hash', 'aria-hidden': 'true' }, '#') : avatar(key.slice(1));
-      const link = element('a', { href: address(key) }, face, element('bdi', { title: key.slice(1) }), element('span', { className: 'spoken' }), newCount(), newCount('calls'));
+      const link = element('a', { href: address(key) }, face, element('bdi', { title: key.slice(1) }), element('span', { className: 'spoken' }), ...newDetails(), newCount(), newCount('calls'));
       return element('li', {}, link);
     }, (item, { key }) => {
       const link = item.firstElementChild;
@@ -218,29 +185,12 @@ export class Sidebar {
       if (kind !== (sign.dataset.kind ?? '')) sign.replaceChildren(kind ? icon(SIGNS[kind]) : '#');
       sign.dataset.kind = kind;
       link.classList.toggle('unread', unread > 0);
+      link.classList.toggle('prominent', this.board.unread.isProminent(key));
+      showDetails(link, this.board.latest.get(key), this.board.user, key !== this.current() && drafted.includes(key));
       const calls = this.board.unread.calls(key);
       const [unreadBadge, callsBadge] = link.querySelectorAll('.count');
       showCount(unreadBadge, unread > calls ? unread : 0, 'unread');
       showCount(callsBadge, calls, 'unreadForYou');
     });
   }
-}
-
-/** A sentence if that failed. `secret`: only members are to read it. `kind`: see features/channels/kind.js. */
-export async function createChannel(name, board, secret = false, kind = 'discussion') {
-  const { user } = board;
-  try {
-    const { existente: exists } = await write('channel', { channel: name, user, private: secret, announcements: kind === 'announcements', threads: kind === 'threads', conferir: true }); // "Geral" beside "geral" is a mistake
-    if (exists) {
-      if (board.archived.has(name)) return say('channelIsArchived');
-      if (secret || kind !== 'discussion' || (board.secret.has(name) && !board.channels.has(name))) return say('channelExists');
-      toast(say('channelOpened'));
-    }
-    if (secret) board.secret.add(name);
-    if (kind === 'threads') board.threaded.add(name);
-  } catch (error) {
-    return error instanceof Refused ? error.message : say('noBoard');
-  }
-  if (!board.channels.has(name)) board.channels.set(name, 0);
-  return '';
 }

@@ -141,8 +141,10 @@ const withoutAtSigns = (text) => text.replaceAll('@', '#');
 const outsideBareLinks = (text) => (text.includes('/') ? text.replace(new RegExp(BARE_LINK, 'gu'), withoutAtSigns) : text);
 
 /** Returns a function that splits a text, with {text, mention: true} where the reader is called. Names may have blanks: '@ana maria' calls ana only if there is no ana maria. */
-function compileMentions(me, people, withAll) {
-  const called = [...(me ? namesOf(me) : []), ...(withAll ? everyoneWords(people) : [])];
+function compileMentions(me, people, withAll, others) {
+  const theirs = others.filter((user) => user !== me).flatMap(namesOf);
+  const own = [...(me ? namesOf(me) : []), ...(withAll ? everyoneWords(people) : [])];
+  const called = [...own, ...theirs];
   if (!called.length) return plainly;
   const mine = called.map(folded);
   const continues = (name, own) => name.length > own.length && folded(name).startsWith(folded(own));
@@ -157,7 +159,7 @@ function compileMentions(me, people, withAll) {
     let end = 0;
     for (const { 0: all, 1: name, index } of outsideBareLinks(text).matchAll(mention)) {
       if (!mine.includes(folded(name)) || inWord.test(text.substring(index - 2, index))) continue;
-      result.push(...plainly(text.slice(end, index)), { text: `@${name}`, mention: true });
+      result.push(...plainly(text.slice(end, index)), { text: `@${name}`, [own.map(folded).includes(folded(name)) ? 'mention' : 'named']: true });
       end = index + all.length;
     }
     return [...result, ...plainly(text.slice(end))];
@@ -165,9 +167,9 @@ function compileMentions(me, people, withAll) {
 }
 
 /** Compiling reads every user's names, so it waits for the first @, and serves all pieces of a post. */
-function mentionsFor(me, people, withAll) {
+function mentionsFor(me, people, withAll, others = []) {
   let compiled;
-  return (text) => (text.includes('@') ? (compiled ??= compileMentions(me, people, withAll))(text) : plainly(text));
+  return (text) => (text.includes('@') ? (compiled ??= compileMentions(me, people, withAll, others))(text) : plainly(text));
 }
 
 /** Code, links, calls, and what is between them. `typed`: the text keeps its backticks. */
@@ -191,7 +193,7 @@ function typedPieces(text, mentions) {
   const masked = maskIndentedCode(text).replace(QUOTED_LINE, withoutAtSigns);
   let end = 0;
   return pieces(text, mentions, true).map((part) => {
-    const isMasked = part.mention && masked[end] !== '@';
+    const isMasked = (part.mention || part.named) && masked[end] !== '@';
     end += part.text.length;
     return isMasked ? { text: part.text } : part;
   });
@@ -337,9 +339,9 @@ export function blocks(text) {
  */
 export const parts = (block, me, people = [], withAll = false) => partsFor(me, people, withAll)(block);
 
-/** Returns `parts` as a function of the block alone, which reads the names only once for all blocks of a post. */
-export function partsFor(me, people, withAll) {
-  const mentions = mentionsFor(me, people, withAll);
+/** Returns `parts` as a function of the block alone, which reads the names only once for all blocks of a post. Mentions of `others` get `named`. */
+export function partsFor(me, people, withAll, others) {
+  const mentions = mentionsFor(me, people, withAll, others);
   return ({ kind, text }) => {
     if (kind === 'code') return links(text);
     if (kind === 'typed') return typedPieces(text, mentions);

@@ -58,3 +58,16 @@ export function withMention(text, answered, me) {
   const joined = `@${user} ${text}`;
   return LINE_START.test(text) || splitMention(joined, user)[1] !== text ? `@${user}\n${text}` : joined;
 }
+
+/**
+ * Replaces the mention of an incomplete name with that of a user. Longer names that begin alike stay.
+ * @param {string} text
+ * @param {string} word The name as it was typed.
+ * @param {string} user
+ */
+export function withFullName(text, word, user) {
+  return text.replace(/(^|[^\p{L}\p{N}`/])@([^@\s]*[\p{L}\p{N}])/gu, (all, before, typed, index) => {
+    const isMeant = typed === word && !beginsWithLongerName(text.slice(index + before.length), word, '');
+    return isMeant ? `${before}@${namesOf(user).at(-1)}` : all;
+  });
+}

@@ -6,6 +6,7 @@ import { overflowOf } from '../../model/dimensions.js';
 import { path, size } from '../../model/files.js';
 import { readable } from '../../model/names/readable.js';
 import { queueLoad, queuePicture } from './load-queue.js';
+import { onSwipe } from './swipe.js';
 
 const WIDE = 480; // pixels at most of a picture that is alone; several stand in rows
 const HIGH = 360;
@@ -140,6 +141,7 @@ function enlarge(link) {
     const step = { ArrowLeft: -1, ArrowRight: 1 }[key];
     if (step && !(frame.matches('.wide:focus') && frame.scrollWidth > frame.clientWidth)) move(step);
   };
+  onSwipe(dialog, move);
   dialog.onclick = ({ target }) => target === dialog && dialog.close(); // beside the picture
   // Its post was deleted, or the reader has lost the right to see it.
   const removal = new MutationObserver(() => link.isConnected || dialog.close());

@@ -1,0 +1,73 @@
+// @ts-check
+// The first day: an administrator's next steps on an empty board, and then one offer of notifications.
+
+import { CLOSE, element, find, icon } from '../../basics/dom.js';
+import { sentenceTable } from '../../basics/sentence-table.js';
+import { local } from '../../basics/storage.js';
+import { CHECK } from '../threads/card.js';
+
+const say = sentenceTable({
+  steps: 'Next steps', done: 'Done', dismiss: 'Dismiss',
+  invite: 'Invite people', inviteHelp: 'Share a link or a QR code.',
+  channel: 'Create a channel', channelHelp: 'For announcements, questions or a private group.',
+  post: 'Write a welcome', postHelp: 'It is the first thing that people will read.',
+  offer: 'Get notified of mentions and private messages?', accept: 'Turn on', decline: 'Not now',
+}, {
+  steps: 'Próximos passos', done: 'Feito', dismiss: 'Dispensar',
+  invite: 'Convidar pessoas', inviteHelp: 'Compartilhe um link ou um código QR.',
+  channel: 'Criar um canal', channelHelp: 'Para avisos, dúvidas ou um grupo privado.',
+  post: 'Escrever as boas-vindas', postHelp: 'É a primeira coisa que as pessoas vão ler.',
+  offer: 'Receber notificações de menções e mensagens privadas?', accept: 'Ativar', decline: 'Agora não',
+});
+
+const STEPS_DISMISSED = 'steps-dismissed';
+const OFFERED = 'notifications-offered';
+
+/**
+ * @param {'invite' | 'channel' | 'post'} name
+ * @param {() => unknown} onclick
+ */
+const step = (name, onclick) => element('button', { type: 'button', id: `step-${name}`, className: 'plain', onclick },
+  element('span', { className: 'done', role: 'img', 'aria-label': say('done') }, icon(CHECK)),
+  element('b', {}, say(name)), element('small', { className: 'muted' }, say(`${name}Help`)));
+
+/** Returns the menu's control that turns notifications on, if the browser can still be asked. */
+function notificationSwitch() {
+  if (window.Notification?.permission !== 'default') return null;
+  /** @type {NodeListOf<HTMLElement>} */
+  const controls = document.querySelectorAll('#notify:not([hidden]), #push-switch[aria-disabled=false]');
+  return [...controls].at(-1);
+}
+
+/** @param {import('../../state/store.js').Store} board */
+export function startWelcome(board) {
+  /** @type {(key: string, then?: () => void) => () => void} */
+  const dismiss = (key, then) => () => {
+    then?.();
+    local.set(key, 'yes');
+    show();
+  };
+  const steps = [
+    step('channel', () => find('new-channel')?.click()),
+    step('post', () => find('text')?.focus()),
+    step('invite', () => find('open-invite')?.click()),
+  ];
+  const list = element('section', { id: 'first-steps', hidden: true },
+    element('h2', {}, say('steps')),
+    element('button', { type: 'button', className: 'plain icon', 'aria-label': say('dismiss'), onclick: dismiss(STEPS_DISMISSED) }, icon(CLOSE)),
+    element('div', {}, ...steps));
+  const offer = element('section', { id: 'notification-offer', hidden: true },
+    element('p', {}, say('offer')),
+    element('button', { type: 'button', className: 'plain', onclick: dismiss(OFFERED) }, say('decline')),
+    element('button', { type: 'button', onclick: dismiss(OFFERED, () => notificationSwitch()?.click()) }, say('accept')));
+  find('chain')?.before(list, offer);
+
+  function show() {
+    if (!board.isLoaded) return;
+    const [hasPosts, hasPeople] = [[...board.channels.values()].some(Boolean), board.people.size > 1];
+    [board.channels.size > 1, hasPosts, hasPeople].forEach((isDone, index) => (steps[index].firstChild.hidden = !isDone));
+    list.hidden = !board.settings.administrador || (hasPosts && hasPeople) || local.get(STEPS_DISMISSED) !== null;
+    offer.hidden = !list.hidden || local.get(OFFERED) !== null || !notificationSwitch();
+  }
+  board.onChange(({ event }) => (event === 'loaded' || !list.hidden || !offer.hidden) && show());
+}

@@ -1,0 +1,56 @@
+// @ts-check
+// The keys that work alike everywhere: typing goes to the nearest field, and arrows move through lists.
+
+import { itemForKey } from './arrows.js';
+
+const TAKES_TEXT = 'input:not([type=checkbox], [type=radio]), textarea, select, video, audio';
+const LIST_ITEMS = 'input[type=search], li > :is(a, button):first-child, .entries button, .option';
+const LISTS = 'dialog, #side, .poll';
+
+/** @type {(scope: ParentNode, selector: string) => HTMLElement[]} */
+const visible = (scope, selector) =>
+  [.../** @type {NodeListOf<HTMLElement>} */ (scope.querySelectorAll(selector))].filter((each) => each.getClientRects().length);
+
+/** @param {KeyboardEvent} event */
+function moveInList(event) {
+  const target = /** @type {HTMLElement} */ (event.target);
+  const list = target.closest(LISTS);
+  if (!list || event.altKey || !event.key.startsWith('Arrow')) return;
+  if (target.matches(`${TAKES_TEXT}, [type=radio]`) && !target.matches(LIST_ITEMS)) return;
+  const items = visible(list, LIST_ITEMS);
+  const next = itemForKey(event.key, items, items.indexOf(target));
+  if (!next) return;
+  next.focus();
+  event.preventDefault();
+}
+
+/** @param {KeyboardEvent} event Whether it types or pastes. Windows reports AltGr as Ctrl and Alt. */
+function isTyping({ key, ctrlKey, metaKey, altKey }) {
+  if ((ctrlKey && !altKey) || metaKey) return key === 'v';
+  return key === 'Dead' || (key.length === 1 && key !== ' ');
+}
+
+/** @param {HTMLElement} composer */
+export function startKeyboard(composer) {
+  /** @type {Element | null} What a pointer has focused. Who got there with the keyboard keeps Space and Enter. */
+  let clicked = null;
+  addEventListener('pointerup', () => (clicked = document.activeElement), true);
+  document.addEventListener('keydown', (event) => {
+    const target = /** @type {HTMLElement} */ (event.target);
+    if (!event.key || event.defaultPrevented) return; // autofill sends events without a key
+    if (event.key === 'Tab' || event.key.startsWith('Arrow')) clicked = null;
+    const dialog = target.closest('dialog');
+    // A search field would take the first Escape for itself, and a dialog beside the posts has no such default.
+    if (event.key === 'Escape' && dialog && (target.matches('[type=search]') || dialog.matches('.beside'))) {
+      event.preventDefault();
+      return dialog.close();
+    }
+    moveInList(event);
+    const presses = [' ', 'Enter'].includes(event.key) && target === clicked && !dialog;
+    if (target.matches(TAKES_TEXT) || !(presses || isTyping(event))) return;
+    const list = target !== clicked && target.closest(LISTS);
+    const field = (list && visible(list, 'input[type=search]')[0]) || composer;
+    field.focus(); // it does nothing while the composer is hidden, or behind a modal dialog
+    if (presses && document.activeElement === field) event.preventDefault();
+  });
+}

@@ -1,0 +1,48 @@
+// @ts-check
+// Dialogs, menus and the drawer on a phone: Back closes the topmost, and all of them stay above the keyboard.
+//
+// Opening one adds an entry to the history. Closing it otherwise leaves that entry, because going back would
+// race with a navigation. Back skips such an entry later.
+
+const OVERLAYS = 'dialog[open], #curtain:not([hidden]), #me[aria-expanded=true]';
+
+function closeOnBack() {
+  const isPhone = matchMedia('(max-width: 48rem), (pointer: coarse)');
+  /** @type {HTMLElement[]} The topmost comes last. */
+  let open = [];
+  let wasAbove = history.state === 'above';
+  const update = () => {
+    const now = /** @type {NodeListOf<HTMLElement>} */ (document.querySelectorAll(OVERLAYS));
+    open = [...new Set([...open, ...now])].filter((each) => each.isConnected && each.matches(OVERLAYS));
+    if (!open.length || !isPhone.matches || history.state === 'above') return;
+    history.replaceState('below', '');
+    history.pushState('above', '');
+    wasAbove = true;
+  };
+  new MutationObserver(update).observe(document.body, { subtree: true, attributeFilter: ['open', 'aria-expanded'] });
+  addEventListener('popstate', () => {
+    const isBack = wasAbove && history.state === 'below';
+    const top = open.at(-1);
+    wasAbove = history.state === 'above';
+    if (!isBack) return;
+    if (top instanceof HTMLDialogElement) top.close();
+    else if (top) top.click();
+    else history.back();
+  });
+}
+
+/** Safari's keyboard covers the page, and moves it up, instead of making it smaller. */
+function followViewport() {
+  const viewport = /** @type {VisualViewport} */ (visualViewport);
+  const { style } = document.documentElement;
+  viewport.onresize = viewport.onscroll = () => {
+    const isMagnified = viewport.scale > 1.01;
+    style.setProperty('--visible', isMagnified ? '' : `${viewport.height}px`);
+    style.setProperty('--above', isMagnified ? '' : `${viewport.offsetTop}px`);
+  };
+}
+
+export function startOverlays() {
+  closeOnBack();
+  followViewport();
+}

@@ -1,0 +1,217 @@
+"""A day's work with the keyboard, with a mouse, and on a phone."""
+
+import base64
+import urllib.request
+
+from selenium.webdriver.common.keys import Keys
+
+from tests.browser.base import BrowserCase
+from tests.browser.test_attachments import PICTURE
+from tests.recorded.sample_data import RUN_SHORT, command
+
+PASSWORD = "segredos"
+FITS = """
+    const { top, right, bottom, left } = arguments[0].getBoundingClientRect();
+    const isWhole = arguments[0].scrollWidth <= arguments[0].clientWidth;
+    return isWhole && top >= 0 && left >= 0 && bottom <= innerHeight + 1 && right <= innerWidth + 1;
+"""
+UNDECIDED_PERMISSION = "Object.defineProperty(Notification, 'permission', { value: 'default' })"
+
+
+class DailyUseTests(BrowserCase):
+    def setUp(self):
+        super().setUp()
+        self.tokens = {"marta": self.page.write("login", user="marta", password=PASSWORD)["token"]}
+        self.write("marta", "channel", channel="geral")
+
+    def write(self, user, operation, **fields):
+        return self.page.write(operation, user=user, token=self.tokens[user], **fields)
+
+    def settings(self, channel="geral"):
+        return self.write("marta", "settings", channel=channel)["settings"]
+
+    def post(self, seq, channel="geral"):
+        return self.write("marta", "history", channel=channel)["messages"][seq - 1]
+
+    def fill(self):
+        for user, name in (("hp", "Helena Prado"), ("sam", "Sam Ortiz")):
+            self.tokens[user] = self.page.write("login", user=user, password=PASSWORD)["token"]
+            self.write(user, "set", setting="apelido", value=name)
+        self.write("hp", "channel", channel="avisos", announcements=True)
+        self.write("marta", "channel", channel="duvidas", threads=True)
+        for user, channel, text, reply in (
+            ("hp", "avisos", "The exam is on Monday.", None),
+            ("sam", "duvidas", "Is chapter 4 in the exam?", None),
+            ("hp", "duvidas", "@marta knows", 1),
+            ("sam", "geral", "@Helena Prado, send the notes to office@example.org.", None),
+        ):
+            self.write(user, "publish", channel=channel, message=text, reply=reply)
+        options = ["Friday", "Online, at https://example.org/room"]
+        self.write("hp", "poll", channel="geral", question="Where do we meet?", options=options)
+        for user in ("hp", "sam"):
+            self.write(user, "message", dst="marta", message="Can I hand in the report a day later?")
+
+    def open(self, script="", **options):
+        self.marta = marta = self.person("marta", **options)
+        marta.driver.execute_cdp_cmd("Page.addScriptToEvaluateOnNewDocument", {"source": script})
+        marta.log_in_with_password(PASSWORD, "/#geral")
+        marta.find("#settings-open")
+        return marta
+
+    def reach(self, selector, *keys):
+        """Repeat a key until the focus is on an element."""
+        for _ in range(40):
+            if self.marta.run("return document.activeElement.matches(arguments[0])", selector):
+                return
+            self.marta.driver.switch_to.active_element.send_keys(*keys or (Keys.SHIFT, Keys.TAB))
+        self.fail(f"the keyboard doesn't reach {selector}")
+
+    def jump(self, text, selector):
+        self.reach("#filter", Keys.CONTROL, "k")
+        self.marta.press(text)
+        self.reach(selector, Keys.ARROW_DOWN)
+        self.marta.press(Keys.ENTER)
+        self.marta.find(f"{selector}[aria-current]")
+
+    def test_keyboard_alone(self):
+        self.fill()
+        marta = self.open(language="en")
+        marta.find(".poll")
+        self.reach(".option:first-of-type")
+        marta.press(Keys.ARROW_DOWN, " ")
+        marta.wait_until(lambda: self.post(2)["enquete"]["contagens"] == [0, 1], "the vote")
+        self.reach("[data-action=react]", Keys.TAB)
+        marta.press(Keys.ENTER)
+        marta.wait_until(lambda: len(marta.find_all(".emojis .grid button")) > 100, "the emoji")
+        self.check_screen(marta, "emoji")
+        marta.press("abacaxi", Keys.ENTER)
+        marta.wait_until(lambda: self.post(2).get("reacoes") == {"🍍": ["marta"]}, "the reaction")
+        marta.press("```", Keys.ENTER, "x = 1", Keys.ENTER, "```", Keys.ENTER, "@Helena look", Keys.ENTER)
+        marta.find("#mention-hint .offer")
+        self.check_screen(marta, "offer")
+        self.reach(".offer")
+        marta.press(Keys.ENTER)
+        marta.wait_until(lambda: self.post(4)["mencoes"] == ["hp"], "the corrected mention")
+        self.assertEqual(self.post(3)["message"], "```\nx = 1\n```")
+
+        self.jump("a", "[href='#@sam']")
+        marta.press("Yes", Keys.ENTER, "And")
+        self.reach("#for-me-open")
+        marta.press(Keys.ENTER)
+        self.assertIn("chapter 4", marta.find("#for-me.beside .byline").text)
+        marta.press(Keys.ARROW_DOWN, Keys.ENTER)
+        marta.find(".post.found")
+        marta.wait_until_gone("#for-me-open .count")
+        marta.find("[href='#@sam'] .draft")
+        self.assertIn("Yes", marta.find("[href='#@sam'] .last-line").text)
+        self.check_screen(marta, "for-me")
+        marta.press("It is.", Keys.ENTER, Keys.ESCAPE)
+        marta.wait_for_posts(["It is."])
+        marta.wait_until_gone("#for-me")
+
+        self.reach("#search-open")
+        marta.press(Keys.ENTER)
+        self.check_screen(marta, "search")
+        marta.press("from:me in:@Sam", Keys.ENTER)
+        marta.find("#found .preview")
+        marta.press(Keys.ARROW_DOWN, Keys.ENTER)
+        marta.wait_for_posts(["Yes"])
+        marta.press(Keys.ESCAPE)
+        self.reach("#new-channel")
+        marta.press(Keys.ENTER, "provas")
+        self.check_screen(marta, "new-channel")
+        marta.press(Keys.ENTER)
+        marta.find("[href='#provas'][aria-current]")
+        marta.press("Here", Keys.ENTER)
+        marta.wait_for_posts(["Here"])
+
+    def test_first_day_with_a_mouse(self):
+        command("--data", self.board.data(self.board.servers[0]), "user", "marta", "admin", program=RUN_SHORT)
+        marta = self.open(UNDECIDED_PERMISSION)
+        marta.find("#step-invite")
+        self.check_screen(marta, "first-steps")
+        self.fill()
+        marta.find("#notification-offer")
+        for link in ("mailto:office@example.org", "https://example.org/room"):
+            marta.find(f".post a[href='{link}']")
+        self.assertEqual(marta.find(".text b").text, "@Helena Prado")
+        self.check_screen(marta, "notifications")
+        marta.find("#notification-offer .plain").click()
+        marta.driver.refresh()
+        marta.find(".option").click()
+        marta.press(" Friday works", Keys.ENTER)
+        marta.wait_for_posts(["Friday works"])
+        self.assertEqual(self.post(2)["enquete"]["contagens"], [1, 0])
+        self.assertIsNone(marta.first_visible("#notification-offer"))
+
+        marta.find(".who").click()
+        marta.find("#card-manage")
+        self.check_screen(marta, "card")
+        marta.find("#card-mute").click()
+        marta.confirm()
+        marta.wait_until(lambda: "sam" in self.settings()["silenciado"], "the mute")
+        for is_private in (True, False):
+            marta.find("#settings-open").click()
+            self.assertEqual(len(marta.find_all("#members .rows li")), 3 if is_private else 1)
+            self.check_screen(marta, f"details-{is_private}")
+            marta.find("#settings-private").click()
+            marta.find("#settings-form footer button").click()
+            marta.find("#question")
+            self.assertNotEqual(bool(self.settings()["privado"]), is_private)
+            marta.confirm()
+            marta.wait_until_gone("#settings, #question")
+            self.assertEqual(bool(self.settings()["privado"]), is_private)
+        marta.find("[href='#duvidas']").click()
+        marta.find("#threads-replies .dot").click()
+        marta.find("#threads .news")
+        self.check_screen(marta, "replies")
+
+    def test_phone(self):
+        self.fill()
+        marta = self.open(size=(360, 740))
+        marta.driver.execute_cdp_cmd("Emulation.setTouchEmulationEnabled", {"enabled": True})
+        marta.find("#menu").click()
+        self.check_screen(marta, "drawer")
+        marta.find("[href='#avisos']").click()
+        marta.find("#only-reads")
+        marta.driver.back()
+        marta.find(".poll")
+        marta.set_viewport(360, 360)
+        for *buttons, overlay in (
+            ("#level-open", "#levels"),
+            ("#settings-open", "#settings"),
+            ("#search-open", "#search"),
+            ("#new-poll", "#question"),
+            (".who", "#person-card"),
+            (".post", "[data-action=moreActions]", ".sheet"),
+            (".post", "[data-action=react]", ".emojis"),
+            ("#menu", "#for-me-open", "#for-me"),
+            ("#new-message-open", "#new-message"),
+            ("#new-channel", "#question"),
+            ("#all-read", "#question"),
+            ("#me", "#my-menu"),
+            ("#me", "#devices-open", "#devices"),
+            ("#side",),
+        ):
+            for button in buttons:
+                marta.run("arguments[0].focus(); arguments[0].click()", marta.find(button))
+            self.assertTrue(marta.run(FITS, marta.find(overlay)), overlay)
+            self.check_screen(marta, "".join(filter(str.isalpha, "".join(buttons))))
+            marta.driver.back()
+            marta.wait_until_gone(overlay)
+            self.assertEqual(marta.run("return location.hash"), "#geral")
+        marta.find("#text").send_keys("one\ntwo\nthree\n:sm")
+        self.assertTrue(marta.run(FITS, marta.find("#names")))
+        self.check_viewer_swipes()
+
+    def check_viewer_swipes(self):
+        marta = self.marta
+        picture = base64.b64decode(marta.run(PICTURE, 300, 200, "image/png"))
+        for name in ("a.png", "b.png"):
+            address = f"{self.page.address}/api/files/{name}?user=eva&channel=geral"
+            urllib.request.urlopen(urllib.request.Request(address, picture, method="PUT")).close()
+        marta.run("arguments[0].click()", marta.find(".picture[title='b.png']"))
+        for kind, points in (("touchStart", [100]), ("touchMove", [250]), ("touchEnd", [])):
+            touch = {"type": kind, "touchPoints": [{"x": x, "y": 180} for x in points]}
+            marta.driver.execute_cdp_cmd("Input.dispatchTouchEvent", touch)
+        marta.find(".large img[alt='a.png']")
