@@ -55,3 +55,8 @@ def documented_commands(page, words):
     blocks = [block.partition("\n")[2] for block in (ROOT / "docs" / page).read_text().split("```")[1::2]]
     (found,) = [block for block in blocks if words in block]
     return found
+
+
+def with_global_options(caddyfile, block):
+    """Merge a block of global options into that of a Caddyfile, since Caddy allows only one."""
+    return caddyfile.replace("\n{\n", "\n" + block.removesuffix("}\n"), 1)

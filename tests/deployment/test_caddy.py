@@ -4,6 +4,7 @@ import contextlib
 import json
 import os
 import re
+import shutil
 import socket
 import ssl
 import subprocess
@@ -18,7 +19,7 @@ from twisted.trial.unittest import SynchronousTestCase
 from bulletin.monitoring.site import IDLE_TIMEOUT_SECONDS
 from bulletin.torture.cluster import free_base_port
 from bulletin.torture.waiting import until
-from tests.deployment.docker_engine import ROOT, run
+from tests.deployment.docker_engine import ROOT, run, with_global_options
 from tests.support.optional import CADDY, OPENSSL, PEBBLE, PEBBLE_DNS, skip_reason
 
 HOST = "board.example.test"
@@ -46,6 +47,8 @@ class CaddyTests(SynchronousTestCase):
         folder = tempfile.TemporaryDirectory(prefix="bulletin-caddy-")
         self.addCleanup(folder.cleanup)
         self.folder = Path(folder.name)
+        shutil.copy(ROOT / "deploy/caddy/bulletin-options.caddy", self.folder)
+        self.processes = {}
         self.base = free_base_port()
         names = ("http", "https", "acme", "management", "dns", "dns_management")
         self.ports = {name: self.base + 10 + offset for offset, name in enumerate(names)}
@@ -60,6 +63,7 @@ class CaddyTests(SynchronousTestCase):
             process = subprocess.Popen(
                 command, cwd=self.folder, env=environment | home | variables, stdout=output, stderr=output
             )
+        self.processes[log.stem] = process
         self.addCleanup(process.wait)
         self.addCleanup(process.terminate)
         return log
@@ -151,20 +155,33 @@ class CaddyTests(SynchronousTestCase):
         output = self.start(twistd, "-n", *board, BULLETIN_ADDRESS=self.address)
         self.trust = self.start_pebble()
         site = (ROOT / "deploy/caddy/Caddyfile").read_text().replace("web:5559", f"127.0.0.1:{self.base + 4}")
-        (self.folder / "Caddyfile").write_text(CADDY_OPTIONS.format(**self.ports) + site)
+        (self.folder / "Caddyfile").write_text(with_global_options(site, CADDY_OPTIONS.format(**self.ports)))
         caddy_log = self.start("caddy", "run", "--config", "Caddyfile", BULLETIN_ADDRESS=self.address)
         until(self.has_certificate, caddy_log.read_text)
         until(lambda: f"{self.address}/" in output.read_text(), output.read_text)
 
         response, _ = self.call("login", user="ana", password="um segredo")
         self.assertIn("Secure", response.getheader("Set-Cookie"))
+        self.assertIn("max-age", response.getheader("Strict-Transport-Security"))
         until(lambda: self.call("settings")[1]["settings"]["pagina"] == self.address, "the address is stored")
         self.call("channel", channel="geral")
         with self.connect() as connection:
             connection.request("GET", "/api/events?channel=geral")
             events = connection.getresponse()
             self.assertIn(b"retry", events.readline())  # Caddy doesn't buffer the stream
+            self.processes["caddy"].terminate()
+            self.processes["caddy"].wait(8)  # although the stream is open. Compose kills it after 10 s
+        self.start("caddy", "run", "--config", "Caddyfile", BULLETIN_ADDRESS=self.address)
+        until(self.has_certificate, caddy_log.read_text)
 
         with contextlib.closing(HTTPConnection("127.0.0.1", self.ports["http"], timeout=30)) as plain:
             plain.request("GET", "/", headers={"Host": HOST})
             self.assertTrue(plain.getresponse().getheader("Location").startswith(f"https://{HOST}"))
+
+        self.processes["twistd"].terminate()
+        self.processes["twistd"].wait()
+        with self.connect() as connection:
+            connection.request("GET", "/hooks/geral/ci/segredo?text=segredo", headers={"Referer": "/segredo"})
+            self.assertEqual(connection.getresponse().status, 502)
+        until(lambda: '"status":502' in caddy_log.read_text(), caddy_log.read_text)
+        self.assertNotIn("segredo", caddy_log.read_text())

@@ -76,10 +76,21 @@ class InstallTests(SynchronousTestCase):
             ],
         )
         self.assertEqual(options.stat().st_mode & 0o077, 0)
-        self.assertEqual((caddy / "Caddyfile").read_text(), "other.example.org {\n}\nimport bulletin.caddy\n")
+        self.assertEqual(
+            (caddy / "Caddyfile").read_text(),
+            "{\n\timport bulletin-options.caddy\n}\n\nother.example.org {\n}\nimport bulletin.caddy\n",
+        )
+        self.assertNotIn("import", (caddy / "bulletin.caddy").read_text())
         self.assertIn(
             "\nboard.example.org {\n\treverse_proxy 127.0.0.1:8080 {", (caddy / "bulletin.caddy").read_text()
         )
+
+    def test_host_adds_its_global_options_to_the_existing_block(self):
+        file = self.root / "etc/caddy/Caddyfile"
+        file.parent.mkdir(parents=True)
+        file.write_text("# mine\n{\n\tdebug\n}\n")
+        self.assertEqual(self.install("--host", "board.example.org"), 0)
+        self.assertIn("# mine\n{\n\timport bulletin-options.caddy\n\tdebug\n}\n", file.read_text())
 
     def test_host_that_can_get_no_certificate_is_refused(self):
         for host in (
