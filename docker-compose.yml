@@ -165,10 +165,24 @@ services:
     depends_on:
       backup-directory: {condition: service_completed_successfully}
 
+  # After "docker compose down": docker compose run --rm restore [/var/backups/bulletin/FILE]
+  restore:
+    <<: *container
+    profiles: [restore]
+    entrypoint: [bulletin, --data, /var/lib/bulletin, restore, --into-pool, --yes]
+    command: [/var/backups/bulletin]
+    volumes:
+      - servidor:/var/lib/bulletin
+      - referencia:/var/lib/bulletin/reference
+      - *backups
+    network_mode: none
+    depends_on:
+      backup-directory: {condition: service_completed_successfully}
+
   # Docker creates the directory for root, and backups that were copied back from another machine belong to root too.
   backup-directory:
     <<: *container
-    profiles: [backup]
+    profiles: [backup, restore]
     user: "0:0"
     cap_add: [CHOWN, DAC_READ_SEARCH, FOWNER]
     entrypoint: [sh, -ec, "chown -R 10001:10001 /var/backups/bulletin && chmod 700 /var/backups/bulletin"]

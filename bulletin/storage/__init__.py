@@ -14,7 +14,7 @@
       s3_address.py         the option ``--files``; ``s3_switch.py`` moves a server's blobs into the store
       search.py             the search thread; ``search_index.py`` writes the index, ``search_queries.py`` reads it
       recipient_index.py    the index's table of mentions; ``legacy_mentions.py`` resolves those of old posts
-      snapshots.py          sends and installs snapshots; ``chain_ends.py`` detects one of a forked history
+      snapshots.py          sends and installs snapshots
       log_files.py          the files of the Raft log
       server_directory.py   the data directory: its files, free space and quarantine
       data_pool.py          assigns directories to servers that share a command line
@@ -25,12 +25,15 @@
       backup_directory.py   incremental backups; ``backup_file.py`` opens a backup of either kind
       backup_blobs.py       copies the contents of files; ``blob_sources.py`` finds where they are
       offline_reader.py     opens a server's data read-only; ``log_reader.py`` reads its log
+      backup_room.py        the disk space that a backup leaves to its board
+      replacement.py        puts a rescued or restored board in the place of the old one
       offline_moves.py      moves data directories aside, including mount points
       import_spool.py       the temporary database in which ``bulletin import`` sorts its posts
       log_replay.py         applies log entries to the tables
       offline_errors.py     the error messages of these commands
 
     Shared
+      stored_history.py     reads what ``core/log/lineage.py`` compares
       reference_state.py    the reference's data
       directory_lock.py     creates, syncs and locks directories
       environment.py        time, threads and files (``filesystem.py``), which tests replace

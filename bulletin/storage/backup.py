@@ -23,6 +23,7 @@ from bulletin.i18n import UserError
 from bulletin.storage import database
 from bulletin.storage.backup_blobs import FETCH_WAIT_SECONDS, Batch, BlobAppender, copy_blobs
 from bulletin.storage.backup_file import set_committed, set_incomplete
+from bulletin.storage.backup_room import space_to_leave
 from bulletin.storage.blob_directory import BlobDirectory
 from bulletin.storage.blob_sources import hold_blob_sources
 from bulletin.storage.directory_lock import (
@@ -53,7 +54,7 @@ class Freshness(Enum):
     CURRENT = auto()
     """The server has passed a read barrier, so it has every acknowledged write."""
     UNCONFIRMED = auto()
-    """The server may be behind: no quorum confirms it, its machine was removed, or a stopped peer is unreadable."""
+    """The server may be behind: no quorum confirms it, other machines may have gone on, or a peer is unreadable."""
 
 
 def back_up(
@@ -72,13 +73,15 @@ def back_up(
     """
     with report_io_errors(file), atomic_backup_file(file) as draft:
         size = BlobDirectory(directory / BLOBS_DIRECTORY).size()
-        with copy_server(directory, others, draft, progress, size, freshness) as copy:
+        reserve = space_to_leave(file.parent, (directory, *others))
+        with copy_server(directory, others, draft, progress, size, reserve, freshness) as copy:
             copy.tables.pragma("application_id", database.BACKUP_APPLICATION_ID)
             with draft.open("ab") as file_end:
                 appender = BlobAppender(file_end)
 
                 def write(batch: Batch) -> None:
-                    require_free_space(draft, sum(map(len, batch.values())))  # `size` omits a bucket's blobs
+                    # `size` omits a bucket's blobs.
+                    require_free_space(draft, sum(map(len, batch.values())), reserve)
                     appender.write(batch)
 
                 contents = copy.copy_blobs(write, progress)
@@ -114,17 +117,19 @@ def copy_server(
     draft: Path,
     progress: ProgressCallback,
     blob_bytes: int,
+    reserve: int,
     freshness: Freshness,
 ) -> Iterator[ServerCopy]:
     """Copy a server's tables to ``draft``. Their blobs stay available until the block ends.
 
-    :param blob_bytes: the space that must remain free next to the draft.
+    :param blob_bytes: the space that the blobs will take next to the draft.
+    :param reserve: the space that must stay free after that.
     """
     with report_damage(directory, DAMAGED_SERVER_MESSAGE), hold_blob_sources(directory, others) as sources:
         with open_offline_data(directory) as offline_data:
             if offline_data.unreadable_entries:
                 raise RowDamaged("invalid end of the log")
-            connection, contents = copy_and_verify(offline_data, draft, progress, blob_bytes)
+            connection, contents = copy_and_verify(offline_data, draft, progress, blob_bytes, reserve)
             if (format_ := offline_data.connection.pragma("user_version")) < FIRST_LEVEL:
                 contents = attrs.evolve(contents, migrated_from=format_)
         with closing(connection):

@@ -15,7 +15,6 @@ import re
 from collections.abc import Iterable, Iterator, Sequence
 from contextlib import contextmanager, suppress
 from datetime import UTC, datetime
-from operator import itemgetter
 from pathlib import Path
 from typing import Final
 
@@ -23,32 +22,35 @@ import apsw
 import attrs
 
 from bulletin.core.errors import N_
-from bulletin.core.store.blobs import FIRST_HASH, LAST_HASH, BlobsUnavailable
+from bulletin.core.log.lineage import History, Relation, compare
+from bulletin.core.store.blobs import FIRST_HASH, LAST_HASH, BlobsUnavailable, NoRoomForBlobs
 from bulletin.core.store.errors import StoreBusy
 from bulletin.i18n import UserError
 from bulletin.storage import database
-from bulletin.storage.backup import PARTIAL_SUFFIX, Freshness, atomic_backup_file, copy_server
+from bulletin.storage.backup import PARTIAL_SUFFIX, Freshness, ServerCopy, atomic_backup_file, copy_server
 from bulletin.storage.backup_blobs import named_blobs
 from bulletin.storage.backup_file import (
     INCREMENTAL_APPLICATION_ID,
     has_database_header,
     may_be_incomplete,
     open_backup,
+    read_committed,
     set_incomplete,
 )
-from bulletin.storage.backup_history import check_comparable, is_behind, lacks_committed
+from bulletin.storage.backup_room import space_to_leave
 from bulletin.storage.blob_directory import BlobDirectory
 from bulletin.storage.directory_lock import lock_file, make_directory, sync
 from bulletin.storage.log_replay import PostSummary
 from bulletin.storage.offline_copy import ProgressCallback
 from bulletin.storage.offline_errors import (
     DAMAGED_BACKUP_MESSAGE,
-    FREE_BYTES_MIN,
     report_damage,
     report_io_errors,
+    require_free_space,
 )
 from bulletin.storage.offline_reader import OfflineData
 from bulletin.storage.server_directory import BLOBS_DIRECTORY, LOST_AND_FOUND
+from bulletin.storage.stored_history import read_history
 
 MARKER_FILE: Final = "bulletin-backups"
 
@@ -87,15 +89,16 @@ def most_complete(backups: Sequence[Path]) -> Path:
 
     :param backups: as `list_backups` returns them, at least one.
     """
-    candidates: list[tuple[bytes, int, bool, Path]] = []
+    candidates: list[Path] = []
+    is_complete = False
     for file in reversed(backups):
         try:
             with _reading(file) as backup:
                 if backup.connection.execute("SELECT 1 FROM streams LIMIT 1").get is None:
                     continue
-                check_comparable(backup.connection)
+                _check_last_posts(backup.connection)
                 is_complete = not may_be_incomplete(backup.connection)
-                candidates.append((backup.document.cluster, backup.last[0], is_complete, file))
+                candidates.append(file)
         except UserError:
             if not candidates:
                 raise
@@ -104,12 +107,12 @@ def most_complete(backups: Sequence[Path]) -> Path:
             break
     if not candidates:
         return backups[-1]
-    board, _, _, base = candidates[-1 if candidates[-1][2] else 0]
-    for cluster, _, _, file in sorted(candidates, key=itemgetter(1, 2), reverse=True):
-        with _reading(base) as known, _reading(file) as backup:
-            if cluster == board and not lacks_committed(backup.connection, known.connection):
-                return file
-    return base
+    best = candidates.pop(-1 if is_complete else 0)
+    for file in candidates:
+        with _reading(best) as known, _reading(file) as backup:
+            if _is_behind(known.connection, backup.connection):
+                best = file
+    return best
 
 
 def compare_renamed(best: Path) -> tuple[Path, list[Path]]:
@@ -126,7 +129,7 @@ def compare_renamed(best: Path) -> tuple[Path, list[Path]]:
             with _reading(best) as reached, _reading(file) as renamed:
                 if renamed.document.cluster != board:
                     skipped.append(file)
-                elif is_behind(reached.connection, renamed.connection):
+                elif _is_behind(reached.connection, renamed.connection):
                     best = file
         except UserError:
             skipped.append(file)
@@ -150,14 +153,15 @@ def back_up_to(
     :raises UserError: the backup failed. The earlier ones are intact.
     """
     with report_io_errors(target), _claimed(target):
-        blobs = BlobDirectory(target / BLOBS_DIRECTORY, reserve=FREE_BYTES_MIN)
+        reserve = space_to_leave(target, (directory, *others))
+        blobs = BlobDirectory(target / BLOBS_DIRECTORY, reserve=reserve)
         blobs.remove_drafts()
         for draft in target.glob(f"*{_SUFFIX}{PARTIAL_SUFFIX}*"):
             draft.unlink()
         file, cleanup_error = _next_file(target), None
         with (
             atomic_backup_file(file) as draft,
-            copy_server(directory, others, draft, progress, blob_bytes=0, freshness=freshness) as copy,
+            copy_server(directory, others, draft, progress, 0, reserve, freshness) as copy,
         ):
             copy.tables.pragma("application_id", INCREMENTAL_APPLICATION_ID)
             behind = _find_ahead(target, copy.tables)
@@ -166,7 +170,8 @@ def back_up_to(
             keep = None if is_incomplete else keep
             if keep is not None:  # On a full disk, deleting old backups by hand must make room.
                 cleanup_error = _remove_unused(target, blobs, named_blobs(copy.tables))
-            contents = copy.copy_blobs(blobs.put, progress, blobs.keep)
+            require_free_space(draft, _size_of_new_blobs(copy.tables, directory, blobs), reserve)
+            contents = _add_blobs(copy, blobs, progress)
         contents = attrs.evolve(contents, may_be_incomplete=is_incomplete)
         if keep is None or contents.missing_files or cleanup_error is not None:
             return IncrementalBackup(file, contents, (), cleanup_error, behind)
@@ -174,6 +179,24 @@ def back_up_to(
         for old in dropped:
             old.unlink()
         return IncrementalBackup(file, contents, dropped, _remove_unused(target, blobs) if dropped else None)
+
+
+def _size_of_new_blobs(tables: apsw.Connection, server: Path, blobs: BlobDirectory) -> int:
+    """Return the size of the blobs that the backups lack, as far as the server's directory has them."""
+    source = BlobDirectory(server / BLOBS_DIRECTORY)
+    new = (each for batch in named_blobs(tables) for each in source.present(batch) - blobs.present(batch))
+    return sum(source.path_of(hash_).stat().st_size for hash_ in new)
+
+
+def _add_blobs(copy: ServerCopy, blobs: BlobDirectory, progress: ProgressCallback) -> PostSummary:
+    """Copy the new blobs. If they don't all fit, give back the space that some have taken."""
+    before = blobs.between(FIRST_HASH, LAST_HASH)
+    try:
+        return copy.copy_blobs(blobs.put, progress, blobs.keep)
+    except NoRoomForBlobs:
+        for hash_ in blobs.between(FIRST_HASH, LAST_HASH) - before:
+            blobs.path_of(hash_).unlink()
+        raise
 
 
 @contextmanager
@@ -217,13 +240,31 @@ def _expired(target: Path, board: bytes, keep: int) -> list[Path]:
     return backups
 
 
+def _history_of(backup: apsw.Connection) -> History:
+    return read_history(backup, read_committed(backup))
+
+
+def _is_behind(own: apsw.Connection, other: apsw.Connection) -> bool:
+    """Return whether another backup has changes that this one should have too."""
+    relation = compare(_history_of(own), _history_of(other))
+    # An incomplete backup may itself be of the copy that has forked.
+    return relation is Relation.ANCESTOR or (relation is Relation.FORKED and not may_be_incomplete(other))
+
+
+def _check_last_posts(backup: apsw.Connection) -> None:
+    """Read the last post of each stream, so that a damaged backup is not preferred to an intact one."""
+    history = _history_of(backup)
+    for number in history.heads if history.committed else ():
+        history.committed_head(number)
+
+
 def _find_ahead(target: Path, own: apsw.Connection) -> Path | None:
     """Return a backup of the same board, whatever its name, that has changes which these tables lack."""
     for file in sorted(target.iterdir(), reverse=True):
         with suppress(UserError), report_io_errors(file):  # `_remove_unused` reports unreadable backups
             if _may_be_backup(file):
                 with _reading(file) as backup:
-                    if is_behind(own, backup.connection):
+                    if _is_behind(own, backup.connection):
                         return file
     return None
 

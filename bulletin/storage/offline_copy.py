@@ -14,7 +14,7 @@ from bulletin.storage.backup_file import set_committed
 from bulletin.storage.filesystem import SYSTEM_FILES
 from bulletin.storage.log_replay import PostSummary, replay, summarise_posts
 from bulletin.storage.migrations import upgrade
-from bulletin.storage.offline_errors import require_free_space
+from bulletin.storage.offline_errors import FREE_BYTES_MIN, require_free_space
 from bulletin.storage.offline_reader import OfflineData
 from bulletin.storage.snapshots import copy_tables
 from bulletin.storage.tables import (
@@ -30,18 +30,23 @@ ProgressCallback = Callable[[str, int, int], object]
 
 
 def copy_and_verify(
-    offline_data: OfflineData, draft: Path, progress: ProgressCallback, blob_bytes: int
+    offline_data: OfflineData,
+    draft: Path,
+    progress: ProgressCallback,
+    blob_bytes: int,
+    reserve: int = FREE_BYTES_MIN,
 ) -> tuple[apsw.Connection, PostSummary]:
     """Copy the tables to a file, replay the log entries that they lack, and verify the result.
 
     :param draft: the empty file to write to.
     :param blob_bytes: the space that the caller will need on the same disk for the contents of files.
+    :param reserve: the space that must stay free after that.
     :returns: an open connection to the copy, and a summary of its posts.
     :raises UserError: the disk has too little free space.
     """
     source = offline_data.connection
     size = source.pragma("page_count") * source.pragma("page_size")
-    require_free_space(draft, size + blob_bytes)
+    require_free_space(draft, size + blob_bytes, reserve)
     copy_tables(source, draft, SYSTEM_FILES, partial(progress, COPYING_STEP))
     connection = apsw.Connection(str(draft))
     with database.close_on_failure(connection):

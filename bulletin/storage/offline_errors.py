@@ -18,7 +18,7 @@ from bulletin.storage.filesystem import SYSTEM_FILES
 from bulletin.storage.server_directory import is_disk_full
 
 FREE_BYTES_MIN: Final = 64 * MIB
-"""A backup or restore leaves this much disk space free, because a server may need it."""
+"""A backup or restore leaves at least this much free on any disk."""
 
 DAMAGED_SERVER_MESSAGE: Final = N_(
     "The data in {place} is damaged ({why}). Run this command again with another server's data directory. "
@@ -46,13 +46,20 @@ def disk_full_error(place: Path, missing_bytes: int = FREE_BYTES_MIN) -> UserErr
     return UserError(message, directory=directory, number=-(-missing_bytes // MIB))
 
 
-def require_free_space(place: Path, size: int) -> None:
-    """Check that the disk has room for ``size`` more bytes.
+def require_free_space(place: Path, size: int, reserve: int) -> None:
+    """Check that the disk has room for ``size`` more bytes, and then still has ``reserve`` free.
 
     :param place: a file or directory on that disk.
     :raises UserError: it has not.
     """
-    missing_bytes = size + FREE_BYTES_MIN - SYSTEM_FILES.free(place.parent)
+    missing_bytes = size + reserve - SYSTEM_FILES.free(place.parent)
+    if missing_bytes > 0 and reserve > FREE_BYTES_MIN:
+        message = N_(
+            "The backup does not fit into {directory}, because the board needs the last {reserve} MiB of that "
+            "disk. Free {number} MiB there, or use another disk."
+        )
+        number = -(-missing_bytes // MIB)
+        raise UserError(message, directory=place.parent, reserve=reserve // MIB, number=number)
     if missing_bytes > 0:
         raise disk_full_error(place, missing_bytes)
 

@@ -21,7 +21,7 @@ import attrs
 
 from bulletin.core.errors import N_
 from bulletin.core.log.interface import Entry
-from bulletin.core.log.membership import BootstrapDocument
+from bulletin.core.log.membership import BootstrapDocument, Membership
 from bulletin.core.store.errors import StoreBusy, StoreError
 from bulletin.i18n import UserError
 from bulletin.storage import database
@@ -43,7 +43,7 @@ from bulletin.storage.server_directory import (
     ServerDirectory,
 )
 from bulletin.storage.snapshots import STAGED_FILE
-from bulletin.storage.tables import log_continues_from, read_bootstrap_document
+from bulletin.storage.tables import log_continues_from, read_applied_state, read_bootstrap_document
 
 RESCUING_SUFFIX: Final = ".rescuing"
 RESCUED_SUFFIX: Final = ".rescued"
@@ -162,6 +162,11 @@ def read_board_id(directory: Path) -> bytes:
     """
     with closing(_open_tables(directory)) as connection:
         return _require_document(directory, connection).cluster
+
+
+def read_membership(data: OfflineData) -> Membership:
+    """Return the membership as of the last entry that was applied to the tables."""
+    return Membership.from_stored(data.document, read_applied_state(data.connection).membership)
 
 
 def open_immutable(path: Path) -> apsw.Connection:

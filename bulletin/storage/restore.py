@@ -14,7 +14,7 @@ import apsw
 import attrs
 
 from bulletin.core.errors import N_
-from bulletin.core.log.membership import ID_BYTES, BootstrapDocument, Member
+from bulletin.core.log.membership import ID_BYTES, RECOVERED_EPOCH, BootstrapDocument, Member
 from bulletin.core.store.blobs import Blobs
 from bulletin.core.store.records import encode_applied_state, encode_bootstrap
 from bulletin.i18n import UserError
@@ -202,7 +202,7 @@ def require_empty_directory(directory: Path, apart_from: str = "") -> None:
 def _new_document(old: BootstrapDocument, name: str) -> BootstrapDocument:
     member = Member(os.urandom(ID_BYTES), name, "", 1)
     return BootstrapDocument(
-        os.urandom(ID_BYTES), (member,), old.users_max, old.channels_max, level=old.level
+        os.urandom(ID_BYTES), (member,), old.users_max, old.channels_max, RECOVERED_EPOCH, level=old.level
     )
 
 

@@ -15,16 +15,17 @@ import attrs
 
 from bulletin.core.levels import NEWEST_LEVEL
 from bulletin.core.limits import MIB
+from bulletin.core.log.lineage import Relation, compare
 from bulletin.core.raft.divergence import FORKED_SNAPSHOT
 from bulletin.core.store.errors import StoreError
 from bulletin.core.store.records import RowDamaged
 from bulletin.core.store.snapshots import CHUNK_BYTES, ID_BYTES, SnapshotAssembler, SnapshotChunk
 from bulletin.storage import database
-from bulletin.storage.chain_ends import continues, read_chain_ends
 from bulletin.storage.environment import StoreEnvironment
 from bulletin.storage.filesystem import Files, OpenFile
 from bulletin.storage.inline_pieces import set_needs_compaction
 from bulletin.storage.server_directory import JOURNAL_SUFFIXES, ServerDirectory
+from bulletin.storage.stored_history import read_server_history
 from bulletin.storage.tables import read_applied_state, set_needs_new_raft_log, transaction, verify_tables
 
 OUTGOING_FILE: Final = "copy.sqlite"
@@ -249,10 +250,10 @@ class SnapshotReceiver:
         :raises RowDamaged: this server's own tables are damaged.
         :raises StoreError: the snapshot's format is too new.
         """
-        chain_ends = set()
+        own = None
         # An older snapshot rightly lacks posts, and is never installed.
         if self._tables is not None and read_applied_state(self._tables).applied <= index:
-            chain_ends = read_chain_ends(self._tables)
+            own = read_server_history(self._tables)
         try:
             snapshot = database.open_reader(self._path, self._files)
             with contextlib.closing(snapshot):
@@ -263,7 +264,8 @@ class SnapshotReceiver:
                     )
                 if read_applied_state(snapshot).applied != index:
                     return 0
-                return None if continues(snapshot, chain_ends) else FORKED_SNAPSHOT
+                is_forked = own is not None and compare(own, read_server_history(snapshot)) is Relation.FORKED
+                return FORKED_SNAPSHOT if is_forked else None
         except (apsw.Error, RowDamaged):
             return 0
 

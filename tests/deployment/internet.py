@@ -27,6 +27,7 @@ from tests.deployment.docker_engine import (
     clone_archive,
     documented_commands,
     run,
+    with_global_options,
 )
 
 PAGE = "operating/internet.md"
@@ -154,7 +155,9 @@ class ComposeMachine(Machine):
         run("tar", "--extract", folder=self._clone, input=clone_archive())
         caddy = self._clone / "deploy/caddy"
         (caddy / "pebble.pem").write_text(internet.pebble_certificate)
-        (caddy / "Caddyfile").write_text(CADDY_OPTIONS + (caddy / "Caddyfile").read_text())
+        (caddy / "Caddyfile").write_text(
+            with_global_options((caddy / "Caddyfile").read_text(), CADDY_OPTIONS)
+        )
         backups = f'{{volumes: ["{self._backups}:{BACKUPS}"]}}'
         (self._clone / "docker-compose.override.yml").write_text(
             f"""
@@ -164,6 +167,7 @@ services:
   web: {{ports: !reset []}}
   backup: {backups}
   backup-directory: {backups}
+  restore: {backups}
   caddy:
     image: "{internet.image}"
     pull_policy: never
@@ -204,8 +208,8 @@ networks:
 
     def restore(self):
         run("chown", "-R", "0:0", self._backups)  # as if they were copied back
-        self.type_block("restore --name")
-        self.sh("docker compose exec servidor sh -c 'ls /var/lib/bulletin/*.old/servidor-1/board.sqlite'")
+        self.type_block("run --rm restore")
+        self.sh("docker compose exec servidor sh -c 'ls /var/lib/bulletin/servidor-1.old/board.sqlite'")
 
 
 class SystemdMachine(Machine):
@@ -269,7 +273,6 @@ class SystemdMachine(Machine):
     def restore(self):
         self.sh(f"chown -R root: {BACKUPS}")  # as if they were copied back
         self.sh("umask 077\n" + documented_commands(PAGE, "board restore"))
-        eventually(lambda: self.type_block("add server2"), "the servers are promoted")
 
 
 def check_closed(internet):
@@ -344,6 +347,7 @@ def follow_page(machine, internet):
 
     say("Backing up and upgrading")
     wait_for_doctor(machine, "the leader of 3 servers")
+    wait_for_doctor(machine, "tolerates the loss of 1 server")
     eventually(lambda: machine.type_from_table("back up now"), "no other backup is running")
     machine.type_from_table("[upgrade]")
     check_posts(internet, ["before the reboot", "in the evening", "after the restore"])

@@ -163,6 +163,6 @@ class BoardTests(ContainerCase):
         self.post("tarde")
         self.assertEqual(self.history(), ["um", "dois", "tarde"])
 
-        self.run_documented("restore --name")
+        self.run_documented("restore --into-pool")
         self.assertEqual(self.history(), ["um", "dois"])
         self.sh("docker compose --profile bot up -d --wait --scale bot=2")

@@ -8,8 +8,9 @@ from pathlib import Path
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.board.attachments import blob_hash
-from bulletin.core.limits import PIECE_BYTES
+from bulletin.core.limits import MIB, PIECE_BYTES, UPLOAD_FREE_BYTES_MIN
 from bulletin.i18n import UserError
+from bulletin.storage import backup_blobs
 from bulletin.storage.backup import Freshness, back_up
 from bulletin.storage.backup_directory import (
     MARKER_FILE,
@@ -21,7 +22,6 @@ from bulletin.storage.backup_directory import (
 from bulletin.storage.blob_directory import BlobDirectory, prevent_removal
 from bulletin.storage.directory_lock import lock_file
 from bulletin.storage.filesystem import SystemFiles
-from bulletin.storage.offline_errors import FREE_BYTES_MIN
 from bulletin.storage.offline_reader import rank_servers
 from bulletin.storage.snapshots import STAGED_FILE
 from tests.storage.board_with_files import BoardWithFiles, contents_of
@@ -111,14 +111,26 @@ class IncrementalBackupTests(SynchronousTestCase):
 
     def test_full_disk_leaves_the_earlier_backups_restorable(self):
         self.replace_file()
-        free = iter([2 * FREE_BYTES_MIN])  # enough for the tables only
-        patch = self.patch(SystemFiles, "free", lambda *_: next(free, FREE_BYTES_MIN))
+        before = self.blobs()
+        self.patch(backup_blobs, "BATCH_BLOBS", 1)
+        # Another program fills the disk after the first blob.
+        patch = self.patch(SystemFiles, "free", lambda *_: (1000 if self.blobs() == before else 500) * MIB)
         self.assertRaises(UserError, self.back_up, keep=1)
         patch.restore()
+        self.assertEqual(self.blobs(), before)
         self.assertEqual(
             {path.name for path in self.target.iterdir()}, {MARKER_FILE, "files", self.first.name}
         )
         self.assert_restores(self.first, "a.pdf")
+
+    def test_backup_on_the_disk_of_the_board_leaves_it_room_for_posts_and_uploads(self):
+        self.replace_file()
+        before = sorted(self.target.rglob("*"))
+        for free in (90 * MIB, UPLOAD_FREE_BYTES_MIN + 1):
+            self.patch(SystemFiles, "free", lambda *_, free=free: free)
+            self.assertRaises(UserError, self.back_up)
+            self.assertRaises(UserError, back_up, self.board.directory, self.target / "file", ignore_progress)
+            self.assertEqual(sorted(self.target.rglob("*")), before)
 
     def test_every_backup_is_restorable_after_a_kill_at_any_sync_rename_or_deletion(self):
         """A copy of the directory before each such call is what kill -9 would leave at that moment."""

@@ -2,15 +2,68 @@
 
 import os
 from contextlib import closing
+from itertools import product
 from pathlib import Path
 
 import apsw
 from twisted.trial.unittest import SynchronousTestCase
 
+from bulletin.core.log.lineage import History, Relation, compare
 from bulletin.storage.backup_directory import back_up_to, compare_renamed, list_backups, most_complete
-from bulletin.storage.backup_file import set_committed
+from bulletin.storage.backup_file import open_backup, read_committed, set_committed
+from bulletin.storage.offline_reader import open_offline_data
+from bulletin.storage.stored_history import read_history, read_server_history
 from tests.storage.harness import SqliteHarness
 from tests.storage.test_backup import ignore_progress
+
+
+def write_server(case, directory, *terms, uncommitted=""):
+    """Create a stopped server. Each term is a string with one letter for each post."""
+    disk = SqliteHarness.unsynced(case, directory)
+    core = disk.begin()
+    disk.write(core.persist([core.channel("geral")]), core.apply())
+    for posts in terms:
+        core.term += 1
+        for text in posts:
+            disk.write(core.persist([core.post("geral", text)]), core.apply())
+    for text in uncommitted:
+        disk.write(core.persist([core.post("geral", text)]), None)
+    disk.stop()
+    return directory
+
+
+class ComparisonTests(SynchronousTestCase):
+    def histories(self, text):
+        """Return a server's history and its backup's. Spaces separate terms, and uncommitted posts follow a plus."""
+        terms, _, uncommitted = text.partition("+")
+        server = write_server(self, Path(self.mktemp()), *terms.split(" "), uncommitted=uncommitted)
+        data = self.enterContext(open_offline_data(server))
+        file = back_up_to(server, Path(self.mktemp()).absolute(), ignore_progress).file
+        backup = self.enterContext(open_backup(file)).connection
+        return read_server_history(data.connection, data.entries), read_history(
+            backup, read_committed(backup)
+        )
+
+    def test_servers_and_backups_get_the_same_answer(self):
+        self.patch(os, "fsync", lambda _: None)
+        for older, newer, relation in (
+            ("ab", "a+b", Relation.SAME),
+            ("ab", "a+bc", Relation.ANCESTOR),
+            ("a+bcd", "a x", Relation.ANCESTOR),
+            ("ab", "ax", Relation.FORKED),
+            ("a+b", "a+xy", Relation.FORKED),
+            ("abcd", "a x", Relation.FORKED),
+            ("ab+c", "a xyz", Relation.FORKED),
+        ):
+            reverse = Relation.DESCENDANT if relation is Relation.ANCESTOR else relation
+            for one, other in product(self.histories(older), self.histories(newer)):
+                self.assertEqual(
+                    (compare(one, other), compare(other, one)), (relation, reverse), (older, newer)
+                )
+
+    def test_other_boards_and_unrecorded_commits_are_unknown(self):
+        for older in (History(2, 9, None), History(2, 3, 3, b"other")):
+            self.assertIs(compare(older, History(3, 5, 5)), Relation.UNKNOWN)
 
 
 class HistoryTests(SynchronousTestCase):
@@ -19,18 +72,8 @@ class HistoryTests(SynchronousTestCase):
         self.target = Path(self.mktemp()).absolute()
 
     def back_up(self, *terms, uncommitted=""):
-        """Back up a stopped server. Each term is a string with one letter for each post."""
-        disk = SqliteHarness.unsynced(self, Path(self.mktemp()))
-        core = disk.begin()
-        disk.write(core.persist([core.channel("geral")]), core.apply())
-        for posts in terms:
-            core.term += 1
-            for text in posts:
-                disk.write(core.persist([core.post("geral", text)]), core.apply())
-        for text in uncommitted:
-            disk.write(core.persist([core.post("geral", text)]), None)
-        disk.stop()
-        return back_up_to(disk.directory, self.target, ignore_progress, keep=1)
+        server = write_server(self, Path(self.mktemp()), *terms, uncommitted=uncommitted)
+        return back_up_to(server, self.target, ignore_progress, keep=1)
 
     def test_board_that_was_set_back_displaces_no_backup_however_far_it_gets(self):
         good = self.back_up("abcd").file

@@ -15,10 +15,12 @@ from bulletin.i18n import UserError
 from bulletin.storage.filesystem import SystemFiles
 from bulletin.storage.offline_reader import find_server_directories
 from bulletin.storage.reference_state import ReferenceStore
-from bulletin.storage.rescue import DirectoryInUse, inspect_server, most_up_to_date, rescue, resume_rescue
+from bulletin.storage.replacement import DirectoryInUse
+from bulletin.storage.rescue import inspect_server, most_up_to_date, rescue, resume_rescue
 from bulletin.storage.server_directory import ServerDirectory
 from tests.storage.board_with_files import BoardWithFiles
 from tests.storage.harness import SqliteHarness
+from tests.storage.test_backup_history import write_server
 
 
 def ignore_progress(_step, _done, _total):
@@ -56,8 +58,9 @@ class RescueTests(SynchronousTestCase):
         one, two = self.inspect_all()
         self.assertEqual((one.contents.posts, two.contents.posts), (4, 9))
         self.assertIs(most_up_to_date([one, two]), two)
-        later = attrs.evolve(one, end=(one.end[0] + 1, 1))
-        self.assertIs(most_up_to_date([later, two]), later)
+        later = inspect_server(write_server(self, Path(self.mktemp()), "a", "x"))
+        longer = inspect_server(write_server(self, Path(self.mktemp()), "a", uncommitted="bcd"))
+        self.assertIs(most_up_to_date([longer, later]), later)
 
     def test_rescued_server_becomes_the_only_member(self):
         aside, _ = self.rescue()

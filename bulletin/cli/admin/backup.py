@@ -9,6 +9,7 @@ from typing import Any
 from twisted.internet.task import deferLater
 
 from bulletin.cli.admin.backup_status import INTERVAL_SECONDS, read_status, update_status
+from bulletin.cli.admin.cluster_view import host_name
 from bulletin.cli.admin.command_runner import Admin, command
 from bulletin.cli.admin.control_client import has_current_tables
 from bulletin.cli.admin.votes import POLL_INTERVAL_SECONDS
@@ -17,14 +18,27 @@ from bulletin.cli.parser import EXIT_OK, EXIT_REFUSED, EXIT_USAGE, Argument
 from bulletin.core.errors import N_
 from bulletin.i18n import UserError
 from bulletin.roles.machine.roster_file import load_roster
-from bulletin.roles.supervisor.layout import LAYOUT_FILE
+from bulletin.roles.supervisor.layout import HOST, LAYOUT_FILE
 from bulletin.runtime.escape import escape_controls
 from bulletin.runtime.option_types import DIRECTORY, FLAG, Option, integer
 from bulletin.storage.backup import Freshness, back_up
 from bulletin.storage.backup_directory import back_up_to
 from bulletin.storage.log_replay import PostSummary
-from bulletin.storage.offline_errors import DataDamaged, no_data_error
-from bulletin.storage.offline_reader import find_server_directories, is_in_use, rank_servers
+from bulletin.storage.migrations import read_member_of_any_version
+from bulletin.storage.offline_errors import (
+    DAMAGED_SERVER_MESSAGE,
+    DataDamaged,
+    no_data_error,
+    report_damage,
+    report_io_errors,
+)
+from bulletin.storage.offline_reader import (
+    find_server_directories,
+    is_in_use,
+    open_offline_data,
+    rank_servers,
+    read_membership,
+)
 
 
 @command(
@@ -87,9 +101,9 @@ async def _back_up_best_server(
     while True:
         usable = [server for server in servers if server not in unreadable]
         server, freshness = await _choose_server(admin, usable)
-        if freshness is Freshness.STOPPED and (unreadable or _may_be_removed(admin, server.parent)):
-            freshness = Freshness.UNCONFIRMED
         try:
+            if freshness is Freshness.STOPPED and (unreadable or _may_be_superseded(admin, server)):
+                freshness = Freshness.UNCONFIRMED
             if is_incremental:
                 return await _back_up_incrementally(admin, server, servers, freshness, path, keep)
             work = partial(back_up, server, path, others=servers, freshness=freshness)
@@ -127,17 +141,38 @@ def skip_template(error: UserError) -> str:
     return error.template
 
 
-def _may_be_removed(admin: Admin, machine: Path) -> bool:
-    """Return whether a machine's data may be frozen because it has left its board, and if so, tell the user."""
+def _may_be_superseded(admin: Admin, server: Path) -> bool:
+    """Return whether the board may have gone on without a stopped server's machine, and if so, tell the user.
+
+    A machine that was moved, replaced or removed while it was stopped has no record of that.
+    """
     try:
-        roster = load_roster(machine)
+        roster = load_roster(server.parent)
     except UserError as error:
         admin.show.notice(error.template, **error.values)
         return True
-    if roster is None or roster.own_id not in roster.removed:
+    if roster is not None and roster.own_id in roster.removed:
+        admin.show.notice(N_("This machine was removed from the board. Make the backups on another one."))
+        return True
+    if not (_has_quorum_elsewhere(server) if roster is None else roster.peers):
         return False
-    admin.show.notice(N_("This machine was removed from the board. Make the backups on another one."))
+    admin.show.notice(N_("The board is stopped here, but may have gone on at its other machines."))
     return True
+
+
+def _has_quorum_elsewhere(server: Path) -> bool:
+    """Return whether the servers on other machines can commit without this one and those next to it."""
+    with (
+        open_offline_data(server) as data,
+        report_io_errors(server),
+        report_damage(server, DAMAGED_SERVER_MESSAGE),
+    ):
+        membership, own = read_membership(data), read_member_of_any_version(data.connection)
+    elsewhere = sum(
+        member.id != own and host_name(member.endpoint) != HOST and not (server.parent / member.name).is_dir()
+        for member in membership.voters or membership.members  # with etcd, any one server is enough
+    )
+    return elsewhere > len(membership.voters) // 2
 
 
 async def _choose_server(admin: Admin, servers: Sequence[Path]) -> tuple[Path, Freshness]:

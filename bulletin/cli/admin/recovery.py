@@ -1,7 +1,6 @@
 """The ``restore`` and ``rescue`` commands, which make a new board from a backup or from surviving data."""
 
 import re
-import shlex
 from collections.abc import Mapping, Sequence
 from functools import partial
 from pathlib import Path
@@ -10,7 +9,6 @@ from typing import Final
 import attrs
 from twisted.internet.threads import deferToThread
 
-from bulletin import invocation
 from bulletin.cli.admin.backup import (
     describe_contents,
     json_fields,
@@ -19,19 +17,37 @@ from bulletin.cli.admin.backup import (
     skip_template,
 )
 from bulletin.cli.admin.command_runner import Admin, command
+from bulletin.cli.admin.recovery_steps import print_next_steps
 from bulletin.cli.parser import YES, Argument
 from bulletin.core.errors import N_
-from bulletin.core.server.settings import JOIN_ONLY
+from bulletin.core.log.membership import ID_BYTES
 from bulletin.i18n import UserError
 from bulletin.roles.machine.roster_file import load_roster, update_roster
-from bulletin.roles.supervisor.layout import DEFAULT_SERVERS, LAYOUT_FILE, load_layout
-from bulletin.runtime.option_types import NAME, Option, OptionType
+from bulletin.roles.supervisor.layout import LAYOUT_FILE
+from bulletin.runtime.option_types import DIRECTORY, FLAG, NAME, Option, OptionType
 from bulletin.storage.backup_directory import compare_renamed, list_backups, most_complete
-from bulletin.storage.offline_errors import DataDamaged, no_data_error, report_io_errors
-from bulletin.storage.offline_reader import find_server_directories
-from bulletin.storage.rescue import (
+from bulletin.storage.backup_file import open_backup
+from bulletin.storage.data_pool import DIRECTORY_PREFIX
+from bulletin.storage.log_replay import PostSummary
+from bulletin.storage.offline_copy import ProgressCallback
+from bulletin.storage.offline_errors import (
+    DAMAGED_BACKUP_MESSAGE,
+    DataDamaged,
+    no_data_error,
+    report_damage,
+    report_io_errors,
+)
+from bulletin.storage.offline_reader import find_server_directories, read_membership, require_one_board
+from bulletin.storage.replacement import (
+    REFERENCE_DIRECTORY,
     DirectoryInUse,
-    RescueReport,
+    RecoveryReport,
+    replace_board,
+    require_stopped,
+    resume_replacement,
+)
+from bulletin.storage.rescue import (
+    ForkedData,
     SurvivingData,
     inspect_server,
     most_up_to_date,
@@ -42,6 +58,7 @@ from bulletin.storage.restore import require_empty_directory, restore as restore
 from bulletin.storage.s3_address import S3Address
 from bulletin.storage.s3_bucket import Bucket
 from bulletin.storage.server_directory import QUARANTINE_DIRECTORY
+from bulletin.storage.siblings import find_board_id
 
 FIRST_SERVER_NAME: Final = "server1"
 """The name of the first server that ``bulletin-board`` starts."""
@@ -61,11 +78,6 @@ _NEW_BOARD_LACKS_FILES: Final = N_(
     "them."
 )
 
-_NEW_ETCD_NAME: Final = N_(
-    "etcd may still hold the old board's data. To keep the new board apart from it, start all"
-    " servers with an unused NAME in this option: --log etcd://HOST/NAME"
-)
-
 _FILES: Final = Option(
     "files", OptionType(S3Address.parse), N_("put the new board's attachments into this store: s3://BUCKET")
 )
@@ -75,29 +87,98 @@ _FILES: Final = Option(
     "restore",
     N_("create a new board from a backup"),
     N_(
-        "Creates a board with one server from the backup FILE, in the new directory --data, and "
-        "prints how to start it. If you use bulletin-board, omit --name. If you start each server"
-        " yourself, start the first with the same --data and --name as here and, once it is ready, the others with"
-        " empty data directories. If FILE is a directory of incremental backups, the newest complete one is used."
+        "Creates a board in --data from the backup FILE, and prints how to start it. If FILE is a directory of "
+        "incremental backups, the newest complete one is used. If --data holds a board, stop that first: after "
+        "confirmation, its data is moved aside."
     ),
     Argument(N_("FILE"), "file"),
-    options=(_SERVER_NAME, _FILES),
+    options=(
+        _SERVER_NAME,
+        _FILES,
+        Option("into-pool", FLAG, N_("--data is the --data-pool of the servers, even if it is empty")),
+        YES,
+    ),
 )
-async def restore(admin: Admin, file: str, name: str | None, files: S3Address | None) -> int:
-    show, data, path = admin.show, admin.options["data"], _choose_backup(admin, parse_path(file))
-    directory, server_name = _first_server(data, name)
-    work = partial(restore_backup, path, directory, server_name, bucket=_bucket(files))
-    contents = await admin.run_in_thread(work)
+async def restore(
+    admin: Admin, file: str, name: str | None, files: S3Address | None, *, into_pool: bool, yes: bool
+) -> int:
+    show, path = admin.show, _choose_backup(admin, parse_path(file))
+    data, uses_etcd = _machine_directory(admin.options["data"]), _used_etcd(path)
+    if (resumed := await deferToThread(resume_replacement, data)) is not None:
+        _print_moved(admin, resumed[1])
+    require_stopped(data)
+    old = find_server_directories(data)
+    directory, name = _restore_target(data, old, name, into_pool=into_pool)
+    if old and not yes:
+        question = N_("Replace the board in {directory} with this backup? Its data is moved aside. [y/N]")
+        await admin.confirm(question, directory=data)
+    if old or (data / LAYOUT_FILE).exists() or (data / REFERENCE_DIRECTORY).exists():
+        _record_old_cluster(directory.parent, find_board_id(old) or bytes(ID_BYTES))
+        work = partial(_restore_in_place, path, data, directory, name, _bucket(files))
+        contents, aside = await admin.run_in_thread(work)
+    else:
+        create = partial(restore_backup, path, directory, name, bucket=_bucket(files))
+        contents, aside = await admin.run_in_thread(create), []
     show.say(N_("The new board has {contents}."), contents=describe_contents(admin, contents))
     if contents.may_be_incomplete:
         show.notice(N_("This backup may be incomplete. Another one may have more posts."))
-    if name is None:
-        _print_board_steps(admin, files, data)
-    else:
-        _print_server_steps(admin, directory, server_name)
-    missing = contents.missing_files
-    show.record(directory=str(directory), name=server_name, **json_fields(contents), missing=missing)
+    _print_moved(admin, aside)
+    print_next_steps(admin, directory, name, files, uses_etcd=uses_etcd)
+    missing, fields = contents.missing_files, json_fields(contents)
+    show.record(directory=str(directory), name=name, **fields, missing=missing, aside=[*map(str, aside)])
     return report_missing_files(admin, _NEW_BOARD_LACKS_FILES, missing)
+
+
+def _used_etcd(file: Path) -> bool:
+    with open_backup(file) as backup, report_io_errors(file), report_damage(file, DAMAGED_BACKUP_MESSAGE):
+        return not read_membership(backup).voters
+
+
+def _restore_target(
+    data: Path, old: Sequence[Path], name: str | None, *, into_pool: bool
+) -> tuple[Path, str]:
+    """Return the directory and the name of the restored server: those that the next start will use.
+
+    :param old: the directories of the servers that are in ``data`` now.
+    """
+    if len({server.parent for server in old}) > 1:  # a rehearsal, or another board, must not be moved aside
+        require_one_board({server: board for server in old if (board := find_board_id([server]))})
+    home = old[0].parent if old and old[0] != data else data
+    if (home / LAYOUT_FILE).exists():
+        roster = load_roster(home)
+        name = FIRST_SERVER_NAME if roster is None else roster.own.server_names[0]
+    elif into_pool or any(home.glob(f"{DIRECTORY_PREFIX}*.lock")):
+        name = f"{DIRECTORY_PREFIX}1"
+    elif not old:
+        return _first_server(data, name)
+    elif old[0] != data:
+        name = name or old[0].name
+    elif name is None:
+        raise UserError(N_("{directory} is the directory of one server. Add its --name."), directory=data)
+    else:
+        return data, name
+    return home / name, name
+
+
+def _restore_in_place(
+    file: Path, data: Path, place: Path, name: str, bucket: Bucket | None, progress: ProgressCallback
+) -> tuple[PostSummary, list[Path]]:
+    """Replace the board in ``data``. Return the new one's contents, and where the old directories are now."""
+    restored: list[PostSummary] = []
+
+    def build(draft: Path) -> RecoveryReport:
+        restored.append(restore_backup(file, draft, name, progress, bucket))
+        return RecoveryReport(restored[0].missing_files)
+
+    aside, _ = replace_board(data, place, build)
+    return restored[0], aside
+
+
+def _print_moved(admin: Admin, aside: Sequence[Path]) -> None:
+    for path in aside:
+        admin.print_item(
+            N_("The old data was moved to {directory}. Delete it once the new board works."), directory=path
+        )
 
 
 def _choose_backup(admin: Admin, path: Path) -> Path:
@@ -126,10 +207,6 @@ def _bucket(files: S3Address | None) -> Bucket | None:
     return None if files is None else Bucket(files, is_patient=True)
 
 
-def _files_option(files: S3Address | None) -> tuple[str, ...]:
-    return () if files is None else ("--files", shlex.quote(str(files)))
-
-
 @command(
     "rescue",
     N_("recover a board that has lost most of its servers"),
@@ -140,17 +217,30 @@ def _files_option(files: S3Address | None) -> tuple[str, ...]:
         "recent data."
     ),
     Argument(N_("DIRECTORY"), "others", optional=True, many=True),
-    options=(_SERVER_NAME, _FILES, YES),
+    options=(
+        _SERVER_NAME,
+        _FILES,
+        Option("prefer", DIRECTORY, N_("if histories conflict: use the data in this directory")),
+        YES,
+    ),
 )
 async def rescue(
-    admin: Admin, others: tuple[str, ...], name: str | None, files: S3Address | None, *, yes: bool
+    admin: Admin,
+    others: tuple[str, ...],
+    name: str | None,
+    files: S3Address | None,
+    prefer: Path | None,
+    *,
+    yes: bool,
 ) -> int:
     data = _machine_directory(admin.options["data"])
     if (resumed := await deferToThread(resume_rescue, data)) is not None:
         disk, aside, report = resumed
         admin.print_item(N_("An interrupted rescue has now been finished."))
         return _report_rescue(admin, disk.directory, disk.name, aside, files, report)
-    servers = _find_surviving_servers(admin.options["data"], [*map(parse_path, others)])
+    servers = _find_surviving_servers(
+        admin.options["data"], [*map(parse_path, others), *filter(None, [prefer])]
+    )
     disks: list[SurvivingData] = []
     for server in servers:
         try:
@@ -161,17 +251,19 @@ async def rescue(
             admin.print_item(skip_template(error), **error.values)
     names = {disk.directory: disk.name for disk in disks}
     local = {server: names.get(server) for server in servers if server in find_server_directories(data)}
+    if prefer is not None:
+        preferred = {server.resolve() for server in find_server_directories(prefer)}
+        disks = [disk for disk in disks if disk.directory.resolve() in preferred]
     while disks:
-        best = most_up_to_date(disks)
-        await _confirm_rescue(admin, disks, best, yes=yes)
-        target, server_name = _prepare_target(data, name, best, local)
         try:
+            best = await _choose_disk(admin, disks, yes=yes)
+            target, server_name = _prepare_target(data, name, best, local)
             aside, report = await admin.run_in_thread(
                 partial(rescue_disk, best, target, server_name, data, others=servers, bucket=_bucket(files))
             )
         except DataDamaged as error:  # only the copy verifies every post
             admin.print_item(skip_template(error), **error.values)
-            disks.remove(best)
+            disks.remove(next(disk for disk in disks if disk.directory == error.values["place"]))
         else:
             return _report_rescue(admin, target, server_name, aside, files, report)
     raise UserError(N_("No server has intact data. Restore a backup."))
@@ -195,15 +287,20 @@ def _find_surviving_servers(data: Path, others: Sequence[Path]) -> list[Path]:
 
 
 def _machine_directory(data: Path) -> Path:
-    """Return the directory whose board a rescue replaces. A supervisor's servers can only be replaced together."""
+    """Return the directory whose board is replaced. A supervisor's servers can only be replaced together."""
     is_supervised = re.fullmatch(r"server\d+", data.name) and (data.parent / LAYOUT_FILE).exists()
     return data.parent if is_supervised else data
 
 
-async def _confirm_rescue(
-    admin: Admin, disks: list[SurvivingData], best: SurvivingData, *, yes: bool
-) -> None:
-    _print_comparison(admin, disks, best)
+async def _choose_disk(admin: Admin, disks: list[SurvivingData], *, yes: bool) -> SurvivingData:
+    """Show what each disk has, and return the best one once the operator has confirmed it."""
+    try:
+        best = await deferToThread(most_up_to_date, disks)
+    except ForkedData:
+        _print_contents(admin, disks, None)
+        raise
+    _print_contents(admin, disks, best)
+    _print_risk(admin, disks, best)
     if not best.contents.posts:
         raise UserError(
             N_("No posts were found, so nothing was changed. Specify another server's data directory.")
@@ -211,6 +308,7 @@ async def _confirm_rescue(
     if not yes:
         question = N_("Create a new board from the data in {directory}? [y/N]")
         await admin.confirm(question, directory=best.directory)
+    return best
 
 
 def _prepare_target(
@@ -229,10 +327,14 @@ def _prepare_target(
         raise UserError(
             N_("The name of the server in {directory} cannot be read. Add --name."), directory=data
         )
-    if (roster := load_roster(target.parent)) is not None and not roster.cluster:
-        # The next start must see that the cluster has changed, and a roster of format 11 doesn't name the old one.
-        update_roster(target.parent, lambda latest: attrs.evolve(latest, cluster=best.document.cluster))
+    _record_old_cluster(target.parent, best.document.cluster)
     return target, name
+
+
+def _record_old_cluster(machine: Path, cluster: bytes) -> None:
+    """Let the next start see that the cluster has changed. A roster of format 11 doesn't name the old one."""
+    if (roster := load_roster(machine)) is not None and not roster.cluster:
+        update_roster(machine, lambda latest: attrs.evolve(latest, cluster=cluster))
 
 
 def _report_rescue(
@@ -241,26 +343,18 @@ def _report_rescue(
     name: str,
     aside: Sequence[Path],
     files: S3Address | None,
-    report: RescueReport,
+    report: RecoveryReport,
 ) -> int:
     """Print the outcome of a rescue and the next steps, and return the exit status."""
     missing, uses_etcd = report.missing_files, report.uses_etcd
     admin.print_item(N_("{name} is now the board's only server."), name=name)
-    for path in aside:
-        admin.print_item(
-            N_("The old data was moved to {directory}. Delete it once the new board works."), directory=path
-        )
-    data = admin.options["data"]
-    if (target.parent / LAYOUT_FILE).exists() or target == data / FIRST_SERVER_NAME:
-        _print_board_steps(admin, files, target.parent, uses_etcd=uses_etcd)
-    else:
-        _print_server_steps(admin, target, name, uses_etcd=uses_etcd)
+    _print_moved(admin, aside)
+    print_next_steps(admin, target, name, files, uses_etcd=uses_etcd)
     admin.show.record(directory=str(target), name=name, aside=[*map(str, aside)], missing=missing)
     return report_missing_files(admin, _NEW_BOARD_LACKS_FILES, missing)
 
 
-def _print_comparison(admin: Admin, disks: list[SurvivingData], best: SurvivingData) -> None:
-    """Print what each data directory given to ``rescue`` contains, and what the rescue would lose."""
+def _print_contents(admin: Admin, disks: list[SurvivingData], best: SurvivingData | None) -> None:
     for disk in disks:
         directory, contents, lost_entries = str(disk.directory), disk.contents, disk.unreadable_entries
         admin.print_item(
@@ -278,6 +372,10 @@ def _print_comparison(admin: Admin, disks: list[SurvivingData], best: SurvivingD
             )
         fields = json_fields(contents)
         admin.show.record(directory=directory, best=disk is best, lacks_entries=lost_entries, **fields)
+
+
+def _print_risk(admin: Admin, disks: list[SurvivingData], best: SurvivingData) -> None:
+    """Print what a rescue from these disks can lose."""
     members = len(best.membership.voters)
     startable = {disk.member for disk in disks if disk.directory.name != QUARANTINE_DIRECTORY}
     available = sum(map(best.membership.is_voter, startable))
@@ -314,64 +412,3 @@ def _first_server(data: Path, name: str | None) -> tuple[Path, str]:
         if data.is_dir():
             require_empty_directory(data, apart_from=FIRST_SERVER_NAME)
     return data / FIRST_SERVER_NAME, FIRST_SERVER_NAME
-
-
-def _print_board_steps(admin: Admin, files: S3Address | None, data: Path, *, uses_etcd: bool = False) -> None:
-    """Print how to start a recovered board with ``bulletin-board``, and how to make it fault tolerant again."""
-    show = admin.show
-    show.say(N_("Start it, with the options that the old board had. For a rehearsal, add --no-push:"))
-    show.line("  " + invocation.command(invocation.BOARD, *_files_option(files), data=data))
-    if uses_etcd:
-        show.say(_NEW_ETCD_NAME)
-        return
-    roster, (servers, _) = load_roster(data), load_layout(data) or (DEFAULT_SERVERS, 0)
-    if (servers if roster is None else len(roster.own.servers)) > 1:
-        show.say(
-            N_("On one machine, the other servers join as learners. When they are ready, promote each one:")
-        )
-        show.line("  " + admin.command("add", show.language.translate(N_("SERVER"))))
-    show.say(
-        N_(
-            "For several machines, start it with --open instead. On each other machine, stop the old board and move "
-            "its directory away. Then join that machine with:"
-        )
-    )
-    show.line("  " + admin.command("add-machine"))
-
-
-def _print_server_steps(admin: Admin, server: Path, name: str, *, uses_etcd: bool = False) -> None:
-    """Print the same for a board whose roles the operator starts one by one.
-
-    :param server: the recovered server's directory. If that is all of ``--data``, the operator must clear the
-        reference's data directory separately.
-    """
-    show = admin.show
-    show.say(
-        N_(
-            "Stop all services of the old board, including its brokers, and move the other servers' data away."
-        )
-    )
-    if server == admin.options["data"]:
-        show.say(
-            N_(
-                "Restart the reference service (bulletin-reference) with an empty directory as its "
-                "--data. Otherwise it still remembers the old board, and rejects the new one."
-            )
-        )
-    if uses_etcd:
-        show.say(_NEW_ETCD_NAME)
-    show.say(
-        N_(
-            "Give every server --expect {expect} (with systemd, BULLETIN_EXPECT={expect} in server.env), so that "
-            "empty servers wait for {name} instead of creating an empty board. Then start all services, in any "
-            "order, and check the board with:"
-        ),
-        expect=JOIN_ONLY,
-        name=name,
-    )
-    show.line("  " + invocation.command(invocation.ADMIN, "doctor", data=server))
-    if uses_etcd:
-        return
-    show.say(N_("The other servers join as learners. When they are ready, promote each one to voter:"))
-    placeholder = show.language.translate(N_("SERVER"))
-    show.line("  " + invocation.command(invocation.ADMIN, "add", placeholder, data=server))

@@ -26,6 +26,7 @@ from bulletin.core.value_class import value
 FORMAT: Final = 1
 BOOTSTRAP_INDEX: Final = 1
 BOOTSTRAP_TERM: Final = 1
+RECOVERED_EPOCH: Final = 2
 ID_BYTES: Final = 16
 NUMBER_MAX: Final = 2**53
 """The largest number allowed in a bootstrap document."""
@@ -65,6 +66,7 @@ class BootstrapDocument:
     :param members: the initial members, sorted by rank.
     :param users_max: the maximum number of users on the board.
     :param channels_max: the maximum number of channels on the board.
+    :param epoch: `RECOVERED_EPOCH` if the board was rescued or restored. Before level 19, it was always 1.
     :param level: the level at which the board began (:mod:`bulletin.core.levels`).
     """
 

@@ -2,6 +2,7 @@
 
 from typing import Final
 
+from bulletin.core.log.lineage import History, Relation, compare
 from bulletin.core.raft.write_ahead_log import WriteAheadLog
 
 FORKED_SNAPSHOT: Final = -1
@@ -24,6 +25,6 @@ def check_continues(raft_log: WriteAheadLog, commit: int, index: int, term: int)
     :raises Forked: it can't.
     """
     nearest = max(raft_log.first - 1, min(index, commit))
-    own_term = raft_log.term_of(nearest)
-    if (index <= nearest and term > own_term) or (index >= nearest and term < own_term):
+    own = History(raft_log.term_of(nearest), nearest, committed=nearest)
+    if compare(own, History(term, index, committed=index)) is Relation.FORKED:
         raise Forked(f"the leader contradicts the committed entry {nearest}")

@@ -40,7 +40,7 @@ from bulletin.core.server.membership_messages import (
     VoterChangeReply,
 )
 from bulletin.core.server.peers import Peers
-from bulletin.core.server.placement import MachineLayout, next_vote_change
+from bulletin.core.server.placement import MachineLayout, next_recovery_vote, next_vote_change
 from bulletin.core.wire.peers import AdminRequest, LeaderReply, MembershipRequest
 from bulletin.core.wire.reference import HEARTBEAT_TIMEOUT_SECONDS, ListedServer
 
@@ -75,7 +75,10 @@ FORWARDED_REQUESTS_MAX: Final = 1024
 class MembershipManager:
     """Updates the membership while this server leads, and answers administrators' requests about it."""
 
-    def __init__(self, log: Log, board: StateMachine, member: bytes, peers: Peers, rng: "Random") -> None:
+    def __init__(
+        self, log: Log, board: StateMachine, member: bytes, peers: Peers, rng: "Random", *, is_recovered: bool
+    ) -> None:
+        self._is_recovered: Final = is_recovered
         self._log: Final = log
         self._board: Final = board
         self.census: Final = Census()
@@ -120,10 +123,13 @@ class MembershipManager:
             self._set_vote(change[0].id, votes=change[1], pins=False, now=now)
 
     def _next_placement(self, now: Instant) -> tuple[Member, bool] | None:
-        if not self._layout.machines:
+        has_several_machines = len(self._layout.machines) > 1
+        if not (has_several_machines or self._is_recovered):
             return None
         since = now.monotonic - RESPONSE_TIMEOUT_SECONDS
         responsive = {follower.member for follower in self._log.followers() if follower.heard_at > since}
+        if not has_several_machines:
+            return next_recovery_vote(self._log.membership, responsive)
         return next_vote_change(self._layout, self._log.membership, responsive | {self._member})
 
     def expire_forwarded(self, due: float = inf) -> None:

@@ -1,11 +1,12 @@
-"""The leader's rule for a board on several machines: three machines have one vote each.
+"""The leader's rules for votes: three machines have one each, and a recovered board gets back to three voters.
 
-The rule keeps no state, so any leader can continue at any step. It promotes before it demotes, so the board
+The rules keep no state, so any leader can continue at any step. It promotes before it demotes, so the board
 never has fewer voters than it began with, or than three. It never changes the vote of a *pinned* server, which
 is one whose vote an administrator has set.
 """
 
 from collections.abc import Collection
+from operator import attrgetter
 from typing import Final
 
 import attrs
@@ -33,9 +34,10 @@ class MachineLayout:
 def next_vote_change(
     layout: MachineLayout, membership: Membership, responsive: Collection[bytes]
 ) -> tuple[Member, bool] | None:
-    """Return the next member whose vote should change and whether it should then vote, or None."""
-    if len(layout.machines) <= 1:
-        return None
+    """Return the next member whose vote should change and whether it should then vote, or None.
+
+    This is the rule for a board on several machines.
+    """
     pinned, count = layout.pinned.union(membership.pinned), len(membership.voters)
     lost = [each for each in membership.voters if each.name in layout.replaced and each.id not in responsive]
     surplus: list[Member] = []
@@ -61,3 +63,18 @@ def next_vote_change(
     if surplus and sum(has_responsive_voter) >= FAULT_TOLERANT_VOTERS:
         return surplus[0], False
     return None
+
+
+def next_recovery_vote(membership: Membership, responsive: Collection[bytes]) -> tuple[Member, bool] | None:
+    """Return the next vote change of a rescued or restored board, which begins with one voter.
+
+    Two voters tolerate no more losses than one, so promotions begin only when there are enough learners for three.
+    """
+    excluded = {*membership.pinned, *(each.name for each in membership.voters)}
+    spares = [each for each in membership.learners if each.id in responsive and each.name not in excluded]
+    missing = FAULT_TOLERANT_VOTERS - len(membership.voters)
+    return (
+        (min(spares, key=attrgetter("rank")), True)
+        if membership.voters and 0 < missing <= len(spares)
+        else None
+    )

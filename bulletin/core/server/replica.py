@@ -25,7 +25,7 @@ from bulletin.core.log.interface import (
     decode_batch,
     position_of,
 )
-from bulletin.core.log.membership import Membership
+from bulletin.core.log.membership import RECOVERED_EPOCH, Membership
 from bulletin.core.raft.node import Node
 from bulletin.core.server.context import ServerContext
 from bulletin.core.server.digests import DIGEST_INTERVAL_ENTRIES
@@ -112,7 +112,12 @@ class Replica:
         self.reads: Final = Reads(self.log, self.board, context.finished)
         self.table_barriers: Final = TableBarriers(self.log)
         self.membership_manager: Final = MembershipManager(
-            self.log, self.board, context.member, self.peers, context.rng
+            self.log,
+            self.board,
+            context.member,
+            self.peers,
+            context.rng,
+            is_recovered=document.epoch == RECOVERED_EPOCH,
         )
         transfer = TransferContext(
             self.log, context.store, self.peers.send, context.dispatch, context.counters.events

@@ -17,6 +17,9 @@ from bulletin.core.server.retention import SCAN_INTERVAL_SECONDS
 JOIN_ONLY: Final = MEMBERS_MAX
 """The ``expect`` of a server whose board exists already. If it is empty, it waits instead of bootstrapping another."""
 
+JOIN_ONLY_WORD: Final = "join"
+"""How operators spell `JOIN_ONLY`."""
+
 
 @attrs.frozen
 class ServerSettings:

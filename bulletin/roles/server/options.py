@@ -12,7 +12,7 @@ import attrs
 from twisted.internet.error import VerifyError
 
 from bulletin.core.limits import BALLAST_BYTES, ENTRIES_RETAINED, LOG_RETENTION_SECONDS, MEMBERS_MAX, MIB
-from bulletin.core.server.settings import JOIN_ONLY
+from bulletin.core.server.settings import JOIN_ONLY, JOIN_ONLY_WORD
 from bulletin.core.store.errors import StoreError
 from bulletin.roles.machine.options import MACHINES
 from bulletin.runtime.errors import UsageError, write_execute_error_message
@@ -211,9 +211,11 @@ class Options(ProgramOptions):
         ),
         Option(
             "expect",
-            integer(1, MEMBERS_MAX),
+            OptionType(
+                lambda text: JOIN_ONLY if text == JOIN_ONLY_WORD else integer(1, MEMBERS_MAX).parse(text)
+            ),
             "the number of servers that bootstrap a new board; must be the same on all servers. "
-            f"With {JOIN_ONLY}, an empty server creates no board, and waits to join an existing one",
+            f"With '{JOIN_ONLY_WORD}', an empty server creates no board, and waits to join an existing one",
             "3",
         ),
         Option(

@@ -23,7 +23,7 @@ from bulletin.runtime import shutdown
 from bulletin.runtime.errors import UsageError
 from bulletin.storage.offline_moves import unused_retired_path
 from bulletin.storage.reference_state import FILE_NAME as REFERENCE_FILE, ReferenceStore
-from bulletin.storage.rescue import REFERENCE_DIRECTORY
+from bulletin.storage.replacement import REFERENCE_DIRECTORY
 from bulletin.storage.server_directory import RETIRED_SUFFIX
 from bulletin.storage.siblings import find_board_id
 from bulletin.transport.curve import CurveKeys

@@ -46,7 +46,7 @@ from bulletin.runtime.options import ProgramOptions, read_variable
 from bulletin.runtime.reservations import is_port_free, reserve_port
 from bulletin.runtime.web_options import CLOSED_UNTIL_SETUP, NO_PUSH, PUSH_ORIGINS
 from bulletin.storage.directory_lock import DirectoryLock, lock_file
-from bulletin.storage.rescue import is_rescue_unfinished
+from bulletin.storage.replacement import is_replacement_unfinished
 from bulletin.storage.restore import is_restore_unfinished
 from bulletin.storage.s3_bucket import check_requirements
 
@@ -224,8 +224,8 @@ class Options(ProgramOptions):
     def _check_recovery(self) -> None:
         """Refuse a directory that is halfway through a recovery, in which a new, empty board would start."""
         directory = self["data"]
-        if is_rescue_unfinished(directory):
-            raise UsageError("a rescue in {data} was interrupted. Run it again", data=directory)
+        if is_replacement_unfinished(directory):
+            raise UsageError("a rescue or a restore in {data} was interrupted. Run it again", data=directory)
         # Once a board has started, such a draft is that of a server which was killed while creating its tables.
         if not (directory / layout.LAYOUT_FILE).exists() and is_restore_unfinished(
             directory / server_name(1)

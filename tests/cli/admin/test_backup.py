@@ -19,15 +19,17 @@ from bulletin.cli.admin.backup_status import STATUS_FILE, read_status
 from bulletin.cli.admin.command_runner import Admin
 from bulletin.cli.admin.doctor import check_backups
 from bulletin.cli.output import Console, Printer
-from bulletin.core.log.membership import Membership
+from bulletin.core.log.membership import Member, Membership
 from bulletin.i18n import Language
 from bulletin.monitoring.control_socket import CONTROL_SOCKET_NAME
 from bulletin.roles.machine.roster import Machine, Roster
 from bulletin.roles.machine.roster_file import save_roster
 from bulletin.roles.supervisor.layout import save_layout
 from bulletin.storage.directory_lock import DirectoryLock
+from bulletin.storage.offline_reader import find_server_directories
 from tests.storage.board_with_files import BoardWithFiles
 from tests.storage.harness import SqliteHarness
+from tests.storage.test_backup_history import write_server
 
 
 class TtyBuffer(io.BytesIO):
@@ -148,6 +150,66 @@ class BackupCommandTests(TestCase):
             status, (result,) = await self.run_command("--data", self.data, "backup", self.data / removed)
             self.assertEqual((status, result["may_be_incomplete"]), expected)
 
+    async def test_backup_of_a_stopped_machine_is_incomplete_if_the_board_has_others(self):
+        """It may have been moved or replaced since it stopped."""
+        machines = tuple(Machine(str(n), n, f"10.0.0.{n}", 5555, (n,)) for n in (1, 2))
+        save_roster(self.data, Roster("board", "2", machines))
+        status, (result,) = await self.run_command("--data", self.data, "backup", self.file)
+        self.assertEqual((status, result["may_be_incomplete"]), (1, True))
+
+    async def test_backup_of_a_stopped_server_is_incomplete_if_a_quorum_is_on_other_machines(self):
+        voters = tuple(Member(bytes([n]) * 16, f"server{n}", f"tcp://10.0.0.{n}:5561", n) for n in (1, 2, 3))
+        self.patch(backup, "read_membership", lambda _: Membership(voters))
+        self.assertEqual((await self.run_command("--data", self.data, "backup", self.data / "a"))[0], 1)
+        shutil.copytree(self.data / "server2", self.data / "server3")  # as in a pool that containers share
+        self.assertEqual((await self.run_command("--data", self.data, "backup", self.data / "b"))[0], 0)
+
+    async def test_restore_replaces_a_stopped_board_once_that_is_confirmed(self):
+        await self.run_command("--data", self.data, "backup", self.file)
+        save_layout(self.data, (3, 5555))
+        words, running = ("--data", self.data, "restore", self.file), DirectoryLock(self.data)
+        self.assertEqual(await self.run_command(*words), (1, []))
+        running.acquire()
+        self.assertEqual(await self.run_command(*words, "--yes"), (1, []))
+        running.release()
+        with mock.patch("bulletin.storage.replacement.move_aside", side_effect=OSError(5, "failed")):
+            self.assertEqual(await self.run_command(*words, "--yes"), (1, []))
+        status, (result,) = await self.run_command(*words, "--yes")
+        self.assertEqual((status, result["posts"]), (0, 1))
+        self.assertEqual(find_server_directories(self.data), [self.data / "server1"])
+        self.assertTrue((self.data / "server2.old" / "board.sqlite").exists())
+
+    async def test_restore_names_the_server_as_the_next_start_expects_it(self):
+        await self.run_command("--data", self.data, "backup", self.file)
+        save_layout(self.data, (1, 5555))
+        save_roster(self.data, Roster("board", "2", (Machine("2", 2, "10.0.0.2", 5555, (2,)),)))
+        for data, option, name in (
+            (self.data, "--yes", "server2"),
+            (self.mktemp(), "--into-pool", "servidor-1"),
+        ):
+            _, (result,) = await self.run_command("--data", data, "restore", option, self.file)
+            self.assertEqual((result["name"], Path(result["directory"]).name), (name, name))
+
+    async def test_damaged_backup_leaves_the_old_board_in_place(self):
+        await self.run_command("--data", self.data, "backup", self.file)
+        with closing(apsw.Connection(str(self.file))) as tables:
+            tables.execute("UPDATE posts SET body = zeroblob(length(body))")
+        self.assertEqual(await self.run_command("--data", self.data, "restore", "--yes", self.file), (1, []))
+        self.assertEqual([path.name for path in self.data.glob("*/")], ["server2"])
+
+    async def test_rescue_lets_the_operator_choose_between_forks(self):
+        data = Path(self.mktemp())
+        original = write_server(self, data / "one", "abcd")
+        write_server(self, data / "two", "a", "x")
+        status, disks = await self.run_command("--data", data, "rescue", "--yes")
+        self.assertEqual(
+            (status, [(disk["posts"], disk["best"]) for disk in disks]), (1, [(4, False), (2, False)])
+        )
+        status, (disk, result) = await self.run_command(
+            "--data", data, "rescue", "--yes", "--prefer", original
+        )
+        self.assertEqual((status, disk["posts"], len(result["aside"])), (0, 4, 2))
+
     def findings_after(self, hours):
         return [each.code for each in check_backups(read_status(self.data), time.time() + hours * 3600)]
 
@@ -232,7 +294,7 @@ class BackupCommandTests(TestCase):
         board.stop()
         shutil.rmtree(board.directory / "files")
         words = ("--data", board.directory, "rescue", "--yes")
-        with mock.patch("bulletin.storage.rescue.move_aside", side_effect=OSError(5, "failed")):
+        with mock.patch("bulletin.storage.replacement.move_aside", side_effect=OSError(5, "failed")):
             await self.run_command(*words)
         status, (result,) = await self.run_command(*words)
         self.assertEqual((status, result["missing"]), (1, ["geral #1 plan.pdf"]))

@@ -1,0 +1,85 @@
+"""Tells the operator how to start a rescued or restored board, in the way that this machine runs it."""
+
+import shlex
+from pathlib import Path
+from typing import Final
+
+from bulletin import invocation
+from bulletin.cli.admin.command_runner import Admin
+from bulletin.core.errors import N_
+from bulletin.core.server.settings import JOIN_ONLY_WORD
+from bulletin.roles.machine.roster import server_name
+from bulletin.roles.machine.roster_file import ROSTER_FILE
+from bulletin.roles.supervisor.layout import LAYOUT_FILE
+from bulletin.storage.data_pool import DIRECTORY_PREFIX
+from bulletin.storage.replacement import REFERENCE_DIRECTORY
+from bulletin.storage.s3_address import S3Address
+
+SYSTEMD_BOARD_DIRECTORY: Final = Path("/var/lib/bulletin/board")
+
+_NEW_ETCD_NAME: Final = N_(
+    "etcd may still hold the old board's data. To keep the new board apart from it, start all"
+    " servers with an unused NAME in this option: --log etcd://HOST/NAME"
+)
+
+
+def print_next_steps(
+    admin: Admin, server: Path, name: str, files: S3Address | None, *, uses_etcd: bool
+) -> None:
+    """Print what is left to do, given the directory and the name of the new board's only server."""
+    show, data = admin.show, admin.options["data"]
+    if (server.parent / LAYOUT_FILE).exists() or server == data / server_name(1):
+        _print_board_steps(admin, server.parent, files)
+    else:
+        if not (data / REFERENCE_DIRECTORY).exists():
+            show.say(
+                N_(
+                    "Restart the reference service (bulletin-reference) with an empty directory as its "
+                    "--data. Otherwise it still remembers the old board, and rejects the new one."
+                )
+            )
+        if server.name.startswith(DIRECTORY_PREFIX):
+            show.say(N_("Start all services. With Docker Compose:"))
+            show.line("  docker compose up -d --wait")
+        else:
+            _print_server_steps(admin, server, name)
+    show.say(_NEW_ETCD_NAME if uses_etcd else N_("Once three servers run, they become voters by themselves."))
+
+
+def _print_board_steps(admin: Admin, data: Path, files: S3Address | None) -> None:
+    show = admin.show
+    if data == SYSTEMD_BOARD_DIRECTORY:
+        show.say(N_("Start the board:"))
+        show.line("  sudo systemctl start bulletin.target")
+    else:
+        options = () if files is None else ("--files", shlex.quote(str(files)))
+        show.say(N_("Start it, with the options that the old board had. For a rehearsal, add --no-push:"))
+        show.line("  " + invocation.command(invocation.BOARD, *options, data=data))
+    was_alone = (data / LAYOUT_FILE).exists() and not (data / ROSTER_FILE).exists()
+    if not was_alone:
+        show.say(
+            N_(
+                "For several machines, start it with --open instead. On each other machine, stop the old board "
+                "and move its directory away. Then join that machine with:"
+            )
+        )
+        show.line("  " + admin.command("add-machine"))
+
+
+def _print_server_steps(admin: Admin, server: Path, name: str) -> None:
+    show = admin.show
+    show.say(
+        N_(
+            "Stop all services of the old board, including its brokers, and move the other servers' data away."
+        )
+    )
+    show.say(
+        N_(
+            "Give every server --expect {expect} (with systemd, BULLETIN_EXPECT={expect} in server.env), so that "
+            "empty servers wait for {name} instead of creating an empty board. Then start all services, in any "
+            "order, and check the board with:"
+        ),
+        expect=JOIN_ONLY_WORD,
+        name=name,
+    )
+    show.line("  " + invocation.command(invocation.ADMIN, "doctor", data=server))
