@@ -4,8 +4,9 @@ Each broker is asked for the list of machines when it connects, and the one in u
 A learned address may belong to another board by now, so it gets no request until it has named the same board.
 A client that reaches the board through a tunnel learns no addresses, which would take it around the tunnel.
 
-Configured brokers may belong to different boards, as after a rescue. The client stays with one board, and
-switches only when a configured address names another board than it did before. So it never alternates.
+Configured brokers may belong to different boards, as after a rescue. The client stays with one board. It
+switches only when a configured address names another board than it did before, so it never alternates, and only
+when no other broker still serves its own, so it doesn't follow a machine that was reinstalled or rolled back.
 """
 
 import socket
@@ -43,6 +44,9 @@ REFRESH_INTERVAL_SECONDS: Final = 2.0
 HEAD_START_SECONDS: Final = 0.25
 """How long a new client waits for the configured brokers to connect, before it turns to the remembered ones."""
 
+SWITCH_DELAY_SECONDS: Final = 2.0
+"""How long a client waits for the silent brokers of its board, before it switches to another board."""
+
 
 @attrs.define
 class _Link:
@@ -50,12 +54,14 @@ class _Link:
 
     :param is_plain_loopback: whether it is unencrypted and goes to a loopback address.
     :param announced: the broker's list of machines, or None if it has sent none on this connection.
+    :param has_withheld: whether requests were not sent, because the broker had yet to name this board.
     """
 
     dealer: "Dealer"
     is_plain_loopback: bool
     is_up: bool = False
     announced: MachineList | None = None
+    has_withheld: bool = False
 
 
 class BrokerPool:
@@ -100,6 +106,8 @@ class BrokerPool:
         """The board that each configured endpoint named last."""
         self._named |= zip(sorted(self._named), self._saved.named, strict=False)
         self._has_used_board = any(self._saved.named)
+        self._unserved_since: float | None = None
+        """Since when another board has been on offer while no broker serves this one."""
         self._foreign: tuple[str, ...] = ()
         """The configured endpoints that belong to another board."""
         for endpoint in configured:
@@ -120,7 +128,18 @@ class BrokerPool:
             self._links[each].dealer.counters.sent for each in self._configured
         )
 
+    @property
+    def machine_count(self) -> int:
+        """The number of the board's machines, or 0 if no broker serves the board."""
+        lists = (link.announced for link in self._links.values() if self._is_own(link.announced))
+        return max((len(each.brokers) or 1 for each in lists if each and not each.is_leaderless), default=0)
+
     def send(self, broker: int, body: bytes) -> None:
+        if broker not in self._links:
+            return  # it was the last usable broker, and the caller retries
+        if body is not MACHINES_REQUEST and not self._may_use(broker):
+            self._links[broker].has_withheld = True
+            return
         self._has_sent_to_learned |= broker not in self._configured and body is not MACHINES_REQUEST
         try:
             self._links[broker].dealer.send(body)
@@ -134,13 +153,20 @@ class BrokerPool:
 
     def tick(self) -> None:
         now = self._role.now().monotonic
-        if self._verified:
+        if self._unserved_since is not None:
+            self._reconcile()
+        elif self._verified:
             self._choose_brokers()
         if now - self._refreshed_at >= REFRESH_INTERVAL_SECONDS:
             self._refreshed_at = now
+            is_in_doubt = bool(self._foreign) or any(
+                link.announced and link.announced.is_leaderless for link in self._links.values()
+            )
             for number, link in self._links.items():
                 # A broker that has just started may not know its board yet.
-                if link.announced is not None and (number == self._caller.broker or not link.announced.board):
+                if link.announced is not None and (
+                    number == self._caller.broker or not link.announced.board or is_in_doubt
+                ):
                     self.send(number, MACHINES_REQUEST)
 
     def _connect(self, endpoint: str) -> int:
@@ -176,48 +202,104 @@ class BrokerPool:
             self._has_used_board = any(self._named.values())
             self._caller.receive(number, parts)
             return
-        link = self._links[number]
-        link.announced, machines = announced, _usable(announced)
-        if machines.brokers and link.is_plain_loopback and not _is_on_this_machine(announced.own):
-            machines = MachineList(
-                machines.board
-            )  # a tunnel, such as ssh -L: tokens must not leave it in plaintext
-        is_switch = number in self._configured and self._record_board(number, announced.board)
-        if is_switch and self._machines.brokers and announced.board != self._machines.board:
-            self._role.rate_limited_log.warn(
-                "board changed",
-                "The broker at {endpoint} no longer names the same board, and this client follows it. Unless the "
-                "board was rescued or restored, set --broker to another of its machines: {brokers}",
-                endpoint=self._endpoints[number],
-                brokers=", ".join(self._machines.brokers),
-            )
-        if is_switch or announced.board == self._machines.board:
-            self._machines = machines
-        self._remember()
+        self._links[number].announced = announced
+        if self._is_own(announced) or self._decides_first_contact(number):
+            self._adopt(number)
+        elif number in self._configured and not self._offers_switch(number):
+            self._record_board(number)
         self._reconcile()
 
-    def _record_board(self, number: int, board: str) -> bool:
-        """Record which board a configured broker has named, and return whether the client switches to that board."""
-        if len(self._named) == 1 or not board:
-            return len(self._named) == 1
-        before, self._named[self._endpoints[number]] = self._named[self._endpoints[number]], board
-        if before:
-            return before != board
-        # Until a board has answered a request, the broker that is listed first decides.
-        return not (self._has_used_board or any(self._named[each] for each in self._endpoints[:number]))
+    def _is_own(self, announced: MachineList | None) -> bool:
+        """Return whether a broker is of this client's board.
+
+        A snapshot of the first machine from before ``add-machine`` has the board's id, but no address of its own.
+        """
+        return (
+            announced is not None
+            and announced.board == self._machines.board
+            and bool(announced.own or not self._machines.brokers)
+        )
+
+    def _may_use(self, number: int) -> bool:
+        if self._machines.brokers:
+            return self._is_own(self._links[number].announced)
+        return not self._offers_switch(number)
+
+    def _decides_first_contact(self, number: int) -> bool:
+        """Until a board has answered a request, the broker that is listed first decides."""
+        announced = self._links[number].announced
+        return (
+            len(self._named) > 1
+            and number in self._configured
+            and bool(announced and announced.board)
+            and not self._has_used_board
+            and not any(self._named[each] for each in self._endpoints[: number + 1])
+        )
+
+    def _offers_switch(self, number: int) -> bool:
+        """Return whether a configured broker has changed to another board than this client's."""
+        announced = self._links[number].announced
+        if announced is None or not announced.board or self._is_own(announced):
+            return False
+        before = self._named[self._endpoints[number]]
+        return (
+            len(self._named) == 1
+            or announced.board == self._machines.board
+            or before not in {"", announced.board}
+        )
+
+    def _switch_if_unserved(self) -> None:
+        number, now = next(filter(self._offers_switch, self._configured), None), self._role.now().monotonic
+        if number is None or self.machine_count:
+            self._unserved_since = None
+            return
+        if self._unserved_since is None:
+            self._unserved_since = now
+        has_heard_all = all(link.announced for link in self._links.values())
+        if has_heard_all or now - self._unserved_since >= SWITCH_DELAY_SECONDS:
+            if self._machines.brokers:
+                self._role.rate_limited_log.warn(
+                    "board changed",
+                    "The broker at {endpoint} no longer names the same board, and this client follows it. Unless "
+                    "the board was rescued or restored, set --broker to another of its machines: {brokers}",
+                    endpoint=self._endpoints[number],
+                    brokers=", ".join(self._machines.brokers),
+                )
+            self._unserved_since = None
+            self._adopt(number)
+
+    def _adopt(self, number: int) -> None:
+        """Use the board and the machines that a broker has announced."""
+        link = self._links[number]
+        assert link.announced is not None
+        machines = _usable(link.announced)
+        if machines.brokers and link.is_plain_loopback and not _is_on_this_machine(link.announced.own):
+            # This is a tunnel, such as ssh -L, and tokens must not leave it in plaintext.
+            machines = MachineList(machines.board)
+        # A board's last machine lists no brokers, but may be this client's only way to the board.
+        learned = tuple(endpoint for endpoint, each in self._learned.items() if each == number)
+        self._machines = attrs.evolve(machines, brokers=machines.brokers or learned)
+        self._record_board(number)
+
+    def _record_board(self, number: int) -> None:
+        announced = self._links[number].announced
+        if number in self._configured and len(self._named) > 1 and announced and announced.board:
+            self._named[self._endpoints[number]] = announced.board
+        self._remember()
 
     def _remember(self) -> None:
         named = tuple(self._named.values()) if len(self._named) > 1 else ()
         board, brokers = self._machines.board, self._machines.brokers
-        known = KnownMachines(board, "", brokers, named) if brokers or named else KnownMachines()
+        known = KnownMachines(board, "", brokers, named=named) if brokers or named else KnownMachines()
         if self._memory is not None and known != self._saved:
             self._saved = known
             self._memory.save(known)
 
     def _reconcile(self) -> None:
         """Connect to the listed brokers that no configured address leads to, and disconnect from all others."""
+        self._switch_if_unserved()
         announced_lists = (self._links[number].announced for number in self._configured)
-        covered = {each.own for each in announced_lists if each and each.board == self._machines.board}
+        covered = {each.own for each in announced_lists if each and self._is_own(each)}
         wanted = [endpoint for endpoint in self._machines.brokers if endpoint not in covered]
         for endpoint in self._learned.keys() - wanted:
             self._links.pop(self._learned.pop(endpoint)).dealer.close()
@@ -227,18 +309,21 @@ class BrokerPool:
         verified = {
             endpoint: number
             for endpoint, number in self._learned.items()
-            if (announced := self._links[number].announced) and announced.board == self._machines.board
+            if self._is_own(self._links[number].announced)
         }
         before, self._verified = {*self._verified.values()}, verified
+        changed_board = {self._endpoints[each] for each in self._configured if self._offers_switch(each)}
         foreign = tuple(
-            each for each, board in self._named.items() if board not in {"", self._machines.board}
+            each
+            for each, board in self._named.items()
+            if each in changed_board or board not in {"", self._machines.board}
         )
         was_foreign, self._foreign = self._foreign, foreign
         for endpoint in set(foreign).difference(was_foreign):
             self._role.rate_limited_log.warn(
                 "other board",
-                "The broker at {endpoint} belongs to another board, so it is not used. To use that board, list only "
-                "its brokers in --broker.",
+                "The broker at {endpoint} belongs to another board, so it is not used. Ask the operator to run "
+                "'doctor', and to stop one of the two boards.",
                 endpoint=endpoint,
             )
         self._choose_brokers()
@@ -247,6 +332,10 @@ class BrokerPool:
             self._proxies_changed(default_proxy_endpoints(map(self._secured, verified)), foreign)
         for number in changed:
             self._linked(number, number not in before)
+        for number, link in self._links.items():
+            if link.has_withheld and self._may_use(number):
+                link.has_withheld = False
+                self._caller.resend_to(number)
 
     def _choose_brokers(self) -> None:
         """Give the caller the brokers to use. A disconnected one is skipped once another machine can stand in."""

@@ -245,6 +245,11 @@ class BoardConnection:
         return self._pool is not None and self._pool.is_connected
 
     @property
+    def machine_count(self) -> int:
+        """The number of the board's machines, or 0 if no broker serves the board."""
+        return self._pool.machine_count if isinstance(self._pool, BrokerPool) else 0
+
+    @property
     def is_local(self) -> bool:
         """Whether all configured brokers are on the loopback interface."""
         return all(map(is_loopback, self.settings.brokers))

@@ -5,6 +5,7 @@ from collections.abc import Iterable, Mapping
 from functools import partial
 from typing import TYPE_CHECKING, Any, ClassVar, Final
 
+import attrs
 from twisted.internet.defer import Deferred
 
 from bulletin.core.broker import REFUSED_BY_SERVER, Dispatcher, QueueLimits
@@ -30,6 +31,9 @@ if TYPE_CHECKING:
     from bulletin.transport.sockets import Router
 
 TICK_SECONDS: Final = 0.1
+
+LEADERLESS_SECONDS: Final = 5.0
+"""After this long without a leader, the broker tells clients that it doesn't serve its board."""
 
 _REFUSALS: Final = dict.fromkeys((REFUSED_BY_SERVER, *(code.value.code for code in Code)), 0)
 """A count of 0 for every refusal code, so that each metric series exists from startup.
@@ -114,6 +118,7 @@ class Broker(Role):
         router = partial(self.sockets.Router, self.transport, turn_ended=self._turn_ended)
         bounds = QueueLimits(options["pending"], options["pending-mib"] * MIB)
         prefix = os.urandom(8)
+        self._had_leader_at = self.now().monotonic
         self._dispatcher = Dispatcher(prefix, self.now(), self._to_server, self._to_client, bounds)
         servers = router(
             listen=options["servers"], received=self._from_server, bounds=BROKER_TO_SERVERS_BOUNDS
@@ -188,7 +193,8 @@ class Broker(Role):
     def _from_client(self, envelope: tuple[bytes, ...], body: list[bytes]) -> None:
         if body == [MACHINES_REQUEST]:
             machines = self._machines or MachineList(self._dispatcher.fence.cluster.hex())
-            self._to_client(envelope, write_machines(machines))
+            is_leaderless = self.now().monotonic - self._had_leader_at > LEADERLESS_SECONDS
+            self._to_client(envelope, write_machines(attrs.evolve(machines, is_leaderless=is_leaderless)))
             return
         self._turn_time = self._turn_time or self.now()
         self._dispatcher.receive_from_client(envelope, body, self._turn_time)
@@ -213,6 +219,8 @@ class Broker(Role):
     def _tick(self) -> None:
         self._dispatcher.tick(self.now())
         self._turn_ended()
+        if any(server.term for server in self._dispatcher.servers.values()):
+            self._had_leader_at = self.now().monotonic
         counts = self._dispatcher.counters
         for kind, count in (*counts.refused.items(), ("junk", counts.malformed)):
             if kind in _WARNINGS and count != self._last_warned_counts.get(kind, 0):

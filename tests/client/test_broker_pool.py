@@ -4,13 +4,15 @@ from pathlib import Path
 
 from twisted.internet.task import Clock
 from twisted.trial.unittest import SynchronousTestCase
+from twisted.web.test.requesthelper import DummyRequest
 
-from bulletin.client.broker_pool import HEAD_START_SECONDS, REFRESH_INTERVAL_SECONDS
+from bulletin.client.broker_pool import HEAD_START_SECONDS, REFRESH_INTERVAL_SECONDS, SWITCH_DELAY_SECONDS
 from bulletin.client.connection import BoardConnection, ConnectionSettings
 from bulletin.core.client.caller import RESEND_TIMEOUT_SECONDS, TICK_SECONDS
 from bulletin.core.clocks import Instant
 from bulletin.core.wire.machines import MACHINES_REQUEST, MachineList, write_machines
 from bulletin.core.wire.requests import ListChannels, ReadLevel
+from bulletin.roles.web.health import serve_health
 from bulletin.runtime.service import Role
 from bulletin.transport.endpoints import default_proxy_endpoints
 from tests.support.memory_sockets import Socket, Sockets
@@ -74,8 +76,8 @@ class BrokerPoolTests(SynchronousTestCase):
         self.start_client()
         self.call()
         self.connect(THREE)
-        self.assertEqual(self.asked_within(0), [NAMED])
-        self.assertEqual(self.asked_within(HEAD_START_SECONDS), [NAMED, THREE])
+        self.assertEqual(self.asked_within(0), [])
+        self.assertEqual(self.asked_within(HEAD_START_SECONDS), [THREE])
 
     def test_remembered_address_of_another_board_gets_no_request(self):
         self.connect(NAMED)
@@ -83,7 +85,9 @@ class BrokerPoolTests(SynchronousTestCase):
         self.connect(TWO, MachineList("another", TWO, (TWO,)))
         self.connect(THREE, MachineList())
         self.call()
-        self.assertEqual(self.asked_within(10), [NAMED])
+        self.assertEqual(self.asked_within(10), [])
+        self.connect(NAMED)
+        self.assertEqual(self.asked_within(0), [NAMED])
 
     def test_client_that_came_through_a_tunnel_does_not_bypass_it(self):
         remote = "tcp://192.0.2.1:5555"
@@ -102,7 +106,7 @@ class BrokerPoolTests(SynchronousTestCase):
         self.connect(NAMED)
         self.asked_within(REFRESH_INTERVAL_SECONDS)
         self.assertEqual(self.open_sockets()[NAMED].take(), [(MACHINES_REQUEST,)])
-        self.open_sockets()[NAMED].deliver(write_machines(MachineList()))
+        self.open_sockets()[NAMED].deliver(write_machines(MachineList("board", ONE)))
         self.assertEqual([*self.open_sockets()], [NAMED])
         self.start_client()
         self.assertEqual([*self.open_sockets()], [NAMED])
@@ -119,7 +123,7 @@ class BrokerPoolTests(SynchronousTestCase):
 
     def start_with_two_boards(self):
         self.start_client(ONE, THREE)
-        self.connect(ONE, MachineList("old"))
+        self.connect(ONE, MachineList("old", is_leaderless=True))
         self.connect(THREE, MachineList("old"))
         self.connect(THREE, MachineList("rescued"))
 
@@ -147,11 +151,45 @@ class BrokerPoolTests(SynchronousTestCase):
             self.call()
             self.assertEqual(self.asked_within(10), [ONE])
 
-    def test_client_leaves_the_old_machines_when_its_only_address_has_a_rescued_board(self):
+    def test_client_leaves_the_old_machines_once_they_no_longer_serve_its_board(self):
+        self.connect(NAMED)
+        self.connect(TWO, MachineList("board", TWO, BROKERS, is_leaderless=True))
+        self.connect(NAMED, MachineList("rescued", ONE))
+        self.call()
+        self.assertNotIn(NAMED, self.asked_within(SWITCH_DELAY_SECONDS / 2))
+        self.assertEqual(self.asked_within(SWITCH_DELAY_SECONDS), [NAMED])
+        self.assertEqual([*self.open_sockets()], [NAMED])
+
+    def test_client_does_not_follow_a_first_machine_that_was_reinstalled_or_rolled_back(self):
+        self.connect(NAMED)
+        for stray in (MachineList("empty"), MachineList("board"), MachineList()):
+            self.start_client()
+            self.call()
+            self.connect(NAMED, stray)
+            self.connect(ONE, stray)
+            self.connect(TWO)
+            self.assertEqual(self.asked_within(10), [TWO])
+        self.connect(NAMED)  # it has joined again
+        self.assertIn(NAMED, self.asked_within(20))
+
+    def test_client_stays_with_the_last_machine_of_its_board(self):
         self.connect(NAMED)
         self.connect(TWO)
-        self.connect(NAMED, MachineList("rescued", ONE))
-        self.assertEqual([*self.open_sockets()], [NAMED])
+        self.connect(NAMED, MachineList("empty"))
+        self.connect(TWO, MachineList("board", TWO))
+        self.call()
+        self.assertEqual((self.asked_within(10), self.link.proxies), ([TWO], ()))
+
+    def test_health_url_needs_a_leader_and_enough_machines(self):
+        request = DummyRequest([])
+        request.args = {b"min_machines": [b"2"]}
+        for machines, status in (
+            (MachineList("board"), 503),
+            (MachineList("board", ONE, BROKERS), 204),
+            (MachineList("board", ONE, BROKERS, is_leaderless=True), 503),
+        ):
+            self.connect(NAMED, machines)
+            self.assertEqual(self.successResultOf(serve_health(self.link, request)).status, status)
 
     def test_broker_that_appears_after_another_board_was_used_is_ignored(self):
         self.start_client(ONE, THREE)

@@ -165,6 +165,11 @@ class Caller:
             if call.broker not in brokers:
                 call.due = 0.0
 
+    def resend_to(self, broker: int) -> None:
+        """Send the requests that wait for a broker's reply again, because they never left this process."""
+        for call in [each for each in self._calls.values() if each.broker == broker and each.unanswered]:
+            self._send(broker, call.body)
+
     def next_id(self) -> str:
         """Allocate a request id. A caller can save it, so that a later process can retry the request."""
         self._number += 1

@@ -10,7 +10,7 @@ from bulletin.core.board.validation import Text
 from bulletin.core.codec import pack, unpack
 from bulletin.core.limits import ENDPOINT_BYTES_MAX, KIB, MEMBERS_MAX, NAME_BYTES_MAX
 from bulletin.core.value_class import value
-from bulletin.core.wire.fields import Field, from_fields, list_of, of_type, to_fields
+from bulletin.core.wire.fields import FLAG, Field, from_fields, list_of, of_type, to_fields
 
 MACHINES_REQUEST: Final = pack({"service": "machines"})
 
@@ -27,6 +27,7 @@ class MachineList:
     :param board: a random id that tells this board from others, or empty if the broker doesn't know its board yet.
     :param own: the endpoint of the broker that answers.
     :param brokers: the endpoints of all brokers, including that one.
+    :param is_leaderless: whether that broker has had no leader for longer than an election takes.
     """
 
     board: Annotated[str, Field("board", Text(NAME_BYTES_MAX), "")] = ""
@@ -34,6 +35,7 @@ class MachineList:
     brokers: Annotated[
         tuple[str, ...], Field("brokers", list_of(_ENDPOINT, MEMBERS_MAX), (), always=True)
     ] = ()
+    is_leaderless: Annotated[bool, Field("leaderless", FLAG, False)] = False
 
 
 AnyList = TypeVar("AnyList", bound=MachineList)

@@ -31,6 +31,7 @@ from bulletin.roles.web.errors import (
     refusal_response,
 )
 from bulletin.roles.web.file_cache import FileCache
+from bulletin.roles.web.health import serve_health
 from bulletin.roles.web.http_channel import StreamingRequest
 from bulletin.roles.web.openapi import serve_openapi
 from bulletin.roles.web.origins import OriginCheck
@@ -126,6 +127,7 @@ class RootResource(Resource):
             "/remember": Route(WRITE_METHODS, self._store_read_positions),
             "/api/events": Route(("GET",), streams.open_events),
             "/api/feed": Route(("GET",), streams.open_feed),
+            "/api/health": Route(READ_METHODS, partial(serve_health, link), skip_origin_check=True),
             "/api/reload": Route(READ_METHODS, reload_advice.serve),
             "/api/openapi.json": Route(READ_METHODS, serve_openapi),
             "/api/qr": Route(WRITE_METHODS, partial(draw_qr_code, link)),
