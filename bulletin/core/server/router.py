@@ -23,9 +23,9 @@ from bulletin.core.server.rate_limit import RateLimit
 from bulletin.core.server.replica import Replica
 from bulletin.core.server.request_steps import Derive, Propose, Read, Request
 from bulletin.core.server.requests import Requests
-from bulletin.core.server.traffic import Traffic, sender_of
+from bulletin.core.server.traffic import HANDOVER_LEVEL, Traffic, sender_of
 from bulletin.core.wire import broker as broker_wire
-from bulletin.core.wire.peers import AdminRequest, ForwardedReplies, ForwardedRequests
+from bulletin.core.wire.peers import AdminRequest, ForwardedReplies, ForwardedRequests, TrafficHandover
 from bulletin.core.wire.replies import Result
 from bulletin.core.wire.requests import (
     Query,
@@ -75,6 +75,7 @@ class RequestRouter:
         """The brokers' requests that this server is handling, by id."""
         self._brokers.claimed = self._claimed
         self._traffic: Final = Traffic()
+        self._has_write_counts = False
         self._rate_limit: Final = RateLimit()
         requests.busiest = lambda: self._traffic.busiest(
             len(self.replica.membership.members) if self.replica else 1
@@ -126,6 +127,8 @@ class RequestRouter:
     def tick(self, now: Instant) -> None:
         self.derivations.tick(now)
         self._traffic.tick(now.monotonic)
+        if self.replica is not None:
+            self._hand_over_traffic(self.replica)
         admitted, refused = self._rate_limit.tick(now.monotonic)
         for request in admitted:
             self._start(request, now)
@@ -133,6 +136,19 @@ class RequestRouter:
             self._answer(
                 request, attrs.evolve(request.refusal(Code.OVERLOADED), reason=Reason.RATE_LIMITED), now
             )
+
+    def _hand_over_traffic(self, replica: Replica) -> None:
+        """Pass the counts on after losing the leadership, which a flood causes by filling the leader's disk."""
+        leader = replica.log.leader
+        if leader == self._context.member:
+            self._has_write_counts = True
+        elif self._has_write_counts and leader is not None and replica.board.level >= HANDOVER_LEVEL:
+            self._has_write_counts = False
+            replica.peers.send(leader, TrafficHandover(self._traffic.hand_over()))
+
+    def take_over_traffic(self, body: bytes) -> None:
+        self._traffic.take_over(body)
+        self._has_write_counts = True  # the leadership may have moved on already
 
     def accept_forwarded(self, peer: bytes, requests: list[Any], now: Instant) -> None:
         """Start executing the requests that a peer has forwarded to this server as the leader.

@@ -66,6 +66,7 @@ from bulletin.core.wire.peers import (
     PeerMessage,
     SnapshotData,
     SnapshotRequest,
+    TrafficHandover,
 )
 from bulletin.core.wire.requests import (
     starts_like_write,
@@ -288,7 +289,7 @@ class ServerCore:
             if frame.entry:
                 replica.check_digests(self.now)
 
-    def _on_peer_message(self, replica: Replica, sender: bytes, message: PeerMessage) -> None:
+    def _on_peer_message(self, replica: Replica, sender: bytes, message: PeerMessage) -> None:  # noqa: C901 - one case per message
         match message:
             case LogMessage():
                 replica.log.received(sender, message)
@@ -307,6 +308,8 @@ class ServerCore:
                 )
             case MembershipRequest(request_id, body):
                 replica.membership_manager.on_forwarded_question(sender, request_id, body, self.now)
+            case TrafficHandover(body):
+                self.router.take_over_traffic(body)
             case LeaderReply(request_id, body):
                 replica.membership_manager.on_leader_answer(request_id, body)
 

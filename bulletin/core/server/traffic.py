@@ -8,6 +8,7 @@ from bulletin.core.board.commands import token_id
 from bulletin.core.board.settings_store import SettingsStore
 from bulletin.core.limits import KIB
 from bulletin.core.server.request_steps import Request
+from bulletin.core.wire.fields import MessageCodec
 from bulletin.core.wire.requests import PublishByWebhook
 from bulletin.core.wire.traffic_requests import AccountTraffic, BusiestAccounts
 
@@ -23,7 +24,11 @@ WRITE_COST: Final = 4
 WRITTEN_BYTES_PER_UNIT: Final = 2 * KIB
 """The cost of a write, in units of one read."""
 
+HANDOVER_LEVEL: Final = 19
+
 _NO_TRAFFIC: Final = (0, 0, 0, 0)
+
+_HANDOVERS: Final = MessageCodec({"busiest": BusiestAccounts})
 
 
 def sender_of(request: Request, settings: SettingsStore, time: float) -> tuple[str, bool]:
@@ -61,6 +66,24 @@ class Traffic:
     def tick(self, now: float) -> None:
         if now - self._started_at >= PERIOD_SECONDS:
             self._previous, self._current, self._started_at = self._current, {}, now
+
+    def hand_over(self) -> bytes:
+        """Remove the counts of writes, which only a leader sees, and return the highest ones for `take_over`."""
+        writers = tuple(each for each in self.busiest(servers=0).accounts if each.writes)
+        for counts in (*self._previous.values(), *self._current.values()):
+            counts[0] = counts[2] = counts[3] = 0
+        return _HANDOVERS.encode(BusiestAccounts(writers))
+
+    def take_over(self, body: bytes) -> None:
+        """Add a former leader's counts.
+
+        :raises Refusal: the body is invalid.
+        """
+        for each in _HANDOVERS.decode(body).accounts[:LISTED_MAX]:
+            counts = self._current.setdefault(each.name, list(_NO_TRAFFIC))
+            counts[0] += each.writes
+            counts[2] += each.size
+            counts[3] += each.limited
 
     def busiest(self, servers: int) -> BusiestAccounts:
         """Return the busiest accounts, given the number of servers that share the reads."""

@@ -83,6 +83,13 @@ class LeaderReply:
 
 
 @value
+class TrafficHandover:
+    """A former leader's counts of the busiest accounts' writes, for the new leader. Sent from level 19 on."""
+
+    body: bytes
+
+
+@value
 class BlobOffer:
     """The leader asks a server to fetch, pin and sync the blobs of an upload."""
 
@@ -147,6 +154,7 @@ PeerMessage = (
     | MembershipRequest
     | AdminRequest
     | LeaderReply
+    | TrafficHandover
 )
 
 KINDS: Final[dict[str, type]] = {
@@ -176,6 +184,7 @@ KINDS: Final[dict[str, type]] = {
     "fetch": BlobRequest,
     "blobs": BlobData,
     "report": BlobReport,
+    "traffic": TrafficHandover,
 }
 """Maps each message type's name on the wire to its class.
 

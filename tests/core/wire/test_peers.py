@@ -31,6 +31,7 @@ from bulletin.core.wire.peers import (
     PeerMessage,
     SnapshotData,
     SnapshotRequest,
+    TrafficHandover,
     decode,
     encode,
 )
@@ -85,6 +86,7 @@ class FrameTests(SynchronousTestCase):
             (("piece", b"c"), SnapshotData(chunk=b"c")),
             (("asked", 1, b"b"), MembershipRequest(request_id=1, body=b"b")),
             (("ordered", 1, b"b"), AdminRequest(request_id=1, body=b"b")),
+            (("traffic", b"b"), TrafficHandover(body=b"b")),
             (("told", 1, b"b"), LeaderReply(request_id=1, body=b"b")),
         ):
             self.assertEqual(encode(frame(message)), encoded_with(array), array)
