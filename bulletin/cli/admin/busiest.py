@@ -5,9 +5,9 @@ from typing import Final
 from bulletin.cli.admin.command_runner import Admin
 from bulletin.cli.admin.control_client import send_request
 from bulletin.client.attachments import format_size
-from bulletin.client.connection import NoAnswer, Refused
 from bulletin.core.errors import N_
 from bulletin.core.wire.traffic_requests import BusiestAccounts, ListBusiest
+from bulletin.i18n import UserError
 from bulletin.runtime.escape import escape_controls
 
 SHOWN_MAX: Final = 3
@@ -20,7 +20,7 @@ READS_MIN: Final = 3000
 async def say_busiest(admin: Admin) -> None:
     try:
         reply = await send_request(admin, ListBusiest())
-    except (Refused, NoAnswer):
+    except UserError:
         return  # The other lines of ``doctor`` explain an outage or an unfinished upgrade.
     assert isinstance(reply, BusiestAccounts)
     busy = [each for each in reply.accounts if each.writes >= WRITES_MIN or each.reads >= READS_MIN]
@@ -32,3 +32,11 @@ async def say_busiest(admin: Admin) -> None:
             size=format_size(each.size),
             reads=each.reads,
         )
+
+
+def suggest_cleanup(admin: Admin) -> None:
+    template = N_(
+        "If one account has flooded the disk, mute it and delete its posts of the last day: {command}"
+    )
+    words = ("users", admin.show.translate(N_("NAME")), "mute", "1d", "--delete-recent")
+    admin.show.say(template, command=admin.command(*words))

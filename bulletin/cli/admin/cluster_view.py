@@ -79,6 +79,7 @@ class ClusterView:
     :param directory: the data directory of ``bulletin-board``, if that runs the servers.
     :param roster: the board's machines, or None if none was ever added.
     :param reference_knows_levels: whether the reference passes on the levels that the servers report.
+    :param commits: the commit index in the last heartbeat of each live server, by name.
     """
 
     local_servers: list[ServerState]
@@ -88,6 +89,16 @@ class ClusterView:
     directory: Path = Path()
     roster: Roster | None = None
     reference_knows_levels: bool = True
+    commits: Mapping[str, int] = attrs.Factory(dict)
+
+    @property
+    def uses_etcd(self) -> bool:
+        return bool(self.servers) and not any(server.votes for server in self.servers)
+
+    @property
+    def working_servers(self) -> list[ServerRow]:
+        """The servers that answer, and report no problem."""
+        return [server for server in self.servers if server.answers and server.problem is None]
 
     @property
     def level(self) -> int:
@@ -153,7 +164,8 @@ async def inspect_cluster(admin: Admin) -> ClusterView:
     servers = [server for server in servers if server.votes or server.name not in retired]
     servers.sort(key=lambda server: (server.name, not server.votes))
     knows_levels = any(row.condition and row.condition.level for row in rows)
-    return ClusterView(local_servers, reference, clocks, servers, directory, roster, knows_levels)
+    commits = {row.name: row.log.commit for row in rows if row.alive and row.log is not None}
+    return ClusterView(local_servers, reference, clocks, servers, directory, roster, knows_levels, commits)
 
 
 def _server_row(

@@ -31,7 +31,7 @@ from bulletin.storage.server_directory import IGNORED_SUFFIXES
 from bulletin.storage.siblings import find_board_id
 
 ServerState = Mapping[str, Any]
-"""The reply of a local server to ``GET /state``; see :mod:`bulletin.roles.server.control`."""
+"""The reply of a local server to ``GET /state`` (:mod:`bulletin.roles.server.control`), and its ``directory``."""
 
 Timed = tuple[Write, float]
 """A request with the timestamp to send it with."""
@@ -46,12 +46,22 @@ OUTAGE_SECONDS_MAX: Final = 60.0
 
 RETRY_SECONDS: Final = 0.25
 
+PROBE_TIMEOUT_SECONDS: Final = 10.0
+"""Longer than the server's own timeouts for etcd and the S3 store."""
+
 
 class NoServerError(UserError):
     """No server is running in the data directory."""
 
 
 async def _local_replies(admin: Admin, request: str, body: bytes = b"") -> AsyncIterator[str]:
+    async for _, reply in _replies_by_directory(admin, request, body):
+        yield reply
+
+
+async def _replies_by_directory(
+    admin: Admin, request: str, body: bytes = b""
+) -> AsyncIterator[tuple[Path, str]]:
     """Send a request to each server under ``--data`` in turn, and yield the replies.
 
     :raises UserError: no server is running, the servers belong to several boards, or the body is too large.
@@ -75,7 +85,7 @@ async def _local_replies(admin: Admin, request: str, body: bytes = b"") -> Async
         if answer.status == HTTPStatus.REQUEST_ENTITY_TOO_LARGE:
             raise UserError(describe_refusal(Refusal(Code.TOO_LARGE), "", admin.show.language))
         answered = True
-        yield answer.body
+        yield directory, answer.body
     if timed_out is not None and not answered:
         template = N_("The server in {directory} did not answer within {seconds:g} s. Check its log.")
         raise UnavailableError(template, directory=timed_out, seconds=seconds)
@@ -115,7 +125,10 @@ async def fetch_local_states(admin: Admin) -> list[ServerState]:
 
     Those that know of a leader come first, and then those that know the most servers.
     """
-    states: list[ServerState] = [json.loads(body) async for body in _local_replies(admin, "GET /state")]
+    states: list[ServerState] = [
+        json.loads(body) | {"directory": directory}
+        async for directory, body in _replies_by_directory(admin, "GET /state")
+    ]
     return sorted(
         states,
         key=lambda state: (
@@ -140,6 +153,17 @@ async def has_current_tables(admin: Admin, server: Path) -> bool:
     except (OSError, ConnectError, ConnectionClosed, DeferTimeoutError):
         return False
     return answer.status == HTTPStatus.OK and bool(json.loads(answer.body)["current"])
+
+
+async def request_probe(admin: Admin, server: Path) -> Mapping[str, Any]:
+    """Return a server's reply to ``POST /probe``. It is empty if there is none, as from a server of level 18."""
+    try:
+        answer = await http_client.send_request(
+            admin.reactor, server, "POST /probe", PROBE_TIMEOUT_SECONDS, bytes_max=FRAME_BYTES_MAX
+        )
+    except (OSError, ConnectError, ConnectionClosed, DeferTimeoutError):
+        return {}
+    return dict(json.loads(answer.body)) if answer.status == HTTPStatus.OK else {}
 
 
 async def send_request(admin: Admin, request: Write | Query) -> Result:

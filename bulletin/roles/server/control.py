@@ -8,6 +8,7 @@
     POST /number?request=ID&above=N      reserve a server number; repeat until the reply has a ``number``
     POST /finish                         finish a held upgrade; repeat until the outcome is ``done``
     POST /barrier                        answer once the tables have every write that was acknowledged before
+    POST /probe                          try etcd and the S3 store, and measure the limits; see ``probes.py``
     POST /request                        a client request in JSON, run with all permissions
     POST /requests                       several of them, one on each line, started in order; one reply on each line
 
@@ -41,6 +42,7 @@ from bulletin.core.server.membership_messages import (
 )
 from bulletin.monitoring.control_socket import CONTROL_SOCKET_NAME, ControlSocketPath
 from bulletin.monitoring.site import make_bounded_site
+from bulletin.roles.server.probes import probe
 from bulletin.roles.server.service import ServerRole
 from bulletin.runtime.version import installed_version, version
 
@@ -140,7 +142,7 @@ class _ControlResource(Resource):
         super().__init__()
         self._server = server
 
-    def render(self, request: Any) -> Any:
+    def render(self, request: Any) -> Any:  # noqa: C901 - one case per route
         server, respond = self._server, _make_responder(request)
 
         def argument(name: bytes) -> str:
@@ -167,6 +169,8 @@ class _ControlResource(Resource):
                 )
             case b"POST", b"/finish":
                 server.administer(FinishUpgrade(), answered)
+            case b"POST", b"/probe":
+                Deferred.fromCoroutine(probe(server)).addCallback(lambda result: respond(_json(result)))
             case b"POST", b"/barrier":
                 server.await_tables(lambda is_current: respond(_json({"current": is_current})))
             case _:

@@ -9,8 +9,10 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.cli.admin import cluster_view
 from bulletin.cli.admin.cluster_view import ClusterView, ServerRow
-from bulletin.cli.admin.doctor import LAG_ENTRIES_MAX, diagnose
+from bulletin.cli.admin.diagnosis.evidence import Evidence
+from bulletin.cli.admin.diagnosis.report import diagnose
 from bulletin.cli.admin.health_check import HealthReport
+from bulletin.cli.admin.tolerance import LAG_ENTRIES_MAX
 from bulletin.client.connection import NO_ANSWER_MESSAGE
 from bulletin.core.clocks import RoundResult, SyncState
 from bulletin.core.limits import MIB
@@ -51,7 +53,9 @@ def state(**roles):
 
 class FindingTests(SynchronousTestCase):
     def findings(self, servers=SERVERS, clocks=CLOCKS, local=(), reports=()):
-        findings = diagnose(ClusterView(list(local), "tcp://r:5560", clocks, list(servers)), reports)
+        findings, _ = diagnose(
+            Evidence(ClusterView(list(local), "tcp://r:5560", clocks, list(servers)), reports)
+        )
         for finding in findings:
             # Raises KeyError if a placeholder has no value.
             finding.template.format(**{"server": "", "role": "", "command": "", **finding.values})

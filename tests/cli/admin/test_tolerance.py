@@ -4,7 +4,7 @@ import attrs
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.cli.admin.cluster_view import ClusterView, ServerRow
-from bulletin.cli.admin.doctor import diagnose
+from bulletin.cli.admin.diagnosis.report import diagnose
 from bulletin.cli.admin.machines import find_machine, is_running_replacement
 from bulletin.cli.admin.tolerance import describe_tolerance
 from bulletin.core.errors import ENGLISH
@@ -73,14 +73,14 @@ class ToleranceTests(SynchronousTestCase):
         self.assertEqual(decode_reply(encode(ReferenceMessage(MembersReply((row,))))).body.members, (row,))
 
     def test_running_voters_without_a_connection_are_a_finding(self):
-        (finding,) = diagnose(cluster(*"abc", unreachable=("server3",)), [])
+        (finding,) = diagnose(Evidence(cluster(*"abc", unreachable=("server3",))))[0]
         self.assertEqual((finding.code, finding.about), ("no_connection", "server2"))
 
     def test_machine_that_lost_its_address_is_not_told_to_rescue_the_board(self):
         view = attrs.evolve(cluster(*"abc"), roster=machines_at("192.0.2.1", "192.0.2.2", "192.0.2.3"))
         view.servers[0] = attrs.evolve(view.servers[0], leads=False)
         view.local_servers[0]["ready"] = False
-        findings = diagnose(view, [])
+        findings = diagnose(Evidence(view))[0]
         self.assertEqual([each.code for each in findings], ["address_changed", "no_leader"])
         self.assertNotIn("{command}", findings[1].template)
 
@@ -91,7 +91,7 @@ class ToleranceTests(SynchronousTestCase):
                 {"board": "ab01", "address": "tcp://c:5556", "server": server}
             ]
             self.assertEqual(
-                [(each.code, each.about) for each in diagnose(view, [])], [("other_board", "ab01")]
+                [(each.code, each.about) for each in diagnose(Evidence(view))[0]], [("other_board", "ab01")]
             )
 
     def test_sentence_depends_on_where_the_running_voters_are(self):
@@ -115,7 +115,7 @@ class ToleranceTests(SynchronousTestCase):
             roster=Roster("board", "a", machines),
             local_servers=[{"name": "server1", "ready": True, "roles": roles}],
         )
-        (finding,) = diagnose(view, [])
+        (finding,) = diagnose(Evidence(view))[0]
         self.assertEqual((finding.code, finding.command), ("machine_silent", ("remove-machine", "c")))
 
     def test_only_the_removal_of_a_running_replacement_needs_confirmation(self):

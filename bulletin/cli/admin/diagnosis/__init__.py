@@ -1,0 +1,15 @@
+"""Decides what ``doctor`` says about a board.
+
+The absence of known faults proves nothing, so each promise needs evidence. Its check yields a `Finding` if the
+evidence is against it, and an `Unchecked` if there is none. Only a board with neither is well.
+
+::
+
+    evidence        collects the evidence; ``broker_probe`` asks another machine which board it serves
+    verdicts        the two results of a check
+    report          runs all checks, and orders their results
+    presence        every expected machine, server and role answers as part of this board
+    copies          every server has the latest posts and all attachments, and etcd and S3 work
+    clocks          the clocks agree
+    room            there is room on the disks and under the board-wide limits
+"""

@@ -1,0 +1,52 @@
+"""Checks that the clocks agree."""
+
+from collections.abc import Iterator
+from typing import Final
+
+from bulletin.cli.admin.diagnosis.evidence import Evidence
+from bulletin.cli.admin.diagnosis.verdicts import Finding, Unchecked, Verdict
+from bulletin.core.clocks import RoundResult, SyncState
+from bulletin.core.errors import N_
+
+CLOCK_ERROR_SECONDS_MAX: Final = 0.5
+"""The tolerated clock error. The alert ``BulletinClockUncertain`` uses the same threshold."""
+
+MACHINE_CLOCK_ERROR_SECONDS_MAX: Final = 60.0
+"""The tolerated error of a machine's own clock. The board corrects it, but only while most machines are right."""
+
+
+def check_clocks(evidence: Evidence) -> Iterator[Verdict]:
+    cluster = evidence.cluster
+    clocks = () if cluster.clocks is None else cluster.clocks.clocks
+    measured = {clock.name for clock in clocks if clock.machine is not None}
+    for server in cluster.working_servers:
+        if server.name not in measured:
+            yield Unchecked(N_("the clock of {server}"), server.name)
+    alive = {server.name for server in cluster.servers if server.answers}
+    for clock in clocks:
+        if clock.name not in alive:
+            continue
+        # A server that has just started reports its first correction only in the next round.
+        is_new = clock.state is SyncState.NEVER and clock.standing not in {
+            RoundResult.SLOW,
+            RoundResult.SILENT,
+        }
+        if abs(clock.left) > CLOCK_ERROR_SECONDS_MAX:
+            template = N_(
+                "The clock of {server} is off by {seconds:.1f} s and is being corrected gradually. To "
+                "correct it immediately, restart the server. Also check the system clock of its machine."
+            )
+            yield Finding("clock", clock.name, template, {"seconds": abs(clock.left)})
+        elif clock.machine is not None and abs(clock.machine) > MACHINE_CLOCK_ERROR_SECONDS_MAX:
+            template = N_(
+                "The machines' clocks disagree: that of {server} differs from the reference service's time by "
+                "{minutes:.0f} min. Check the date on every machine, and run an NTP client on each."
+            )
+            yield Finding("clock", clock.name, template, {"minutes": abs(clock.machine) / 60})
+        elif clock.state is not SyncState.IN_STEP and not is_new:
+            template = N_(
+                "The clock of {server} is not being synchronized. Check the network between its machine "
+                "and the reference service, then read the log of bulletin-reference (logs/reference.log on "
+                "a single-machine board)."
+            )
+            yield Finding("clock", clock.name, template)

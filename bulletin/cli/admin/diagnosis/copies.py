@@ -1,0 +1,60 @@
+"""Checks that every server holds a current copy of the posts and attachments, and that etcd and S3 work."""
+
+from collections.abc import Iterator
+
+from bulletin.cli.admin.attachment_copies import copy_problems, uses_bucket
+from bulletin.cli.admin.cluster_view import (
+    ServerRow,
+)
+from bulletin.cli.admin.diagnosis.evidence import Evidence
+from bulletin.cli.admin.diagnosis.verdicts import Finding, Unchecked, Verdict
+from bulletin.cli.admin.tolerance import LAG_ENTRIES_MAX
+from bulletin.core.errors import N_
+
+
+def check_copies(evidence: Evidence) -> Iterator[Verdict]:
+    cluster = evidence.cluster
+    for server in cluster.working_servers:
+        yield from _check_log(evidence, server)
+        if server.files_missing is None:
+            yield Unchecked(N_("whether {server} has all attachments"), server.name)
+    yield from (Finding(*problem) for problem in copy_problems(cluster))
+    yield from _check_bucket(evidence)
+    if cluster.uses_etcd:
+        yield from _check_etcd(evidence)
+
+
+def _check_log(evidence: Evidence, server: ServerRow) -> Iterator[Verdict]:
+    commit, behind = evidence.cluster.commits.get(server.name), server.behind or 0
+    lacking = 0 if commit is None else evidence.commit - commit
+    if behind > LAG_ENTRIES_MAX or lacking > 0:
+        template = N_(
+            "{server} is {entries} entries behind the leader. Check its disk, its CPU and its network."
+        )
+        yield Finding("behind", server.name, template, {"entries": max(behind, lacking)})
+    elif commit is None:
+        yield Unchecked(N_("whether {server} has the latest posts"), server.name)
+
+
+def _check_bucket(evidence: Evidence) -> Iterator[Verdict]:
+    states = evidence.cluster.local_servers
+    for state in states:
+        probed = evidence.probe.get("files_failure") if state is states[0] else None
+        if failure := probed or state.get("files_failure"):
+            template = N_("{server} could not use the S3 store for attachments ({reason}). {problem}")
+            values = {"reason": failure["reason"], "problem": failure["hint"]}
+            yield Finding("files_unavailable", state["name"], template, values)
+    if not evidence.probe and any(uses_bucket(evidence.cluster, state["name"]) for state in states):
+        yield Unchecked(N_("the S3 store"), is_transient=False)
+
+
+def _check_etcd(evidence: Evidence) -> Iterator[Verdict]:
+    if not evidence.probe:
+        yield Unchecked(N_("the members of etcd"), is_transient=False)
+    template = N_(
+        "The etcd member {server} serves no requests ({reason}). Start it, or read its log. If it was removed, "
+        "take it out of --log."
+    )
+    for member, reason in evidence.probe.get("etcd", {}).items():
+        if reason is not None:
+            yield Finding("etcd", member, template, {"reason": reason})

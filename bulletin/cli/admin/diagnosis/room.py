@@ -1,0 +1,90 @@
+"""Checks that there is room on the disks, and under the board-wide limits."""
+
+from collections.abc import Iterator
+from typing import Final
+
+from bulletin.cli.admin.attachment_copies import uses_bucket
+from bulletin.cli.admin.cluster_view import (
+    ClusterView,
+    ServerRow,
+)
+from bulletin.cli.admin.diagnosis.evidence import Evidence
+from bulletin.cli.admin.diagnosis.verdicts import Finding, Unchecked, Verdict
+from bulletin.core.errors import N_
+from bulletin.core.limits import MIB, UPLOAD_FREE_BYTES_MIN
+from bulletin.core.server.blobs.room import SUCCESSOR_FREE_BYTES_MIN
+from bulletin.storage.backup_room import ROOM_WITH_BUCKET_BYTES
+
+LIMIT_WARNING_FRACTION: Final = 0.9
+
+FREE_INODES_MIN: Final = 2000
+"""An attachment of 100 MiB takes over a thousand files."""
+
+_LIMITS: Final = {
+    "users": N_("The board has {used} of at most {limit} users. Restrict who may join, or plan a new board."),
+    "channels": N_("The board has {used} of at most {limit} channels. Delete those that are not needed."),
+    "groups": N_(
+        "The board has {used} of at most {limit} group conversations. Ask their members to leave old ones."
+    ),
+    "files": N_(
+        "The board has had {used} of at most {limit} uploads, including deleted ones. Plan a new board."
+    ),
+    "items": N_(
+        "The board has {used} of at most {limit} reactions, votes, memberships and other settings. Delete old "
+        "channels, or limit how long they keep posts."
+    ),
+    "shared_quota": N_(
+        "Users without a password have used {used} of the {limit} bytes that they share for attachments. Raise "
+        "that quota, or delete attachments."
+    ),
+}
+
+
+def check_room(evidence: Evidence) -> Iterator[Verdict]:
+    for server in evidence.cluster.servers:
+        if server.answers:
+            yield from _check_disk(evidence.cluster, server)
+    if evidence.free_inodes is not None and evidence.free_inodes < FREE_INODES_MIN:
+        template = N_(
+            "This machine's disk has only {number} free inodes. Delete other programs' files there."
+        )
+        yield Finding("inodes", "board", template, {"number": evidence.free_inodes})
+    for name, template in _LIMITS.items() if evidence.probe else ():
+        used, limit = evidence.probe["limits"][name]
+        if limit and used >= LIMIT_WARNING_FRACTION * limit:  # a quota of 0 forbids uploads on purpose
+            yield Finding("limit", name, template, {"used": used, "limit": limit})
+    if not evidence.probe:
+        yield Unchecked(N_("the board-wide limits"), is_transient=False)
+
+
+def is_nearly_full(server: ServerRow) -> bool:
+    """Return whether a server's disk is about to refuse posts, or does so already."""
+    return server.free is not None and server.free < ROOM_WITH_BUCKET_BYTES
+
+
+def _check_disk(cluster: ClusterView, server: ServerRow) -> Iterator[Verdict]:
+    name = server.name
+    if server.free is None or server.used is None:
+        yield Unchecked(N_("the disk space of {server}"), name)
+    elif server.free < server.used:
+        template = N_(
+            "The disk of {server} has {free} MiB free, but a snapshot of its data may need {used} MiB. "
+            "Free some disk space."
+        )
+        yield Finding("disk_space", name, template, {"free": server.free // MIB, "used": server.used // MIB})
+    elif server.free < UPLOAD_FREE_BYTES_MIN and server.problem is None and not uses_bucket(cluster, name):
+        template = N_(
+            "The disk of {server} has {free} MiB free, too little to accept uploads as the leader. They "
+            "are refused unless another server has room and can take over. Free disk space until {needed} MiB are available."
+        )
+        yield Finding(
+            "disk_space",
+            name,
+            template,
+            {"free": server.free // MIB, "needed": SUCCESSOR_FREE_BYTES_MIN // MIB},
+        )
+    elif is_nearly_full(server) and server.problem is None:
+        template = N_(
+            "The disk of {server} has {free} MiB free, and will soon refuse posts. Free some disk space."
+        )
+        yield Finding("disk_space", name, template, {"free": server.free // MIB})
