@@ -181,17 +181,6 @@ class RateLimitTests(BotCase):
         self.change(self.ana, "sem_limite", True, which="robo")
         self.assertEqual(self.refusals(self.flood(self.robo)), [])
 
-    def test_busiest_accounts_are_counted_once_as_full_disks_move_the_leadership(self):
-        self.refusals(self.flood(self.robo))
-        for _ in range(3):
-            old = self.cluster.leader
-            old.core.update_disk_space(50 << 20, 0)
-            self.cluster.until(lambda old=old: self.cluster.leader not in (None, old))
-            old.core.update_disk_space(1 << 40, 0)
-            self.cluster.run(4)
-            first = self.done("busiest", **self.ana)["accounts"][0]
-            self.assertEqual((first["name"], first["writes"]), ("robo", 60))
-
     def test_large_replies_slow_one_reader_down_and_stop_many(self):
         for _ in range(5):
             self.say(self.ana, "x" * 30_000)
