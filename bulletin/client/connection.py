@@ -161,7 +161,7 @@ class BoardConnection:
         self.on_change_notice: Callable[[publications.ChangeNotice], object] | None = None
         """Called with each change notice, while a stream is followed. Notices may be lost."""
         self.proxies = settings.proxies
-        """The configured proxies, except those next to a configured broker of another board."""
+        """The configured proxies, except those next to a configured broker of another board, or else the learned ones."""
         self.on_proxies_change: Callable[[], object] | None = None
         self.wait: Callable[[Deferred[Any]], Awaitable[Any]] = lambda deferred: deferred
         """The function that makes a Deferred awaitable by the application, e.g. as an asyncio future."""
@@ -396,10 +396,13 @@ class BoardConnection:
 
     def _use_proxies(self, learned: tuple[str, ...], foreign_brokers: tuple[str, ...]) -> None:
         before, self._learned_proxies = self.proxies, learned
-        self.proxies = tuple(
-            proxy
-            for proxy in self.settings.proxies
-            if not any(is_port_above(proxy, broker, PROXY_PORT_OFFSET) for broker in foreign_brokers)
+        self.proxies = (
+            tuple(
+                proxy
+                for proxy in self.settings.proxies
+                if not any(is_port_above(proxy, broker, PROXY_PORT_OFFSET) for broker in foreign_brokers)
+            )
+            or learned
         )
         self._connect_subscribers()
         if self.proxies != before and self.on_proxies_change is not None:

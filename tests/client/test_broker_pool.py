@@ -178,7 +178,7 @@ class BrokerPoolTests(SynchronousTestCase):
         self.connect(NAMED, MachineList("empty"))
         self.connect(TWO, MachineList("board", TWO))
         self.call()
-        self.assertEqual((self.asked_within(10), self.link.proxies), ([TWO], ()))
+        self.assertEqual((self.asked_within(10), self.link.proxies), ([TWO], default_proxy_endpoints([TWO])))
 
     def test_health_url_needs_a_leader_and_enough_machines(self):
         request = DummyRequest([])

@@ -1,5 +1,6 @@
 """Back up, restore and rescue a real board."""
 
+import json
 import tempfile
 from pathlib import Path
 from threading import Event, Thread
@@ -85,6 +86,12 @@ class BackupTests(SynchronousTestCase):
         self.assertEqual(posts, self.posts(old)[: len(posts)])
         self.post(self.caller(new))
         self.assertEqual(self.acknowledged, len(posts) + 1)
+
+        def count_voters():
+            rows = run("bulletin-admin", "--json", "--data", new.folder, "servers").stdout.splitlines()
+            return sum(json.loads(row)["votes"] for row in rows)
+
+        until(lambda: count_voters() == 3, "the learners are promoted", TIMEOUT_SECONDS)
 
     def test_rescue_recovers_all_posts_from_one_surviving_disk(self):
         board = self.board("board")

@@ -38,5 +38,5 @@ def suggest_cleanup(admin: Admin) -> None:
     template = N_(
         "If one account has flooded the disk, mute it and delete its posts of the last day: {command}"
     )
-    words = ("users", admin.show.translate(N_("NAME")), "mute", "1d", "--delete-recent")
+    words = ("users", "--delete-recent", admin.show.translate(N_("NAME")), "mute", "1d")
     admin.show.say(template, command=admin.command(*words))

@@ -18,6 +18,7 @@ from bulletin.core.clocks import RoundResult, SyncState
 from bulletin.core.limits import MIB
 from bulletin.core.server.bootstrap import NAME_TAKEN
 from bulletin.core.server.status import DISK_TOO_SLOW
+from bulletin.core.wire.machines import MachineList
 from bulletin.core.wire.reference import (
     NO_BROKER,
     ClockRow,
@@ -27,6 +28,7 @@ from bulletin.core.wire.reference import (
     ServerHealth,
 )
 from bulletin.i18n import Language, UserError
+from bulletin.roles.machine.roster import Machine, Roster
 from bulletin.runtime.option_types import HostPort
 
 SERVERS = tuple(
@@ -211,3 +213,53 @@ class FindingTests(SynchronousTestCase):
     def test_role_that_is_not_ready_is_reported(self):
         reports = [HealthReport("web", HostPort("h", 1), answers=True, problem="The board does not answer.")]
         self.assertEqual(self.findings(reports=reports), [("role_not_ready", "web")])
+
+
+class EvidenceTests(SynchronousTestCase):
+    """What is hard to bring about on the real boards of ``tests.processes.doctor_table``."""
+
+    def verdict(self, rows=None, view=None, **changes):
+        """Return the codes of the findings, and the number of unchecked promises, for a changed healthy board."""
+        servers = [attrs.evolve(each, **{"files_missing": 0} | (rows or {})) for each in SERVERS]
+        clocks = attrs.evolve(CLOCKS, clocks=tuple(attrs.evolve(each, machine=0.0) for each in CLOCKS.clocks))
+        local = [state(broker=True) | {"ready": True}]
+        cluster = ClusterView(local, "tcp://r:5560", clocks, servers, commits=dict.fromkeys("abc", 7))
+        limits = dict.fromkeys(("users", "channels", "groups", "files", "items", "shared_quota"), (1, 10))
+        healthy = Evidence(attrs.evolve(cluster, **view or {}), probe={"limits": limits}, commit=7)
+        findings, unchecked = diagnose(attrs.evolve(healthy, **changes))
+        return [each.code for each in findings], len(unchecked)
+
+    def test_board_is_well_only_with_evidence_for_each_promise(self):
+        etcd = {"votes": False}
+        for changes, expected in (
+            ({}, ([], 0)),
+            ({"rows": {"answers": None}}, ([], 3)),
+            ({"rows": {"free": None}}, ([], 3)),
+            ({"rows": {"files_missing": None}}, ([], 3)),
+            ({"view": {"clocks": CLOCKS}}, ([], 3)),
+            ({"view": {"commits": {"a": 7, "b": 6}}}, (["behind"], 1)),
+            ({"probe": {}}, ([], 1)),
+            ({"free_inodes": 5}, (["inodes"], 0)),
+            ({"expected_machines": 4}, (["machines_missing"], 0)),
+            ({"rows": etcd}, ([], 1)),
+            ({"rows": etcd, "expected_servers": 3}, ([], 0)),
+            ({"rows": etcd, "stopped": [Path("d")]}, (["server_silent"], 1)),
+            ({"rows": etcd | {"leads": False}}, (["no_leader"], 1)),
+        ):
+            self.assertEqual(self.verdict(**changes), expected, changes)
+
+    def test_missing_machine_is_reported_by_what_answers_at_its_address(self):
+        machines = Machine("1", 1, "one", 5555, (1,)), Machine("4", 4, "two", 5555, (4,))
+        view = {"roster": Roster("board", "4", machines)}
+        for answer, code in (
+            (None, "machine_silent"),
+            (MachineList("board", "tcp://one:5555"), "machine_silent"),
+            (MachineList("board"), "stray_machine"),
+            (MachineList("other"), "stray_machine"),
+        ):
+            self.assertEqual(self.verdict(view=view, brokers={"one": answer}), ([code], 0))
+        local = state(broker=True) | {"ready": True}
+        local["roles"][0]["address"] = (
+            "tcp://one:5556"  # its broker works, but the leader has dropped its learner
+        )
+        self.assertEqual(self.verdict(view=view | {"local_servers": [local]}), (["server_silent"], 0))

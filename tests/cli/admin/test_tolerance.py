@@ -4,6 +4,7 @@ import attrs
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.cli.admin.cluster_view import ClusterView, ServerRow
+from bulletin.cli.admin.diagnosis.evidence import Evidence
 from bulletin.cli.admin.diagnosis.report import diagnose
 from bulletin.cli.admin.machines import find_machine, is_running_replacement
 from bulletin.cli.admin.tolerance import describe_tolerance

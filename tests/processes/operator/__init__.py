@@ -12,6 +12,9 @@ described in ``docs/internals/testing.md``.
     faults                   partitions, power cuts and returning machines
     backups                  actions: backup, restore, rescue
     copies                   actions: clones, moves and rollbacks of a data directory
+    strays                   actions: a machine returns as a second board
+    wrong_date, small_disk   actions: posts under a wrong date; a backup that doesn't fit
+    diagnosis                checks ``doctor`` against the truth
     membership               actions: joins, removals, new addresses
     refusals                 commands that must be refused, and change nothing
     tolerance                tries the losses that the board claims to tolerate

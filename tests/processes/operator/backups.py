@@ -71,8 +71,16 @@ def restore_in_place(site, host, rng):
     board = host.board
     site.notes[board].votes = None
     site.notes[board].to_remove.append(host.address)
-    host.erase()
-    _restore_on(site, host, board, rng)
+    if rng.random() < 0.5:
+        host.erase()
+        _restore_on(site, host, board, rng)
+        return
+    host.stop()
+    site.found_board(host, site.notes[board].backed_up)
+    words = ("restore", "--yes", backups_of(site, board))
+    _interrupt_sometimes(host, words, rng)
+    host.must(*words)
+    host.must_start()
 
 
 def _restore_on(site, host, board, rng):

@@ -1,6 +1,7 @@
 """Known bugs that the campaign must find. Run as a module, this is the ``bulletin`` command with one of them.
 
-The supervisor forks the roles, so they have the bug too.
+The supervisor forks the roles, so they have the bug too. The actions ``rescue-minority``, ``join-copy`` and
+``backup-cut-off`` find one each.
 """
 
 import sys

@@ -7,7 +7,18 @@ generator of its own, so an outcome that depends on timing doesn't shift the cho
 from collections import Counter
 from random import Random
 
-from tests.processes.operator import backups, copies, faults, membership, refusals, tolerance
+from tests.processes.operator import (
+    backups,
+    copies,
+    diagnosis,
+    faults,
+    membership,
+    refusals,
+    small_disk,
+    strays,
+    tolerance,
+    wrong_date,
+)
 from tests.processes.operator.ledger import require
 from tests.processes.operator.recovery import check_posts, recover
 from tests.processes.operator.writers import CHANNEL, USER
@@ -29,6 +40,7 @@ class State:
         self.settled = site.is_settled(board)
         self.calm = self.settled and site.is_whole(board)
         self.dispensable = self.settled and site.is_dispensable(host)
+        self.was_first = host.early_snapshot is not None
         self.backed_up = site.notes[board].backed_up is not None
 
 
@@ -39,6 +51,7 @@ def on_board(action):
 ACTIONS = {
     "backup": (backups.back_up, lambda it: it.running),
     "backup-cut-off": (backups.back_up_cut_off, lambda it: it.calm and it.dispensable),
+    "backup-no-room": (small_disk.back_up_without_room, lambda it: it.calm),
     "restore": (on_board(backups.restore), lambda it: it.backed_up and it.spares),
     "restore-in-place": (backups.restore_in_place, lambda it: it.backed_up and it.dispensable),
     "rescue": (backups.rescue, lambda it: it.settled),
@@ -48,6 +61,10 @@ ACTIONS = {
     "start-copy": (copies.start_copy, lambda it: it.calm and it.spares),
     "move": (copies.move, lambda it: it.calm and it.spares and it.size > 1),
     "roll-back": (copies.roll_back, lambda it: it.calm and (it.size == 1 or it.dispensable)),
+    "roll-back-first": (strays.roll_back_first, lambda it: it.calm and it.dispensable and it.was_first),
+    "reinstall": (strays.reinstall, lambda it: it.calm and it.dispensable),
+    "wrong-date": (on_board(wrong_date.post_under_wrong_date), lambda it: it.calm),
+    "doctor": (diagnosis.lose_and_ask, lambda it: it.calm and it.size > 1),
     "join": (membership.join, lambda it: it.running and it.spares and it.size < MEMBERS_MAX),
     "join-two": (on_board(membership.join_two), lambda it: it.calm and it.spares > 1 and it.size < 3),
     "remove": (membership.remove, lambda it: it.settled and it.any_running and it.size > 1),

@@ -51,6 +51,8 @@ class Host(Machine):
         """The only board that this machine's page may write to."""
         self.is_retired = False
         """Whether it was removed from its board, or has moved to another machine. It must then stop by itself."""
+        self.early_snapshot = None
+        """A copy of its data from before its first ``add-machine``, if it was the first machine of its board."""
         self.start_options = ("--open",)
         """The options of the next start. They are kept until a start succeeds."""
 
@@ -166,6 +168,13 @@ class Host(Machine):
                 roles = self.role_pids()
                 self.pull_the_plug()
                 wait_for(lambda: all(map(has_exited, roles)), f"the roles of {self} to die")
+
+    def server_pids(self):
+        return [
+            pid
+            for pid in self.role_pids()
+            if Path(f"/proc/{pid}/comm").read_text().startswith("board-server")
+        ]
 
     @contextmanager
     def frozen(self, pids):

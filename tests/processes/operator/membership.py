@@ -15,6 +15,9 @@ def invite(site, host, rng):
     is_whole = site.is_whole(host.board)
     if is_whole:
         site.wait_for_posts(site.members(host.board))
+    if not (host.data / "machines.json").exists():
+        host.early_snapshot = host.home / f"alone-until-{site.elapsed():.1f}"
+        host.copy_data(host.early_snapshot)
     is_interrupted, delay = rng.random() < 0.2, interruption_delay(rng, 1.0)
     if is_interrupted:
         host.interrupt(("add-machine",), delay)

@@ -4,8 +4,8 @@ import time
 
 from bulletin.torture.waiting import until
 from tests.processes.machines import TIMEOUT_SECONDS, TOLERANT, wait_for
+from tests.processes.operator.diagnosis import ALL_IS_WELL, findings_of
 from tests.processes.operator.faults import bring_back
-from tests.processes.operator.host import records
 from tests.processes.operator.membership import rejoin
 
 OTHER_BOARD = "other_board"
@@ -55,19 +55,12 @@ def _bring_back_all(site):
         bring_back(site, host)
 
 
-def _findings(host):
-    """Return the doctor's findings. A doctor that can't examine the board counts as one."""
-    done = host.run("--json", "doctor")
-    findings = [each for each in records(done) if "code" in each]
-    return findings or [{"code": "failed", "description": done.stdout + done.stderr}] * bool(done.returncode)
-
-
 def _require_rivals_named(site, board):
     notes = site.notes[board]
     rivals = [host for host in notes.rivals if host.address in notes.to_remove and host.is_running]
     for host in (*rivals, *site.members(board)[:1]) if rivals else ():
         wait_for(
-            lambda host=host: any(each["code"] == OTHER_BOARD for each in _findings(host)),
+            lambda host=host: any(each["code"] == OTHER_BOARD for each in findings_of(host)),
             f"the doctor on {host} to name the other board",
         )
     notes.rivals.clear()
@@ -76,7 +69,7 @@ def _require_rivals_named(site, board):
 def _follow_manual(site, board, rng):
     notes = site.notes[board]
     for host in notes.stale:
-        if any(STALE in each["description"] for each in _findings(host)):
+        if any(STALE in each["description"] for each in findings_of(host)):
             site.release(host)
             notes.stale = []
             rejoin(site, host, board, rng)
@@ -96,11 +89,11 @@ def _require_health(site, board):
     members, findings = site.members(board), []
 
     def is_healthy():
-        findings[:] = [each for each in _findings(members[0]) if each["code"] != OTHER_BOARD]
-        for finding in findings:
-            if finding["code"] == "no_vote" and len(members) == 1:  # as after the rescue of three servers
-                members[0].type("add", finding["about"])
-        return not findings
+        reported = findings_of(members[0])
+        findings[:] = [each for each in reported if each["code"] != OTHER_BOARD]
+        if [each["code"] for each in findings] == ["no_vote"] and len(members) == 1:
+            members[0].type("add", findings[0]["about"])  # a lone learner isn't promoted automatically
+        return not findings and (reported or ALL_IS_WELL in members[0].run("doctor").stdout)
 
     until(
         is_healthy, lambda: f"a healthy {board}; the doctor on {members[0]} says {findings}", TIMEOUT_SECONDS

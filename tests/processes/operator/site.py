@@ -101,7 +101,7 @@ class Site:
 
     def assign(self, host, board):
         self.say(f"{host} ({host.address}) now belongs to {board}")
-        host.board = board
+        host.board, host.early_snapshot = board, None
         if host.client is None:
             self.replace_client(host)
 

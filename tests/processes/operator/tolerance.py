@@ -2,7 +2,9 @@
 
 import re
 import time
-from pathlib import Path
+
+from tests.processes.operator.diagnosis import ALL_IS_WELL
+from tests.processes.operator.ledger import require
 
 MACHINES = re.compile(r"tolerates the loss of any (\d+) machine")
 SERVERS = re.compile(r"tolerates the loss of (\d+) server")
@@ -19,6 +21,8 @@ def try_tolerance(site, host, rng):
     said = host.type(command).stdout
     site.say(f"{host} says: {said.strip().rpartition(chr(10))[2]}")
     members = site.members(board)
+    if len(members) > 1 and site.is_settled(board) and any(it.is_cut or not it.is_running for it in members):
+        require(ALL_IS_WELL not in said, f"the doctor on {host} overlooks a lost machine")
     order = rng.sample(members, len(members))
     if claim := MACHINES.search(said):
         # The working machines come first, since losing another one would prove nothing.
@@ -27,11 +31,7 @@ def try_tolerance(site, host, rng):
             victim.power_off()
         site.wait_for_posts(members, any)
     elif claim := SERVERS.search(said):
-        servers = [
-            pid
-            for pid in host.role_pids()
-            if Path(f"/proc/{pid}/comm").read_text().startswith("board-server")
-        ]
+        servers = host.server_pids()
         site.say(f"{claim[1]} of the servers on {host} hang")
         with host.frozen(rng.sample(servers, int(claim[1]))):  # the supervisor would restart a killed one
             site.wait_for_posts(members, any)

@@ -35,7 +35,7 @@ _LIMITS: Final = {
     ),
     "shared_quota": N_(
         "Users without a password have used {used} of the {limit} bytes that they share for attachments. Raise "
-        "that quota, or delete attachments."
+        "that quota with 'limits --open-space', or delete attachments."
     ),
 }
 
