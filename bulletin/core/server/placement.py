@@ -1,6 +1,6 @@
 """The leader's rules for votes: three machines have one each, and a recovered board gets back to three voters.
 
-The rules keep no state, so any leader can continue at any step. It promotes before it demotes, so the board
+The rules keep no state, so any leader can continue at any step. A leader promotes before it demotes, so the board
 never has fewer voters than it began with, or than three. It never changes the vote of a *pinned* server, which
 is one whose vote an administrator has set.
 """

@@ -17,7 +17,7 @@ def check_copies(evidence: Evidence) -> Iterator[Verdict]:
     for server in cluster.working_servers:
         yield from _check_log(evidence, server)
         if server.files_missing is None:
-            yield Unchecked(N_("whether {server} has all attachments"), server.name)
+            yield Unchecked(N_("the attachments on {server}"), server.name)
     yield from (Finding(*problem) for problem in copy_problems(cluster))
     yield from _check_bucket(evidence)
     if cluster.uses_etcd:
@@ -33,7 +33,7 @@ def _check_log(evidence: Evidence, server: ServerRow) -> Iterator[Verdict]:
         )
         yield Finding("behind", server.name, template, {"entries": max(behind, lacking)})
     elif commit is None:
-        yield Unchecked(N_("whether {server} has the latest posts"), server.name)
+        yield Unchecked(N_("the replication lag of {server}"), server.name)
 
 
 def _check_bucket(evidence: Evidence) -> Iterator[Verdict]:

@@ -185,7 +185,7 @@ def _check_server(cluster: ClusterView, server: ServerRow) -> Iterator[Verdict]:
     elif server.answers is False:
         yield from _check_silent_server(cluster, server)
     elif server.answers is None:
-        yield Unchecked(N_("whether {server} is running"), name)
+        yield Unchecked(N_("the state of {server}"), name)
     # A restored or rescued board starts with one voter. A board with its log in etcd has none.
     if (
         server.answers
