@@ -17,6 +17,9 @@ from bulletin.storage.s3_address import S3Address
 
 SYSTEMD_BOARD_DIRECTORY: Final = Path("/var/lib/bulletin/board")
 
+_COMPOSE_START: Final = ("docker", "compose", "up", "-d", "--wait")
+_SYSTEMD_START: Final = ("sudo", "systemctl", "start", "bulletin.target")
+
 _NEW_ETCD_NAME: Final = N_(
     "etcd may still hold the old board's data. To keep the new board apart from it, start all"
     " servers with an unused NAME in this option: --log etcd://HOST/NAME"
@@ -40,7 +43,7 @@ def print_next_steps(
             )
         if server.name.startswith(DIRECTORY_PREFIX):
             show.say(N_("Start all services. With Docker Compose:"))
-            show.line("  docker compose up -d --wait")
+            show.line("  " + shlex.join(_COMPOSE_START))
         else:
             _print_server_steps(admin, server, name)
     show.say(_NEW_ETCD_NAME if uses_etcd else N_("Once three servers run, they become voters by themselves."))
@@ -50,7 +53,7 @@ def _print_board_steps(admin: Admin, data: Path, files: S3Address | None) -> Non
     show = admin.show
     if data == SYSTEMD_BOARD_DIRECTORY:
         show.say(N_("Start the board:"))
-        show.line("  sudo systemctl start bulletin.target")
+        show.line("  " + shlex.join(_SYSTEMD_START))
     else:
         options = () if files is None else ("--files", shlex.quote(str(files)))
         show.say(N_("Start it, with the options that the old board had. For a rehearsal, add --no-push:"))
