@@ -9,7 +9,7 @@ batch, so that a server that rebuilds its index still has CPU time for posts.
 import contextlib
 import time
 from collections import deque
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Iterator
 from functools import partial
 from itertools import islice
 from typing import Any, Final
@@ -58,6 +58,11 @@ SEARCH_CPU_SECONDS_MAX: Final = 0.75
 
 Unless the machine is busy, the refusal then reaches the broker before that resends the search to another server.
 """
+
+PURGE_DELAY_SECONDS: Final = 30.0
+PURGE_DELAY_SECONDS_MAX: Final = 1800.0
+PURGE_DELAY_FACTOR: Final = 100
+"""Purging deleted words rewrites the index. So it waits this many times as long as it took last, within those bounds."""
 
 REBUILD_DELAY_SECONDS: Final = 600.0
 """If a rebuilt index fails too, the next rebuild is delayed by this long."""
@@ -125,6 +130,11 @@ class Searcher:
         """Batches of rows that were written to the tables, and not yet checked for posts to index."""
         self._indexed = 0
         """The number of posts indexed since the index was last up to date."""
+        self._purge: Iterator[None] | None = None
+        """The remaining steps of the purge of deleted words that is scheduled or running."""
+        self._purge_at = 0.0
+        self._purge_seconds = 0.0
+        """The time that the steps of the latest purge took."""
         self.worker: Final = Worker("bulletin-search", environment, call_from_thread, failed, self._idle)
 
     # Called in the reactor thread
@@ -162,10 +172,28 @@ class Searcher:
             return None
         started_at = self._monotonic()
         if started_at >= self._next_run_at:
-            more = self._index_batch()
+            more = self._index_batch() | self._purge_step()
             now = self._monotonic()
             self._next_run_at = now + (PAUSE_FACTOR * (now - started_at) if more else INDEX_INTERVAL_SECONDS)
         return max(0.0, self._next_run_at - started_at)
+
+    def _purge_step(self) -> bool:
+        """Schedule or continue the purge of deleted words, and return whether its next step is due."""
+        now = self._monotonic()
+        if self._purge is None and self._index is not None and self._index.has_deleted_words:
+            delay = max(PURGE_DELAY_SECONDS, PURGE_DELAY_FACTOR * self._purge_seconds)
+            self._purge, self._purge_seconds = self._index.purge(), 0.0
+            self._purge_at = now + min(delay, PURGE_DELAY_SECONDS_MAX)
+        if self._purge is None or now < self._purge_at or not self._has_free_space():
+            return False
+        try:
+            next(self._purge)
+        except StopIteration:
+            self._purge = None
+        except IndexUnusable as error:
+            self._discard_index(error)
+        self._purge_seconds += self._monotonic() - now
+        return self._purge is not None
 
     def _index_batch(self) -> bool:
         """Index one batch of posts if possible, and return whether more remain."""
@@ -295,7 +323,7 @@ class Searcher:
     def _close_index(self) -> None:
         if self._index is not None:
             self._index.close()
-            self._index = None
+            self._index = self._purge = None
 
     def _notify_once(self, notice: str) -> None:
         """Send a notice to the operator, unless an earlier one still applies."""

@@ -5,6 +5,7 @@ here is derived from the tables.
 """
 
 import contextlib
+import json
 import os
 import unicodedata
 from collections.abc import Callable, Iterable, Iterator, Mapping
@@ -28,6 +29,9 @@ P = ParamSpec("P")
 T = TypeVar("T")
 
 _CACHE_KIB: Final = 4096
+_MERGE_PAGES: Final = 200
+_FREE_PAGES_ZEROED: Final = 1
+"""The ``user_version`` of a file that has no free pages from before ``secure_delete`` was on."""
 _STEPS_PER_CHECK: Final = 1000
 """How often SQLite asks whether to interrupt a query. Each check has to wait for the GIL."""
 _TABLES: Final = (
@@ -88,6 +92,8 @@ class SearchIndex:
 
     def __init__(self, connection: apsw.Connection) -> None:
         self._connection = connection
+        self.has_deleted_words = True
+        """Whether a post was replaced or removed since the last purge began. That is unknown after a restart."""
 
     @classmethod
     def open(cls, path: Path, board: bytes, files: Files) -> Self:
@@ -111,7 +117,10 @@ class SearchIndex:
             for table in _TABLES:
                 connection.execute(table)
             connection.execute("INSERT INTO about VALUES (?, ?)", (VERSION, board))
-        return cls(connection)
+            connection.pragma("user_version", _FREE_PAGES_ZEROED)
+        index = cls(connection)
+        index.has_deleted_words = False
+        return index
 
     def _belongs_to(self, board: bytes) -> bool:
         try:
@@ -140,6 +149,7 @@ class SearchIndex:
         ordered = sorted(entries, key=lambda entry: entry.clock)
         connection = self._connection
         with _translate_errors(), transaction(connection):
+            self.has_deleted_words = self.has_deleted_words or self._has_any(entry.key for entry in ordered)
             connection.executemany(
                 "INSERT OR REPLACE INTO posts (rowid, key, places, words) VALUES (?, ?, ?, ?)",
                 [(entry.clock, entry.key, entry.places, entry.words) for entry in ordered],
@@ -152,6 +162,36 @@ class SearchIndex:
             recipient_index.put(connection, {entry.key: entry.recipients for entry in ordered})
             connection.executemany("INSERT OR REPLACE INTO reached VALUES (?, ?)", last_indexed.items())
 
+    def _has_any(self, keys: Iterable[int]) -> bool:
+        statement = "SELECT EXISTS (SELECT 1 FROM clocks WHERE key IN (SELECT value FROM json_each(?)))"
+        return bool(self._connection.execute(statement, (json.dumps(list(keys)),)).get)
+
+    def purge(self) -> Iterator[None]:
+        """Remove the words of deleted posts from the files, in short steps. The index can be used in between.
+
+        A contentless table only marks rows as deleted, so all its segments must be merged into a new one.
+
+        :raises IndexUnusable: the index is damaged, or the disk is full.
+        """
+        connection, command = self._connection, "INSERT INTO posts (posts, rank) VALUES (?, ?)"
+        self.has_deleted_words = False
+        with _translate_errors():
+            # FTS5 may leave a merge of one segment unfinished, or continue one from before the deletion.
+            # These options and one more segment rule both out. No query matches the row.
+            connection.executemany(command, (("usermerge", 2), ("deletemerge", 0)))
+            connection.execute("INSERT OR REPLACE INTO posts (rowid, places) VALUES (0, 'unused')")
+            connection.execute(command, ("merge", -_MERGE_PAGES))  # The sign makes it include all segments.
+            has_merged = True
+            while has_merged:
+                yield
+                before = connection.total_changes()
+                connection.execute(command, ("merge", _MERGE_PAGES))
+                has_merged = connection.total_changes() - before > 1
+            if connection.pragma("user_version") != _FREE_PAGES_ZEROED:
+                connection.execute("VACUUM")
+                connection.pragma("user_version", _FREE_PAGES_ZEROED)
+            connection.wal_checkpoint(mode=apsw.SQLITE_CHECKPOINT_TRUNCATE)
+
     def remove_posts(self, number: int, seq: int) -> None:
         """Remove a stream's posts from the index, up to and including ``seq``.
 
@@ -163,6 +203,7 @@ class SearchIndex:
                 "SELECT clock FROM clocks WHERE key BETWEEN ? AND ?", keys
             ).fetchall()
             if clocks:
+                self.has_deleted_words = True
                 self._connection.executemany("DELETE FROM posts WHERE rowid = ?", clocks)
                 self._connection.execute("DELETE FROM clocks WHERE key BETWEEN ? AND ?", keys)
                 thread_index.remove(self._connection, *keys)
@@ -254,5 +295,6 @@ def _open(path: Path, files: Files) -> apsw.Connection:
         connection.pragma("locking_mode", "exclusive")  # avoids the shared-memory file
         connection.pragma("journal_mode", "wal")
         connection.pragma("synchronous", "normal")  # syncs only at checkpoints
+        connection.pragma("secure_delete", True)
         connection.pragma("cache_size", -_CACHE_KIB)
     return connection

@@ -1,6 +1,7 @@
 """Tests search in both stores, and the life cycle of the on-disk index."""
 
 import gc
+import time
 from random import Random
 
 import apsw
@@ -179,6 +180,28 @@ class SqliteSearchTests(SearchTestsMixin, SynchronousTestCase):
         number = self.core.board.streams.by_name["geral"].number
         recent = ReceivedSince(0, frozenset({"ana"}), ((number, 0, ((3, 3),)),))
         self.assertEqual([post.seq for post in self.disk.search("", selection=recent).posts], [5, 1])
+
+    def test_deleted_edited_and_expired_words_leave_the_files(self):
+        def stored(word):
+            self.search_texts("x")  # The thread takes its next step between two queries.
+            return any(word in path.read_bytes() for path in self.disk.directory.glob("search.sqlite*"))
+
+        for name in ("INDEX_INTERVAL_SECONDS", "PURGE_DELAY_SECONDS_MAX"):
+            self.patch(search, name, 0.01)
+        self.write(*(self.core.post("geral", text) for text in ("quixote", "waldorf", "zeppelin", "fica")))
+        self.disk.stop()
+        self.disk.start()
+        for word, change in (
+            (b"zeppelin", self.core.edit("geral", 3, "")),
+            (b"waldorf", self.core.edit("geral", 2, "outra")),
+            (b"quixote", self.core.remove("geral", 1)),
+        ):
+            self.assertTrue(stored(word))
+            self.write(change)
+            deadline = time.monotonic() + 20
+            while stored(word):
+                self.assertLess(time.monotonic(), deadline, word)
+        self.assertEqual(self.search_texts("fica") + self.search_texts("outra"), ["fica", "outra"])
 
     def test_index_is_reused_after_a_restart(self):
         self.write(self.core.post("geral", "café 1"))
