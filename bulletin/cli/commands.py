@@ -487,6 +487,18 @@ command(
 
 
 command(
+    "left-posts",
+    N_("show your posts in conversations that you have left"),
+    N_(
+        "Shows your posts in private channels and group conversations that you can no longer read, newest "
+        "first. You can still delete them, with: delete CHANNEL NUMBER"
+    ),
+    options=(OLDER, limit_option(20)),
+    needs_user=True,
+)(finding.left_posts)
+
+
+command(
     "unread",
     N_("count the unread posts, or mark posts as unread or read"),
     N_(

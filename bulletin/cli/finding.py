@@ -69,6 +69,14 @@ async def mentions(host: CommandContext, **options: Any) -> None:
     _end_results(host, page, N_("Nobody has mentioned you or replied to you yet."))
 
 
+async def left_posts(host: CommandContext, **options: Any) -> None:
+    """Print the user's posts in conversations that the user has left, newest first."""
+    page = await host.board.left_posts(**options)
+    for post in page.posts:
+        host.show.post(post, stream=True)
+    _end_results(host, page, N_("You have no posts in conversations that you have left."))
+
+
 async def search(host: CommandContext, words: tuple[str, ...], **options: Any) -> None:
     """Print the posts that contain all the words, newest last."""
     page = await host.board.search(" ".join(words), **options)

@@ -228,11 +228,12 @@ class ConversationOperations(GroupOperations):
         """Delete what a user or webhook has posted in the channels in the last 24 hours. Only administrators may.
 
         :param everything: whether to delete their private messages too, and their new channels that are then empty.
-        :returns: the number of deleted posts and channels.
+        :returns: the number of deleted posts.
         """
         name, total = self.spelled(user), 0
-        while count := (await self.ask(DeleteRecent(self.user, name, everything), PostsDeleted)).count:
-            total += count
+        request = DeleteRecent(self.user, name, everything)
+        while (batch := await self.ask(request, PostsDeleted)).count or batch.more:
+            total += batch.count
         if not total and (person := await self.person(name)) and person.name != name:
             # The board accepts a misspelled name, and finds nothing.
             return await self.delete_recent(person.name, everything=everything)

@@ -202,6 +202,12 @@ class GroupOperations(ABC):
         """Return the posts that mention the user, reply to them or are in their threads, newest first. ``before`` is a Lamport clock."""
         return await self.ask(requests.ListMentions(_LEVEL, self.user, before, limit), PublishedPage)
 
+    async def left_posts(
+        self, *, before: int | None = None, limit: int = PAGE_POSTS_DEFAULT
+    ) -> PublishedPage:
+        """Return the user's posts in conversations that they have left, newest first. They can still `delete` them."""
+        return await self.ask(requests.ListLeftPosts(_LEVEL, self.user, before, limit), PublishedPage)
+
     async def unread(self) -> tuple[replies.Unread, ...]:
         """Return the user's unread posts and mentions in each channel that they have not muted."""
         return (await self.ask(requests.CountUnread(_LEVEL, self.user), replies.UnreadChannels)).channels

@@ -196,6 +196,8 @@ class BoardModel:
 
     def _run(self, requester: Requester, command: Command) -> WriteOutcome:
         refused = self.accounts.write_refusal(requester, command)
+        if refused in (Code.MUTED, Code.FORBIDDEN) and self._deletes_own_post(requester, command):
+            refused = None
         first_refusal = self._refusal_before_target(requester, command, refused)
         if first_refusal is not None:
             return WriteOutcome(first_refusal)
@@ -218,6 +220,15 @@ class BoardModel:
         if command.kind in changes:
             return changes[command.kind](requester, command)
         return self._run_naming(requester, command, refused)
+
+    def _deletes_own_post(self, requester: Requester, command: Command) -> bool:
+        """Return whether the server took a deletion for the author's. `_edit_or_delete` checks the real author."""
+        found = findings_of(command)
+        is_deletion = command.kind == CommandKind.EDIT and not command.message
+        is_author = found.author == requester.user and (
+            requester.auth is AuthMethod.TOKEN or found.has_secret
+        )
+        return is_deletion and is_author and command.revision >= Gate.AUTHORS_ALWAYS_DELETE
 
     def _run_naming(self, requester: Requester, command: Command, refused: Code | None) -> WriteOutcome:
         """Apply one of the commands that may register a name."""

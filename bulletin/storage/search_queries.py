@@ -34,6 +34,7 @@ from bulletin.core.board.search import (
     text_matches,
 )
 from bulletin.core.board.selections import (
+    ByAuthors,
     ClockRange,
     ForUser,
     Listed,
@@ -49,10 +50,10 @@ from bulletin.core.board.seq_ranges import gaps
 from bulletin.core.limits import CLOCK_MAX
 from bulletin.core.store.records import SEQ_BITS, SEQ_MAX, post_key
 from bulletin.storage import recipient_index, thread_index
+from bulletin.storage.author_scans import recent_posts, scan_posts
 from bulletin.storage.clock_order import posts_in_range
 from bulletin.storage.history import add_quoted, unread_by_sender
 from bulletin.storage.legacy_mentions import LegacyMentions
-from bulletin.storage.recent_posts import recent_posts
 from bulletin.storage.search_index import IndexEntry, SearchIndex
 from bulletin.storage.tables import read_posts, read_searchable_text, read_stream, transaction
 from bulletin.storage.uncounted import own_or_deleted
@@ -83,7 +84,7 @@ def index_entries(tables: apsw.Connection, keys: Iterable[int], legacy: LegacyMe
 
 def needs_index(query: SearchQuery) -> bool:
     """Return whether a query is for :func:`run_query`, rather than for :func:`run_without_index`."""
-    return not isinstance(query.selection, Listed | UnreadMessages | ClockRange | ReceivedSince)
+    return not isinstance(query.selection, Listed | UnreadMessages | ClockRange | ReceivedSince | ByAuthors)
 
 
 def run_query(
@@ -130,7 +131,7 @@ def run_query(
             return _counts(tables, dict.fromkeys(uncounted, 0) | mentions)
         case UnreadState():
             return unread_state(index, tables, selection, hidden, query.limit)
-        case Listed() | UnreadMessages() | ClockRange() | ReceivedSince():
+        case Listed() | UnreadMessages() | ClockRange() | ReceivedSince() | ByAuthors():
             return run_without_index(tables, query)
         case WithFiles() | None:
             return build_search_page(_matching_posts(index, tables, query, hidden), query)
@@ -146,6 +147,9 @@ def run_without_index(tables: apsw.Connection, query: SearchQuery) -> HistoryPag
         case ReceivedSince():
             with transaction(tables), closing(recent_posts(tables, query.selection)) as recent:
                 return build_search_page(recent, query)
+        case ByAuthors():
+            with transaction(tables):
+                return scan_posts(tables, query.selection, query)
         case Listed(listed):
             posts = read_posts(tables, [post_key(stream, seq) for stream, seq in listed])
             return build_search_page((post for _, post in posts if not post.deleted), query)

@@ -226,7 +226,7 @@ class PeopleTests(ConversationTestCase):
             self.assertEqual(self.values("pode_todos", "bia", "channel geral"), [who == "everybody"])
 
     def test_only_an_administrator_deletes_recent_posts_and_then_all_of_them(self):
-        self.patch(post_inspection, "RECENT_BATCH_POSTS", 2)
+        self.patch(post_inspection, "BATCH_POSTS", 2)
         for user in ("eva", "eva", "bia", "eva"):
             self.run_as(user, "publish geral oi")
         self.run_as("ana", "channel geral ban eva --delete-recent", status=1)

@@ -54,6 +54,7 @@ ENTRY_POINTS = {
     "vote": ("vote", "vote", "vote"),
     "group": ("group", "group", "group"),
     "delete_recent": ("delete_recent", "channel", "delete-recent"),
+    "left_posts": ("left_posts", "left-posts", None),
     "check_mentions": ("check_mentions", "publish", "say"),
     # Links are issued by the administration commands, and opened in a browser.
     "create_link": ("create_invitation", None, None),
@@ -64,6 +65,8 @@ ENTRY_POINTS = {
     "reset_password": ("reset_password", None, None),
     # Only `bulletin import` sends these, through the control socket.
     **dict.fromkeys(("import_user", "import_channel", "import_post", "imports"), (None, None, None)),
+    # Only `bulletin user NAME export` and `erase` send these, in the same way.
+    **dict.fromkeys(("user_posts", "audit_export", "erase_user"), (None, None, None)),
     # These fill parts of the web UI that have no counterpart in a terminal.
     "about": ("about", None, None),
     "files": ("files", None, None),

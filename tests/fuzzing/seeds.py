@@ -25,6 +25,7 @@ from bulletin.core.store import records
 from bulletin.core.store.snapshots import SnapshotChunk
 from bulletin.core.wire import (
     broker,
+    erasure_requests,
     group_requests,
     import_requests,
     peers,
@@ -107,6 +108,10 @@ OUR_REQUESTS: tuple[requests.Write | requests.Query, ...] = (
     requests.SetSetting("ana", "mencao_todos", "geral", "", True),
     group_requests.OpenGroup("ana", ("bia", "caio")),
     group_requests.DeleteRecent("ana", "bia"),
+    group_requests.ListLeftPosts(ReadLevel.LOCAL, "ana"),
+    erasure_requests.ListUserPosts(ReadLevel.LOCAL, "bia", 7),
+    erasure_requests.AuditExport("", "bia"),
+    erasure_requests.EraseUser("", "bia", (("geral", 1),)),
     poll_requests.CreatePoll("ana", "geral", "Quando?", ("sexta", "sábado"), True, False, 3, "s"),
     poll_requests.CastVote("ana", "geral", 3, (1, 2)),
     thread_requests.ListThreads(ReadLevel.LOCAL, "ana", "geral", True, 9, 5),

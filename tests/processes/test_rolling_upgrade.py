@@ -40,6 +40,9 @@ LOG_ADDITIONS = {
     "21.everything": "see DeleteRecent.first_level",
     "23": "only from add_bot",
     "24": "only from revoke_bot",
+    "25": "only from erase_user",
+    "26": "only from audit_export",
+    "findings.already_deleted": "only with 21.everything",
 }
 """The command kinds and payload fields that would crash the previous release, and why it never gets them."""
 

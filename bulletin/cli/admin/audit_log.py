@@ -103,8 +103,14 @@ _TEMPLATES: Final[dict[tuple[str, Any], str]] = {
     (settings.RATE_EXEMPT, True): N_("{by} exempted {whom} from the rate limit"),
     (settings.RATE_EXEMPT, False): N_("{by} ended the exemption of {whom} from the rate limit"),
     (settings.ALL_RECENT_DELETED, True): N_(
-        "{by} deleted the posts, private messages and new channels by {whom} of the last 24 hours: {value}"
+        "{by} deleted the posts and private messages by {whom} of the last 24 hours: {value}"
     ),
+    (settings.RECENT_DELETED, False): N_("{by} deleted the reactions by {whom} of the last 24 hours"),
+    (settings.ALL_RECENT_DELETED, False): N_(
+        "{by} deleted the reactions or new channels by {whom} of the last 24 hours"
+    ),
+    (settings.EXPORTED, True): N_("{by} exported the posts of {whom}"),
+    (settings.ERASED, True): N_("{by} erased an account"),
     (settings.BOT, True): N_("{by} added the bot {whom}"),
     (settings.BOT, False): N_("{by} revoked the token of the bot {whom}"),
     (settings.BOTS_RESERVED, True): N_("{by} let only administrators add bots"),

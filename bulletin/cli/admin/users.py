@@ -8,6 +8,7 @@ from typing import Any, Final
 from bulletin.cli.admin.command_runner import Admin, command
 from bulletin.cli.admin.control_client import fetch_settings, send_request
 from bulletin.cli.admin.links import issue_link
+from bulletin.cli.admin.personal_data import erase_user, export_user
 from bulletin.cli.moderation import DELETE_RECENT, parse_duration, report_deleted
 from bulletin.cli.output import format_time
 from bulletin.cli.parser import YES, Argument
@@ -29,7 +30,7 @@ from bulletin.core.wire.requests import (
 )
 from bulletin.i18n import UserError
 from bulletin.runtime.errors import UsageError
-from bulletin.runtime.option_types import FLAG, Option, choice
+from bulletin.runtime.option_types import DIRECTORY, FLAG, Option, choice
 from bulletin.transport.endpoints import quote_input
 
 DEVICE_NAME: Final = "bulletin-admin"
@@ -61,6 +62,10 @@ def _parse_value(action: str | None, argument: str | None) -> Value:
         if argument is None:
             raise UsageError(N_("name needs the new display name, or - to remove it"))
         return None if argument.strip() in {"", "-"} else argument.strip()
+    if action == "export":
+        if not argument:
+            raise UsageError(N_("export needs the directory to write to"))
+        return argument
     if action == "admin" and argument in {None, "no"}:
         return True if argument is None else None
     if argument is not None:
@@ -81,11 +86,15 @@ def _parse_value(action: str | None, argument: str | None) -> Value:
         "mute 2h (mute the user for that long; also 30min or 7d), mute no (unmute the user), remove (end "
         "the user's logins and roles, revoke the webhooks that they created, and reserve the name), restore "
         "(let them back in, without those), name "
-        "TEXT (change the display name; - removes it)."
+        "TEXT (change the display name; - removes it), export DIRECTORY (save everything that the user "
+        "posted), erase (permanently delete the account and all its data)."
     ),
     Argument(N_("NAME"), "name", optional=True),
     Argument(
-        N_("ACTION"), "action", choice("reset", "password", "token", *_SETTING_BY_ACTION), optional=True
+        N_("ACTION"),
+        "action",
+        choice("reset", "password", "token", "export", "erase", *_SETTING_BY_ACTION),
+        optional=True,
     ),
     Argument(N_("VALUE"), "argument", optional=True),
     options=(
@@ -113,10 +122,15 @@ async def users(
         raise UsageError(N_("--everything works only with --delete-recent"))
     if not name:
         await _list_users(admin)
-        return
-    await _apply_action(admin, name, action, value, **options)
-    if delete_recent:
-        await _delete_recent(admin, name, everything=everything)
+    elif action == "erase":
+        await erase_user(admin, name, yes=options["yes"])
+    elif action == "export":
+        await fetch_settings(admin, name)  # An unknown name is refused before the directory is created.
+        await export_user(admin, name, DIRECTORY.parse(str(value)))
+    else:
+        await _apply_action(admin, name, action, value, **options)
+        if delete_recent:
+            await _delete_recent(admin, name, everything=everything)
 
 
 async def _delete_recent(admin: Admin, name: str, *, everything: bool) -> None:
@@ -124,7 +138,7 @@ async def _delete_recent(admin: Admin, name: str, *, everything: bool) -> None:
     while True:
         reply = await send_request(admin, DeleteRecent("", name, everything))
         assert isinstance(reply, PostsDeleted)
-        if not reply.count:
+        if not (reply.count or reply.more):
             break
         total += reply.count
     report_deleted(admin.show, name, total)

@@ -165,7 +165,7 @@ class Exporter:
             async for post in self._posts(conversation):
                 paths = await self._save_attachments(conversation, post)
                 html.write(b"" if post.bulk_deleted else page.post(post, paths).encode())
-                jsonl.write(_json_line(post, paths))
+                jsonl.write(json_line(post, paths))
                 conversation.posts += not post.bulk_deleted
                 conversation.files += len(paths) - paths.count(None)
                 conversation.last = post.written
@@ -234,7 +234,7 @@ class Exporter:
         return path
 
 
-def _json_line(post: Published, paths: Sequence[PurePosixPath | None]) -> bytes:
+def json_line(post: Published, paths: Sequence[PurePosixPath | None]) -> bytes:
     """Return a post as ``--json`` prints it, with the ``path`` of each attachment in the export directory."""
     fields = to_flat_fields(post)
     for attachment, path in zip(fields.get("arquivos", ()), paths, strict=False):

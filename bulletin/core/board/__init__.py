@@ -10,6 +10,7 @@
 ``threads``                        the same for following, resolving and reading threads
 ``group_conversations``            the same for group conversations
 ``imports``                        the same for users, channels and posts from another service
+``bulk_deletion``, ``erasure``     the same for deleting a flood; for erasing a user
 ``gates``, ``level_changes``       the changes of the rules, by revision; the command that raises the board's level
 ``actor``, ``audit_log``           who issued a command; the record of what administrators and moderators did
 ``names``, ``mentions``            users by name and display name; whom a text mentions

@@ -1,14 +1,15 @@
 """The audit log, which records what administrators and moderators do. It is stored as a setting."""
 
 from collections import Counter
-from collections.abc import Mapping
+from collections.abc import Container, Mapping
 from typing import Any, Final
 
 from bulletin.core.board.actor import Actor
 from bulletin.core.board.commands import AuthMethod
 from bulletin.core.board.gates import Gate
-from bulletin.core.board.settings import AUDIT_LOG
+from bulletin.core.board.settings import AUDIT_LOG, DISPLAY_NAME, PINNED
 from bulletin.core.board.settings_store import SettingsStore
+from bulletin.core.board.validation import ERASED_NAME
 
 AUDIT_LOG_ENTRIES_MAX: Final = 1000
 """Maximum number of entries in the audit log."""
@@ -36,6 +37,17 @@ def audit(settings: SettingsStore, actor: Actor, *entry: Any) -> None:
         else ""
     )
     settings.set(AUDIT_LOG, "", f"{actor.clock:014x}{suffix}", [actor.time, by, *entry])
+
+
+def anonymize_entries(settings: SettingsStore, names: Container[str]) -> None:
+    """Replace these users' names and display names in all entries."""
+    for key, entry in sorted(settings.get_all(AUDIT_LOG).items()):
+        time, by, action, channel, whom, value = entry
+        if whom in names and action != PINNED:  # a pin has a post's number there
+            whom, value = ERASED_NAME, ERASED_NAME if action == DISPLAY_NAME and value else value
+        anonymous = [time, ERASED_NAME if by in names else by, action, channel, whom, value]
+        if anonymous != entry:
+            settings.set(AUDIT_LOG, "", key, anonymous)
 
 
 def _audit_entry_to_evict(settings: SettingsStore, entries: Mapping[str, Any]) -> str:

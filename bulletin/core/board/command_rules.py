@@ -25,7 +25,8 @@ P = TypeVar("P", bound=Payload | None)
 class Effect:
     """The result of a handler that added no post.
 
-    :param existing: whether the user or channel to register already existed.
+    :param existing: whether the user or channel to register already existed. For a batch of a bulk deletion,
+        whether another should follow.
     :param seq: the number to reply with.
     """
 
@@ -94,6 +95,11 @@ def anybody(_settings: SettingsStore, _actor: Actor, _command: Command, _payload
 
 def authenticated(_settings: SettingsStore, actor: Actor, _command: Command, _payload: object) -> bool:
     return actor.auth is AuthMethod.TOKEN
+
+
+def operator_only(_settings: SettingsStore, actor: Actor, _command: Command, _payload: object) -> bool:
+    """Permit only requests through a control socket, which needs access to a server's data directory."""
+    return actor.auth is AuthMethod.ADMINISTRATOR
 
 
 def in_channel(permits: Callable[[SettingsStore, str, AuthMethod, str], bool]) -> Permission[Any]:

@@ -110,6 +110,7 @@ class Findings(Payload):
     :param lacks_blobs: whether an upload's blobs are not stored, because the server expects a refusal. Unlike with
         ``refusal``, that refusal is remembered. An upload that is permitted after all gets ``TIMED_OUT``, which is not.
     :param content: the content hash of the whole request, if its text is left out for the same reason.
+    :param already_deleted: how many of ``posts`` were deleted before, and only join a bulk-deleted range.
     """
 
     refusal: str = ""
@@ -127,6 +128,7 @@ class Findings(Payload):
     posts: tuple[Any, ...] | list[Any] = ()
     lacks_blobs: bool = False
     content: bytes = b""
+    already_deleted: int = 0
 
 
 NO_FINDINGS: Final = Findings()

@@ -68,7 +68,9 @@ class Gate:
 
     DIGEST_COVERS_SETTINGS: Final = 8
     FLOOD_CLEANUP: Final = 8
-    """Bulk deletions, and the creators of channels, are recorded."""
+    """Bulk deletions, and the creators of channels, are recorded. Bulk deletions include reactions."""
+    AUTHORS_ALWAYS_DELETE: Final = 8
+    """Authors may delete their posts where they may no longer write."""
     REFUSED_TEXT_OMITTED: Final = 8
     CORRECTED_TIME: Final = 8
     READ_GENERATIONS: Final = 8

@@ -130,6 +130,16 @@ class UnreadPage(HistoryPage):
 
 
 @value
+class ScanPage(HistoryPage):
+    """The posts that were found in a range of rows. ``more`` says whether that range has others.
+
+    :param scanned: the key of the range's last row, or 0 if it reaches the end of the table.
+    """
+
+    scanned: int = 0
+
+
+@value
 class ThreadReplies:
     """What the search index knows of a thread's undeleted replies.
 

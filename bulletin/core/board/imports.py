@@ -13,7 +13,7 @@ import attrs
 
 from bulletin.core.board.actor import Actor
 from bulletin.core.board.audit_log import audit
-from bulletin.core.board.command_rules import BOARD, Access, CommandRule, Effect
+from bulletin.core.board.command_rules import BOARD, Access, CommandRule, Effect, operator_only
 from bulletin.core.board.commands import AuthMethod, Command, Payload, secret_hash
 from bulletin.core.board.model import Post, StreamKind, post_key
 from bulletin.core.board.posts import PostExtras, attach_files, check_extras
@@ -75,10 +75,6 @@ def last_imported_seq(settings: SettingsStore, channel: str) -> int:
     return 0 if imported is None else imported.base + imported_count(settings, channel)
 
 
-def _is_local(_settings: SettingsStore, actor: Actor, _command: Command, _payload: object) -> bool:
-    return actor.auth is AuthMethod.ADMINISTRATOR
-
-
 @value
 class NewUser(Payload):
     """The payload of a command that registers an imported author.
@@ -106,7 +102,7 @@ def _import_user(board: BoardState, actor: Actor, _command: Command, new: NewUse
 
 IMPORT_USER: Final = CommandRule(
     kind=13, payload=NewUser, handler=_import_user,
-    applies_to=BOARD, needs=Access.NONE, who=_is_local, when_muted=True,
+    applies_to=BOARD, needs=Access.NONE, who=operator_only, when_muted=True,
 )  # fmt: skip
 
 
@@ -142,7 +138,7 @@ def _import_channel(board: BoardState, actor: Actor, command: Command, new: NewC
 
 IMPORT_CHANNEL: Final = CommandRule(
     kind=14, payload=NewChannel, handler=_import_channel,
-    applies_to=BOARD, needs=Access.NONE, who=_is_local, when_muted=True,
+    applies_to=BOARD, needs=Access.NONE, who=operator_only, when_muted=True,
 )  # fmt: skip
 
 
@@ -177,7 +173,12 @@ def _import_post(board: BoardState, actor: Actor, command: Command, new: NewPost
         raise Refusal(Code.NO_SUCH_USER, "user")
     extras = PostExtras(new.reply and imported.base + new.reply, b"", new.files)
     check_extras(board, actor, stream, extras)
-    reactions = [StoredReaction(emoji, user) for emoji, users in new.reactions for user in users]
+    reactions = [
+        StoredReaction(emoji, user)
+        for emoji, users in new.reactions
+        for user in users
+        if not settings.is_erased(user)
+    ]
     if reactions and settings.size + len(reactions) > SETTINGS_MAX:
         raise Refusal(Code.FULL, "reacoes")
     post = board.append(attrs.evolve(actor, auth=AuthMethod.IMPORTED), command, stream, extras.reply)
@@ -191,5 +192,5 @@ def _import_post(board: BoardState, actor: Actor, command: Command, new: NewPost
 
 IMPORT_POST: Final = CommandRule(
     kind=15, payload=NewPost, handler=_import_post,
-    applies_to=BOARD, needs=Access.NONE, who=_is_local, when_muted=True,
+    applies_to=BOARD, needs=Access.NONE, who=operator_only, when_muted=True,
 )  # fmt: skip

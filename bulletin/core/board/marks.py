@@ -4,6 +4,7 @@ from typing import Final
 
 from bulletin.core.board.actor import Actor
 from bulletin.core.board.audit_log import audit
+from bulletin.core.board.bulk_deletion import record_reaction_time
 from bulletin.core.board.command_rules import CHANNEL, POST, Access, CommandRule, Effect, anybody, in_channel
 from bulletin.core.board.commands import AuthMethod, Command, Payload
 from bulletin.core.board.gates import Gate
@@ -79,6 +80,7 @@ def _react(board: BoardState, actor: Actor, command: Command, reaction: Reaction
     if not own:
         check_room(settings, actor, "emoji")
         settings.set(REACTION, post, StoredReaction(reaction.emoji, actor.user).which, actor.clock)
+        record_reaction_time(settings, actor)
 
 
 REACT: Final = CommandRule(

@@ -66,7 +66,7 @@ def check_permission(
     :param time: the command's time.
     """
     if auth is _ADMINISTRATOR:
-        return None
+        return Code.USER_REMOVED if settings.is_erased(user) else None
     if settings.is_banned(user):
         return Code.USER_REMOVED
     if auth is _INVALID_TOKEN or (

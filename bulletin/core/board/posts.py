@@ -221,6 +221,17 @@ EDIT: Final = CommandRule(
 )  # fmt: skip
 
 
+def deletes_own_post(actor: Actor, command: Command) -> bool:
+    """Return whether a proven author deletes a post, which no mute and no closed channel prevents."""
+    return (
+        actor.revision >= Gate.AUTHORS_ALWAYS_DELETE
+        and command.kind == EDIT.kind
+        and not command.message
+        and actor.findings.author == actor.user
+        and (actor.auth is _TOKEN or actor.findings.has_secret)
+    )
+
+
 def purge_posts(board: BoardState, stream: StreamHead, last: int) -> None:
     """Purge a channel's posts up to the number ``last``."""
     purged_seq = board.settings.purged_seq(stream.name)

@@ -1,8 +1,8 @@
-"""An index of the reactions to popular posts, so that the cost of a summary doesn't grow with their number."""
+"""Indexes reactions by user, and those to popular posts by emoji, so that no request has to visit them all."""
 
 from bisect import bisect_left, bisect_right
 from collections import Counter
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
 from typing import Final
 
 from bulletin.core.board.model import ReactionCounts, Reactions
@@ -33,9 +33,20 @@ class ReactionIndex:
 
     def __init__(self) -> None:
         self._posts: Final[dict[str, dict[str, _EmojiGroup]]] = {}
+        self._by_user: Final[dict[str, dict[str, set[str]]]] = {}
+        """For each user, the posts that have each of the user's reaction keys."""
+
+    def of_user(self, user: str) -> Iterator[tuple[str, str]]:
+        """Yield the post's key and the reaction's key for each of a user's reactions, in no fixed order."""
+        return ((post, which) for which, posts in self._by_user.get(user, {}).items() for post in posts)
 
     def put(self, post: str, reactions: Mapping[str, int], which: str, clock: int | None) -> None:
         """Index a change that is about to be made to ``reactions``. A ``clock`` of None removes the reaction."""
+        own = self._by_user.setdefault(which.split(" ", 1)[1], {})
+        posts = own.setdefault(which, set())
+        (posts.discard if clock is None else posts.add)(post)
+        if not posts:
+            del own[which]
         if len(reactions) - (which in reactions) + (clock is not None) <= FEW_REACTIONS_MAX:
             self._posts.pop(post, None)
             return

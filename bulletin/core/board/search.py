@@ -84,6 +84,7 @@ class Filters:
     partners: frozenset[str] = frozenset()
     contents: frozenset[str] = frozenset()
     period: tuple[float, float] | None = None
+    without_webhooks: bool = False
 
 
 _NO_FILTERS: Final = Filters()
@@ -214,6 +215,8 @@ def text_matches(phrases: tuple[Phrase, ...], text: str) -> bool:
 def is_in_search_scope(query: SearchQuery, post: Post) -> bool:
     """Return whether a post is in a channel or conversation that the query searches, and by its author."""
     if query.filters.authors and post.user not in query.filters.authors:
+        return False
+    if query.filters.without_webhooks and post.by_webhook:
         return False
     channels, partners = query.channels, query.filters.partners
     is_everywhere = not (channels or partners)

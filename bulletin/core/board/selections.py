@@ -87,6 +87,14 @@ class ReceivedSince:
     with_deleted: bool = False
 
 
+@value
+class ByAuthors:
+    """Selects some users' undeleted posts among a limited number of rows after the key ``after``."""
+
+    authors: frozenset[str]
+    after: int
+
+
 ThreadValues = frozenset[tuple[int, int, int]]
 """Triples of a channel's number, a thread's root, and a ``seq``; see :mod:`bulletin.core.board.threads`."""
 
@@ -179,5 +187,6 @@ Selection = (
     | ThreadSizes
     | ThreadRoots
     | ReceivedSince
+    | ByAuthors
     | ForUser
 )

@@ -106,7 +106,7 @@ def _check_names(board: BoardState, _actor: Actor, _command: Command, change: Se
     rule, subject, which = RULES[change.setting], change.subject, change.which
     if subject and rule.of_channel and not board.has_channel(subject):
         raise Refusal(Code.NO_SUCH_CHANNEL, "canal")
-    if rule.of_user and not board.has_user(subject):
+    if rule.of_user and (not board.has_user(subject) or board.settings.is_erased(subject)):
         raise Refusal(Code.NO_SUCH_USER, "user")
     if rule.key is Key.CHANNEL and change.value is not None and not board.has_channel(which):
         raise Refusal(Code.NO_SUCH_CHANNEL, "qual")
@@ -114,7 +114,11 @@ def _check_names(board: BoardState, _actor: Actor, _command: Command, change: Se
     mutes_webhook = change.setting == MUTED and (
         board.settings.is_webhook_name(which) or which in board.settings.get_all(MUTED, subject)
     )
-    if rule.key is Key.USER and not mutes_webhook and not board.has_user(which):
+    if (
+        rule.key is Key.USER
+        and not mutes_webhook
+        and (not board.has_user(which) or board.settings.is_erased(which))
+    ):
         raise Refusal(Code.NO_SUCH_USER, "qual")
 
 
@@ -268,16 +272,21 @@ def _apply_consequences(board: BoardState, change: SettingChange) -> None:
         if change.value and settings.get(_REPLACED_KIND[change.setting], change.subject):
             settings.set(_REPLACED_KIND[change.setting], change.subject, "", None)
     elif change.setting == BANNED and change.value:
-        _revoke_access(board, Ends.WITH_REMOVAL, change.which)
-        for group, creator in sorted(settings.by_subject(GROUP_CREATOR).items()):
-            # Pages don't list a group without posts, so its other members can't leave it.
-            if creator[""] == change.which and not board.last_seq(group):
-                delete_channel(board, group)
+        end_membership(board, change.which)
     elif change.setting == ADMINISTRATOR and change.value:
         # A setup link that was printed and never used must not remain a way in.
         drop_unused_links(settings, LinkKind.SETUP)
     elif change.setting == ADMINISTRATOR:
         drop_links(settings, lambda link: link.creator == change.which)
+
+
+def end_membership(board: BoardState, user: str) -> None:
+    """Apply the consequences of a user's removal from the board."""
+    _revoke_access(board, Ends.WITH_REMOVAL, user)
+    for group, creator in sorted(board.settings.by_subject(GROUP_CREATOR).items()):
+        # Pages don't list a group without posts, so its other members can't leave it.
+        if creator[""] == user and not board.last_seq(group):
+            delete_channel(board, group)
 
 
 def _empty_channel(board: BoardState, channel: str) -> None:

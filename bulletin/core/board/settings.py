@@ -47,6 +47,7 @@ DELETED: Final = "apagar"
 EDITED: Final = "editar"
 RECENT_DELETED: Final = "apagar_recentes"
 ALL_RECENT_DELETED: Final = "apagar_tudo_recente"
+EXPORTED: Final = "exportar"
 SET_UP: Final = "configurar"
 PASSWORD_RESET: Final = "redefinir"  # noqa: S105 - an audit entry's name, not a password
 
@@ -146,6 +147,14 @@ ADMINISTRATOR: Final = declare("administrador", Scope.BOARD, Key.USER, TRUE,
 BANNED: Final = declare("banido", Scope.BOARD, Key.USER, TRUE,
     Writer.ADMINISTRATOR, Reader.NOBODY, Audit.VALUE, Ends.NEVER, restricts=True)
 """The user was removed from the board."""
+
+ERASED: Final = declare("eliminado", Scope.BOARD, Key.USER, INTERNAL,
+    Writer.HANDLER, Reader.NOBODY, Audit.BY_HANDLER, Ends.NEVER, restricts=True, first_level=19)
+"""The user is removed for good, and in no list; see :mod:`bulletin.core.board.erasure`."""
+
+REACTION_TIMES: Final = declare("horas_reacoes", Scope.BOARD, Key.NONE, INTERNAL,
+    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.NEVER, restricts=False, first_level=19)
+"""The time and Lamport clock of one reaction per hour, for the last day. Reactions store only their clock."""
 
 BOARD_NAME: Final = declare("nome", Scope.BOARD, Key.NONE, visible_name(Subject.BOARD),
     Writer.ADMINISTRATOR, Reader.MEMBERS, Audit.VALUE, Ends.NEVER, restricts=False)

@@ -1,7 +1,7 @@
 """The current values of all settings, in memory. :mod:`bulletin.core.board.settings` defines the settings."""
 
 from collections import Counter, defaultdict
-from collections.abc import Callable, Iterable, Mapping, Set as AbstractSet
+from collections.abc import Callable, Iterable, Iterator, Mapping, Set as AbstractSet
 from typing import Any, Final, NamedTuple
 
 import attrs
@@ -24,6 +24,7 @@ from bulletin.core.board.settings import (
     BULK_DELETED,
     CLOSURES,
     DISPLAY_NAME,
+    ERASED,
     FILE,
     GROUP,
     GROUP_CREATOR,
@@ -48,6 +49,7 @@ from bulletin.core.board.settings import (
     VOTE,
     WEBHOOK,
 )
+from bulletin.core.board.validation import ERASED_NAME
 
 _EMPTY: Final[Mapping[str, Any]] = {}
 
@@ -266,6 +268,9 @@ class SettingsStore:
         """Return whether an administrator has removed a user from the board."""
         return user in self.get_all(BANNED)
 
+    def is_erased(self, user: str) -> bool:
+        return user in self.get_all(ERASED)
+
     def owner_of(self, user: str) -> str:
         """Return the owner of a bot, or an empty string if the user is no bot."""
         return self.get(BOT, user) or ""
@@ -273,6 +278,9 @@ class SettingsStore:
     def bots_of(self, user: str) -> list[str]:
         """Return a user's bots, sorted. Revoked ones are included."""
         return sorted(self._bots_by_owner.get(user, ()))
+
+    def with_bots(self, user: str) -> frozenset[str]:
+        return frozenset((user, *self.bots_of(user)))
 
     def account_of(self, user: str) -> str:
         """Return whose limits and mutes apply to a user: a bot's owner, or else the user."""
@@ -400,6 +408,18 @@ class SettingsStore:
         """Count the reactions to the post with this key."""
         return self._reactions.counts(key, self.get_all(REACTION, key))
 
+    def reactions_by(self, user: str) -> Iterator[tuple[str, str]]:
+        """Yield the subject and the key of each of a user's reactions, in no fixed order."""
+        return self._reactions.of_user(user)
+
+    def files_of(self, post: Post) -> tuple[File, ...]:
+        ids = self.files.of_post(post.stream, post.seq)
+        stored = {id_: file for id_ in ids if (file := self.file(id_)) is not None}
+        return tuple(
+            File(id_, file.name, file.type, file.size, file.width, file.height)
+            for id_, file in sorted(stored.items(), key=lambda item: item[1].index)
+        )
+
     def bulk_deleted(self, stream: str) -> Ranges:
         return self.get(BULK_DELETED, stream) or ()
 
@@ -408,6 +428,8 @@ class SettingsStore:
 
         For ``voter``, see `read_poll`; for ``summary_for``, `ReactionIndex.read`.
         """
+        if post.deleted and self.is_erased(post.user):
+            return attrs.evolve(post, user=ERASED_NAME, bulk_deleted=True)
         if self._bots_by_owner and not post.by_webhook and (owner := self.owner_of(post.user)):
             post = attrs.evolve(post, owner=owner)
         if post.deleted and range_of(self.bulk_deleted(post.stream), post.seq):
@@ -417,15 +439,10 @@ class SettingsStore:
         poll, resolved = self.get(POLL, key), self.is_resolved(post.stream, post.seq)
         if post.deleted or not (ids or reactions or poll or resolved):
             return post
-        stored = {id_: file for id_ in ids if (file := self.file(id_)) is not None}
-        files = [
-            File(id_, file.name, file.type, file.size, file.width, file.height)
-            for id_, file in sorted(stored.items(), key=lambda item: item[1].index)
-        ]
         listed, counts = self._reactions.read(key, reactions, summary_for)
         return attrs.evolve(
             post,
-            files=tuple(files),
+            files=self.files_of(post),
             reactions=listed,
             reaction_counts=counts,
             poll=poll and read_poll(post.message, StoredPoll(*poll), self.get_all(VOTE, key), voter),

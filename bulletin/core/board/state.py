@@ -12,7 +12,7 @@ from bulletin.core.board.hash_chain import chain_post, chain_start, text_hash
 from bulletin.core.board.model import Post, StreamHead, StreamKind
 from bulletin.core.board.names import NameIndex
 from bulletin.core.board.rows import PostRow, Row, StoredState
-from bulletin.core.board.settings import REMOVED
+from bulletin.core.board.settings import ERASED, REMOVED
 from bulletin.core.board.settings_store import SettingsStore
 from bulletin.core.board.streams import StreamIndex
 from bulletin.core.errors import Code, Refusal
@@ -73,7 +73,7 @@ class BoardState:
         :param bytes_max: the maximum total size, counting 3 extra bytes per name. The page has at least one
             name if any is left.
         """
-        return self.streams.names(StreamKind.INBOX, after, bytes_max)
+        return self.streams.names(StreamKind.INBOX, after, bytes_max, self.settings.get_all(ERASED))
 
     def channels(self, after: str | None, bytes_max: int, user: str = "") -> tuple[tuple[str, ...], bool]:
         """Return one page of channel names in order of creation, and whether more follow (see :meth:`users`).
@@ -100,11 +100,13 @@ class BoardState:
     def check_user_name(self, name: str) -> None:
         """Check that a user exists or can be registered. Users and channels share one namespace.
 
-        :raises Refusal: the name is a channel's or a display name, or the board has the maximum number of users.
+        :raises Refusal: the name is a channel's, a display name or erased, or the board has the maximum number of users.
         """
         stream = self.streams.by_name.get(name)
         if self.settings.user_by_display_name(name) if stream is None else stream.kind is not _INBOX:
             raise Refusal(Code.NAME_IN_USE, "user")
+        if self.settings.is_erased(name):
+            raise Refusal(Code.USER_REMOVED, "user")
         if stream is None and self.streams.is_full(_INBOX):
             raise Refusal(Code.FULL, "user")
 

@@ -27,6 +27,7 @@ from bulletin.core.board import (  # noqa: F401 - importing a module declares it
     accounts,
     bots,
     bulk_deletion,
+    erasure,
     group_conversations,
     imports,
     level_changes,
@@ -287,9 +288,7 @@ class StateMachine(BoardState):
         target, code = rule.applies_to, None
         # Without restrictions, everybody may do everything. A password login is how a user gets authenticated.
         if (auth or settings.has_restrictions) and type(payload) is not accounts.NewToken:
-            code = check_permission(settings, rule, actor.user, auth, command.target, command.time)
-            if code is None and auth is _WEBHOOK and self._is_creator_muted(command):
-                code = Code.MUTED
+            code = self._user_refusal(command, actor)
         if code is not None and (not target.before_user or self._is_stranger(actor)):
             raise Refusal(code, "user")
         if target is POST and self._is_others_private_message(command, payload, actor):
@@ -308,6 +307,15 @@ class StateMachine(BoardState):
             raise Refusal(CODE_BY_WIRE_NAME[findings.refusal], findings.field or None)
         if rule.precheck is not None:
             rule.precheck(self, actor, command, payload)
+
+    def _user_refusal(self, command: Command, actor: Actor) -> Code | None:
+        rule = COMMAND_RULES[command.kind]
+        code = check_permission(self.settings, rule, actor.user, actor.auth, command.target, command.time)
+        if code is None:
+            return Code.MUTED if actor.auth is _WEBHOOK and self._is_creator_muted(command) else None
+        return (
+            None if code in (Code.MUTED, Code.FORBIDDEN) and posts.deletes_own_post(actor, command) else code
+        )
 
     def _is_stranger(self, actor: Actor) -> bool:
         """Return whether a refusal must not tell the sender of a command which names exist."""

@@ -58,6 +58,9 @@ def is_blank(text: str) -> bool:
 RESERVED_NAMES: Final = frozenset({"servers", "replication", "replicate", "replica"})
 """Names that no user or channel may have, because the board or existing clients use them as topics."""
 
+ERASED_NAME: Final = "(erased)"
+"""Stands for an erased user in deleted posts and in the audit log."""
+
 CONTROL: Final = re.compile("[\x00-\x1f\x7f-\x9f\ud800-\udfff]")
 """Matches control characters and surrogates. Unlike :meth:`str.isprintable`, it is the same in every Python version."""
 

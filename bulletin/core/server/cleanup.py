@@ -11,6 +11,7 @@ from bulletin.core.errors import Code, Refusal
 from bulletin.core.server.request_steps import Request
 from bulletin.core.server.traffic import sender_of
 from bulletin.core.wire.bot_requests import RevokeBot
+from bulletin.core.wire.erasure_requests import EraseUser
 from bulletin.core.wire.group_requests import DeleteRecent
 from bulletin.core.wire.requests import EditPost, Login, PasswordLogin, RevokeWebhook, SetSetting
 from bulletin.core.wire.traffic_requests import ListBusiest
@@ -44,7 +45,7 @@ def reserve_share(request: Request, settings: SettingsStore, time: float) -> flo
             channels = [channel]
         case EditPost(message="", stream=channel) | RevokeWebhook(channel=channel):
             channels = [channel]
-        case DeleteRecent() | RevokeBot() | ListBusiest():
+        case DeleteRecent() | EraseUser() | RevokeBot() | ListBusiest():
             pass
         case _:
             return 0.0

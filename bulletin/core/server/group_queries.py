@@ -19,6 +19,7 @@ from bulletin.core.board.settings import (
     ADMINISTRATOR,
     BOARD_NAME,
     DISPLAY_NAME,
+    ERASED,
     LINK,
     MUTED,
 )
@@ -86,15 +87,14 @@ def _list_links(board: StateMachine, request: Request, _query: ListLinks) -> Lin
 def _list_people(board: StateMachine, request: Request, query: ListPeople) -> People:
     settings = board.settings
     if not query.which:
-        names, more = board.streams.names(
-            StreamKind.INBOX, query.after, PEOPLE_BYTES_PER_PAGE, settings.webhook_names
-        )
+        unlisted = {*settings.webhook_names, *settings.get_all(ERASED)}
+        names, more = board.streams.names(StreamKind.INBOX, query.after, PEOPLE_BYTES_PER_PAGE, unlisted)
     elif board.has_user(query.which):
         names, more = (query.which,), False
     else:
         raise unknown_name_refusal(board, StreamKind.INBOX, query.which, "qual")
     # A name that was registered before a webhook took it can no longer be used by a person.
-    people = [name for name in names if not settings.is_webhook_name(name)]
+    people = [name for name in names if not (settings.is_webhook_name(name) or settings.is_erased(name))]
     listed = tuple(describe_person(board, name, request.time) for name in people[:PEOPLE_PER_PAGE])
     return People(listed, more or len(people) > PEOPLE_PER_PAGE)
 

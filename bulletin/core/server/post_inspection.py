@@ -3,7 +3,7 @@
 from collections.abc import Callable
 from typing import Any, Final
 
-from bulletin.core.board.bulk_deletion import RECENT_SECONDS
+from bulletin.core.board.bulk_deletion import BATCH_POSTS, RECENT_SECONDS
 from bulletin.core.board.command_rules import Draft, stream_kind_of
 from bulletin.core.board.commands import NO_FINDINGS, AuthMethod, Findings, secret_hash
 from bulletin.core.board.history import HistoryPage, PageQuery
@@ -26,9 +26,6 @@ SECRET_VALID_SECONDS: Final = 600.0
 
 ANCESTORS_MAX: Final = 50
 """How many replies that don't store their thread are followed upwards to find it."""
-
-RECENT_BATCH_POSTS: Final = 200
-"""One command deletes up to this many of an author's posts of that time, so that other requests are not delayed."""
 
 
 async def _read(request: Request, query: Query) -> HistoryPage:
@@ -120,13 +117,16 @@ async def find_recent_posts(
         for name, head in board.streams.by_name.items()
         if head.received >= since and is_included(head.kind, name)
     )
-    authors = frozenset((operation.author, *settings.bots_of(operation.author)))
+    authors = settings.with_bots(operation.author)
     recent = ReceivedSince(since, authors, streams, with_deleted=operation.everything)
-    query = SearchQuery("", None, frozenset(), "", None, RECENT_BATCH_POSTS, selection=recent)
+    query = SearchQuery("", None, frozenset(), "", None, BATCH_POSTS, selection=recent)
     page = await _read(request, IndexQuery(ReadLevel.LINEARIZABLE, query))
     # A deleted channel's name may have gone to a group conversation during the read.
     posts = [post for post in page.posts if is_included(post.kind, post.stream)]
-    return Findings(posts=tuple((post.stream, post.seq) for post in posts))
+    return Findings(
+        posts=tuple((post.stream, post.seq) for post in posts),
+        already_deleted=sum(post.deleted for post in posts),
+    )
 
 
 class PostInspector:

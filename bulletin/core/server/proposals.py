@@ -25,6 +25,7 @@ from bulletin.core.log.interface import (
 from bulletin.core.server.publisher import Publisher
 from bulletin.core.server.request_steps import Request
 from bulletin.core.server.similar_names import add_suggestion
+from bulletin.core.wire.erasure_requests import EraseUser
 from bulletin.core.wire.group_replies import GroupOpened
 from bulletin.core.wire.group_requests import DeleteRecent
 from bulletin.core.wire.poll_requests import CastVote
@@ -128,6 +129,6 @@ def _changed_posts(board: StateMachine, operation: Write, outcome: Outcome) -> l
     if isinstance(operation, EditPost | React | CastVote | ResolveThread):
         stream = board.streams.by_name[operation.stream]
         return [Head(stream.kind, stream.name, outcome.answer.seq)]
-    rows = outcome.rows if isinstance(operation, DeleteRecent) else ()
+    rows = outcome.rows if isinstance(operation, DeleteRecent | EraseUser) else ()
     edits = ((board.streams.by_number(row.number), row.seq) for row in rows if isinstance(row, EditRow))
     return [Head(stream.kind, stream.name, seq) for stream, seq in edits]

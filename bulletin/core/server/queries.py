@@ -175,7 +175,8 @@ def _file_query(board: StateMachine, request: Request, download: Download) -> Pa
         and request.auth_method is not AuthMethod.UNAUTHENTICATED
         and request.user == stored.owner
     )
-    if not is_sender and not _may_read(board, request, kind, stored.stream):
+    is_operator = request.auth_method is AuthMethod.ADMINISTRATOR  # who exports a user's attachments
+    if not (is_sender or is_operator) and not _may_read(board, request, kind, stored.stream):
         raise forbidden(request)
     if (download.since or 0) >= piece_count(stored.size):  # The web role checks a permission this way.
         return FileRead(stored.name, stored.type, stored.size, (), more=False)
@@ -245,13 +246,25 @@ def _check_webhook(board: StateMachine, request: Request, query: CheckWebhook) -
 def _show_settings(board: StateMachine, request: Request, query: ShowSettings) -> SettingsShown:
     if query.audit_log:
         check_administrator(board, request)
-        acts = sorted(board.settings.get_all(AUDIT_LOG).items())
-        return SettingsShown(
-            {AUDIT_LOG: [dict(zip(AUDIT_ENTRY_FIELDS, act, strict=True)) for _, act in acts]}
-        )
+        entries = sorted(board.settings.get_all(AUDIT_LOG).items())
+        return SettingsShown({AUDIT_LOG: [_audit_entry(board, request, entry) for _, entry in entries]})
     if query.channel:
         return _channel_settings(board, request, query.user, query.channel)
     return _user_settings(board, request, query.user)
+
+
+def _audit_entry(board: StateMachine, request: Request, stored: list[Any]) -> dict[str, Any]:
+    """Return an entry of the audit log. It has a title only if the user can see that on the channel now.
+
+    An earlier title may be from when the channel was private, or from a deleted channel of the same name.
+    """
+    entry = dict(zip(AUDIT_ENTRY_FIELDS, stored, strict=True))
+    channel, title = entry["canal"], entry["valor"]
+    if entry["ajuste"] == TITLE and title:
+        is_current = title == board.settings.get(TITLE, channel)
+        if not (is_current and _may_read(board, request, StreamKind.CHANNEL, channel)):
+            entry["valor"] = True
+    return entry
 
 
 def declared_settings(board: StateMachine, reader: Reader, subjects: dict[Scope, str]) -> dict[str, Any]:
@@ -294,7 +307,8 @@ def _channel_settings(board: StateMachine, request: Request, named_user: str, ch
 
 def _user_settings(board: StateMachine, request: Request, named_user: str) -> SettingsShown:
     settings, user = board.settings, named_user or request.user
-    if request.auth_method is AuthMethod.ADMINISTRATOR and user and not board.has_user(user):
+    is_unknown = not board.has_user(user) or settings.is_erased(user)
+    if request.auth_method is AuthMethod.ADMINISTRATOR and user and is_unknown:
         raise unknown_name_refusal(board, StreamKind.INBOX, user, "user")
     if settings.is_banned(user) and request.auth_method is not AuthMethod.ADMINISTRATOR:
         raise Refusal(Code.USER_REMOVED, "user")

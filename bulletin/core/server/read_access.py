@@ -34,6 +34,8 @@ class Askers(Enum):
     CHANNEL_READERS = auto()
     """Read access to the query's ``channel``, which must exist."""
     ADMINISTRATORS = auto()
+    OPERATOR = auto()
+    """Access to a server's control socket."""
 
 
 _RESOLVERS: Final[dict[type[Query], tuple[Askers, Resolver[Any]]]] = {}
@@ -60,6 +62,8 @@ def check_and_resolve(board: StateMachine, request: Request, query: Any) -> Tabl
         check_channel(board, request, query.channel)
     elif askers is Askers.ADMINISTRATORS:
         check_administrator(board, request)
+    elif askers is Askers.OPERATOR and request.auth_method is not AuthMethod.ADMINISTRATOR:
+        raise forbidden(request)
     return resolver(board, request, query)
 
 

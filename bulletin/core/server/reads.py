@@ -43,14 +43,23 @@ from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.limits import PAGE_BYTES_MAX
 from bulletin.core.log.interface import Log
 from bulletin.core.server import bot_queries, import_queries  # noqa: F401 - they declare their resolvers
+from bulletin.core.server.author_queries import authors_page
 from bulletin.core.server.queries import resolve
 from bulletin.core.server.read_access import TableQuery
 from bulletin.core.server.read_queue import ReadQueue, WorkerSlots
 from bulletin.core.server.request_steps import Read, Request
 from bulletin.core.server.thread_queries import thread_list
 from bulletin.core.server.unread_queries import count_reply, unread_reply
+from bulletin.core.wire.erasure_requests import ListUserPosts
 from bulletin.core.wire.feed import ListChanges
-from bulletin.core.wire.group_requests import ListFiles, ListMentions, ListPeople, ListPins, ShowThread
+from bulletin.core.wire.group_requests import (
+    ListFiles,
+    ListLeftPosts,
+    ListMentions,
+    ListPeople,
+    ListPins,
+    ShowThread,
+)
 from bulletin.core.wire.replies import (
     FileRead,
     Result,
@@ -228,6 +237,8 @@ class Reads:
             assert stored is not None
             pieces = tuple(post.message for post in page.posts)  # References, which the request resolves.
             self._finish(reading, FileRead(stored.name, stored.type, stored.size, pieces, page.more))
+        elif isinstance(reading.query, ListUserPosts | ListLeftPosts):
+            self._finish(reading, authors_page(self._board, page))
         elif isinstance(page, PostCounts):
             self._finish(reading, count_reply(self._board, reading.request, page))
         elif isinstance(page, UnreadPage):

@@ -259,8 +259,11 @@ class Requests:
             return may_read(settings, request.user, auth, StreamKind.CHANNEL, channel)
 
         similar = refusal.similar
-        if similar is not None and settings.get(TITLE, similar) is not None and not is_readable(similar):
-            # The suggestion would reveal which private channel has a guessed title.
+        if similar is not None and (
+            settings.is_erased(similar)
+            or (settings.get(TITLE, similar) is not None and not is_readable(similar))
+        ):
+            # The suggestion would reveal an erased name, or which private channel has a guessed title.
             return attrs.evolve(refusal, similar=None)
         operation = request.operation
         if refusal.code is Code.NOT_AUTHORIZED and request.token:

@@ -27,6 +27,10 @@ LOOKUP: Final = Budget(0, 4 * KIB)
 PAGE: Final = Budget(150, KIB, "result")
 NAMES: Final = Budget(0, KIB, "result")
 BATCH: Final = Budget(100, KIB, "result")
+SCAN: Final = Budget(40_000, 200 * KIB)
+"""It examines a fixed number of rows, and returns a cursor."""
+ERASURE: Final = Budget(40_000, KIB)
+"""It deletes one batch."""
 PIECES: Final = Budget(300, 300 * KIB, "result")
 THREAD_SUMMARIES: Final = Budget(100, KIB, "undeleted post that the listed range of threads has")
 UNREAD: Final = Budget(100, KIB, "listed conversation, mention or private message")

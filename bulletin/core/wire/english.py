@@ -55,7 +55,7 @@ SETTINGS: Final = {
     "canais": "restricted_channels", "novos": "new_channels", "registro": "log", "push": "push",
     "fios_moderados": "moderated_threads",
     # only in the audit log
-    "apagar_tudo_recente": "delete_all_recent",
+    "apagar_tudo_recente": "delete_all_recent", "eliminado": "erased", "exportar": "export",
     "apagar": "delete", "editar": "edit", "apagar_recentes": "delete_recent", "configurar": "setup",
     "redefinir": "reset_password", "gancho": "webhook", "fixado": "pin", "robo": "bot", "resolvido": "resolve",
 }  # fmt: skip

@@ -98,9 +98,10 @@ class GroupOpened(Reply):
 
 @value
 class PostsDeleted(Reply):
-    """The number of posts that a request has deleted."""
+    """The number of posts that a request has deleted, and whether to repeat it even if that is 0."""
 
     count: Annotated[int, Field("apagadas deleted", _COUNT)]
+    more: Annotated[bool, Field("mais more", FLAG, default=False)] = False
 
 
 @value

@@ -119,7 +119,7 @@ class OpenGroup(Write):
 @operation("apagar recentes", "delete_recent", result=PostsDeleted, budget=budgets.BATCH)
 @value
 class DeleteRecent(Write):
-    """A request to delete the next batch of what somebody has posted in the channels within the last day. ``everything`` adds their private messages and new channels."""
+    """A request to delete the next batch of somebody's channel posts and reactions of the last day. ``everything`` adds their private messages and new channels."""
 
     user: Annotated[str, OPTIONAL_USER]
     author: Annotated[str, Field("qual which", validation.name)]
@@ -132,7 +132,7 @@ class DeleteRecent(Write):
         return bulk_deletion.DELETE_RECENT.draft("", bulk_deletion.RecentPosts(self.author, self.everything))
 
     def result(self, answer: Answer) -> Reply:
-        return PostsDeleted(answer.seq)
+        return PostsDeleted(answer.seq, answer.existing)
 
 
 # Links.
@@ -331,6 +331,16 @@ class ListMentions(Query):
     voter: Annotated[str, VOTER] = ""
     summary_for: Annotated[str, SUMMARY_FOR] = ""
     with_roots: Annotated[bool, Field("raizes roots", is_true, default=False)] = False
+
+
+@operation("listar deixadas", "left_posts", result=PublishedPage, budget=budgets.PAGE, first_level=19)
+@value
+class ListLeftPosts(Query):
+    """A request for the user's own posts in private channels and groups that they can no longer read, newest first. ``before`` is a Lamport clock."""
+
+    user: Annotated[str, OPTIONAL_USER]
+    before: Annotated[int | None, BEFORE] = None
+    limit: Annotated[int, LIMIT] = PAGE_POSTS_DEFAULT
 
 
 POSITIONS_MAX: Final = 2000

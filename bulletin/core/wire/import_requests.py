@@ -115,12 +115,14 @@ class ImportProgress(Reply):
     :param posts: the number of posts that each of them has got so far.
     :param users: the users that were imported from the source in the request.
     :param locked: the imported users, from any source, who have not chosen a password yet.
+    :param erased: the erased users, whom an import must not bring back.
     """
 
     sources: Annotated[dict[str, str], Field("origens sources", _sources)]
     posts: Annotated[dict[str, int], Field("totais posts", _counts)]
     users: Annotated[tuple[str, ...], Field("autores authors", _NAMES)]
     locked: Annotated[tuple[str, ...], Field("trancados locked", _NAMES)]
+    erased: Annotated[tuple[str, ...], Field("eliminados erased", _NAMES, ())] = ()
 
 
 @operation("listar importacoes", "imports", result=ImportProgress, budget=budgets.LOOKUP)

@@ -6,7 +6,7 @@ from typing import Final
 
 from bulletin.core.board.validation import operation_id
 from bulletin.core.codec import pack_json
-from bulletin.core.wire import import_requests
+from bulletin.core.wire import erasure_requests, import_requests
 from bulletin.core.wire.bot_requests import ListUpdates
 from bulletin.core.wire.envelope import Dialect
 from bulletin.core.wire.fields import Field
@@ -51,11 +51,11 @@ _ERROR: Final = object_schema(
 
 
 def public_operations() -> list[Operation]:
-    """Return the operations of the HTTP API. Imports are internal, and webhooks post at their own path."""
+    """Return the operations of the HTTP API. Imports and erasure are internal, and webhooks post at their own path."""
     return [
         operation
         for operation in sorted(set(OPERATIONS_BY_NAME.values()), key=lambda each: each.names[1])
-        if operation.request.__module__ != import_requests.__name__
+        if operation.request.__module__ not in (import_requests.__name__, erasure_requests.__name__)
         and operation.request is not PublishByWebhook
     ]
 

@@ -1,6 +1,7 @@
 """Tests of the audit log, which records moderation and administration."""
 
 from tests.core.server.case import AccountsTestCase
+from tests.core.server.group_case import GroupTestCase
 
 
 class AuditLogTests(AccountsTestCase):
@@ -45,3 +46,15 @@ class AuditLogTests(AccountsTestCase):
         self.assertEqual(
             len(self.done("settings", user="ana", log=True, token=self.ana)["settings"]["registro"]), 1
         )
+
+
+class TitleTests(GroupTestCase):
+    def test_title_of_a_private_channel_is_shown_only_to_its_readers(self):
+        self.done("channel", **self.bia, channel="p", private=True)
+        self.change(self.bia, "titulo", "Surpresa", channel="p")
+        self.assertEqual(self.audited()[-1], ("bia", "titulo", "", True))
+        self.change(self.bia, "papel", "membro", channel="p", which="ana")
+        self.assertIn(("bia", "titulo", "", "Surpresa"), self.audited())
+        self.change(self.bia, "removido", True, channel="p")
+        self.done("channel", **self.ana, channel="p")
+        self.assertNotIn("Surpresa", str(self.audited()))

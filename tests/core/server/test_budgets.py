@@ -16,6 +16,7 @@ KEY, LINK = "bib_" + "k" * 32, "l" * 22
 HERE, PAGE = {"channel": "geral"}, {"channel": "geral", "limit": 10}
 FIRST, SKIP = HERE | {"seq": 1}, {"skip_bulk_deleted": True}
 BY_OPERATOR = {"import_user", "import_channel", "import_post", "imports", "create_link"}
+BY_OPERATOR |= {"user_posts", "audit_export", "erase_user"}
 
 REQUESTS = (
     *(
@@ -78,7 +79,10 @@ REQUESTS = (
     ("import_channel", {"channel": "antigo", "source": "s", "total": 1}),
     ("import_post", {"user": "eva", "channel": "antigo", "source": "s", "number": 1, "message": "oi"}),
     ("imports", {"source": "s"}),
+    ("left_posts", {"limit": 10}),
+    *((name, {"which": "caio"}) for name in ("user_posts", "audit_export")),
     ("delete_recent", {"which": "caio", "everything": True}),
+    *(("erase_user", {"which": "pessoa 0"} | extra) for extra in ({}, {"posts": [["geral", 4]]})),
 )
 
 

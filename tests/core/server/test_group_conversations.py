@@ -173,7 +173,7 @@ class DeleteRecentTests(ConversationCase):
 
     def test_batches_delete_only_that_persons_recent_posts_in_channels(self):
         self.patch(post_inspection, "RECENT_SECONDS", 20)
-        self.patch(post_inspection, "RECENT_BATCH_POSTS", 2)
+        self.patch(post_inspection, "BATCH_POSTS", 2)
         self.say(self.bia, "antiga")
         self.cluster.run(30)
         self.done("channel", **self.bia, channel="sala", private=True)

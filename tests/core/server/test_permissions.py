@@ -179,6 +179,8 @@ TABLE = (
     Row("import_user", {"source": "s", "verifier": "01"}, allow(NOBODY)),
     Row("import_channel", {"channel": "antiga", "source": "s", "total": 1}, allow(NOBODY)),
     Row("import_post", {"source": "s", "number": 1, "message": "oi"} | HERE, allow(NOBODY)),
+    *(Row(name, {"which": "member"}, allow(NOBODY)) for name in ("user_posts", "audit_export", "erase_user")),
+    Row("left_posts", {}, allow(ACCOUNTS)),
     Row("imports", {"source": "s"}, allow(NOBODY)),
     Row("push_key", {}, allow(CALLERS - LEGACY)),
     Row("subscribe_push", {"subscription": {"endpoint": f"{SERVICE}/phone", "keys": KEYS}}, allow(ACCOUNTS)),
@@ -220,7 +222,7 @@ TABLE = (
     Row("react", {"seq": 1, "emoji": "👍"} | HERE, WRITE),
     Row("edit", {"seq": ..., "message": "oi", "secret": "s"} | HERE, POST),
     Row("edit", {"seq": 1, "message": "oi", "secret": "s"} | HERE, allow(NOBODY)),
-    Row("delete", {"seq": ..., "secret": "s"} | HERE, WRITE),
+    Row("delete", {"seq": ..., "secret": "s"} | HERE, in_channel(PEOPLE, accounts=ACCOUNTS, invite=ACCOUNTS)),
     Row("delete", {"seq": 1} | HERE, writing(MODERATORS, ownerless=MODERATORS - {"owner"})),
     Row(
         "create_webhook",

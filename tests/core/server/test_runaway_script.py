@@ -2,10 +2,10 @@
 
 import msgpack
 
-from bulletin.core.board import seq_ranges
+from bulletin.core.board import bulk_deletion, seq_ranges
 from bulletin.core.limits import MIB
 from bulletin.core.server import rate_limit
-from bulletin.storage import recent_posts
+from bulletin.storage import author_scans
 from tests.core.server.case import CatchUpCase
 from tests.core.server.test_bots import BotCase
 
@@ -69,8 +69,21 @@ class RefusedTextTests(BotCase):
 
 class CleanupTests(BotCase):
     def clean_up(self, **fields):
-        while self.done("delete_recent", **self.ana, which="bia", **fields)["deleted"]:
-            pass
+        count = 0
+        while (batch := self.done("delete_recent", **self.ana, which="bia", **fields)).get("more"):
+            count += batch["deleted"]
+        return count
+
+    def test_reactions_of_the_last_day_go_and_older_ones_stay(self):
+        for name, value in (("RECENT_SECONDS", 4), ("REACTION_TIME_SECONDS", 1), ("BATCH_SETTINGS", 1)):
+            self.patch(bulk_deletion, name, value)
+        post = {"channel": "geral", "seq": self.say(self.ana, "oi")}
+        self.done("react", **self.bia, **post, emoji="👍")
+        self.cluster.run(5)
+        for who in (self.robo, self.bia, self.caio):
+            self.done("react", **who, **post, emoji="🎉")
+        self.assertEqual(self.clean_up(), 0)
+        self.assertEqual(self.page()[0]["reacoes"], {"👍": ["bia"], "🎉": ["caio"]})
 
     def test_lists_and_counts_skip_the_flood_and_old_clients_keep_their_tombstones(self):
         for text in ("um", "dois", "três"):
@@ -106,16 +119,16 @@ class CleanupTests(BotCase):
         conversation = self.ana | {"with": "robo", "skip_bulk_deleted": True}
         self.clean_up()
         self.assertEqual(self.texts(**conversation), ["spam"] * 3 + ["pare"])
-        self.clean_up(everything=True)
+        self.assertEqual(self.clean_up(everything=True), 4)
         self.assertEqual(
             (self.texts(**conversation), self.texts(**conversation, since=0)), (["pare"], ["pare"])
         )
         self.assertEqual(self.done("channels", **self.ana)["channels"], ["geral", "usado", "alheio"])
-        self.assertEqual(self.audited()[-1], ("ana", "apagar_tudo_recente", "bia", 3))
+        self.assertEqual(self.audited()[-2:], [("ana", "apagar_tudo_recente", "bia", n) for n in (4, 0)])
 
     def test_floods_that_alternate_become_one_run_and_too_many_runs_still_end(self):
         self.patch(seq_ranges, "RANGES_MAX", 2)
-        self.patch(recent_posts, "RANGES_MAX", 2)
+        self.patch(author_scans, "RANGES_MAX", 2)
         for who in (self.bia, self.robo) * 5:
             self.say(who, "spam")
         self.clean_up()

@@ -18,6 +18,7 @@ from bulletin.core.limits import CLOCK_MAX
 from bulletin.core.wire import replies, requests
 from bulletin.core.wire.bot_requests import Bot, BotList, Updates
 from bulletin.core.wire.envelope import Dialect, Encoding, Header, fallback_header
+from bulletin.core.wire.erasure_requests import UserPosts
 from bulletin.core.wire.feed import Changes, Delivery
 from bulletin.core.wire.group_replies import (
     About,
@@ -96,7 +97,8 @@ EXAMPLES = {
     ),
     UnreadChannels: UnreadChannels((Unread("geral", 89, (7, 12)),)),
     GroupOpened: GroupOpened("grupo-0f1e2d3c4b5a", existing=False),
-    PostsDeleted: PostsDeleted(3),
+    PostsDeleted: PostsDeleted(3, more=True),
+    UserPosts: UserPosts((published(post()),), more=True, cursor=2**60),
     ThreadList: ThreadList(
         (
             evolve(

@@ -100,7 +100,9 @@ async def list_changes(
     if query.only_read:
         changes = [change for change in changes if change.kind is Kind.READ]
     changes, stale_channels = select_changes(board, changes, listeners)
-    if len(changes) > REPLY_CHANGES_MAX:
+    # No event makes a listener forget a person.
+    has_erasure = any(one.kind is Kind.PERSON and board.settings.is_erased(one.name) for one in changes)
+    if has_erasure or len(changes) > REPLY_CHANGES_MAX:
         return incomplete
     posts = _ChangedPosts(board, seconds, stale_channels)
     posts_max = inf if query.listeners else OWN_POSTS_MAX

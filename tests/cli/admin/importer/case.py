@@ -81,9 +81,12 @@ class ImportCase(AccountsTestCase):
         return self.folder / name
 
     def run_import(self, path, *words, json_output=True):
+        return self.run_command("import", path, *words, json_output=json_output)
+
+    def run_command(self, *words, json_output=True):
         """Return the exit status. What was printed is in ``records`` or ``out``, and in ``err``."""
         options = Options({})
-        options.parseOptions([*["--json"] * json_output, "import", *map(str, (path, *words))])
+        options.parseOptions([*["--json"] * json_output, *map(str, words)])
         out, err, statuses, clock = io.BytesIO(), io.BytesIO(), [], Clock()
         show = Printer(Console(out, err), Language(), json_output)
         admin = Admin(options, show, sockets=NO_SOCKETS, reactor=clock)

@@ -1,0 +1,71 @@
+"""The requests of ``bulletin user NAME export`` and ``erase``, which only a server's control socket accepts."""
+
+from typing import Annotated, Final
+
+from bulletin.core.board import erasure, validation
+from bulletin.core.board.bulk_deletion import BATCH_POSTS
+from bulletin.core.board.command_rules import Draft
+from bulletin.core.board.outcome import Answer
+from bulletin.core.errors import Code, Reason, Refusal
+from bulletin.core.limits import CLOCK_MAX
+from bulletin.core.value_class import value
+from bulletin.core.wire import budgets
+from bulletin.core.wire.fields import Field, Integer, of_type
+from bulletin.core.wire.group_replies import PostsDeleted
+from bulletin.core.wire.replies import Noted, PublishedPage, Reply
+from bulletin.core.wire.request_fields import OPTIONAL_USER, number_field
+from bulletin.core.wire.requests import Query, Write, operation
+
+_AUTHOR: Final = Field("qual which", validation.name)
+_CURSOR: Final = number_field("cursor", 0, 2**63 - 1, 0)
+
+
+def _posts(raw: object, field: str) -> tuple[tuple[str, int], ...]:
+    pairs = [of_type(list, pair, field) for pair in of_type(list, raw, field)]
+    if len(pairs) > BATCH_POSTS or any(len(pair) != 2 for pair in pairs):
+        raise Refusal(Code.INVALID_FIELD, field, Reason.OUT_OF_RANGE)
+    return tuple((validation.name(name, field), Integer(1, CLOCK_MAX)(seq, field)) for name, seq in pairs)
+
+
+@value
+class UserPosts(PublishedPage):
+    """A page of a scan, which may be empty although more follow. The next one begins at ``cursor``."""
+
+    cursor: Annotated[int, _CURSOR] = 0
+
+
+@operation("listar do usuario", "user_posts", result=UserPosts, budget=budgets.SCAN, first_level=19)
+@value
+class ListUserPosts(Query):
+    """A request for the undeleted posts and private messages by a user and their bots, stream by stream."""
+
+    author: Annotated[str, _AUTHOR]
+    cursor: Annotated[int, _CURSOR] = 0
+
+
+@operation("registrar exportacao", "audit_export", result=Noted, budget=budgets.WRITE, first_level=19)
+@value
+class AuditExport(Write):
+    """A request to record in the audit log that a user's posts are exported."""
+
+    user: Annotated[str, OPTIONAL_USER]
+    author: Annotated[str, _AUTHOR]
+
+    def draft(self) -> Draft:
+        return erasure.AUDIT_EXPORT.draft(self.author, None)
+
+
+@operation("eliminar usuario", "erase_user", result=PostsDeleted, budget=budgets.ERASURE, first_level=19)
+@value
+class EraseUser(Write):
+    """A request for the next step of a user's erasure; see :mod:`bulletin.core.board.erasure`."""
+
+    user: Annotated[str, OPTIONAL_USER]
+    author: Annotated[str, _AUTHOR]
+    posts: Annotated[tuple[tuple[str, int], ...], Field("posts", _posts, ())] = ()
+
+    def draft(self) -> Draft:
+        return erasure.ERASE_USER.draft(self.author, erasure.ErasedPosts(self.posts))
+
+    def result(self, answer: Answer) -> Reply:
+        return PostsDeleted(answer.seq, answer.existing)
