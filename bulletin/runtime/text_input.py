@@ -58,17 +58,22 @@ def decode(data: bytes) -> str:
     return normalize_line_breaks(text.replace("\r\n", "\n").replace("\r", "\n"))
 
 
+def is_utf_16(file: io.BufferedReader) -> bool:
+    """Return whether an unread file begins with the byte order mark of UTF-16."""
+    return file.peek(2).startswith(_UTF_16)
+
+
 def read_lines(file: io.BufferedReader) -> Iterator[str]:
     """Yield the lines of a file or pipe without line endings, each as soon as it arrives.
 
     Undecodable bytes become lone surrogates, as in ``sys.argv``. A line from a pipe that ends in a lone CR is
     delayed until more input arrives, since an LF may follow.
     """
-    is_utf_16 = file.peek(2).startswith(_UTF_16)
+    is_wide = is_utf_16(file)
     # Latin-1 preserves the bytes, so each line can be decoded separately: concatenated files may mix
     # encodings and byte order marks.
-    for line in io.TextIOWrapper(file, "utf-16" if is_utf_16 else "latin-1", "replace"):
-        data = line.removesuffix("\n").encode("utf-8" if is_utf_16 else "latin-1")
+    for line in io.TextIOWrapper(file, "utf-16" if is_wide else "latin-1", "replace"):
+        data = line.removesuffix("\n").encode("utf-8" if is_wide else "latin-1")
         try:
             yield decode(data)
         except UnicodeDecodeError:

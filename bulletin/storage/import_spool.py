@@ -40,6 +40,16 @@ class Spool:
         row = channel, key, part, parent, json.dumps(post, ensure_ascii=False)
         self._database.execute("INSERT INTO posts VALUES(?,?,?,?,?,0)", row)
 
+    def join_orphans(self, channel: str) -> int:
+        """Make the oldest reply begin each thread whose first post is missing. Return how many now reply to one."""
+        self._database.execute(
+            "UPDATE posts SET parent=oldest.key FROM (SELECT parent, min(key) AS key FROM posts WHERE channel=?1"
+            " AND parent NOT IN (SELECT key FROM posts WHERE channel=?1) GROUP BY parent) AS oldest"
+            " WHERE channel=?1 AND posts.parent=oldest.parent AND posts.key>oldest.key",
+            (channel,),
+        )
+        return self._database.changes()
+
     def number(self, channel: str) -> None:
         """Number the posts of a channel from 1, in the order of their keys."""
         self._database.execute(

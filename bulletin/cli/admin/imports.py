@@ -14,10 +14,11 @@ import attrs
 from bulletin.cli.admin.command_runner import Admin, command
 from bulletin.cli.admin.importer import slack, whatsapp
 from bulletin.cli.admin.importer.archive import Archive
+from bulletin.cli.admin.importer.conflicts import show_conflicts
 from bulletin.cli.admin.importer.model import Channel
 from bulletin.cli.admin.importer.names import Namer, Renames
 from bulletin.cli.admin.importer.plan import Plan
-from bulletin.cli.admin.importer.preview import show_conflicts, show_preview
+from bulletin.cli.admin.importer.preview import show_preview
 from bulletin.cli.admin.importer.reset_links import write_links
 from bulletin.cli.admin.importer.target import Target, fetch_target, with_progress
 from bulletin.cli.admin.importer.whatsapp_dates import DateOrder
@@ -99,6 +100,14 @@ def _parse_zone(text: str) -> tzinfo:
     ),
 )
 async def import_(admin: Admin, export: Path, **options: Any) -> int:
+    try:
+        return await _preview_and_import(admin, export, options)
+    except MemoryError:
+        template = N_("There is not enough memory to read {file}. Free some, or export a shorter period.")
+        raise UserError(template, file=export) from None
+
+
+async def _preview_and_import(admin: Admin, export: Path, options: dict[str, Any]) -> int:
     links: Path | None = options["links"]
     renames = Renames() if options["names"] is None else Renames.read(options["names"])
     archive = await admin.run_in_thread(lambda _: Archive(export))
@@ -150,7 +159,7 @@ async def _choose_reader(admin: Admin, archive: Archive, options: dict[str, Any]
     )
     name = whatsapp.channel_name(archive, path)
     return lambda plan, progress: [
-        Channel(name, chat.messages(order, zone, plan.namer.renames, plan.omissions, progress))
+        Channel(name, chat.messages(order, zone, plan.namer, plan.omissions, progress))
     ]
 
 

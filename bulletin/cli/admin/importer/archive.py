@@ -1,10 +1,9 @@
 """Reads the files of an export in place. Nothing is extracted, so the paths in a ZIP can do no harm."""
 
 import io
-import lzma
 import os
-import struct
 import unicodedata
+import weakref
 import zipfile
 import zlib
 from collections.abc import Iterator
@@ -14,20 +13,34 @@ from typing import IO, Final
 
 from bulletin.client.attachments import format_size
 from bulletin.core.errors import N_
+from bulletin.core.limits import MIB
 from bulletin.i18n import UserError
 
 ENTRIES_MAX: Final = 500_000
 UNPACKED_BYTES_MAX: Final = 50 * 10**9
+LISTED_MAX: Final = 200_000
+"""The maximum number of people or conversations in an export, including those that are not imported."""
 
-_ZIP64_END: Final = b"PK\x06\x06"
-_ZIP64_ENTRIES: Final = struct.Struct("<32xQ")
-"""The start of a ZIP64 end record, up to its number of entries."""
+ZIP_DIRECTORY_BYTES_MAX: Final = 100 * 10**6
 
-_ZIP_TAIL_BYTES: Final = 66_000
-"""The end records lie within this distance of a ZIP's end, since its comment has at most 64 KiB."""
-
-_READ_ERRORS: Final = (OSError, EOFError, zipfile.BadZipFile, zlib.error, lzma.LZMAError, RuntimeError)
+_READ_ERRORS: Final = (OSError, EOFError, zipfile.BadZipFile, zlib.error, UnicodeDecodeError, RuntimeError)
 """``zipfile`` raises a ``RuntimeError`` for encryption, and for a compression that it lacks."""
+
+
+class _BoundedZip(io.FileIO):
+    """A ZIP whose directory is checked before ``zipfile`` parses it, since the declared number of files may be wrong."""
+
+    is_listed = False
+
+    def read(self, size: int | None = -1, /) -> bytes:
+        if self.is_listed:
+            return super().read(size)
+        if size is not None and size > ZIP_DIRECTORY_BYTES_MAX:
+            template = N_("The list of files in {file} exceeds the limit of {most}. Export a shorter period.")
+            raise UserError(template, file=self.name, most=format_size(ZIP_DIRECTORY_BYTES_MAX))
+        data = super().read(size)
+        _check_entries(data.count(b"PK\x01\x02"), self.name)
+        return data
 
 
 class Archive:
@@ -69,6 +82,14 @@ class Archive:
             template = N_("{file} is larger than the limit of {most}. Export a shorter period.")
             raise UserError(template, file=name, most=format_size(bytes_max))
 
+    def verify(self, name: str) -> None:
+        """Check that a file can be read and, in a ZIP, has its declared size and checksum."""
+        with self.open(name) as file:
+            if self._zip is not None:
+                size = sum(map(len, iter(lambda: file.read(MIB), b"")))
+                if size != self.sizes[name]:
+                    raise damage_error(name, f"{size} / {self.sizes[name]} bytes")
+
     def _open_member(self, member: zipfile.ZipInfo | str) -> IO[bytes]:
         if isinstance(member, str):
             return Path(member).open("rb", buffering=0)
@@ -82,17 +103,12 @@ class Archive:
             return
         self.sizes[name], self._members[name] = size, member
         self._bytes += size
-        self._check_entries(len(self.sizes))
+        _check_entries(len(self.sizes), self.path)
         if self._bytes > UNPACKED_BYTES_MAX:
             template = N_(
                 "{file} unpacks to more than the limit of {most}. Export fewer files, or a shorter period."
             )
             raise UserError(template, file=self.path, most=format_size(UNPACKED_BYTES_MAX))
-
-    def _check_entries(self, count: int) -> None:
-        if count > ENTRIES_MAX:
-            template = N_("{file} has more than the limit of {most} files. Export a shorter period.")
-            raise UserError(template, file=self.path, most=ENTRIES_MAX)
 
     def _add_folder(self) -> None:
         folders = [(str(self.path), "")]
@@ -107,15 +123,23 @@ class Archive:
                         self._add(prefix + entry.name, entry.stat().st_size, entry.path)
 
     def _add_zip(self) -> None:
-        self._check_entries(_declared_entries(self.path))  # listing millions would take minutes
+        file = _BoundedZip(self.path)
+        weakref.finalize(self, file.close)
         try:
             # Slack and macOS write UTF-8 without setting the flag that says so.
-            self._zip = zipfile.ZipFile(self.path, metadata_encoding="utf-8")
+            self._zip = zipfile.ZipFile(file, metadata_encoding="utf-8")
         except UnicodeDecodeError:
-            self._zip = zipfile.ZipFile(self.path, metadata_encoding="cp850")  # as Windows writes them
+            self._zip = zipfile.ZipFile(file, metadata_encoding="cp850")  # as Windows writes them
+        file.is_listed = True
         for member in self._zip.infolist():
             if member.flag_bits & 1:
                 raise UserError(N_("{file} is encrypted. Unpack it, and import the folder."), file=self.path)
+            if member.compress_type not in (zipfile.ZIP_STORED, zipfile.ZIP_DEFLATED):
+                # ``zipfile`` unpacks the others without a limit on memory.
+                template = N_(
+                    "{file} uses a compression other than Deflate. Unpack it, and import the folder."
+                )
+                raise UserError(template, file=self.path)
             self._add(member.filename, member.file_size, member)
 
 
@@ -128,20 +152,26 @@ def _reading(name: str) -> Iterator[None]:
     except _READ_ERRORS as error:
         if isinstance(error, OSError) and error.strerror:
             raise UserError(N_("Cannot read {file}: {why}"), file=name, why=error.strerror) from None
-        template = N_("{file} is damaged or incomplete ({why}). Download or export it again.")
-        raise UserError(template, file=name, why=str(error)) from None
+        raise damage_error(name, str(error)) from None
+
+
+def damage_error(name: str, why: str) -> UserError:
+    template = N_("{file} is damaged or incomplete ({why}). Download or export it again.")
+    return UserError(template, file=name, why=why)
+
+
+def check_listed(count: int, name: str) -> None:
+    if count > LISTED_MAX:
+        template = N_("{file} names more than the limit of {most} people or conversations. Export fewer.")
+        raise UserError(template, file=name, most=LISTED_MAX)
+
+
+def _check_entries(count: int, path: object) -> None:
+    if count > ENTRIES_MAX:
+        template = N_("{file} has more than the limit of {most} files. Export a shorter period.")
+        raise UserError(template, file=path, most=ENTRIES_MAX)
 
 
 def _is_zip(path: Path) -> bool:
     with path.open("rb") as file:
         return file.read(4) in {b"PK\x03\x04", b"PK\x05\x06"}
-
-
-def _declared_entries(path: Path) -> int:
-    """Return the number of entries in a ZIP's ZIP64 end record. Without one, it has few, and the result is 0."""
-    with path.open("rb") as file:
-        file.seek(max(0, path.stat().st_size - _ZIP_TAIL_BYTES))
-        tail = file.read()
-    start = tail.rfind(_ZIP64_END)
-    is_complete = 0 <= start <= len(tail) - _ZIP64_ENTRIES.size
-    return int(_ZIP64_ENTRIES.unpack_from(tail, start)[0]) if is_complete else 0

@@ -13,7 +13,9 @@ class Omission(StrEnum):
     PRIVATE_CONVERSATIONS = auto()
     UNLISTED_FOLDERS = auto()
     SKIPPED_CHANNELS = auto()
+    SKIPPED_MESSAGES = auto()
     NOTICES = auto()
+    DELETED_MESSAGES = auto()
     LEADING_LINES = auto()
     EMPTY_MESSAGES = auto()
     MISSING_FILES = auto()
@@ -37,11 +39,15 @@ class Person:
 
     :param key: identifies the person within the export.
     :param name: the name that the person has there.
+    :param is_inactive: whether this is a bot or a deactivated account, for which nobody will log in.
+    :param is_unnamed: whether ``name`` is only a word such as "You".
     """
 
     key: str
     name: str
     display_name: str = ""
+    is_inactive: bool = False
+    is_unnamed: bool = False
 
 
 @attrs.frozen

@@ -2,24 +2,29 @@
 
 import csv
 import re
-from collections.abc import Callable, Iterable, Set as AbstractSet
+from collections import defaultdict
+from collections.abc import Callable, Collection, Iterable, Set as AbstractSet
 from pathlib import Path
 from typing import Final, Self
 from unicodedata import category
 
+from bulletin.cli.admin.importer.archive import LISTED_MAX
 from bulletin.cli.admin.importer.model import Person
 from bulletin.core.board.chosen_text import check_name, is_board_voice
 from bulletin.core.board.confusables import skeleton
 from bulletin.core.board.lookalikes import search_form
 from bulletin.core.board.names import EVERYONE_NAMES
 from bulletin.core.board.validation import CONTROL, RESERVED_NAMES, visible_form, writable_name
-from bulletin.core.errors import N_, Refusal
+from bulletin.core.errors import N_, PORTUGUESE, Refusal
 from bulletin.core.limits import MIB, NAME_BYTES_MAX
-from bulletin.i18n import UserError
+from bulletin.i18n import Language, UserError
 from bulletin.runtime.text_input import decode
 
 SKIP: Final = "-"
-"""In a file of names, this in place of a channel's new name leaves the channel out."""
+"""In a file of names, this in place of a new name leaves the channel or the author out."""
+
+PLACEHOLDER: Final = N_("NEW-NAME")
+REDACTED: Final = "[…]"
 
 _FILE_BYTES_MAX: Final = 4 * MIB
 
@@ -37,6 +42,11 @@ def has_phone_number(name: str) -> bool:
 def without_tilde(name: str) -> str:
     """Remove the tilde that WhatsApp puts before a name that its bearer has chosen, unlike one in the exporter's contacts."""
     return name.removeprefix("~").lstrip()
+
+
+def as_mention(name: str) -> str:
+    """Return the mention for a result of `Namer.user`."""
+    return "@" + (REDACTED if name == SKIP else name)
 
 
 def shorten(text: str, bytes_max: int) -> str:
@@ -70,7 +80,7 @@ def _allowed_form(name: str, allows: Callable[[str], bool]) -> str:
     for kept in ("LMN", "LN"):  # Many scripts need their marks, so these go only if they are the cause.
         if not allows(name):
             name = "-".join("".join(each if category(each)[0] in kept else " " for each in name).split())
-    name = name or "_"
+    name = "_" if name in {"", SKIP} else name
     return name if allows(name) else f"{shorten(name, NAME_BYTES_MAX - 2)}-2"
 
 
@@ -85,11 +95,39 @@ def _lookup_key(name: str) -> str:
     return re.sub(r"\D", "", name) if is_phone_number(name) else name.casefold().replace("~ ", "~")
 
 
+class PeopleIndex:
+    """Finds the people of an export whom the left side of a line may mean."""
+
+    def __init__(self, people: Iterable[Person] = ()) -> None:
+        self._by_key: Final[defaultdict[str, list[Person]]] = defaultdict(list)
+        for person in people:
+            for key in set(map(_lookup_key, {person.key, person.name, person.display_name} - {""})):
+                self._by_key[key].append(person)
+
+    def called(self, text: str) -> list[Person]:
+        """Return those with exactly this id, or else name, or else full name, or else any of them in another spelling."""
+        similar = self._by_key.get(_lookup_key(text), [])
+        return (
+            [person for person in similar if person.key == text]
+            or [person for person in similar if person.name == text]
+            or [person for person in similar if person.display_name == text]
+            or similar
+        )
+
+    def spelling(self, person: Person) -> str:
+        """Return a left side that means only this person."""
+        name = clean_name(person.name)
+        return name if [each.key for each in self.called(name)] == [person.key] else person.key
+
+
 class Renames:
     """A file of names: lines such as ``Ana Souza = ana`` and ``#general = geral``, or two columns of a spreadsheet."""
 
     def __init__(self, pairs: Iterable[tuple[str, str]] = ()) -> None:
-        self._pairs: Final = {_lookup_key(old): (old, new) for old, new in pairs}
+        self._pairs: Final = list(pairs)
+        self._by_key: Final[defaultdict[str, list[tuple[str, str]]]] = defaultdict(list)
+        for old, new in self._pairs:
+            self._by_key[_lookup_key(old)].append((old, new))
         self._used: Final[set[str]] = set()
 
     @classmethod
@@ -118,35 +156,53 @@ class Renames:
             pairs.append((fields[0], new))
         return cls(pairs)
 
-    def find(self, *spellings: str) -> str | None:
-        """Return the new name for the first of these spellings that the file has, or None."""
-        for key in map(_lookup_key, spellings if self._pairs else ()):
-            if key in self._pairs:
-                self._used.add(key)
-                return self._pairs[key][1]
-        return None
+    def find(self, name: str) -> str | None:
+        """Return the new name for a channel, or for somebody who is only mentioned, or None."""
+        lines = self._by_key.get(_lookup_key(name), [])
+        return self._new_name(name, [line for line in lines if line[0] == name] or lines) if lines else None
+
+    def assign(self, people: PeopleIndex) -> dict[str, str]:
+        """Return the new names by `Person.key`.
+
+        :raises UserError: a line fits several people, or one person gets several names.
+        """
+        lines: defaultdict[Person, list[tuple[str, str]]] = defaultdict(list)
+        for old, new in self._pairs:
+            found = people.called(old)
+            if len(found) > 1:
+                template = N_(
+                    "{old} in the file of names fits several people. Write one of these instead: {names}"
+                )
+                raise UserError(template, old=old, names=", ".join(map(people.spelling, found[:10])))
+            if found:
+                lines[found[0]].append((old, new))
+        return {person.key: self._new_name(person.name, own) for person, own in lines.items()}
+
+    def _new_name(self, name: str, lines: list[tuple[str, str]]) -> str:
+        if len({new for _, new in lines}) > 1:
+            template = N_("The file of names gives {old} several names. Keep one of these lines: {lines}")
+            raise UserError(template, old=name, lines="; ".join(map(" = ".join, lines[:10])))
+        self._used.update(old for old, _ in lines)
+        return lines[0][1]
 
     def check(self, accounts: AbstractSet[str]) -> None:
         """Refuse a new name that is not allowed.
 
         :param accounts: the casefolded names of the board's users, which remain valid whatever they are.
         """
-        for old, new in self._pairs.values():
-            if new == SKIP and not old.startswith("#"):
-                template = N_(
-                    "Only a #channel can be left out with -. Give {old} a name in the file of names, or remove that line."
-                )
-                raise UserError(template, old=old)
+        placeholders = PLACEHOLDER, Language(PORTUGUESE).translate(PLACEHOLDER)
+        for old, new in self._pairs:
             allows = _suits_channel if old.startswith("#") else suits_person
-            if new.casefold() not in accounts and not allows(new):
+            # Left in two lines, the placeholder would merge two people.
+            if new in placeholders or (new.casefold() not in accounts and not allows(new)):
                 template = N_("The name {new} is not allowed. Choose another for {old} in the file of names.")
                 raise UserError(template, old=old, new=new)
 
     def new_names(self) -> list[str]:
-        return [new for _, new in self._pairs.values()]
+        return [new for _, new in self._pairs if new != SKIP]
 
     def unused(self) -> list[str]:
-        return [old for key, (old, _) in self._pairs.items() if key not in self._used]
+        return [old for old, _ in self._pairs if old not in self._used]
 
 
 def _split(line: str) -> list[str]:
@@ -158,6 +214,11 @@ def _split(line: str) -> list[str]:
             csv.reader([line[: csv.field_size_limit()]], delimiter=delimiter, skipinitialspace=True), []
         )
     return [field.strip() for field in fields if field.strip()]
+
+
+def fits_right_side(name: str) -> bool:
+    """Return whether a line with this account on its right side would be read as that account."""
+    return name == visible_form(name).lstrip("#@") and name != SKIP and "=" not in name
 
 
 def _is_valid(name: str) -> bool:
@@ -181,6 +242,10 @@ class Namer:
         self.renames: Final = renames
         self.mapped: Final[set[str]] = set()
         """The user names that the file of names has given."""
+        self.people = PeopleIndex()
+        self.mentioned_numbers: Final[dict[str, None]] = {}
+        """The phone numbers that stay in mentions."""
+        self._assigned: dict[str, str | None] = {}
         self._exact: Final = set(accounts)
         self._accounts: Final[dict[str, str]] = {name.casefold(): name for name in sorted(self._exact)}
         renames.check(self._accounts.keys())
@@ -200,15 +265,30 @@ class Namer:
             )
         return self._channels[name]
 
+    def identify(self, people: Collection[Person]) -> None:
+        """Decide whom each line of the file of names means. That takes all people, so call it before `user`."""
+        self.people = PeopleIndex(people)
+        self._assigned = dict.fromkeys(person.key for person in people) | self.renames.assign(self.people)
+
+    def note_mentioned_number(self, number: str) -> None:
+        if len(self.mentioned_numbers) < LISTED_MAX:
+            self.mentioned_numbers[number] = None
+
+    def _renamed(self, person: Person) -> str | None:
+        return self._assigned[person.key] if person.key in self._assigned else self.renames.find(person.key)
+
+    def is_skipped(self, person: Person) -> bool:
+        return self._renamed(person) == SKIP
+
     def user(self, person: Person) -> str:
-        """Return a person's name. Two people get the same one only if the file of names says so."""
+        """Return a person's name, or `SKIP`. Two people get the same one only if the file of names says so."""
         if person.key not in self._users:
-            name = self.renames.find(person.key, person.name, person.display_name or person.name)
+            name = self._renamed(person)
             if name is None:
                 name = self._unique(
                     _allowed_form(without_tilde(person.name), suits_person), self._not_for_users
                 )
-            else:
+            elif name != SKIP:
                 name = name if name in self._exact else self._accounts.setdefault(name.casefold(), name)
                 self.mapped.add(name)
             self._users[person.key] = name

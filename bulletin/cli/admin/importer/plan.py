@@ -4,7 +4,7 @@ import re
 from collections import Counter
 from collections.abc import Callable, Iterator, Sequence
 from hashlib import blake2b
-from itertools import zip_longest
+from itertools import filterfalse, zip_longest
 from math import inf
 from typing import Final
 
@@ -121,6 +121,8 @@ class Plan:
             digest = blake2b(f"{self.is_private} {topic}".encode(), digest_size=16)
             for message in channel.messages:
                 self._add_message(planned, message, digest)
+            if joined := self.spool.join_orphans(name):
+                digest.update(f"{joined} joined".encode())
             planned.source = digest.hexdigest()
             self._link_replies(planned, progress)
             self.channels.append(planned)
@@ -132,6 +134,9 @@ class Plan:
         if self.spool.has(channel.name, message.key):
             return  # Slack lists some messages on two days.
         self._export_digest.update(f"{message.key} {message.author.key}\n".encode(errors="replace"))
+        if self.namer.is_skipped(message.author):
+            self.omissions[Omission.SKIPPED_MESSAGES] += 1
+            return
         lines, files = [self._clean(message.text)], []
         for path, original in message.files:
             name = clean_name(original.replace("/", "_"), _FILE_NAME_BYTES_MAX)
@@ -140,6 +145,7 @@ class Plan:
                 self.omissions[Omission.LARGE_FILES] += 1
                 lines.append(name)
             else:
+                self.archive.verify(path)
                 files.append((path, name))
         parts = list(_parts("\n".join(filter(None, lines)), files))
         if not parts:
@@ -183,7 +189,7 @@ class Plan:
         reactions: dict[str, list[str]] = {}
         count = 0
         for emoji, people in message.reactions:
-            for person in people:
+            for person in filterfalse(self.namer.is_skipped, people):
                 if count == REACTIONS_PER_POST_MAX or (
                     emoji not in reactions and len(reactions) == EMOJIS_MAX
                 ):

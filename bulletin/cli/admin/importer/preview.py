@@ -18,6 +18,8 @@ _OMISSIONS: Final = {
         "folders that match no channel in channels.json, and may be private: {number}"
     ),
     Omission.SKIPPED_CHANNELS: N_("channels that the file of names skips: {number}"),
+    Omission.SKIPPED_MESSAGES: N_("messages by authors whom the file of names skips: {number}"),
+    Omission.DELETED_MESSAGES: N_("deleted and view-once messages: {number}"),
     Omission.NOTICES: N_("joins and other notices: {number}"),
     Omission.LEADING_LINES: N_("lines before the first message: {number}"),
     Omission.EMPTY_MESSAGES: N_("messages without content: {number}"),
@@ -25,7 +27,7 @@ _OMISSIONS: Final = {
     Omission.UNNAMED_FILES: N_("files that no message names: {number}"),
     Omission.LARGE_FILES: N_("files above the board's size limit (their names are kept): {number}"),
     Omission.REACTIONS: N_("reactions with a custom emoji, or beyond a post's limit: {number}"),
-    Omission.THREAD_LINKS: N_("links from a reply to a missing post (the reply is kept): {number}"),
+    Omission.THREAD_LINKS: N_("first posts of threads (the oldest reply takes their place): {number}"),
     Omission.DAMAGED_CHARACTERS: N_("characters that are not valid UTF-8: {number}"),
     Omission.LINK_PREVIEWS: N_("link previews: {number}"),
     Omission.PINS: N_("pins (their posts are kept): {number}"),
@@ -44,6 +46,8 @@ _ACCOUNTS: Final = {
     "imported": N_("imported earlier"),
     "existing": N_("existing account"),
     "unprotected": N_("existing, without a password"),
+    "inactive": N_("bot or deactivated, no login"),
+    "erased": N_("erased"),
     "taken": N_("name is taken"),
 }
 
@@ -90,11 +94,15 @@ def _show_channels(admin: Admin, plan: Plan, target: Target) -> None:
 
 def _show_authors(admin: Admin, plan: Plan, target: Target) -> None:
     taken, imported = {author.name for author, _ in target.taken_authors(plan)}, set(target.progress.users)
-    rows = []
+    inactive, rows = target.inactive_names(plan), []
     for author in sorted(plan.authors.values(), key=lambda author: (-author.posts, author.name)):
         person = target.people.get(author.name)
         if author.name in taken:
             account = "taken"
+        elif author.name in target.progress.erased:
+            account = "erased"
+        elif person is None and author.name in inactive:
+            account = "inactive"
         elif person is None or author.name in imported:
             account = "new" if person is None else "imported"
         else:
@@ -134,6 +142,10 @@ def _warn(admin: Admin, plan: Plan, target: Target) -> None:
         [*filter(is_phone_number, channels), *filter(has_phone_number, new_authors)],
     )
     warn(
+        N_("Warning: posts mention people by phone number ({number}): {names}. Replace them with --names."),
+        list(plan.namer.mentioned_numbers),
+    )
+    warn(
         N_(
             "Warning: --private hides the posts, but the whole board will see the new accounts' names: {names}"
         ),
@@ -153,33 +165,3 @@ def _warn(admin: Admin, plan: Plan, target: Target) -> None:
         ),
         [name for name in plan.authors if plan.is_private and not target.can_be_member(name)],
     )
-
-
-def show_conflicts(admin: Admin, plan: Plan, target: Target) -> bool:
-    """Explain how to resolve the names that are taken, and return whether there are any."""
-    channels, authors = target.taken_channels(plan), target.taken_authors(plan)
-    placeholder = admin.show.translate(N_("NEW-NAME"))
-
-    def suggest(old: str, new: str) -> None:
-        admin.show.console.print_error(escape_controls(f"    {old} = {new}"))
-
-    if channels:
-        admin.show.notice(
-            N_(
-                "These channel names are taken, and an import writes only into new channels. To resume an "
-                "import, use the same export and options. Otherwise choose a name with --channel, or with "
-                "these lines in a file for --names:"
-            )
-        )
-    for channel in channels:
-        suggest("#" + channel.original, placeholder)
-    if authors:
-        admin.show.notice(
-            N_(
-                "These authors' names are taken, or look like names that are. Put these lines into a file for "
-                "--names. Keep the account on the right if it is the same person, or else write a new name:"
-            )
-        )
-    for author, owner in authors:
-        suggest(author.original, owner or placeholder)
-    return bool(channels or authors)

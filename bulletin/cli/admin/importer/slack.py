@@ -3,24 +3,23 @@
 Only the channels that ``channels.json`` lists as public are read. Some tools add the files as ``__uploads/ID/NAME``.
 """
 
-import json
 import re
 import unicodedata
 from collections import defaultdict
 from collections.abc import Callable, Iterator
 from contextlib import suppress
-from typing import Any, Final
+from typing import Any, Final, NamedTuple
 
-from bulletin.cli.admin.importer.archive import Archive
+from bulletin.cli.admin.importer.archive import Archive, check_listed, damage_error
+from bulletin.cli.admin.importer.json_list import read_objects
 from bulletin.cli.admin.importer.model import Channel, Message, Omission, Omissions, Person
-from bulletin.cli.admin.importer.names import Namer
+from bulletin.cli.admin.importer.names import REDACTED, Namer, as_mention
 from bulletin.cli.admin.importer.slack_coverage import loses_content
 from bulletin.core.errors import N_
 from bulletin.i18n import UserError
 from bulletin.roles.web.slack.emoji import emoji
 from bulletin.roles.web.slack.message import message_to_text
-from bulletin.roles.web.slack.mrkdwn import from_mrkdwn
-from bulletin.runtime.text_input import decode
+from bulletin.roles.web.slack.mrkdwn import from_mrkdwn, link
 
 JSON_BYTES_MAX: Final = 100 * 10**6
 
@@ -48,7 +47,14 @@ _FILE_ADDRESS: Final = re.compile(
 )
 """Matches the address of a file at Slack, and any other address with an access token."""
 
-_REMOVED: Final = "[…]"
+_EXTERNAL_URL: Final = re.compile(
+    r"https?://(?!(?:[^/?#]*[.@])?slack(?:-[a-z]+)?\.(?:com|net)\b)[^\s<>]+", re.IGNORECASE
+)
+
+_SLACKBOT: Final = Person("USLACKBOT", "Slackbot", is_inactive=True)
+_NAME_LENGTH_MAX: Final = 256
+_PASSES: Final = 2
+"""The messages are read once for their authors, and once for their content."""
 
 
 def find_root(archive: Archive) -> str | None:
@@ -94,9 +100,44 @@ def _microseconds(timestamp: object) -> int | None:
     return None if match is None else int(match[1] + (match[2] or "").ljust(6, "0")[:6])
 
 
+def _name(node: Node, *fields: str) -> str:
+    """Like `_text`, for what stays in memory until the import ends."""
+    return _text(node, *fields)[:_NAME_LENGTH_MAX]
+
+
 def _person(id_: str, user: Node, profile: Node) -> Person:
-    real_name = _text(profile, "real_name", "display_name") or _text(user, "real_name")
-    return Person(id_, _text(user, "name") or real_name or id_, real_name)
+    real_name = _name(profile, "real_name", "display_name") or _name(user, "real_name")
+    is_inactive = id_ == _SLACKBOT.key or any(user.get(flag) is True for flag in ("deleted", "is_bot"))
+    return Person(id_, _name(user, "name") or real_name or id_, real_name, is_inactive)
+
+
+class _Listing(NamedTuple):
+    """A conversation, as a file such as ``channels.json`` lists it."""
+
+    id: str
+    name: str
+    folder: str
+    topic: str
+    purpose: str
+    is_private: bool
+    is_archived: bool
+
+
+def _listing(entry: Node) -> _Listing:
+    id_, name = _name(entry, "id"), _name(entry, "name")
+    topic, purpose = (_text(_node(entry.get(field)), "value") for field in ("topic", "purpose"))
+    is_private = any(map(entry.get, ("is_private", "is_im", "is_mpim")))
+    return _Listing(
+        id_, name, _folded(name or id_), topic, purpose, is_private, entry.get("is_archived") is True
+    )
+
+
+def _external_url(file: Node) -> str:
+    """Return the address of a document that is stored outside Slack, or an empty string."""
+    urls = (
+        _text(file, field) for field in ("external_url", "url_private") if file.get("is_external") is True
+    )
+    return next((url for url in urls if _EXTERNAL_URL.fullmatch(url) and not _FILE_ADDRESS.search(url)), "")
 
 
 def _is_link_preview(attachment: Node) -> bool:
@@ -143,71 +184,76 @@ class SlackExport:
         omissions[Omission.UNNAMED_FILES] += len(self._unnamed_uploads)
         self._read_bytes = 0
         self._total_bytes: Final = sum(archive.sizes[path] for days in self._days.values() for path in days)
-        self._people: Final = {
+        self._people: Final = {_SLACKBOT.key: _SLACKBOT} | {
             id_: _person(id_, user, _node(user.get("profile")))
             for user in self._index("users.json")
-            if (id_ := _text(user, "id"))
+            if (id_ := _name(user, "id"))
         }
         self._channel_names: Final[dict[str, str]] = {}
 
     def channels(self) -> list[Channel]:
-        listed = self._index(_CHANNELS)
-        private = [entry for name in _PRIVATE_LISTS for entry in self._index(name)]
-        private += [entry for entry in listed if any(map(entry.get, ("is_private", "is_im", "is_mpim")))]
-        private_folders = {_folded(_text(entry, "name", "id")) for entry in private}
-        public = {
-            _folded(name): entry
-            for entry in listed
-            if (name := _text(entry, "name")) and _folded(name) not in private_folders
-        }
-        self._omissions[Omission.PRIVATE_CONVERSATIONS] = len(private_folders)
-        self._omissions[Omission.UNLISTED_FOLDERS] = len(self._days.keys() - public.keys() - private_folders)
-        for entry in public.values():
-            self._channel_names[_text(entry, "id")] = self._namer.channel(entry["name"]) or entry["name"]
+        listed = list(map(_listing, self._index(_CHANNELS)))
+        private = {_listing(entry).folder for name in _PRIVATE_LISTS for entry in self._index(name)}
+        private |= {each.folder for each in listed if each.is_private}
+        public = {each.folder: each for each in listed if each.name and each.folder not in private}
+        self._omissions[Omission.PRIVATE_CONVERSATIONS] = len(private)
+        self._omissions[Omission.UNLISTED_FOLDERS] = len(self._days.keys() - public.keys() - private)
+        imported_days = []
+        for folder, each in public.items():
+            name = self._namer.channel(each.name)
+            self._channel_names[each.id] = name or each.name
+            imported_days += self._days[folder] if name else []
+        self._namer.identify(self._find_people(imported_days))
         return [
-            Channel(
-                entry["name"],
-                self._messages(self._days.get(folder, [])),
-                self._topic(entry),
-                entry.get("is_archived") is True,
-            )
-            for folder, entry in public.items()
+            Channel(each.name, self._messages(self._days[folder]), self._topic(each), each.is_archived)
+            for folder, each in public.items()
         ]
 
-    def _topic(self, channel: Node) -> str:
-        topic, purpose = (_text(_node(channel.get(field)), "value") for field in ("topic", "purpose"))
-        self._omissions[Omission.DESCRIPTIONS] += bool(topic) and purpose not in topic
-        return self._convert(topic or purpose)
+    def _topic(self, channel: _Listing) -> str:
+        self._omissions[Omission.DESCRIPTIONS] += bool(channel.topic) and channel.purpose not in channel.topic
+        return self._convert(channel.topic or channel.purpose)
 
-    def _index(self, name: str) -> list[Node]:
-        return self._load(self._indexes[name]) if name in self._indexes else []
+    def _index(self, name: str) -> Iterator[Node]:
+        if name in self._indexes:
+            path = self._indexes[name]
+            self._archive.check_size(path, JSON_BYTES_MAX)
+            for count, entry in enumerate(read_objects(self._archive, path), 1):
+                check_listed(count, path)
+                yield entry
 
-    def _load(self, path: str) -> list[Node]:
-        self._archive.check_size(path, JSON_BYTES_MAX)
-        with self._archive.open(path) as file:
-            data = file.read()
-        try:
-            entries = json.loads(decode(data), strict=False)
-        except (ValueError, RecursionError) as error:
-            template = N_("{file} is damaged or incomplete ({why}). Download or export it again.")
-            raise UserError(template, file=path, why=str(error)) from None
-        if not isinstance(entries, list) or not all(isinstance(entry, dict) for entry in entries):
-            raise UserError(N_("{file} is not a list of objects, as in an export from Slack."), file=path)
-        return entries
-
-    def _messages(self, days: list[str]) -> Iterator[Message]:
+    def _entries(self, days: list[str]) -> Iterator[tuple[str, int | None, Node]]:
+        """Yield each entry with its file and its key. A notice has no key."""
         for path in days:
-            for number, entry in enumerate(self._load(path), 1):
+            for number, entry in enumerate(read_objects(self._archive, path), 1):
+                self._progress(self._read_bytes, _PASSES * self._total_bytes)
                 if entry.get("type", "message") != "message" or _NOTICE.fullmatch(_text(entry, "subtype")):
-                    self._omissions[Omission.NOTICES] += 1
-                    continue
-                key = _microseconds(entry.get("ts"))
-                if key is None:
+                    yield path, None, entry
+                elif (key := _microseconds(entry.get("ts"))) is not None:
+                    yield path, key, entry
+                else:
                     template = N_("Message {number} in {file} has no valid time (ts). Export it again.")
                     raise UserError(template, number=number, file=path)
-                self._progress(self._read_bytes, self._total_bytes)
-                yield self._message(key, entry)
             self._read_bytes += self._archive.sizes[path]
+
+    def _find_people(self, days: list[str]) -> list[Person]:
+        """Return the listed users, and the guests and bots that only their messages name."""
+        authors = {}
+        for path, key, entry in self._entries(days):
+            if key is not None:
+                author = self._author(entry)
+                authors[author.key] = author
+                check_listed(len(authors), path)
+        return list((self._people | authors).values())
+
+    def _messages(self, days: list[str]) -> Iterator[Message]:
+        for path, key, entry in self._entries(days):
+            if key is None:
+                self._omissions[Omission.NOTICES] += 1
+                continue
+            try:
+                yield self._message(key, entry)
+            except RecursionError as error:
+                raise damage_error(path, str(error)) from None
 
     def _message(self, key: int, entry: Node) -> Message:
         author, parent = self._author(entry), _microseconds(entry.get("thread_ts"))
@@ -220,8 +266,7 @@ class SlackExport:
             name = _without_addresses(_text(file, "name", "title"))
             path = self._uploads.get(_text(file, "id").lower())
             if path is None:
-                self._omissions[Omission.MISSING_FILES] += 1
-                lines += [] if name in lines[0] else [name]
+                lines.append(self._absent_file(file, name, lines[0]))
             else:
                 self._omissions[Omission.UNNAMED_FILES] -= path in self._unnamed_uploads
                 self._unnamed_uploads.discard(path)
@@ -232,19 +277,29 @@ class SlackExport:
             key, author, key / 1e6, text, None if parent == key else parent, tuple(files), reactions
         )
 
+    def _absent_file(self, file: Node, name: str, body: str) -> str:
+        """Return the name of a file that the export lacks, with its link if it has one. Omit what the body has."""
+        url = _external_url(file)
+        self._omissions[Omission.MISSING_FILES] += not url
+        if url and url not in body:
+            return link(name, url)
+        return "" if name in body else name
+
     def _author(self, entry: Node) -> Person:
-        id_ = _text(entry, "user") or _text(_node(entry.get("comment")), "user")
-        bot = _text(entry, "username") or _text(_node(entry.get("bot_profile")), "name")
+        id_ = _name(entry, "user") or _name(_node(entry.get("comment")), "user")
+        bot = _name(entry, "username") or _name(_node(entry.get("bot_profile")), "name")
         if not id_:
-            name = bot or self._user(_text(entry, "bot_id") or "Slack").name
-            return Person(f"bot:{name}", name)
+            name = bot or self._user(_name(entry, "bot_id") or "Slack").name
+            return Person(f"bot:{name}", name, is_inactive=True)
         if id_ not in self._people and (bot or "user_profile" in entry):
             profile = _node(entry.get("user_profile"))
-            self._people[id_] = _person(id_, {"name": _text(profile, "name") or bot}, profile)
+            self._people[id_] = _person(
+                id_, {"name": _text(profile, "name") or bot, "is_bot": not profile and bool(bot)}, profile
+            )
         return self._user(id_)
 
     def _user(self, id_: str) -> Person:
-        return self._people.get(id_) or Person(id_, "Slackbot" if id_ == "USLACKBOT" else id_)
+        return self._people.get(id_) or Person(id_, id_)
 
     def _without_link_previews(self, entry: Node) -> Node:
         attachments = _list(entry.get("attachments"))
@@ -264,8 +319,8 @@ class SlackExport:
         return "\n".join(filter(None, (self._render(entry | own), *quotes)))
 
     def _quote(self, forwarded: Node) -> str:
-        names = [_text(_node(file), "name", "title") for file in _list(forwarded.get("files"))]
-        self._omissions[Omission.MISSING_FILES] += len(names)
+        files = map(_node, _list(forwarded.get("files")))
+        names = [self._absent_file(file, self._convert(_text(file, "name", "title")), "") for file in files]
         originals = (_node(_node(each).get("message")) for each in _list(forwarded.get("message_blocks")))
         blocks = forwarded.get("blocks") or [
             block for each in originals for block in _list(each.get("blocks"))
@@ -274,7 +329,7 @@ class SlackExport:
             self._convert(_text(forwarded, "author_name")),
             self._body(forwarded | {"blocks": blocks}),
         )
-        parts = author, body, *map(self._convert, names)
+        parts = author, body, *names
         return "\n".join(f"> {line}" for part in parts for line in part.splitlines())
 
     def _render(self, entry: Node) -> str:
@@ -289,7 +344,7 @@ class SlackExport:
         def replace(match: re.Match[str]) -> str:
             sign, id_ = match[1] or match[3], match[2] or match[4]
             if sign == "@" and id_ in self._people:
-                return "@" + self._namer.user(self._people[id_])
+                return as_mention(self._namer.user(self._people[id_]))
             return "#" + self._channel_names[id_] if sign == "#" and id_ in self._channel_names else match[0]
 
         return _REFERENCE.sub(replace, text)
@@ -297,7 +352,9 @@ class SlackExport:
     def _reactions(self, entry: Node) -> Iterator[tuple[str, tuple[Person, ...]]]:
         for reaction in map(_node, _list(entry.get("reactions"))):
             users = tuple(
-                self._user(id_) for id_ in _list(reaction.get("users")) if isinstance(id_, str) and id_
+                self._user(id_[:_NAME_LENGTH_MAX])
+                for id_ in _list(reaction.get("users"))
+                if isinstance(id_, str) and id_
             )
             if isinstance(total := reaction.get("count"), int):  # Slack may list only some of the people
                 self._omissions[Omission.REACTIONS] += max(0, total - len(users))
@@ -309,4 +366,4 @@ class SlackExport:
 
 
 def _without_addresses(text: str) -> str:
-    return _FILE_ADDRESS.sub(_REMOVED, text).replace(f" ({_REMOVED})", "") if "://" in text else text
+    return _FILE_ADDRESS.sub(REDACTED, text).replace(f" ({REDACTED})", "") if "://" in text else text

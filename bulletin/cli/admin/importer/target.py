@@ -45,17 +45,31 @@ class Target:
         is_begun = self.progress.sources.get(channel.name) == channel.source
         return self.progress.posts[channel.name] if is_begun else None
 
+    def is_finished(self, channel: PlannedChannel) -> bool:
+        return self.posts_done(channel) == channel.posts
+
     def new_authors(self, plan: Plan) -> list[Author]:
-        return [author for author in plan.authors.values() if author.name not in self.people]
+        known = {*self.people, *self.progress.erased}
+        return [author for author in plan.authors.values() if author.name not in known]
+
+    def unclaimed_authors(self, plan: Plan) -> list[Author]:
+        """Return the new authors, and those of any import who have neither chosen a password nor been removed."""
+        names = {
+            name for name in self.people.keys() & self.progress.locked if not self.people[name].is_removed
+        }
+        names.update(author.name for author in self.new_authors(plan))
+        return [author for name, author in plan.authors.items() if name in names]
+
+    def inactive_names(self, plan: Plan) -> set[str]:
+        """Return this import's unclaimed accounts for bots and deactivated users. They are removed from the board."""
+        others = self.people.keys() - self.progress.users
+        authors = self.unclaimed_authors(plan)
+        return {each.name for each in authors if all(person.is_inactive for person in each.people)} - others
 
     def locked_authors(self, plan: Plan) -> list[Author]:
-        """Return the authors who need a reset link: the new ones, and those of any import who have not used theirs."""
-        locked = set(self.progress.locked)
-        return [
-            author
-            for name, author in plan.authors.items()
-            if name not in self.people or (name in locked and not self.people[name].is_removed)
-        ]
+        """Return the authors who need a reset link."""
+        inactive = self.inactive_names(plan)
+        return [author for author in self.unclaimed_authors(plan) if author.name not in inactive]
 
     def can_be_member(self, name: str) -> bool:
         """Return whether an author can get a role. New authors can, since they are locked by a password."""
@@ -72,17 +86,18 @@ class Target:
             and (channel.name.casefold() in folded or skeleton(channel.name) in skeletons)
         ]
 
-    def taken_authors(self, plan: Plan) -> list[tuple[Author, str]]:
-        """Return the authors whose names are somebody else's or look like it, each with that user or an empty text."""
-        owners = dict.fromkeys(map(search_form, self.other_names), "")
+    def taken_authors(self, plan: Plan) -> list[tuple[Author, set[str]]]:
+        """Return the authors whose names are somebody else's or look like it, each with those users."""
+        owners: dict[str, set[str]] = {search_form(name): set() for name in self.other_names}
         for person in self.people.values():
-            owners |= {search_form(name): person.name for name in (person.display_name, person.name) if name}
+            for name in filter(None, (person.display_name, person.name)):
+                owners.setdefault(search_form(name), set()).add(person.name)
         channels = self.channels | {channel.name for channel in plan.channels}
         shown = filter(None, (person.display_name for person in self.people.values()))
         skeletons = set(map(skeleton, (*channels, *self.people, *shown, *self.other_names)))
         own = set(self.progress.users) | (plan.namer.mapped & self.people.keys())
         return [
-            (author, owners.get(search_form(name), ""))
+            (author, {name} if name in self.people else owners.get(search_form(name), set()))
             for name, author in plan.authors.items()
             if name not in own and (search_form(name) in owners or skeleton(name) in skeletons)
         ]

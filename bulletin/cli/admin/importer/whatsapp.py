@@ -4,6 +4,7 @@
 
     25/12/2024 19:02 - Ana: text            Android. A notice has no author
     [25/12/2024, 19:02:05] Ana: text        iPhone. A notice has an author, and its text begins with a direction mark
+    [12/25/24, 7:02:05 PM] Ana: <image omitted> text        a computer, which writes markers instead
 
 A line without such a beginning continues the message. The words of notices and placeholders are translated, so the rules
 rely on punctuation and marks wherever they can.
@@ -17,9 +18,10 @@ from datetime import date, tzinfo
 from itertools import islice
 from typing import Final, NamedTuple
 
-from bulletin.cli.admin.importer.archive import Archive
+from bulletin.cli.admin.importer import whatsapp_phrases as phrases
+from bulletin.cli.admin.importer.archive import Archive, check_listed
 from bulletin.cli.admin.importer.model import Message, Omission, Omissions, Person
-from bulletin.cli.admin.importer.names import Renames, without_tilde
+from bulletin.cli.admin.importer.names import Namer, as_mention, has_phone_number, without_tilde
 from bulletin.cli.admin.importer.whatsapp_dates import (
     MARKS,
     DateOrder,
@@ -32,7 +34,7 @@ from bulletin.core.errors import N_
 from bulletin.core.limits import KIB, MIB
 from bulletin.i18n import UserError
 from bulletin.roles.web.slack.mrkdwn import with_double_tildes, without_language_labels
-from bulletin.runtime.text_input import read_lines
+from bulletin.runtime.text_input import is_utf_16, read_lines
 
 CHAT_BYTES_MAX: Final = 10**9
 _ENTRY_BYTES_MAX: Final = 2 * MIB
@@ -57,28 +59,8 @@ _IPHONE_FILE: Final = re.compile(rf"<[^<>:：]{{1,40}}[:：]\s*(?P<name>[^<>]{{1
 _ANDROID_FILE: Final = re.compile(r"(?P<name>.{1,300}?)\s?[(<（](?P<words>[^()<>]{2,40})[)>）]")
 _FILE_NAME: Final = re.compile(r".{1,300}\.\w{1,8}")
 _MEDIA_NAME: Final = re.compile(r"[A-Z]{3}-\d{8}-WA\d+\.?\w*|\d{8}-.+\.\w+")
-_ATTACHED: Final = re.compile(
-    r"file\sattached|(?:arquivo|ficheiro)\sanexado|archivo\sadjunto|fichier\sjoint|datei\sangehängt|file\sallegato"
-    r"|bestand\sbijgevoegd",
-    re.IGNORECASE,
-)
-"""Matches Android's words after the name of a file. They matter only if the export lacks the file."""
-_OMITTED: Final = re.compile(
-    r"<(?=[^<>]{3,40}>)(?:"
-    r"(?=.*\b(?:(?:multi)?m[eéií]d[iy][ae]|archivo|ficheiro|fichier|v[ií]deo|[aá]udio|image|voice))"
-    r"(?=.*\b(?:omi[st]|omess|ocult|revelad|ausgeschlossen|weggela|edilmedi|disertakan|pominięto|vynech|utel|udelad))"
-    r"|(?=.*(?:без\sмед[иі]а|медіа.*пропущ|媒[体體]|メディア|미디어|وسائط|मीडिया|מדיה))"
-    r")[^<>]+>",
-    re.IGNORECASE,
-)
-"""Matches Android's placeholder for a file: a word for media, and one for omitted, since either alone is ordinary text.
-
-In a language that is missing here, it is imported as text.
-"""
-_EDITED: Final = re.compile(
-    r"\s(?:\u200e<[^<>:]{5,60}>|<(?=[^<>]*\s(?:was\sedited|editad|editó|bearbeitet|modifi|bewerkt))[^<>:]{5,60}>)$"
-)
-_MENTION: Final = re.compile(r"@(?:\u2068([^\u2069\n]{1,100})\u2069|(\d{8,15})\b)")
+_MARKER: Final = re.compile(rf"[{MARKS}]*+([<\[][^<>\[\]]{{3,40}}[>\]])\s*")
+_MENTION: Final = re.compile(r"@(?:\u2068([^\u2069\n]{1,100})\u2069|(\+?\d{8,15})\b)")
 _TITLE: Final = re.compile(
     r".*?whatsapp.*?[\s_](?:-|–|with|com|con|avec|mit|met)[\s_](.+?)(?:\s\(\d+\))?", re.IGNORECASE
 )
@@ -148,6 +130,7 @@ class WhatsAppChat:
         archive.check_size(path, CHAT_BYTES_MAX)
         self._archive: Final = archive
         self._path: Final = path
+        self._people: Final[dict[str, Person]] = {}
         folder = path[: path.rfind("/") + 1]
         # Anybody in the chat can name a file. WhatsApp writes neither subfolders nor hidden files, so these are not its own.
         self._files: Final = {
@@ -157,41 +140,58 @@ class WhatsAppChat:
             if "/" not in (name := each.removeprefix(folder)) and not name.startswith(".")
         }
         with archive.open(path) as file:
-            while block := file.read(_ENTRY_BYTES_MAX):
-                if len(block) == _ENTRY_BYTES_MAX and b"\n" not in block and b"\r" not in block:
+            text = io.TextIOWrapper(file, "utf-16" if is_utf_16(file) else "latin-1", "replace")
+            while block := text.read(_ENTRY_BYTES_MAX):
+                if len(block) == _ENTRY_BYTES_MAX and "\n" not in block:
                     raise self._too_long()
 
     def date_orders(
         self, today: date, chosen: DateOrder | None, progress: Callable[[int, int], object]
     ) -> list[DateOrder]:
         """Return the orders of day and month that fit best; see `possible_orders`."""
-        stamps = ((entry.line, entry.stamp, not _is_notice(entry)) for entry in self._entries(progress))
-        return possible_orders(stamps, today, chosen)
+        return possible_orders(self._survey(progress), today, chosen)
+
+    def _survey(self, progress: Callable[[int, int], object]) -> Iterator[tuple[int, Stamp, bool]]:
+        """Yield each entry's line and stamp, and whether it is a message. Collect the authors on the way."""
+        for entry in self._entries(progress):
+            name, is_message = entry.author, not _is_notice(entry)
+            if is_message and name not in self._people:
+                self._people[name] = Person(name, name, is_unnamed=name in phrases.EXPORTER_NAMES)
+                check_listed(len(self._people), self._path)
+            yield entry.line, entry.stamp, is_message
 
     def messages(
         self,
         order: DateOrder,
         zone: tzinfo | None,
-        renames: Renames,
+        namer: Namer,
         omissions: Omissions,
         progress: Callable[[int, int], object],
     ) -> Iterator[Message]:
-        """Yield the messages in the file's order, although their times may step back.
+        """Yield the messages in the file's order, although their times may step back. Call `date_orders` first.
 
         :param zone: the phone's time zone, or None for this machine's.
-        :param renames: is applied to mentions, which may be phone numbers.
         """
+        namer.identify(self._people.values())
+        # Named in the order of their first messages, so that a mention doesn't change who gets a number.
+        names = {key: namer.user(person) for key, person in self._people.items()}
 
         def mention(match: re.Match[str]) -> str:
-            name = _author_name(match[1] or match[2])
-            return "@" + (renames.find(name) or without_tilde(name))
+            written = _author_name(match[1] or match[2])
+            authors = namer.people.called(written)
+            name = names[authors[0].key] if len(authors) == 1 else namer.renames.find(written)
+            if name is None or (has_phone_number(name) and name not in namer.mapped):
+                name = without_tilde(written)
+            if has_phone_number(name):
+                namer.note_mentioned_number(written)
+            return as_mention(name)
 
         unnamed = self._archive.sizes.keys() - {self._path}
         for key, entry in enumerate(self._entries(progress)):
             if key == 0:
                 omissions[Omission.LEADING_LINES] += entry.line - 1
-            if _is_notice(entry):
-                omissions[Omission.NOTICES] += 1
+            if omission := _omission(entry):
+                omissions[omission] += 1
                 omissions[Omission.UNKNOWN_CONTENT] += len(entry.lines) > 1
                 continue
             lines, name = self._split_file(entry)
@@ -203,14 +203,14 @@ class WhatsAppChat:
                 unnamed.discard(path)
                 if "." not in name[:-1] and lines and _FILE_NAME.fullmatch(lines[0]) and "/" not in lines[0]:
                     name = lines.pop(0)  # the name under which it was sent
-            text = _EDITED.sub("", "\n".join(lines).strip())
+            text = "\n".join(lines).strip()
             if name == "" and not text:
                 continue
             moment = entry.stamp.moment(order)
             assert moment is not None, "date_orders has checked every date"
             yield Message(
                 key,
-                Person(entry.author, entry.author),
+                self._people[entry.author],
                 moment.replace(tzinfo=zone).timestamp(),
                 without_language_labels(with_double_tildes(_MENTION.sub(mention, text))).strip(MARKS),
                 files=() if path is None or name is None else ((path, name),),
@@ -224,7 +224,9 @@ class WhatsAppChat:
 
     def _split_file(self, entry: _Entry) -> tuple[list[str], str | None]:
         """Return the lines that the author wrote, and the name of the entry's file: None without one, empty if unknown."""
-        first, *rest = lines = entry.lines
+        first, *rest = entry.lines
+        first, is_omitted = _without_markers(first) if entry.marks else (first, False)
+        lines = [first, *rest]
         if match := _IPHONE_FILE.search(lines[-1][-400:]):
             name = without_marks(match["name"])
             if entry.is_marked or self._find(name) or _MEDIA_NAME.fullmatch(name):
@@ -234,14 +236,16 @@ class WhatsAppChat:
                 return [*lines[:-1], "" if is_title else caption], name
         if match := _ANDROID_FILE.fullmatch(without_marks(first).strip()):
             name = match["name"]
-            signs = self._find(name), _ATTACHED.fullmatch(match["words"])
+            signs = self._find(name), phrases.ATTACHED.fullmatch(match["words"])
             if _MEDIA_NAME.fullmatch(name) or (any(signs) if _FILE_NAME.fullmatch(name) else all(signs)):
                 return [line for line in rest if line != name], name
-        if _OMITTED.fullmatch(without_marks(first).strip()):
+        if phrases.OMITTED.fullmatch(without_marks(first).strip()):
             return rest, ""
+        if is_omitted:
+            return (rest, first) if _FILE_NAME.fullmatch(first) and self._find(first) else (lines, "")
         if entry.is_marked and entry.marks and (match := _IPHONE_OMITTED.search(lines[-1])):
             return [*lines[:-1], lines[-1][: match.start()].rstrip(MARKS + " •")], ""
-        return list(lines), None
+        return lines, None
 
     def _entries(self, progress: Callable[[int, int], object]) -> Iterator[_Entry]:
         entry, layout, length = None, None, 0
@@ -274,7 +278,9 @@ def _entry(number: int, line: str, phone: str, stamp: Stamp, rest: str) -> _Entr
     match = _AUTHOR.match(rest)
     author, text = (_author_name(match[1]) or "_", rest[match.end() :]) if match else ("", rest)
     # In a notice such as `Ana changed the name to "SD: turma 6"`, the colon lies within quotation marks.
-    if all(len(_QUOTATION_MARK.findall(part)) % 2 for part in (author, text)):
+    if all(len(_QUOTATION_MARK.findall(part)) % 2 for part in (author, text)) or phrases.GROUP_EVENT.match(
+        author
+    ):
         author, text = "", rest
     is_right_to_left = "\u200f" in line[: len(line) - len(rest)]
     marks = () if phone == "android" else ("\u200e", "\u200f") if is_right_to_left else ("\u200e",)
@@ -284,7 +290,31 @@ def _entry(number: int, line: str, phone: str, stamp: Stamp, rest: str) -> _Entr
 def _trimmed(entry: _Entry) -> _Entry:
     while len(entry.lines) > 1 and not entry.lines[-1].strip():
         entry.lines.pop()
+    entry.lines[:] = phrases.EDITED.sub("", "\n".join(entry.lines).rstrip()).split("\n")
     return entry
+
+
+def _without_markers(line: str) -> tuple[str, bool]:
+    """Remove the markers with which a computer begins a message. Return the rest, and whether one stood for a file."""
+    position, is_omitted = 0, False
+    while marker := _MARKER.match(line, position):
+        if phrases.OMITTED.fullmatch(marker[1]):
+            is_omitted = True
+        elif not phrases.FORWARDED.fullmatch(marker[1]):
+            break
+        position = marker.end()
+    return line[position:], is_omitted
+
+
+def _omission(entry: _Entry) -> Omission | None:
+    """Return why an entry is left out as a whole, or None."""
+    if _is_notice(entry):
+        return Omission.NOTICES
+    text = without_marks(_without_markers(entry.lines[0])[0]).strip() if len(entry.lines) == 1 else ""
+    # Android writes "null" for view-once media, and for some calls.
+    if phrases.DELETED.fullmatch(text) or (text == "null" and not entry.marks):
+        return Omission.DELETED_MESSAGES
+    return Omission.NOTICES if phrases.STATUS.fullmatch(text) else None
 
 
 def _author_name(written: str) -> str:

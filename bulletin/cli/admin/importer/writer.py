@@ -11,7 +11,7 @@ from bulletin.cli.admin.importer.plan import Plan, PlannedChannel
 from bulletin.cli.admin.importer.target import Target
 from bulletin.cli.output import describe_refusal
 from bulletin.core.board.attachments import piece_count
-from bulletin.core.board.settings import DISPLAY_NAME, MEMBER, ROLE
+from bulletin.core.board.settings import BANNED, DISPLAY_NAME, MEMBER, ROLE
 from bulletin.core.errors import N_, Code, Refusal
 from bulletin.core.limits import PIECE_BYTES
 from bulletin.core.server.passwords import SALT_BYTES, verifier_of
@@ -36,6 +36,7 @@ class Writer:
         self._progress: Final = progress
         self._total: Final = sum(channel.posts for channel in plan.channels)
         self._done = sum(target.posts_done(channel) or 0 for channel in plan.channels)
+        self._inactive: Final = target.inactive_names(plan)
         self.written = 0
         """The number of posts that this run has written."""
 
@@ -55,11 +56,13 @@ class Writer:
         await self.require(
             (
                 SetSetting("", DISPLAY_NAME, "", author.name, author.display_name)
-                for author in target.locked_authors(plan)
+                for author in target.unclaimed_authors(plan)
                 if author.display_name and author.name not in named
             ),
             tolerated=Code.NAME_IN_USE,
         )
+        if not all(map(target.is_finished, plan.channels)):  # Afterwards, somebody may have been restored.
+            await self.require(SetSetting("", BANNED, "", name, True) for name in sorted(self._inactive))
 
     async def _write_channel(self, channel: PlannedChannel) -> None:
         name, is_private, done = channel.name, self._plan.is_private, self._target.posts_done(channel)
@@ -69,7 +72,7 @@ class Writer:
             )
             await self.require([create])
         if is_private and not done:
-            members = filter(self._target.can_be_member, sorted(channel.authors))
+            members = filter(self._target.can_be_member, sorted(channel.authors - self._inactive))
             await self.require(SetSetting("", ROLE, name, user, MEMBER) for user in members)
         batch: list[Timed] = []
         length = 0

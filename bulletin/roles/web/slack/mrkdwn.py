@@ -42,6 +42,9 @@ _SHORT_CODES: Final = re.compile(r"://[^\s|>]++|(?<![^\W_]|:)((?::[a-z\d_+-]{1,6
 Times, IPv6 addresses and ``a:b:c`` do not match.
 """
 
+_LONG_QUOTE: Final = re.compile(r"^(?:&gt;){3} ?\n?(.+)", re.MULTILINE | re.DOTALL)
+"""Matches ``>>>``, which quotes the rest of a message."""
+
 _STRIKETHROUGH: Final = re.compile(r"(?<!\S)~(?=\S)[^~\n]++(?<=\S)~(?![^\s.,;:!?)])")
 
 
@@ -51,6 +54,7 @@ def from_mrkdwn(text: str) -> str:
         return ""
     segments = _CODE.split(with_double_tildes(text))
     segments[::2] = (_with_emoji(prose) for prose in segments[::2])
+    segments[-1] = _LONG_QUOTE.sub(_quote_lines, segments[-1])
     return without_language_labels(_unescape(_CODE_OR_CONTROL_SEQUENCE.sub(_convert, "".join(segments))))
 
 
@@ -90,10 +94,21 @@ def _unescape(text: str) -> str:
     return _ENTITY.sub(lambda match: _ENTITIES[match[0]], text)
 
 
+def _is_autolink(text: str, url: str) -> bool:
+    """Return whether Slack has made this link from the text, as it does with ``setup.py`` or a phone number."""
+    if url.startswith("tel:"):
+        return re.sub(r"\D", "", url) == re.sub(r"\D", "", text)
+    # A sender has chosen an HTTPS link to a page, which would no longer be clickable without its scheme.
+    is_chosen = url.startswith("https://") and "/" in text.rstrip("/")
+    return text == url or (text.rstrip("/") == _ADDED_SCHEME.sub("", url).rstrip("/") and not is_chosen)
+
+
 def link(label: str, url: str) -> str:
     """Format a link as ``label (url)``, so that the label cannot hide the real target. Either may be empty."""
-    if not label.strip() or label == url:
-        return url
+    if not label.strip():
+        return url.removeprefix("mailto:")
+    if _is_autolink(label.strip("*_~`"), url) or _is_autolink(label, url):
+        return label
     return f"{label} ({url})" if url else label
 
 
@@ -118,6 +133,10 @@ def _with_emoji(text: str) -> str:
         return "".join(map(emoji, match[1][1:-1].split("::"))) if match[1] else match[0]
 
     return _SHORT_CODES.sub(replace, text)
+
+
+def _quote_lines(match: re.Match[str]) -> str:
+    return "> " + match[1].replace("\n", "\n> ")
 
 
 def _convert(match: re.Match[str]) -> str:

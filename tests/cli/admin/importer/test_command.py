@@ -5,12 +5,15 @@ import io
 import json
 import re
 import stat
+import struct
+import tracemalloc
+import zipfile
 from base64 import b64decode
 from datetime import UTC
 
 from bulletin.cli import foreground_job
 from bulletin.cli.admin import control_client
-from bulletin.cli.admin.importer import archive
+from bulletin.cli.admin.importer import archive, json_list
 from bulletin.cli.output import Console, Printer
 from bulletin.core.limits import MESSAGE_BYTES_MAX, PIECE_BYTES
 from bulletin.core.wire.publications import read_flat
@@ -171,13 +174,60 @@ class NameTests(ImportCase):
         self.assertEqual(self.lines(), ["ana: oi"])
         self.token("ana")
 
-    def test_preview_lists_everybody_whom_a_line_of_names_merges(self):
-        namesakes = [user | {"profile": {"real_name": "Dora Lima"}} for user in USERS]
-        export = self.zip(workspace(said(0, "a"), said(1, "b", "U2")) | {"users.json": namesakes})
-        self.run_import(
-            export, "--dry-run", "--names", self.write("names.txt", "Dora Lima = dl"), json_output=False
+    def slack(self, *people):
+        """Return an export in which each pair of a handle and a full name has posted its number."""
+        users = [{"id": f"U{n}", "name": name, "real_name": full} for n, (name, full) in enumerate(people)]
+        return self.zip(
+            workspace(*(said(n, str(n), f"U{n}") for n in range(len(users)))) | {"users.json": users}
         )
-        self.assertRegex(self.out, r"dl .*dora\.lima.*edu")
+
+    def suggestions(self, export, *words):
+        self.assert_refused(" = ", export, *words)
+        return [line.strip() for line in self.err.splitlines() if line.startswith("    ")]
+
+    def test_people_are_merged_only_by_a_line_for_each_and_the_preview_shows_it(self):
+        export = self.slack(("dora", "Dora Lima"), ("edu", "Dora Lima"))
+        for cause, names in (("dora, edu", "Dora Lima = dl"), ("U0 = b", "dora = a\nU0 = b")):
+            self.assert_refused(cause, export, "--names", self.write("names.txt", names))
+        names = self.write("names.txt", "dora = dl\nEDU = dl")
+        self.run_import(export, "--dry-run", "--names", names, json_output=False)
+        self.assertRegex(self.out, r"dl .*dora.*edu")
+
+    def test_exact_match_wins(self):
+        export = self.slack(("bia.melo", "Bia"), ("bia", ""))
+        self.assertEqual(self.suggestions(export), ["bia = bia"])
+        self.assert_refused("bia.melo, bia", export, "--names", self.write("names.txt", "BIA = bia"))
+        self.imports(export, "--names", self.write("names.txt", "bia = bia"))
+        self.assertEqual(self.lines(), ["bia.melo: 0", "bia: 1"])
+        names = self.write("names.txt", "gil = a\nGil = b")
+        self.imports(self.chat("Gil", "gil"), "--channel", "outra", "--names", names)
+        self.assertEqual(self.lines("outra"), ["b: oi", "a: oi"])
+
+    def test_suggested_lines_neither_merge_nor_swap_people(self):
+        self.done("set", user="bia", setting="apelido", value="Beatriz Melo")
+        self.imports(self.chat("~ Gil", "Gil"), "--channel", "antiga")
+        for authors, lines in (
+            (("bia", "Beatriz Melo"), ["bia = bia", "Beatriz Melo = NEW-NAME"]),
+            (("Bia", "Beatriz Melo"), ["Bia = NEW-NAME", "Beatriz Melo = NEW-NAME"]),
+            (("~ Ana", "Ana"), ["~ Ana = NEW-NAME"]),
+            (("Gil", "~ Gil"), ["Gil = NEW-NAME", "~ Gil = NEW-NAME"]),
+        ):
+            self.assertEqual(self.suggestions(self.chat(*authors)), lines)
+            self.assert_refused(
+                "NEW-NAME", self.chat(*authors), "--names", self.write("n.txt", "\n".join(lines))
+            )
+        self.assertEqual(
+            self.suggestions(self.slack(("bia", "Bia Reis"), ("bm", "Beatriz Melo"))), ["bia = NEW-NAME"]
+        )
+        self.assertEqual(self.suggestions(self.slack(("ana", ""), ("ana", ""))), ["U0 = NEW-NAME"])
+
+    def test_skipped_author_leaves_no_post_reaction_or_name(self):
+        reply = {"thread_ts": ts(0), "reactions": [{"name": "+1", "users": ["U2"]}]}
+        export = self.zip(workspace(said(0, "a", "U2"), said(1, "<@U2> b", **reply), said(2, "c", **reply)))
+        self.imports(export, "--names", self.write("names.txt", "edu = -"))
+        self.assertEqual(self.lines(), ["dora.lima: @[…] b", "dora.lima: c"])
+        self.assertEqual(self.omitted(), {"skipped_messages": 1, "thread_links": 1})
+        self.assertEqual(self.done("users")["users"], ["ana", "bia", "caio", "dora.lima"])
 
     def test_author_of_another_export_is_not_merged_unasked(self):
         self.imports(self.chat("Dora"))
@@ -205,8 +255,8 @@ class NameTests(ImportCase):
         self.assert_refused("geraI = ", self.chat("geraI"))
         self.assert_refused("#geraI = ", self.chat("Dora"), "--channel", "geraI")
 
-    def test_file_of_names_can_neither_skip_an_author_nor_give_a_badge(self):
-        for line in ("Dora = -", "Dora = Dora [admin]", "#turma = Dora 🛡"):
+    def test_file_of_names_cannot_give_a_badge(self):
+        for line in ("Dora = Dora [admin]", "#turma = Dora 🛡"):
             self.assert_refused("Dora", self.chat("Dora"), "--names", self.write("names.txt", line))
 
     def test_phone_numbers_get_a_warning_unless_they_are_renamed(self):
@@ -270,3 +320,42 @@ class RefusalTests(ImportCase):
         self.assert_refused("1 kB", export)
         self.patch(archive, "ENTRIES_MAX", 1)
         self.assert_refused("1 files", export)
+
+    def test_limits_hold_whatever_a_zip_declares(self):
+        files = workspace(said(0, "", files=[{"id": "F1"}])) | {"__uploads/F1/a.pdf": b"x" * 1000}
+        data = bytearray(self.zip(files).read_bytes())
+        for size in (10, 2000):
+            struct.pack_into("<I", data, data.rindex(b"PK\1\2") + 24, size)
+            self.assert_refused("a.pdf is damaged", self.write("size.zip", bytes(data)))
+        with zipfile.ZipFile(self.folder / "bzip2.zip", "w", zipfile.ZIP_BZIP2) as packed:
+            packed.writestr("channels.json", "[]")
+        self.assert_refused("compression", self.folder / "bzip2.zip")
+        self.patch(archive, "ENTRIES_MAX", 5)
+        data = bytearray(self.zip(files | {f"{number}/": b"" for number in range(5)}).read_bytes())
+        struct.pack_into("<HH", data, len(data) - 14, 1, 1)
+        self.assert_refused("5 files", self.write("count.zip", bytes(data)))
+
+    def test_large_json_is_refused_with_its_cause_in_little_memory(self):
+        self.patch(json_list, "OBJECT_LENGTH_MAX", 10_000)
+        self.patch(archive, "LISTED_MAX", 100)
+        objects = "[" + "{}," * 500_000 + "{}]"
+        for cause, path, content in (
+            ("no valid time", "turma/2023-11-14.json", objects),
+            ("an entry of more", "turma/2023-11-14.json", f'[{{"a": {objects}}}]'),
+            ("100 people", "users.json", objects),
+            ("100 people", "channels.json", objects),
+        ):
+            export = self.zip(workspace() | {path: content})
+            tracemalloc.start()
+            self.addCleanup(tracemalloc.stop)
+            self.assert_refused(cause, export)
+            self.assertLess(tracemalloc.get_traced_memory()[1], 4 * len(content))
+            tracemalloc.stop()
+
+    def test_json_is_read_alike_wherever_the_window_ends(self):
+        objects = [{"a": 'é"]', "b": [None, 1.5]}, {}, {"c": "ação"}] * 5
+        for encoding in ("utf-8-sig", "utf-16", "cp1252"):
+            path = self.write("a.json", json.dumps(objects, ensure_ascii=False).encode(encoding))
+            for length in range(32, 70):
+                self.patch(json_list, "OBJECT_LENGTH_MAX", length)
+                self.assertEqual(list(json_list.read_objects(archive.Archive(path), "a.json")), objects)

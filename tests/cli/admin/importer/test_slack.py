@@ -167,3 +167,43 @@ class SlackTests(ImportCase):
         for number, export in enumerate(exports):
             self.imports(export, "--channel", f"c{number}")
             self.assertEqual(self.lines(f"c{number}"), ["dora.lima: olá"], export)
+
+    def test_thread_without_its_first_post_stays_one_thread(self):
+        replies = (said(10 + number, "r", thread_ts=ts(number % 3)) for number in range(7))
+        self.imports(
+            self.zip(workspace(said(0, "", subtype="tombstone", hidden=True), said(1, ""), *replies))
+        )
+        self.assertEqual([post.get("responde", 0) for post in self.posts()], [0, 0, 0, 1, 2, 3, 1])
+
+    def test_bots_and_deactivated_users_keep_their_posts_but_are_no_members(self):
+        ana = {"user": "ana", "token": self.token("ana")}
+        users = [USERS[0], USERS[1] | {"deleted": True}, {"id": "U3", "name": "app", "is_bot": True}]
+        users.append({"id": "U4", "name": "antiga", "deleted": True})
+        posts = [said(n, "oi", user) for n, user in enumerate(("U1", "U2", "U3", "U4", "USLACKBOT"))]
+        export = self.zip(workspace(*posts, said(9, "oi", None, username="CI")) | {"users.json": users})
+        names = self.write("names.txt", "antiga = ana")
+        for links in (self.folder / "first.csv", self.folder / "again.csv"):
+            self.imports(export, "--private", "--links", links, "--names", names)
+            self.assertEqual(
+                [row.split(",")[0] for row in links.read_text("utf-8-sig").split()], ["dora.lima"]
+            )
+        removed = {person["name"] for person in self.done("people")["people"] if person["removed"]}
+        self.assertEqual((removed, len(self.posts(**ana))), ({"edu", "app", "Slackbot", "CI"}, 6))
+
+    def test_external_file_keeps_its_link_unless_that_is_slacks_own(self):
+        urls = "https://docs.example.org/d/1", "https://acme.slack.com/docs/T1/F1", "https://a.org/?t=xoxe-1"
+        files = [{"name": "Plano", "is_external": True, "url_private": url} for url in urls]
+        self.imports(self.zip(workspace(*(said(n, "", files=[file]) for n, file in enumerate(files)))))
+        self.assertEqual(self.texts(channel="turma"), [f"Plano ({urls[0]})", "Plano", "Plano"])
+
+    def test_markup_reads_as_slack_showed_it(self):
+        shown = {
+            "<http://setup.py|setup.py> <http://a.org/|a.org>": "setup.py a.org",
+            "<mailto:a@b.org|a@b.org> <mailto:a@b.org> <tel:1155550100|11 5555-0100>": "a@b.org a@b.org 11 5555-0100",
+            "<http://evil.example|bank.example>": "bank.example (http://evil.example)",
+            "<@USLACKBOT> <#C1|> <!subteam^S1|@profs> <!here|here>": "@Slackbot #turma @profs @here",
+            "ela:\n&gt;&gt;&gt; um\ndois": "ela:\n> um\n> dois",
+        }
+        bold = rich_text({"type": "link", "url": "http://a.py", "text": "a.py", "style": {"bold": True}})
+        self.imports(self.zip(workspace(*map(said, range(9), shown), said(9, "", blocks=bold))))
+        self.assertEqual(self.texts(channel="turma"), [*shown.values(), "*a.py*"])

@@ -118,7 +118,7 @@ class ChatTests(ImportCase):
             "[25/12/2023, 19:03:00] ~\u202fDora: cancelada\n",
         )
         self.imports(chat)
-        self.assertEqual(self.lines(), ["Dora: prova amanhã, @Dora", "Dora-2: cancelada"])
+        self.assertEqual(self.lines(), ["Dora: prova amanhã, @Dora-2", "Dora-2: cancelada"])
         self.imports(
             chat, "--channel", "outra", "--names", self.write("names.txt", "Dora = prof\n~Dora = aluna")
         )
@@ -142,6 +142,42 @@ class ChatTests(ImportCase):
         )
         self.imports(self.folder / "home")
         self.assertEqual([len(post.get("arquivos", ())) for post in self.posts()], [0, 0, 1])
+
+    def android(self, *lines):
+        return self.write("turma.txt", "".join(f"15/04/2024, 19:00 - {line}\n" for line in lines))
+
+    def test_notices_and_deleted_messages_are_counted_and_similar_texts_stay(self):
+        notices = (
+            "Gil added you to a group in the community: Engenharia",
+            "Gil adicionou você a um grupo na comunidade: Engenharia",
+            "Gil te añadió a un grupo de la comunidad: Ingeniería",
+            "Gil: Missed voice call",
+        )
+        deleted = "This message was deleted", "null", "Mensagem apagada", "Se eliminó este mensaje."
+        kept = ["Gil do grupo: null é vazio", "Lia mudou de número: Mensagem apagada?", "Gil: [Forwarded] oi"]
+        self.imports(self.android(*notices, *(f"Gil: {text}" for text in deleted), *kept))
+        self.assertEqual((self.lines(), self.omitted()), (kept, {"notices": 4, "deleted_messages": 4}))
+
+    def test_computer_export_keeps_captions_and_files_and_needs_a_name_for_you(self):
+        texts = (
+            *("<sticker omitted>", "[Forwarded] <GIF omitted> <This message was edited>", "<album message>"),
+            *("[Forwarded] <image omitted> a sala", "<video omitted> [Forwarded] um\ndois", "[Forwarded] oi"),
+            *("[Forwarded] <document omitted> a.pdf", "[Prova] <b>", "null", "This message was deleted"),
+        )
+        chat = "".join(f"[6/15/23, 1:17:02 PM] You: {text}\n" for text in texts)
+        export = self.zip({"turma.txt": chat, "a.pdf": b"pdf"})
+        self.assert_refused("You = ", export)
+        self.imports(export, "--names", self.write("names.txt", "You = Gil"))
+        kept = "a sala", "um\ndois", "oi", "a.pdf", "[Prova] <b>", "null"
+        self.assertEqual(self.lines(), [f"Gil: {text}" for text in kept])
+        self.assertEqual(self.omitted(), {"missing_files": 5, "deleted_messages": 1})
+
+    def test_mentioned_numbers_get_a_warning_until_they_are_replaced(self):
+        chat = self.android("Ugo: @5511900000002 vem? E @\u2068+55 11 90000-0003\u2069?")
+        self.imports(chat, "--dry-run")
+        self.assertIn("5511900000002, +55 11 90000-0003", self.err)
+        self.imports(chat, "--names", self.write("names.txt", "+55 11 90000-0002 = Lia\n5511900000003 = -"))
+        self.assertEqual((self.lines(), self.err), (["Ugo: @Lia vem? E @[…]?"], ""))
 
     def test_ambiguous_dates_need_the_option(self):
         chat = self.write("turma.txt", "Turma de 2023\n01/02/2023 19:02 - Dora: oi\n")

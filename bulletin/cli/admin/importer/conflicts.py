@@ -1,0 +1,90 @@
+"""Finds the names that stop an import, and suggests lines for the file of names that resolve them."""
+
+from collections import Counter
+from typing import Final
+
+from bulletin.cli.admin.command_runner import Admin
+from bulletin.cli.admin.importer.names import PLACEHOLDER, SKIP, fits_right_side, without_tilde
+from bulletin.cli.admin.importer.plan import Author, Plan
+from bulletin.cli.admin.importer.target import Target
+from bulletin.core.board.lookalikes import search_form
+from bulletin.core.errors import N_
+from bulletin.runtime.escape import escape_controls
+
+_IMPORTED_CHANNELS: Final = N_(
+    "These channels hold an earlier import that differs from this one: it had another export or other options, "
+    "or an earlier version converted it differently. Delete them to import them again, or give them new names. "
+    "To keep them as they are, put these lines into a file for --names:"
+)
+_TAKEN_CHANNELS: Final = N_(
+    "These channel names are taken, and an import writes only into new channels. Choose a name with --channel, "
+    "or with these lines in a file for --names:"
+)
+_TAKEN_AUTHORS: Final = N_(
+    "These authors' names are taken, or look like names that are. Put these lines into a file for "
+    "--names. Keep the account on the right if it is the same person, or else write a new name:"
+)
+_UNNAMED_AUTHORS: Final = N_(
+    "Who exported this chat? WhatsApp doesn't name them. Put this line into a file for --names, with their "
+    "account or name on the right:"
+)
+_ERASED_AUTHORS: Final = N_(
+    "These authors were erased from the board. To leave them out, put these lines into a file for --names:"
+)
+
+
+def show_conflicts(admin: Admin, plan: Plan, target: Target) -> bool:
+    """Explain how to resolve the conflicts, and return whether there are any."""
+    placeholder, progress = admin.show.translate(PLACEHOLDER), target.progress
+    lines: dict[str, list[tuple[str, str]]] = {}
+    for channel in target.taken_channels(plan):
+        kind, new = (_IMPORTED_CHANNELS, SKIP) if channel.name in progress.sources else (_TAKEN_CHANNELS, "")
+        lines.setdefault(kind, []).append(("#" + channel.original, new))
+    accounts = _suggested_accounts(plan, target)
+    pending = {name for each in plan.channels if not target.is_finished(each) for name in each.authors}
+    for name, author in plan.authors.items():
+        if name in pending and name in progress.erased:
+            kind, new = _ERASED_AUTHORS, SKIP
+        elif author.people[0].is_unnamed and name not in plan.namer.mapped and name not in progress.users:
+            kind, new = _UNNAMED_AUTHORS, ""
+        elif name in accounts:
+            kind, new = _TAKEN_AUTHORS, accounts[name]
+        else:
+            continue
+        lines.setdefault(kind, []).extend((plan.namer.people.spelling(each), new) for each in author.people)
+    for kind, pairs in lines.items():
+        admin.show.notice(kind)
+        for old, new in pairs:
+            admin.show.console.print_error(escape_controls(f"    {old} = {new or placeholder}"))
+    return bool(lines)
+
+
+def _form(author: Author) -> str:
+    return search_form(without_tilde(author.original))
+
+
+def _suggested_accounts(plan: Plan, target: Target) -> dict[str, str]:
+    """Map each author whose name is taken to an account, or to an empty string if that could be somebody else's."""
+    taken = target.taken_authors(plan)
+    claims = Counter(owner for _, owners in taken for owner in owners)
+    namesakes = Counter(map(_form, plan.authors.values()))
+    taken_namesakes = Counter(_form(author) for author, _ in taken)
+    full_names = {search_form(author.display_name) for author in plan.authors.values() if author.display_name}
+
+    def is_unrivalled(author: Author, account: str) -> bool:
+        shown = search_form(target.people[account].display_name)
+        if shown in full_names and shown not in (search_form(account), search_form(author.display_name)):
+            return False  # The account bears another author's full name.
+        if account in plan.authors and account != author.name:
+            return False
+        if account == plan.namer.people.spelling(author.people[0]):
+            # An earlier import may have numbered the namesakes in another order.
+            return taken_namesakes[_form(author)] == 1
+        return claims[account] == namesakes[_form(author)] == 1
+
+    suggested = {}
+    for author, owners in taken:
+        account = min(owners) if len(owners) == 1 else ""
+        is_safe = account and fits_right_side(account) and is_unrivalled(author, account)
+        suggested[author.name] = account if is_safe else ""
+    return suggested

@@ -1,0 +1,61 @@
+"""The phrases that WhatsApp writes into a chat without marking them as its own.
+
+In a language that is missing here, they are imported as text.
+"""
+
+import re
+from typing import Final
+
+EXPORTER_NAMES: Final = frozenset({"You", "Você", "Tú", "Tu"})
+"""What some versions call the person who exported the chat."""
+
+DELETED: Final = re.compile(
+    r"(?:This message was deleted|You deleted this message(?: as admin)?"
+    r"|Mensagem (?:apagada|eliminada)|Es[st]a mensagem foi (?:apagada|eliminada)"
+    r"|(?:Você apagou|Apagou|Eliminou) es[st]a mensagem"
+    r"|Se eliminó este mensaje|Este mensaje fue eliminado|Eliminaste este mensaje|Mensaje eliminado"
+    r"|Diese Nachricht wurde gelöscht|Du hast diese Nachricht gelöscht"
+    r"|Ce message a été supprimé|Vous avez supprimé ce message"
+    r"|Questo messaggio è stato eliminato|Hai eliminato questo messaggio)"
+    r"(?: (?:by|by an|por|por um|pel[oa]|por (?:el|un)) admin.{0,100})?\.?"
+)
+
+STATUS: Final = re.compile(
+    r"(?:Missed (?:group )?(?:voice|video) call|(?:Chamada|Ligação) de (?:voz|vídeo) (?:em grupo )?perdida"
+    r"|(?:Llamada|Llamada de voz|Videollamada) perdida"
+    r"|Waiting for this message|Aguardando (?:esta )?mensagem|Esperando (?:este|el) mensaje)\.?"
+)
+"""Matches the notices that have an author, like a message."""
+
+GROUP_EVENT: Final = re.compile(
+    r"(?=.*\b(?:added|removed|changed|created|joined|left|linked|Welcome to"
+    r"|adicionou|adicionad[oa]|removeu|removid[oa]|mudou|alterou|criou|entrou|saiu|Boas-vindas"
+    r"|añadió|añadid[oa]|añadiste|agregó|eliminó|quitó|cambió|cambiaste|creó|creaste|unió|uniste|bienvenida)\b)"
+    r".*\b(?:group|community|subject|description|grupo|comunidade?|assunto|asunto|descrição|descripción)\b"
+)
+"""Matches the part of a notice before a colon. It takes a verb and a noun, since a contact's name may have either."""
+
+FORWARDED: Final = re.compile(
+    r"\[(?:Forwarded|Encaminhad[ao]|Reenviado)(?: many times| com frequência| muchas veces)?\]"
+)
+
+ATTACHED: Final = re.compile(
+    r"file\sattached|(?:arquivo|ficheiro)\sanexado|archivo\sadjunto|fichier\sjoint|datei\sangehängt|file\sallegato"
+    r"|bestand\sbijgevoegd",
+    re.IGNORECASE,
+)
+"""Matches Android's words after the name of a file. They matter only if the export lacks the file."""
+OMITTED: Final = re.compile(
+    r"<(?=[^<>]{3,40}>)(?:"
+    r"(?=.*\b(?:(?:multi)?m[eéií]d[iy][ae]|archivo|ficheiro|fichier|v[ií]deo|[aá]udio|image|voice"
+    r"|sticker|figurinha|gif\b|document|contac?t|location|photo|foto|poll\b))"
+    r"(?=.*\b(?:omi[st]|omess|ocult|revelad|ausgeschlossen|weggela|edilmedi|disertakan|pominięto|vynech|utel|udelad))"
+    r"|(?=.*(?:без\sмед[иі]а|медіа.*пропущ|媒[体體]|メディア|미디어|وسائط|मीडिया|מדיה))"
+    r"|(?=(?:album|unknown)\smessage>)"
+    r")[^<>]+>",
+    re.IGNORECASE,
+)
+"""Matches a placeholder for a file: a word for media, and one for omitted, since either alone is ordinary text."""
+EDITED: Final = re.compile(
+    r"\s(?:\u200e<[^<>:]{5,60}>|<(?=[^<>]*\s(?:was\sedited|editad|editó|bearbeitet|modifi|bewerkt))[^<>:]{5,60}>)$"
+)

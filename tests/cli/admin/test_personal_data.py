@@ -1,0 +1,134 @@
+"""Tests of ``bulletin user NAME export`` and ``erase``."""
+
+import json
+
+from bulletin.cli import foreground_job
+from bulletin.core.board import bulk_deletion, erasure
+from bulletin.core.server import author_queries
+from bulletin.i18n import UserError
+from bulletin.storage import author_scans
+from tests.cli.admin.importer.case import ImportCase
+from tests.core.server.case import BYTES, PHOTO, PLAN
+from tests.core.server.group_case import GroupTestCase
+
+NAME, BOT_KEY, HOOK_KEY = "Zuleica", "bib_" + "b" * 32, "bib_" + "h" * 32
+
+
+class PersonalDataTests(ImportCase, GroupTestCase):
+    """Everything that Zuleica writes or chooses contains "zzz"."""
+
+    def setUp(self):
+        super().setUp()
+        self.patch(author_scans, "SCAN_ROWS", 3)
+        self.patch(author_queries, "BATCH_POSTS", 2)
+        for module in (erasure, bulk_deletion):
+            self.patch(module, "BATCH_SETTINGS", 2)
+        self.she = she = {"user": NAME, "token": self.token(NAME, device="zzz")}
+        chat = self.write("turma.txt", "25/12/2023 19:02 - Z: zzz antiga\n25/12/2023 19:03 - Edu: fica")
+        self.import_words = chat, "--names", self.write("names.txt", f"Z = {NAME}")
+        self.imports(*self.import_words)
+        self.change(self.ana, "apelido", "zzz", which=NAME)
+        self.change(self.ana, "administrador", True, which=NAME)
+        self.done("poll", **self.bia, channel="geral", question="?", options=["a", "b"])
+        for who in (she, self.bia):
+            self.done("vote", **who, channel="geral", seq=1, options=[1])
+            self.done("react", **who, channel="geral", seq=1, emoji="👍")
+        for file in (PHOTO, PLAN):
+            self.upload(file, **she)
+        self.say(she, "zzz foto", reply=1, files=[{"id": PHOTO, "name": "zzz.jpg"}])
+        self.done("react", **self.bia, channel="geral", seq=2, emoji="🎉")
+        self.done("pin", **she, channel="geral", seq=2)
+        self.done("delete", **she, channel="geral", seq=self.say(she, "zzz engano"))
+        self.done("add_bot", **she, name=f"{NAME}-bot", key=BOT_KEY)
+        self.say({"token": BOT_KEY}, "zzz robô")
+        self.say(self.bia, "resposta", reply=2)
+        self.done("create_webhook", **she, channel="geral", name="ci", key=HOOK_KEY)
+        self.group = self.done("group", **self.bia, members=["ana", NAME])["channel"]
+        self.say(she, "zzz grupo", self.group)
+        self.change(she, "papel", None, channel=self.group, which=NAME)
+        self.done("message", **she, dst="bia", message="zzz privada")
+        self.done("message", **self.bia, dst=NAME, message="recebida")
+        self.change(self.bia, "lido", 1, which=NAME)
+        self.change(she, "avisos", "nada", which="geral")
+        self.change(self.ana, "silenciado", 60, which=NAME)
+
+    def erase(self):
+        self.assertEqual(self.run_command("users", NAME, "erase", "--yes"), 0, self.err)
+
+    def assert_nothing_is_left(self):
+        self.cluster.run(1)
+        for server in self.cluster.servers:
+            database = server.disk.database
+            self.assertNotIn(
+                "zzz", str(database.execute("SELECT * FROM posts; SELECT * FROM settings").fetchall())
+            )
+            self.assertEqual(database.execute("SELECT count(*) FROM pieces").get, 0)
+            naming = {
+                row[0].split("\n")[0]
+                for row in database.execute("SELECT * FROM settings")
+                if NAME in str(row)
+            }
+            self.assertEqual(naming, {"eliminado", "banido", "robo"})
+
+    def test_export_has_her_posts_and_attachments_and_nothing_by_others(self):
+        to = self.folder / "out"
+        self.assertEqual(self.run_command("users", NAME, "export", to), 0, self.err)
+        posts = [json.loads(line) for path in to.rglob("*.jsonl") for line in path.read_text().splitlines()]
+        self.assertCountEqual(
+            [post["message"] for post in posts],
+            [f"zzz {word}" for word in ("antiga", "foto", "robô", "grupo", "privada")],
+        )
+        self.assertEqual([path.read_bytes() for path in to.rglob("zzz.jpg")], [BYTES])
+        self.assertFalse([post for post in posts if "reacoes" in post])
+        self.assertEqual(self.audited()[-1], ("", "exportar", NAME, True))
+
+    def test_erasure_removes_her_data_and_keeps_that_of_others(self):
+        cursor = self.done("changes", **self.bia)["cursor"]
+        self.erase()
+        self.assertEqual(self.records, [{"user": NAME, "erased": True, "deleted": 5}])
+        self.assert_nothing_is_left()
+        poll, *_, answer = self.page()
+        self.assertEqual((poll["reacoes"], answer["message"]), ({"👍": ["bia"]}, "resposta"))
+        self.assertEqual(self.texts(**self.bia, **{"with": NAME}, skip_bulk_deleted=True), ["recebida"])
+        self.assertEqual([entry[1] for entry in self.audited()].count("eliminado"), 1)
+        lists = [self.done(name, **self.ana) for name in ("users", "people", "bots", "webhooks", "settings")]
+        lists += [self.done(name, channel="geral") for name in ("history", "threads", "pins", "settings")]
+        lists += [self.done(name, **self.bia, cursor=cursor) for name in ("changes", "settings", "history")]
+        lists += [self.audited(), self.ask("login", user=NAME.lower(), conferir=True)]
+        self.assertEqual([each for each in lists if NAME in str(each)], [])
+
+    def test_name_stays_reserved_even_for_the_operator(self):
+        self.erase()
+        for fields in ({}, {"password": "nova"}):
+            self.refused("usuario_removido", "login", user=NAME, **fields)
+        self.assertIn("erro", self.ask("set", **self.ana, setting="banido", which=NAME))
+        for action in (["restore"], ["password"], ["token"], ["reset"], ["name", "Zu"]):
+            self.assertEqual(self.run_command("users", NAME, *action), 1, action)
+        self.imports(*self.import_words, "--links", self.folder / "links.csv")
+        self.assert_refused("Z = -", *self.import_words, "--channel", "outra")
+        self.assert_nothing_is_left()
+
+    def test_erasure_can_be_interrupted_after_every_step_and_across_a_restart(self):
+        def interrupt(_body):
+            nonlocal left
+            left -= 1
+            if left < 0:
+                raise UserError("interrupted")
+
+        self.before_request = interrupt
+        for requests in range(2, 30):
+            left = requests
+            if self.run_command("users", NAME, "erase", "--yes") == 0:
+                break
+            if requests == 2:
+                for server in self.cluster.servers:
+                    server.kill()
+                self.cluster.form()
+        self.assertGreater(requests, 5)
+        self.assert_nothing_is_left()
+
+    def test_nothing_is_erased_without_a_confirmation_or_under_a_similar_name(self):
+        self.patch(foreground_job, "can_prompt", lambda: False)
+        self.assertEqual(self.run_command("users", NAME, "erase"), 1)
+        self.assertEqual(self.run_command("users", NAME.lower(), "erase", "--yes"), 1)
+        self.assertFalse(self.person(NAME)["removed"])
