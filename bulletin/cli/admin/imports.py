@@ -191,6 +191,8 @@ def _fill(plan: Plan, read: ReadChannels, name: str | None, report: ProgressCall
             "Cannot write a temporary file ({why}). Free some space, or set TMPDIR to another directory."
         )
         raise UserError(template, why=str(error)) from None
+    if channels and not plan.channels:
+        raise UserError(N_("The file of names skips every channel, so there is nothing to import."))
     if not plan.channels:
         raise UserError(N_("The export has no public channel, so there is nothing to import."))
 

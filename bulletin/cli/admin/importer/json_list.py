@@ -28,6 +28,8 @@ def read_objects(archive: Archive, path: str) -> Iterator[dict[str, Any]]:
     with archive.open(path) as file:
         try:
             yield from _Reader(file, path).objects()
+        except UserError:  # It is a ValueError too.
+            raise
         except (ValueError, RecursionError) as error:
             # A decoder's line number would be that in the window.
             raise damage_error(path, getattr(error, "msg", str(error))) from None

@@ -15,6 +15,7 @@ import re
 import unicodedata
 from collections.abc import Callable, Iterator
 from datetime import date, tzinfo
+from functools import partial
 from itertools import islice
 from typing import Final, NamedTuple
 
@@ -174,18 +175,9 @@ class WhatsAppChat:
         """
         namer.identify(self._people.values())
         # Named in the order of their first messages, so that a mention doesn't change who gets a number.
-        names = {key: namer.user(person) for key, person in self._people.items()}
-
-        def mention(match: re.Match[str]) -> str:
-            written = _author_name(match[1] or match[2])
-            authors = namer.people.called(written)
-            name = names[authors[0].key] if len(authors) == 1 else namer.renames.find(written)
-            if name is None or (has_phone_number(name) and name not in namer.mapped):
-                name = without_tilde(written)
-            if has_phone_number(name):
-                namer.note_mentioned_number(written)
-            return as_mention(name)
-
+        for person in self._people.values():
+            namer.user(person)
+        mention = partial(_mention, namer)
         unnamed = self._archive.sizes.keys() - {self._path}
         for key, entry in enumerate(self._entries(progress)):
             if key == 0:
@@ -272,6 +264,17 @@ class WhatsAppChat:
             "{file} has a message of more than {most} MiB, so it is no chat as WhatsApp exports it."
         )
         return UserError(template, file=self._path, most=_ENTRY_BYTES_MAX // MIB)
+
+
+def _mention(namer: Namer, match: re.Match[str]) -> str:
+    written = _author_name(match[1] or match[2])
+    authors = namer.people.called(written)
+    name = namer.user(authors[0]) if len(authors) == 1 else namer.renames.find(written)
+    if name is None or (authors and has_phone_number(name) and name not in namer.mapped):
+        name = without_tilde(written)
+    if has_phone_number(name):
+        namer.note_mentioned_number(written)
+    return as_mention(name)
 
 
 def _entry(number: int, line: str, phone: str, stamp: Stamp, rest: str) -> _Entry:

@@ -349,6 +349,7 @@ class RefusalTests(ImportCase):
             tracemalloc.start()
             self.addCleanup(tracemalloc.stop)
             self.assert_refused(cause, export)
+            self.assertNotIn("damaged", self.err)
             self.assertLess(tracemalloc.get_traced_memory()[1], 4 * len(content))
             tracemalloc.stop()
 
