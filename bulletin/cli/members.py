@@ -31,13 +31,39 @@ async def find_people(board: Board, words: Sequence[str]) -> list[Person]:
         cache.set_display_name(person.name, person.display_name)
 
     def users_in(word: str) -> Iterator[str]:
-        for typed in [word] if cache.find_user(word) else map(str.strip, SEPARATORS.split(word)):
-            if user := cache.find_user(typed):
+        if word in people:
+            yield word
+            return
+        rows = [row.strip() for row in word.splitlines() if row.strip()]
+        cells = {row: [cell.strip() for cell in SEPARATORS.split(row) if cell.strip()] for row in rows}
+        whole = {row: _user_of_row(cache, row, cells[row]) for row in rows}
+        # Beside "Alves, Pedro", "Vieira, Beatriz" is one person too, even if both are somebody's user names.
+        has_split_names = any(whole[row] and len(cells[row]) > 1 for row in rows)
+        for row in rows:
+            for typed in [row] if has_split_names and cells[row] else cells[row]:
+                user = whole[row] or cache.find_user(typed)
+                if user is None:
+                    raise Refused(Refusal(Code.NO_SUCH_USER, "membros"), "", typed)
                 yield user
-            elif typed:
-                raise Refused(Refusal(Code.NO_SUCH_USER, "membros"), "", typed)
 
     return [people[user] for user in dict.fromkeys(user for word in words for user in users_in(word))]
+
+
+def _user_of_row(cache: NameCache, row: str, cells: list[str]) -> str | None:
+    """Return the user whom a whole row names, perhaps with the surname first, or None.
+
+    :raises UserError: the row can be read in several ways.
+    """
+    users = {
+        user for name in (row, " ".join(cells), " ".join(cells[::-1])) if (user := cache.find_user(name))
+    }
+    parts = [user for cell in cells if (user := cache.find_user(cell))]
+    if users and len(parts) == len(cells) and users.isdisjoint(parts):
+        users.update(parts)
+    if len(users) > 1:
+        template = N_("{row} can mean several people: {names}. Give their user names as separate arguments.")
+        raise UserError(template, row=row, names=", ".join(sorted(users)))
+    return next(iter(users), None)
 
 
 async def set_roles(board: Board, channel: str, role: Value, words: Sequence[str]) -> None:

@@ -6,6 +6,7 @@ from itertools import islice
 from typing import Final
 
 from bulletin.core.board.names import NameIndex
+from bulletin.core.board.search import split_words
 from bulletin.core.board.validation import visible_form
 from bulletin.core.client.naming import normalize_name
 
@@ -104,21 +105,26 @@ class NameCache:
         self._mention_index = None
 
     def user_shown_as(self, typed: str) -> str | None:
-        """Return the user with this display name, ignoring case, or None."""
-        wanted = _folded(normalize_name(typed))
-        return next((user for user, shown in self.display_names.items() if _folded(shown) == wanted), None)
+        """Return the user with this display name, ignoring case, or None if there is none or it is ambiguous."""
+        name = normalize_name(typed)
+        wanted = _folded(name)
+        similar = [user for user, shown in self.display_names.items() if _folded(shown) == wanted]
+        users = [user for user in similar if self.display_names[user] == name] or similar
+        return users[0] if len(users) == 1 else None
 
     def find_user(self, typed: str) -> str | None:
         """Return the user whose name or display name was typed, or None."""
         return self.users.resolve(typed) or self.user_shown_as(typed)
 
     def users_matching(self, prefix: str, most: int) -> list[str]:
-        """Return up to ``most`` users whose name, or a word of whose display name, starts with a prefix."""
-        wanted = f" {prefix.casefold()}"
-        by_display_name = (
-            user for user, shown in self.display_names.items() if wanted in f" {shown.casefold()}"
+        """Return up to ``most`` users with a word in either name that starts with a prefix, ignoring accents."""
+        wanted = " ".join(["", *split_words(prefix)])
+        by_word = (
+            user
+            for user in (self.users if wanted else ())
+            if wanted in " ".join(["", *split_words(f"{user} {self.display_names.get(user, '')}")])
         )
-        return sorted({*self.users.starting_with(prefix, most), *islice(by_display_name, most)})[:most]
+        return sorted({*self.users.starting_with(prefix, most), *islice(by_word, most)})[:most]
 
     def mention_index(self) -> NameIndex:
         """Return the known users in the form that `find_mentions` needs."""

@@ -208,6 +208,14 @@ class PeopleTests(ConversationTestCase):
         self.assertEqual(shown["papel"], {"ana": "dono", "bia": "membro", "caio": "membro"})
         self.assertEqual(self.values("papel", "ana", "channel geral remove ana bia"), [{"caio": "membro"}])
 
+    def test_row_with_the_surname_first_is_one_person(self):
+        self.run_as("caio", "name Caio D’Ávila")
+        self.assertEqual(
+            self.culprit("ana", "channel geral member", "D’Ávila, Caio\nana, bia").strip('"'), "ana, bia"
+        )
+        (shown,) = self.records("ana", "channel geral member", "D’Ávila, Caio\r\n")
+        self.assertEqual(shown["papel"], {"ana": "dono", "caio": "membro"})
+
     def test_display_name_works_like_the_user_name(self):
         self.board.configure("administrador", True, "ana")
         self.run_as("caio", "name Caio Souza")

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import test from 'node:test';
 
 import './navigator.js';
+import { complete } from '../../../bulletin/roles/web/page/basics/text.js';
 import { PeopleFinder } from '../../../bulletin/roles/web/page/model/names/finder.js';
 
 const NAMES = { vr: 'Vitória Ramos', ana: 'Ana Lima', Anabela: '', 'caio.lima': '', js: 'Silva, João', davi: 'Davi Vital', lu: 'Lúcia', lucia2: 'Lucia' };
@@ -13,18 +14,61 @@ test('the beginning of any word completes, whatever its case and accents, and th
 });
 
 test('a list may come from a spreadsheet, a mail or a document', () => {
-  const lists = ['ana,vr', '\ufeff"Ana Lima";"VITORIA\u00a0 RAMOS"\r\n', '@ana\tvitória\t\n\n', '1. ana\n- Vito\u0301ria Ramos'];
+  const lists = ['ana,vr', '\ufeff"Ana Lima";"VITORIA\u00a0 RAMOS"\r\n', '@ana\tvitória ramos\t\n\n', '1. ana\n- Vito\u0301ria Ramos'];
   for (const list of lists) assert.deepEqual(resolved(list), ['ana', 'vr'], list);
   assert.deepEqual(resolved('Silva, João\nana'), ['js', 'ana']);
 });
 
 test('unknown and ambiguous entries leave the others alone, and a part of a word names nobody', () => {
   assert.deepEqual(resolved('zeca, lima, anab, davi, LUCIA, ..., constructor'),
-    [['zeca'], ['lima', 'ana', 'caio.lima'], ['anab'], 'davi', ['LUCIA', 'lu', 'lucia2'], ['...'], ['constructor']]);
+    [['zeca'], ['lima'], ['anab'], 'davi', ['LUCIA', 'lu', 'lucia2'], ['...'], ['constructor']]);
 });
 
 test('a name that is a list of other people does not take their place', () => {
   const names = { bia: 'Bia Souza', cl: 'Caio Lima', eva: 'bia, caio', 'Bia Souza;Caio Lima': '' };
   const among = new PeopleFinder(Object.entries(names).map(([name, shown]) => ({ name, display_name: shown })));
   for (const list of ['Bia, Caio', 'Bia Souza;Caio Lima']) assert.ok(among.resolve(list)[0].users.includes('cl'), list);
+});
+
+const CLASS = { pa: 'Pedro Alves', beatriz: 'Beatriz Lima', mv: 'Marcos Vieira', am: 'Ana Maria', jd: '🌸Júlia D’Ávila🌸', 2: '' };
+const school = new PeopleFinder(Object.entries(CLASS).map(([name, shown]) => ({ name, display_name: shown })));
+const chosen = (list) => school.resolve(list).map(({ users }) => (users.length === 1 ? users[0] : null));
+
+test('a row is one person, whatever its columns and their order', () => {
+  for (const list of [
+    'Alves, Pedro\nVieira, Beatriz',
+    'Alves, Pedro\nSilva, Ana Maria',
+    'Pedro Alves\nSilva, Ana Maria',
+    'Alves, Pedro; Vieira, Beatriz',
+    'Pedro\tAlves\r\nBeatriz\tVieira\r\n',
+    'Pedro\tAlves\tmanhã\nAna Maria\tSilva\ttarde',
+    '1 Pedro Alves\n2 Beatriz Vieira',
+    '1\tAlves, Pedro\t3B\n2\tVieira, Beatriz\t3B',
+    '\ufeffNº;Nome;E-mail;Situação\r\n1;PEDRO ALVES;p@example.org;ativo\r\n;;;\r\n2;Beatriz Vieira;b@example.org;ativa',
+    'id,name,class\n1,"Alves, Pedro",A\n2,"Vieira, Beatriz",A',
+    'Sobrenome\tNome\nAlves\tPedro\nVieira\tBeatriz',
+    'Responsável\tAluno\nMarcos Vieira\tPedro Alves\nAna Maria\tZeca Reis',
+    'Usuário\tTurno\npa\tmanhã\nzeca\ttarde',
+  ]) assert.deepEqual(chosen(list), ['pa', null], list);
+});
+
+test('nobody is chosen by a part of a name, or from a row with two people', () => {
+  for (const list of [
+    'Vieira', 'Vieira, Beatriz', 'Beatriz\tVieira', 'Beatriz\tVieira\tmanhã', 'Maria Ana', 'Nome\tSobrenome\nAna Maria\tSilva',
+    'Pedro Alves\tMarcos Vieira\nZeca Reis\tAna Maria',
+  ]) assert.deepEqual(chosen(list).filter(Boolean), [], list);
+  assert.deepEqual(school.resolve('Vieira\nZeca').map(({ isPartial }) => isPartial), [true, false]);
+});
+
+test('a list may have several people in each line', () => {
+  assert.deepEqual(chosen('pa, Beatriz Lima,\nMarcos Vieira'), ['pa', 'beatriz', 'mv']);
+  assert.deepEqual(chosen('Pedro Alves, Zeca Reis'), ['pa', null]);
+});
+
+test('suggestions ignore punctuation and decoration', () => {
+  for (const typed of ['avila', 'davila', "d'av", 'julia']) {
+    assert.deepEqual(school.complete(typed), ['jd'], typed);
+    assert.deepEqual(complete(Object.values(CLASS), typed), [CLASS.jd], typed);
+  }
+  assert.deepEqual(chosen("Julia D'Avila"), ['jd']);
 });

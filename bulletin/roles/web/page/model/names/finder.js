@@ -1,20 +1,13 @@
 // @ts-check
-// Finds people by user name or display name, ignoring case and accents: for what is being typed, and for a pasted list.
+// Finds people by user name or display name, ignoring case, accents and punctuation: for what is being typed, and for a pasted list.
 
-import { fold } from '../../basics/text.js';
-
-export const SEPARATOR = /[,;\t\r\n]/;
+import { fold, wordsOf } from '../../basics/text.js';
+import { SEPARATOR, bare, readList } from './pasted-list.js';
 
 const order = new Intl.Collator(undefined, { numeric: true });
 
-/** @param {string} entry Lists come with quotes, bullets, numbers and invisible characters. */
-const bare = (entry) => entry.replace(/\p{Cf}/gu, '').trim().replace(/^(?:[-*•]|\d+[.)])\s+/, '').replace(/^["'“]|["'”]$/g, '').trim().replace(/^@/, '');
-
-/** @param {string} name */
-const normal = (name) => fold(name).replace(/\p{Cf}/gu, '').replace(/\s+/g, ' ').trim();
-
-/** @param {string} name A normal one. */
-const wordsOf = (name) => name.split(/[ ._-]+/).filter(Boolean);
+/** @param {string} name One that has only symbols keeps them. */
+const normal = (name) => wordsOf(name).join(' ') || fold(name).trim();
 
 export class PeopleFinder {
   /** @type {Map<string, Set<string>>} The users with each name. */
@@ -22,14 +15,17 @@ export class PeopleFinder {
   /** @type {Map<string, Set<string>>} The users with each word in a name. */
   #byWord = new Map();
   #users;
+  /** The users who have a separator in a name. */
+  #listLike;
   #people;
 
   /** @param {{name: string, display_name?: string}[]} profiles */
   constructor(profiles) {
     this.#users = new Set(profiles.map(({ name }) => name));
+    this.#listLike = new Set(profiles.filter(({ name, display_name: shown }) => SEPARATOR.test(`${name}${shown}`)).map(({ name }) => name));
     this.#people = profiles.map(({ name: user, display_name: shown }) => {
       const names = [...new Set([user, shown || user].map(normal))];
-      return { user, shown: shown || user, names, words: [...new Set(names.flatMap(wordsOf))] };
+      return { user, shown: shown || user, names, words: [...new Set([user, shown || user].flatMap((name) => [...wordsOf(name), ...wordsOf(name.replace(/['’]/g, ''))]))] };
     }).sort((a, b) => order.compare(a.shown, b.shown));
     /** @type {(table: Map<string, Set<string>>, key: string, user: string) => unknown} */
     const add = (table, key, user) => table.set(key, (table.get(key) ?? new Set()).add(user));
@@ -46,33 +42,35 @@ export class PeopleFinder {
   complete(typed) {
     const text = normal(bare(typed));
     const parts = wordsOf(text);
-    const found = this.#people.filter(({ words }) => parts.every((part) => words.some((word) => word.startsWith(part))));
+    const found = this.#people.filter(({ names, words }) =>
+      (parts.length ? parts.every((part) => words.some((word) => word.startsWith(part))) : names.some((name) => name.startsWith(text))));
     const beginning = found.filter(({ names }) => names.some((name) => name.startsWith(text)));
     return [...new Set([...this.#called(typed), ...[...beginning, ...found].map(({ user }) => user)])];
   }
 
   /**
-   * Returns the entries of a list, each with the users whom it may mean.
-   * Only whole words match: "Ana" must not let Anabela into a private channel.
+   * Returns the entries of a list, each with the users who have that whole name.
+   * A part chooses nobody: the list's "Vieira" need not be the board's only Vieira.
    * @param {string} list
-   * @returns {{entry: string, users: string[]}[]}
+   * @returns {{entry: string, users: string[], isPartial: boolean}[]}
    */
   resolve(list) {
-    const cells = list.split(/[\t\r\n]/).flatMap((cell) => (this.#called(cell).length ? [cell] : cell.split(SEPARATOR))); // a name may have a comma
-    return cells.filter(bare).map((cell) => ({ entry: bare(cell), users: this.#meant(cell) }));
+    const entries = readList(list, (name) => this.#called(name));
+    return entries.map(({ entry, users }) => {
+      const mayBeList = users.some((user) => entries.length === 1 || this.#listLike.has(user));
+      const isPartial = !users.length && this.#withWords(wordsOf(entry)).length > 0;
+      return { entry, users: mayBeList ? this.#withRivals(entry, users) : users, isPartial };
+    });
   }
 
   /**
+   * Adds the people whom an entry's parts fit, if all do. "Bia, Caio" may be two first names, whoever is called that.
    * @param {string} entry
-   * @returns {string[]}
+   * @param {string[]} users
    */
-  #meant(entry) {
-    const exact = this.#called(entry);
-    if (!exact.length) return this.#withWords(wordsOf(normal(bare(entry))));
-    if (!SEPARATOR.test(entry)) return exact;
-    // Somebody who calls themselves "bia, caio" must not take the place of these two.
-    const others = entry.split(SEPARATOR).filter(bare).map((part) => this.#meant(part).filter((user) => !exact.includes(user)));
-    return others.every((users) => users.length) ? [...new Set([...exact, ...others.flat()])] : exact;
+  #withRivals(entry, users) {
+    const others = entry.split(SEPARATOR).map((part) => this.#withWords(wordsOf(part)).filter((user) => !users.includes(user)));
+    return others.length > 1 && others.every((found) => found.length) ? [...new Set([...users, ...others.flat()])] : users;
   }
 
   /** @param {string} entry */

@@ -3,7 +3,8 @@
 
 import { CLOSE, arrange, element, icon } from '../../basics/dom.js';
 import { displayName } from '../../model/names/directory.js';
-import { PeopleFinder, SEPARATOR } from '../../model/names/finder.js';
+import { PeopleFinder } from '../../model/names/finder.js';
+import { SEPARATOR } from '../../model/names/pasted-list.js';
 import { avatar } from './avatar.js';
 import { say } from './sentences.js';
 
@@ -23,7 +24,7 @@ const PROBLEMS_SHOWN = 50;
 export class PeoplePicker {
   /** @type {Set<string>} */
   #chosen = new Set();
-  /** @type {Map<string, 'unknown' | 'ambiguous'>} The entries that name no single person. */
+  /** @type {Map<string, 'unknown' | 'partial' | 'ambiguous'>} The entries that name no single person. */
   #problems = new Map();
   /** @type {string[]} */
   #suggested = [];
@@ -97,8 +98,8 @@ export class PeoplePicker {
    */
   #take(text) {
     const entries = this.#finder.resolve(text);
-    for (const { entry, users } of entries) {
-      if (users.length !== 1) this.#problems.set(entry, users.length ? 'ambiguous' : 'unknown');
+    for (const { entry, users, isPartial } of entries) {
+      if (users.length !== 1) this.#problems.set(entry, users.length ? 'ambiguous' : isPartial ? 'partial' : 'unknown');
       else if (!this.options.skips(users[0])) this.#chosen.add(users[0]);
     }
     this.input.value = '';
@@ -213,7 +214,7 @@ export class PeoplePicker {
     const leftOut = [...this.#chosen].filter((user) => this.#isLeftOut(user)).map(displayName);
     /** @type {(items: unknown[]) => string[]} */
     const rest = ({ length }) => (length > PROBLEMS_SHOWN ? [` ${say('more', { count: length - PROBLEMS_SHOWN })}`] : []);
-    const lines = /** @type {const} */ (['unknown', 'ambiguous']).flatMap((kind) => {
+    const lines = /** @type {const} */ (['unknown', 'partial', 'ambiguous']).flatMap((kind) => {
       const entries = [...this.#problems].filter(([, problem]) => problem === kind).map(([entry]) => entry);
       const buttons = entries.slice(0, PROBLEMS_SHOWN).flatMap((entry) => [' ', this.#correction(entry)]);
       return entries.length ? [element('p', { className: kind }, say(kind), ...buttons, ...rest(entries))] : [];
@@ -226,7 +227,7 @@ export class PeoplePicker {
   #correction(entry) {
     const onclick = () => {
       this.#problems.delete(entry);
-      this.input.value = entry;
+      this.input.value = entry.replaceAll(',', ''); // with a comma, the next key would end the entry
       this.input.focus();
       this.#show();
     };
