@@ -83,9 +83,9 @@ class IncidentTests(PartialCase):
         ana.find("#new-message [aria-selected=true][data-user=vr]")
         self.check_screen(ana, "suggestion")
         ana.find("#recipients").send_keys(Keys.ENTER)
-        ana.paste(ana.find("#recipients"), "CAIO LIMA;\r\nmonitor\tLima, Zeca\n")
+        ana.paste(ana.find("#recipients"), "CAIO LIMA;\r\nmonitor\nLima\nZeca\n")
         self.assertEqual(
-            [texts(ana, f"#new-message {kind} button") for kind in (".unknown", ".ambiguous", ".left-out")],
+            [texts(ana, f"#new-message {kind} button") for kind in (".unknown", ".partial", ".left-out")],
             [["Zeca"], ["Lima"], ["monitor"]],
         )
         self.check_screen(ana, "pasted")
@@ -169,6 +169,16 @@ class IncidentTests(PartialCase):
         wait_for_text(phone, "#title", self.channel)
         phone.wait_until(lambda: not phone.find_all("#people li"), "the group is gone")
         ana.wait_until(lambda: texts(ana, "#people .group + bdi") == ["Caio and you"], "one member less")
+        phone.find("#menu").click()
+        phone.find("#me").click()
+        phone.find("#open-left-posts").click()
+        wait_for_text(phone, "#left-posts li", "Rotating the logs now")
+        self.check_screen(phone, "left behind")
+        phone.find("#left-posts li button").click()
+        phone.find(CONFIRM).click()
+        phone.wait_until_gone("#left-posts li")
+        self.assertNotIn("Rotating", str(self.write("ana", "history", channel=self.group)))
+        phone.driver.refresh()
 
     def close_the_incident_in_a_thread(self):
         ana, phone = self.ana, self.phone

@@ -8,6 +8,7 @@ import { forget, local, onChange, session } from '../basics/storage.js';
 import { endLogins } from '../features/account/account.js';
 import { startProfile } from '../features/account/profile.js';
 import { offerAdministration } from '../features/admin/menu.js';
+import { offerLeftPosts } from '../features/account/left-posts.js';
 import { offerBots } from '../features/bots/menu.js';
 import { identify } from '../features/entry/entry.js';
 import { dropLink, restartOnLinks } from '../features/entry/links.js';
@@ -116,6 +117,7 @@ async function start() {
   const refresh = () => chat.loader.reloadLists();
   startProfile(user, refresh);
   offerBots(user);
+  offerLeftPosts(chat.account);
   offerAdministration(chat.account, refresh);
   offerPush(user, chat.account);
   offerSound();

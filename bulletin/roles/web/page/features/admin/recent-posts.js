@@ -40,8 +40,9 @@ export function deletionOffer(id) {
 export async function deleteRecentPosts(user, authors, report, everything = false) {
   let count = 0;
   for (const which of authors) {
-    for (let deleted = 1; deleted; ) {
-      ({ deleted } = await write('delete_recent', { user, which, everything, id: random(16) }));
+    for (let hasMore = true; hasMore; ) {
+      const { deleted, more } = await write('delete_recent', { user, which, everything, id: random(16) });
+      hasMore = deleted > 0 || more;
       count += deleted;
       report(say(count > 1 ? 'many' : count ? 'one' : 'none', { count }));
     }

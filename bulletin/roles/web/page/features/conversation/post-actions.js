@@ -63,7 +63,7 @@ export class PostActions {
       markUnread: !chain && isCounted && (() => this.#markUnread(post, conversation)),
       [isPinned ? 'unpin' : 'pin']: inChannel && pins.mayPin && (() => this.report(pins.set(post, !isPinned))),
       edit: writes && isMine && !post.enquete && (() => this.#edit(post, conversation)),
-      delete: !archived && (isMine || (inChannel && moderates)) && (() => this.#delete(post)),
+      delete: (isMine || (!archived && inChannel && moderates)) && (() => this.#delete(post)),
     };
     const actions = Object.fromEntries(Object.entries(offered).flatMap(([key, act]) => (act ? [[key, act]] : [])));
     const moreActions = (/** @type {HTMLElement} */ anchor) => openSheet({ post, me: board.user, anchor, actions, react });

@@ -1,0 +1,88 @@
+// @ts-check
+// Lists the user's posts in conversations that they have left, so that they can still delete them.
+
+import { read, write } from '../../api/ask.js';
+import { element, row } from '../../basics/dom.js';
+import { sentenceTable } from '../../basics/sentence-table.js';
+import { say as sayCommon, wanted } from '../../basics/sentences.js';
+import { beginning } from '../../basics/text.js';
+import { captionOf } from '../../model/caption.js';
+import { addToMenu } from '../../widgets/menu.js';
+import { panel } from '../../widgets/panel.js';
+import { writtenAt } from '../../widgets/posts/imported.js';
+import { question, reason } from '../../widgets/question.js';
+
+const EXCERPT_LENGTH = 200;
+const GROUP_NAME = /^grupo-[0-9a-f]{12}$/;
+
+const say = sentenceTable(
+  {
+    title: 'Posts you left behind',
+    help: 'Your posts in the private channels and group conversations that you have left. The members can still read them.',
+    none: 'There are none.',
+    group: 'Group conversation',
+    older: 'Show older posts',
+  },
+  {
+    title: 'Mensagens deixadas',
+    help: 'Suas mensagens nos canais privados e nas conversas em grupo de que você saiu. Os membros ainda podem lê-las.',
+    none: 'Não há nenhuma.',
+    group: 'Conversa em grupo',
+    older: 'Mostrar mais antigas',
+  },
+);
+
+/**
+ * @param {string} user
+ * @param {Post} post
+ * @param {() => void} deleted
+ */
+function postRow(user, post, deleted) {
+  const { channel = '', seq, arquivos: files = [] } = post;
+  const text = beginning(captionOf(post).trim() || files.map((file) => file.nome).join(', '), EXCERPT_LENGTH);
+  const label = sayCommon('delete');
+  const send = async () => {
+    await write('delete', { user, channel, seq });
+    item.remove();
+    deleted();
+  };
+  const onclick = () => question({ title: sayCommon('deleteQuestion'), help: text, user: '', button: label, send });
+  const day = new Date(writtenAt(post) * 1000).toLocaleDateString(wanted, { dateStyle: 'medium' });
+  const item = row(text, `${GROUP_NAME.test(channel) ? say('group') : `#${channel}`} · ${day}`,
+    element('button', { type: 'button', className: 'plain', 'aria-label': `${label}: ${text}`, onclick }, label));
+  return item;
+}
+
+/** @param {string} user */
+function showLeftPosts(user) {
+  const list = element('ul', { className: 'rows' });
+  const status = element('p', { role: 'status' });
+  const older = element('button', { type: 'button', className: 'plain', hidden: true }, say('older'));
+  const showStatus = () => (status.textContent = older.hidden && !list.children.length ? say('none') : '');
+  const load = async (range = {}) => {
+    older.disabled = true;
+    try {
+      /** @type {{messages: Post[], more: boolean}} */
+      const { messages, more } = await read('left_posts', { user, ...range });
+      list.append(...messages.map((post) => postRow(user, post, showStatus)));
+      older.hidden = !more;
+      older.onclick = () => load({ before: messages[messages.length - 1].clock });
+      showStatus();
+    } catch (error) {
+      status.textContent = reason(error);
+    }
+    older.disabled = false;
+  };
+  const dialog = panel('left-posts', say('title'), element('p', { className: 'muted' }, say('help')), list, status, older);
+  dialog.onclose = () => dialog.remove();
+  dialog.showModal();
+  load();
+}
+
+/** @param {import('./account.js').Account} account */
+export function offerLeftPosts(account) {
+  const onclick = () => showLeftPosts(account.board.user);
+  const entry = element('button', { type: 'button', id: 'open-left-posts', hidden: true, onclick }, say('title'));
+  addToMenu('account', entry);
+  account.onChange(() => (entry.hidden = !account.proven));
+}
