@@ -30,8 +30,6 @@ T = TypeVar("T")
 
 _CACHE_KIB: Final = 4096
 _MERGE_PAGES: Final = 200
-_FREE_PAGES_ZEROED: Final = 1
-"""The ``user_version`` of a file that has no free pages from before ``secure_delete`` was on."""
 _STEPS_PER_CHECK: Final = 1000
 """How often SQLite asks whether to interrupt a query. Each check has to wait for the GIL."""
 _TABLES: Final = (
@@ -117,7 +115,6 @@ class SearchIndex:
             for table in _TABLES:
                 connection.execute(table)
             connection.execute("INSERT INTO about VALUES (?, ?)", (VERSION, board))
-            connection.pragma("user_version", _FREE_PAGES_ZEROED)
         index = cls(connection)
         index.has_deleted_words = False
         return index
@@ -187,9 +184,6 @@ class SearchIndex:
                 before = connection.total_changes()
                 connection.execute(command, ("merge", _MERGE_PAGES))
                 has_merged = connection.total_changes() - before > 1
-            if connection.pragma("user_version") != _FREE_PAGES_ZEROED:
-                connection.execute("VACUUM")
-                connection.pragma("user_version", _FREE_PAGES_ZEROED)
             connection.wal_checkpoint(mode=apsw.SQLITE_CHECKPOINT_TRUNCATE)
 
     def remove_posts(self, number: int, seq: int) -> None:

@@ -27,6 +27,7 @@ from bulletin.core.board.settings import (
     FROZEN_REMOVAL,
     ITEM_SHARE,
     PASSWORD,
+    READ_GENERATION,
     READ_MARKER,
     RULES,
     USAGE,
@@ -91,7 +92,7 @@ def _settings_naming(settings: SettingsStore, names: AbstractSet[str]) -> Iterat
             continue
         if rule.of_user:
             yield from ((setting, name, which) for name in names for which in settings.get_all(setting, name))
-        if rule.key is Key.USER or setting == READ_MARKER:
+        if rule.key is Key.USER or setting in (READ_MARKER, READ_GENERATION):
             for subject, values in settings.by_subject(setting).items():
                 yield from ((setting, subject, name) for name in names if name in values)
 

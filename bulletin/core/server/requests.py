@@ -69,7 +69,7 @@ from bulletin.core.wire.requests import (
     first_level_of,
     read,
 )
-from bulletin.core.wire.traffic_requests import ListBusiest
+from bulletin.core.wire.traffic_requests import BusiestAccounts, ListBusiest
 
 REQUEST_TIMEOUT_SECONDS: Final = 3.0
 """The timeout for a request at one server. It is shorter if the broker has less time left."""
@@ -154,7 +154,7 @@ class Requests:
         self.counts = RequestCounts()
         self.push: Callable[[Request], Awaitable[Result | None]] | None = None
         """Executes or checks the requests for Web Push. It is None in a simulation, which sends no pushes."""
-        self.busiest: Callable[[], Result] = Noted
+        self.busiest: Callable[[], BusiestAccounts] = lambda: BusiestAccounts(())
         """Answers `ListBusiest`. The router, which counts the requests, sets this."""
         self._logins = PasswordLogins(time, now, random_bytes(SALT_BYTES), self.command)
         self._posts = PostInspector(time, now)
@@ -380,7 +380,8 @@ class Requests:
             return self._announce_presence(request, operation, board)
         if isinstance(operation, ListBusiest):
             check_administrator(board, request)
-            return self.busiest()
+            accounts = self.busiest().accounts
+            return BusiestAccounts(tuple(one for one in accounts if not board.settings.is_erased(one.name)))
         if isinstance(operation, Download):
             return await download(request, operation)
         if isinstance(operation, Upload):

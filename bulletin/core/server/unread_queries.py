@@ -136,7 +136,11 @@ def _unread_state(
         for head in board.heads()
         if head.seq and (name := head.name) not in hidden and not settings.is_deleted(name)
     ]
-    partners = {name: position for name, position in positions.items() if board.has_user(name)}
+    partners = {
+        name: position
+        for name, position in positions.items()
+        if board.has_user(name) and not settings.is_erased(name)
+    }
     inboxes = {
         name: streams[name].number
         for name in (user, *partners)
@@ -185,7 +189,11 @@ def unread_reply(board: StateMachine, request: Request, page: UnreadPage) -> Unr
         states.append(
             ConversationState(found.name, found.read, found.generation, is_private, count, bounds, *mentions)
         )
-    latest: Any = tuple(as_quote(board.settings.complete_post(post)) for post in page.posts)
+    latest: Any = tuple(
+        as_quote(board.settings.complete_post(post))
+        for post in page.posts
+        if not any(map(board.settings.is_erased, (post.user, post.stream)))
+    )
     return UnreadChannels((), tuple(states), latest, board.level >= RULES[READ_GENERATION].first_level)
 
 

@@ -48,7 +48,8 @@ class PersonalDataTests(ImportCase, GroupTestCase):
         self.change(she, "papel", None, channel=self.group, which=NAME)
         self.done("message", **she, dst="bia", message="zzz privada")
         self.done("message", **self.bia, dst=NAME, message="recebida")
-        self.change(self.bia, "lido", 1, which=NAME)
+        for seq in (1, 0):
+            self.change(self.bia, "lido", seq, which=NAME)
         self.change(she, "avisos", "nada", which="geral")
         self.change(self.ana, "silenciado", 60, which=NAME)
 
@@ -91,9 +92,13 @@ class PersonalDataTests(ImportCase, GroupTestCase):
         self.assertEqual((poll["reacoes"], answer["message"]), ({"👍": ["bia"]}, "resposta"))
         self.assertEqual(self.texts(**self.bia, **{"with": NAME}, skip_bulk_deleted=True), ["recebida"])
         self.assertEqual([entry[1] for entry in self.audited()].count("eliminado"), 1)
-        lists = [self.done(name, **self.ana) for name in ("users", "people", "bots", "webhooks", "settings")]
+        lists = [
+            self.done(name, **self.ana)
+            for name in ("users", "people", "bots", "webhooks", "settings", "busiest")
+        ]
         lists += [self.done(name, channel="geral") for name in ("history", "threads", "pins", "settings")]
         lists += [self.done(name, **self.bia, cursor=cursor) for name in ("changes", "settings", "history")]
+        lists += [self.done("unread", **self.bia, final=True, positions=f"- 0 1 {NAME}")]
         lists += [self.audited(), self.ask("login", user=NAME.lower(), conferir=True)]
         self.assertEqual([each for each in lists if NAME in str(each)], [])
 

@@ -314,6 +314,7 @@ def _omission(entry: _Entry) -> Omission | None:
     if _is_notice(entry):
         return Omission.NOTICES
     text = without_marks(_without_markers(entry.lines[0])[0]).strip() if len(entry.lines) == 1 else ""
+    text = unicodedata.normalize("NFC", text)
     # Android writes "null" for view-once media, and for some calls.
     if phrases.DELETED.fullmatch(text) or (text == "null" and not entry.marks):
         return Omission.DELETED_MESSAGES

@@ -10,25 +10,25 @@ EXPORTER_NAMES: Final = frozenset({"You", "Você", "Tú", "Tu"})
 """What some versions call the person who exported the chat."""
 
 DELETED: Final = re.compile(
-    r"(?:This message was deleted|You deleted this message(?: as admin)?"
-    r"|Mensagem (?:apagada|eliminada)|Es[st]a mensagem foi (?:apagada|eliminada)"
-    r"|(?:Você apagou|Apagou|Eliminou) es[st]a mensagem"
-    r"|Se eliminó este mensaje|Este mensaje fue eliminado|Eliminaste este mensaje|Mensaje eliminado"
-    r"|Diese Nachricht wurde gelöscht|Du hast diese Nachricht gelöscht"
-    r"|Ce message a été supprimé|Vous avez supprimé ce message"
-    r"|Questo messaggio è stato eliminato|Hai eliminato questo messaggio)"
-    r"(?: (?:by|by an|por|por um|pel[oa]|por (?:el|un)) admin.{0,100})?\.?"
+    r"(?:This\smessage\swas\sdeleted|You\sdeleted\sthis\smessage(?:\sas\sadmin)?"
+    r"|Mensagem\s(?:apagada|eliminada)|Es[st]a\smensagem\sfoi\s(?:apagada|eliminada)"
+    r"|(?:Você\sapagou|Apagou|Eliminou)\ses[st]a\smensagem"
+    r"|Se\seliminó\seste\smensaje|Este\smensaje\sfue\seliminado|Eliminaste\seste\smensaje|Mensaje\seliminado"
+    r"|Diese\sNachricht\swurde\sgelöscht|Du\shast\sdiese\sNachricht\sgelöscht"
+    r"|Ce\smessage\sa\sété\ssupprimé|Vous\savez\ssupprimé\sce\smessage"
+    r"|Questo\smessaggio\sè\sstato\seliminato|Hai\seliminato\squesto\smessaggio)"
+    r"(?:\s(?:by|by\san|por|por\sum|pel[oa]|por\s(?:el|un))\sadmin.{0,100})?\.?"
 )
 
 STATUS: Final = re.compile(
-    r"(?:Missed (?:group )?(?:voice|video) call|(?:Chamada|Ligação) de (?:voz|vídeo) (?:em grupo )?perdida"
-    r"|(?:Llamada|Llamada de voz|Videollamada) perdida"
-    r"|Waiting for this message|Aguardando (?:esta )?mensagem|Esperando (?:este|el) mensaje)\.?"
+    r"(?:Missed\s(?:group\s)?(?:voice|video)\scall|(?:Chamada|Ligação)\sde\s(?:voz|vídeo)\s(?:em\sgrupo\s)?perdida"
+    r"|(?:Llamada|Llamada\sde\svoz|Videollamada)\sperdida"
+    r"|Waiting\sfor\sthis\smessage|Aguardando\s(?:esta\s)?mensagem|Esperando\s(?:este|el)\smensaje)\.?"
 )
 """Matches the notices that have an author, like a message."""
 
 GROUP_EVENT: Final = re.compile(
-    r"(?=.*\b(?:added|removed|changed|created|joined|left|linked|Welcome to"
+    r"(?=.*\b(?:added|removed|changed|created|joined|left|linked|Welcome\sto"
     r"|adicionou|adicionad[oa]|removeu|removid[oa]|mudou|alterou|criou|entrou|saiu|Boas-vindas"
     r"|añadió|añadid[oa]|añadiste|agregó|eliminó|quitó|cambió|cambiaste|creó|creaste|unió|uniste|bienvenida)\b)"
     r".*\b(?:group|community|subject|description|grupo|comunidade?|assunto|asunto|descrição|descripción)\b"
@@ -36,7 +36,7 @@ GROUP_EVENT: Final = re.compile(
 """Matches the part of a notice before a colon. It takes a verb and a noun, since a contact's name may have either."""
 
 FORWARDED: Final = re.compile(
-    r"\[(?:Forwarded|Encaminhad[ao]|Reenviado)(?: many times| com frequência| muchas veces)?\]"
+    r"\[(?:Forwarded|Encaminhad[ao]|Reenviado)(?:\smany\stimes|\scom\sfrequência|\smuchas\sveces)?\]"
 )
 
 ATTACHED: Final = re.compile(
