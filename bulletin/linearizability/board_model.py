@@ -142,6 +142,8 @@ class BoardModel:
     accounts: Accounts = attrs.field(init=False, factory=Accounts)
     threads: Threads = attrs.field(init=False, factory=Threads)
     _posts: dict[str, list[ModelPost]] = attrs.field(init=False, factory=dict)
+    _reactions: set[tuple[str, int, str, str]] = attrs.field(init=False, factory=set)
+    """The stream, ``seq``, emoji and user of each reaction. A run is shorter than a day, so all are recent."""
     _secrets: dict[tuple[str, int], bytes] = attrs.field(init=False, factory=dict)
     _webhook_posts: set[tuple[str, int]] = attrs.field(init=False, factory=set)
     """The channel and sequence number of each post made by a webhook."""
@@ -416,7 +418,11 @@ class BoardModel:
             self._posts[channel][seq - 1] = attrs.evolve(
                 self._posts[channel][seq - 1], message=None, edited=None
             )
-        return WriteOutcome(seq=len(deletable))
+        if command.revision < Gate.FLOOD_CLEANUP:
+            return WriteOutcome(seq=len(deletable))
+        reactions = set() if deletable else {each for each in self._reactions if each[-1] == author}
+        self._reactions -= reactions
+        return WriteOutcome(existing=bool(deletable or reactions), seq=len(deletable))
 
     def _has_post(self, channel: str, seq: int) -> bool:
         is_channel = self._kind_of(channel) is StreamKind.CHANNEL
@@ -533,8 +539,9 @@ class BoardModel:
         return WriteOutcome(self.accounts.change_webhook(requester, command))
 
     def _drop_dependents(self, stream: str, seqs: range) -> None:
-        """Remove the attachments, pins, polls and resolutions of removed posts."""
+        """Remove the attachments, reactions, pins, polls and resolutions of removed posts."""
         self.threads.drop_posts(stream, seqs)
+        self._reactions -= {each for each in self._reactions if each[0] == stream and each[1] in seqs}
         for pinned in self.accounts.of("fixado", stream):
             if int(pinned) in seqs:
                 del self.accounts.values["fixado", stream, pinned]
@@ -617,6 +624,8 @@ class BoardModel:
             return WriteOutcome(Code.NO_SUCH_POST)
         if reaction.inbox and requester.user != command.target:
             return WriteOutcome(Code.FORBIDDEN)
+        change = self._reactions.discard if reaction.removes else self._reactions.add
+        change((command.target, reaction.seq, reaction.emoji.replace("\ufe0f", ""), requester.user))
         return WriteOutcome(seq=reaction.seq)
 
     def _set(self, requester: Requester, command: Command) -> WriteOutcome:

@@ -390,7 +390,11 @@ def _compare_success(answer: Result, outcome: WriteOutcome, position: int, id_: 
             return None if seq == outcome.seq else f"got seq {seq}, expected {outcome.seq}"
         case GroupOpened() | PostsDeleted():
             is_group = bool(outcome.channel)
-            reply = GroupOpened(outcome.channel, outcome.existing) if is_group else PostsDeleted(outcome.seq)
+            reply = (
+                GroupOpened(outcome.channel, outcome.existing)
+                if is_group
+                else PostsDeleted(outcome.seq, outcome.existing)
+            )
             return None if answer == reply else f"got {answer}, expected {reply}"
         case Noted() | WebhookCreated() | LinkCreated() if not outcome.seq:
             return None
