@@ -101,7 +101,9 @@ class HintTests(PrivateChannelCase):
             )
 
     def test_refusal_tells_only_members_that_a_private_channel_is_archived(self):
-        self.done("publish", message="oi", **self.owner)
+        author = self.owner | {"user": "caio", "token": self.token("caio")}  # who could still delete the post
+        self.set("papel", "membro", which="caio")
+        self.done("publish", message="oi", **author)
         self.set("arquivado", True)
         stranger = self.owner | {"user": "bia", "token": self.token("bia")}
         for operation in ("publish", "edit", "delete", "react"):
