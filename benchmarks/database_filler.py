@@ -12,9 +12,9 @@ from bulletin.core.log.interface import EntryKind, encode_batch, position_of
 from bulletin.core.log.membership import BootstrapDocument, Member
 from bulletin.core.raft.write_ahead_log import pack_record
 from bulletin.linearizability.command_kinds import CommandKind
-from bulletin.storage import database
-from bulletin.storage.log_files import LOG_FILE_PREFIX as LOG
-from bulletin.storage.server_directory import DATABASE_FILE
+from bulletin.storage.disk.log_files import LOG_FILE_PREFIX as LOG
+from bulletin.storage.disk.server_directory import DATABASE_FILE
+from bulletin.storage.sql import database
 from bulletin.storage.store import SqliteStore
 
 USERS = 100

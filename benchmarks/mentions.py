@@ -18,13 +18,13 @@ import attrs
 from benchmarks.search import SEARCHES, TextFiller, build
 from bulletin.core.board.commands import Findings
 from bulletin.core.board.gates import REVISION, Gate
-from bulletin.core.board.mentions import find_mentions
-from bulletin.core.board.search import SearchQuery
-from bulletin.core.board.selections import ForUser
+from bulletin.core.board.reading.search import SearchQuery
+from bulletin.core.board.reading.selections import ForUser
+from bulletin.core.board.text.mentions import find_mentions
 from bulletin.core.limits import PAGE_POSTS_DEFAULT
-from bulletin.core.server.group_queries import COUNTED_MAX
+from bulletin.core.server.reading.channel_queries import COUNTED_MAX
 from bulletin.linearizability.command_kinds import CommandKind
-from bulletin.storage import search
+from bulletin.storage.indexes import search
 from bulletin.storage.store import StoreTuning
 
 NAMESAKES = ["ana.silva", *(f"ana.{number}" for number in range(16))]
@@ -53,30 +53,30 @@ class MentionFiller(TextFiller):
 
 
 def fill(directory, posts, *, legacy):
-    """Fill a database, and return the read markers of a user who is behind, and of one who has read everything."""
+    """Fill a database, and return the read positions of a user who is behind, and of one who has read everything."""
     filler = MentionFiller(directory, tuning=StoreTuning(search=False))
     filler.revision = 2 if legacy else REVISION
     filler.register_namesakes()
-    markers = []
+    positions = []
     for size in (posts - UNREAD_POSTS, posts):
         filler.fill(size)
-        markers.append(frozenset((head.number, head.seq) for head in filler.board.heads()))
+        positions.append(frozenset((head.number, head.seq) for head in filler.board.heads()))
     filler.revision = REVISION
     filler.fill(posts + 1)  # freezes the names
     filler.close()
-    return markers
+    return positions
 
 
 def measure(directory, behind, current):
     """Print the median processor time of each query."""
     filler = TextFiller(directory)
-    for label, markers, limit in (
+    for label, positions, limit in (
         ("mentions", None, PAGE_POSTS_DEFAULT),
         ("unread, everything read", current, COUNTED_MAX),
         (f"unread, {UNREAD_POSTS} posts behind", behind, COUNTED_MAX),
         ("unread, nothing read", frozenset(), COUNTED_MAX),
     ):
-        selection = ForUser(NAMESAKES[0], 0, markers)
+        selection = ForUser(NAMESAKES[0], 0, positions)
         query = SearchQuery("", None, frozenset(), "", None, limit, selection=selection)
         costs = []
         for _ in range(SEARCHES):
@@ -101,9 +101,9 @@ def main():
         print(f"{posts} posts")
         with tempfile.TemporaryDirectory(dir=options.directory) as root:
             directory = Path(root) / "server1"
-            markers = fill(directory, posts, legacy=options.legacy)
+            positions = fill(directory, posts, legacy=options.legacy)
             build(directory)
-            measure(directory, *markers)
+            measure(directory, *positions)
 
 
 if __name__ == "__main__":

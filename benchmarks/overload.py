@@ -35,7 +35,8 @@ RECOVERY_SECONDS = 10.0
 
 THROTTLE = """
 import time
-from bulletin.storage import search, store
+from bulletin.storage import store
+from bulletin.storage.indexes import search
 def slow(read):
     return lambda *arguments: (time.sleep({seconds}), read(*arguments))[1]
 store.read_page, search.run_query = slow(store.read_page), slow(search.run_query)

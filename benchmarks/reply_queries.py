@@ -15,10 +15,10 @@ from pathlib import Path
 import attrs
 
 from benchmarks.search import SEARCHES, TextFiller, build
+from bulletin.core.board.handlers.posts import PostExtras
 from bulletin.core.board.model import StreamKind
-from bulletin.core.board.posts import PostExtras
-from bulletin.core.board.search import SearchQuery
-from bulletin.core.board.selections import Thread, ThreadSizes
+from bulletin.core.board.reading.search import SearchQuery
+from bulletin.core.board.reading.selections import Thread, ThreadSizes
 from bulletin.linearizability.command_kinds import CommandKind
 from bulletin.storage.store import StoreTuning
 

@@ -25,8 +25,8 @@ from itertools import accumulate
 from pathlib import Path
 
 from benchmarks.database_filler import DatabaseFiller
-from bulletin.core.board.search import SearchQuery
-from bulletin.storage.server_directory import DATABASE_FILE, SEARCH_INDEX_FILE
+from bulletin.core.board.reading.search import SearchQuery
+from bulletin.storage.disk.server_directory import DATABASE_FILE, SEARCH_INDEX_FILE
 from bulletin.storage.store import StoreTuning
 
 VOCABULARY = 60_000

@@ -18,8 +18,8 @@ from pathlib import Path
 
 from benchmarks import growth
 from benchmarks.database_filler import Loop, fail
-from bulletin.core.board.history import PageQuery
 from bulletin.core.board.model import StreamKind
+from bulletin.core.board.reading.history import PageQuery
 from bulletin.storage.store import SqliteStore
 from tests.support.fake_server_core import FakeServerCore, bootstrap_document
 

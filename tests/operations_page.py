@@ -4,7 +4,7 @@ from pathlib import Path
 
 from bulletin.core.wire.english import FIELDS, SETTINGS, VALUES, english_name
 from bulletin.core.wire.fields import fields_of
-from bulletin.core.wire.requests import OPERATIONS_BY_NAME
+from bulletin.core.wire.operations import OPERATIONS_BY_NAME
 from bulletin.roles.web.openapi import public_operations, summary_of
 
 PAGE = Path(__file__).parents[1] / "docs/reference/operations.md"

@@ -5,7 +5,7 @@ import sys
 from pathlib import Path
 from typing import Any
 
-from bulletin.core.board.chosen_text import is_emoji
+from bulletin.core.board.text.chosen_text import is_emoji
 from bulletin.roles.web.service import PAGE_DIRECTORY
 
 TARGET = PAGE_DIRECTORY / "widgets/emoji"

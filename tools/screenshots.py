@@ -14,7 +14,7 @@ from pathlib import Path
 from attrs import frozen
 from selenium.webdriver.common.keys import Keys
 
-from bulletin.core.board.attachments import piece_count
+from bulletin.core.board.content.attachments import piece_count
 from bulletin.core.limits import PIECE_BYTES
 from bulletin.torture.cluster import ProcessCluster
 from tests.browser.base import IS_DOWNLOADED

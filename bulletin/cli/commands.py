@@ -1,7 +1,7 @@
 """The table of the client's commands, and the parser for their global options."""
 
 import sys
-from collections.abc import Awaitable, Callable, Collection, Mapping, Sequence
+from collections.abc import Sequence
 from functools import partial
 from pathlib import Path
 from typing import Any, ClassVar, Final
@@ -11,101 +11,56 @@ import attrs
 from bulletin import invocation
 from bulletin.cli import (
     bots,
+    channels,
     finding,
     login,
     members,
     moderation,
     parser as table,
     polls,
+    posting,
     profile,
+    reading,
     threads,
     unread,
     webhooks,
 )
+from bulletin.cli.arguments import (
+    BEFORE,
+    CHANNEL,
+    COUNT_MAX,
+    DISPLAY_NAME,
+    EMOJI,
+    FILE,
+    ID,
+    LEVEL,
+    LOCAL,
+    NUMBER,
+    OLDER,
+    POST_TEXT,
+    RECEIPT,
+    REPLY,
+    SINCE,
+    USER,
+    limit_option,
+)
 from bulletin.cli.command_runner import CommandRunner
-from bulletin.cli.outage_notice import OutageMonitor
-from bulletin.cli.output import BOARD_RESET_NOTICE, CommandContext, Printer
+from bulletin.cli.output import CommandContext
 from bulletin.cli.parser import JSON, YES, Argument, Command, CommandParser
-from bulletin.cli.post_warnings import warn_about_mentions, warn_about_privacy, warn_if_archived
-from bulletin.cli.progress import Progress
-from bulletin.client.connection import NoAnswer, Refused, as_definite
 from bulletin.client.options import CONNECTION_OPTIONS, EXACT, LANG, TEXT, complete_connection_options
-from bulletin.core.board.settings import ANNOUNCEMENTS, PRIVATE, THREADED
-from bulletin.core.client.caller import Unreachable
 from bulletin.core.client.naming import normalize_name
-from bulletin.core.client.reader import Delivered, Event, Failed, Revised, WasReset
-from bulletin.core.client.streams import Stream
-from bulletin.core.errors import N_, Code
-from bulletin.core.limits import CLOCK_MAX, PAGE_POSTS_DEFAULT, PAGE_POSTS_MAX
-from bulletin.core.wire.replies import Posted, PublishedPage
-from bulletin.i18n import UserError
+from bulletin.core.errors import N_
+from bulletin.core.limits import PAGE_POSTS_DEFAULT, PAGE_POSTS_MAX
 from bulletin.runtime.errors import UsageError
-from bulletin.runtime.escape import escape_controls
 from bulletin.runtime.key_options import KEYS
 from bulletin.runtime.option_types import DIRECTORY, FLAG, Option, OptionType, endpoint, integer
 from bulletin.runtime.text_input import is_terminal, stdin_closed_error
-from bulletin.system import SYSTEM
-from bulletin.transport.endpoints import quote_input
 
-COUNT_MAX: Final = 10**9
-
-TAIL_CHANNELS_MAX: Final = 900
-"""Maximum channels that ``tail`` follows. A proxy allows 1000 topics per subscriber."""
-
-CHANNEL: Final = Argument(N_("CHANNEL"), "channel")
-USER: Final = Argument(N_("USER"), "user")
-POST_TEXT: Final = Argument(N_("TEXT"), "text", is_text=True)
-NUMBER: Final = Argument(
-    N_("NUMBER"), "seq", OptionType(lambda text: integer(1, COUNT_MAX).parse(text.removeprefix("#")))
-)
-"""The number of a post, with an optional leading ``#``."""
-
-
-def _parse_emoji(text: str) -> str:
-    if text.isascii():
-        raise UsageError(N_("{given} is not an emoji, such as 👍"), given=quote_input(text))
-    return text
-
-
-EMOJI: Final = Argument("EMOJI", "emoji", OptionType(_parse_emoji))
-
-SINCE: Final = Option("since", integer(0, CLOCK_MAX), N_("show the posts after this number"))
-BEFORE: Final = Option("before", integer(0, CLOCK_MAX), N_("show the last posts before this number"))
-LOCAL: Final = Option("local", FLAG, N_("read from one server, without a quorum; may miss the newest posts"))
-ID: Final = Option(
-    "id", TEXT, N_("any unique text that identifies this post; a retry with the same id never posts twice")
-)
-RECEIPT: Final = Option(
-    "receipt", FLAG, N_("also print a receipt, which can later prove that the post is unchanged")
-)
-REPLY: Final = Option("reply", integer(1, COUNT_MAX), N_("the number of the post to reply to"))
-
-
-def _parse_readable_paths(text: str) -> tuple[Path, ...]:
-    paths = tuple(Path(each).expanduser() for each in text.split("\0"))
-    for path in paths:
-        try:
-            path.open("rb").close()
-        except OSError as error:
-            raise UsageError(
-                N_("cannot read {file}: {why}"), file=quote_input(str(path)), why=error.strerror
-            ) from None
-    return paths
-
-
-FILE: Final = Option(
-    "file", OptionType(_parse_readable_paths, repeatable=True), N_("a file to attach; may be repeated")
-)
 _PASSWORD_FLAG: Final = OptionType(bool, flag=True)
 """The type of the ``--password`` flag, which any non-empty value turns on.
 
 The value is not parsed as a boolean, because the flag's environment variable contains the password itself.
 """
-
-
-def limit_option(default: int) -> Option:
-    """Return the ``--limit`` option with this default."""
-    return Option("limit", integer(1, PAGE_POSTS_MAX), N_("the maximum number of posts"), str(default))
 
 
 COMMANDS: Final[list[Command]] = []
@@ -147,34 +102,22 @@ command(
 )(login.login)
 
 
-@command(
+command(
     "users",
     N_("list the users, oldest first"),
     "",
     options=(LOCAL,),
     too_many_arguments=N_("this command only lists the users. To manage them, use: {admin}"),
-)
-async def users(client: CommandRunner, *, local: bool) -> None:
-    for user in await client.board.users(local=local):
-        client.show.result([escape_controls(user)], user=user)
+)(channels.users)
 
 
 command("people", N_("list the users with their display names and status"), "")(profile.people)
 
 
-@command("channels", N_("list the channels, oldest first"), "", options=(LOCAL,))
-async def channels(client: CommandRunner, *, local: bool) -> None:
-    names, groups = await client.board.channels(local=local), await client.board.groups(local=local)
-    for channel in names:
-        # Scripts read each line as a channel's name.
-        is_terminal = client.show.console.out.isatty()
-        line = members.channel_label(channel, groups) if is_terminal else escape_controls(channel)
-        client.show.result(
-            [line], channel=channel, **{"members": groups[channel]} if channel in groups else {}
-        )
+command("channels", N_("list the channels, oldest first"), "", options=(LOCAL,))(channels.channels)
 
 
-@command(
+command(
     "create",
     N_("create a channel, unless it exists"),
     "",
@@ -186,30 +129,10 @@ async def channels(client: CommandRunner, *, local: bool) -> None:
         ),
         Option("threads", FLAG, N_("show only the first post of each thread, for questions or incidents")),
     ),
-)
-async def create(client: CommandRunner, channel: str, **kind: bool) -> None:
-    is_new = await client.board.create(channel, **kind)
-    if not is_new and any(kind.values()):
-        await _require_kind(client, channel, kind)
-    name = client.board.spelled(channel)
-    message = N_("Channel {channel} created.") if is_new else N_("Channel {channel} already exists.")
-    client.show.say(message, channel=escape_controls(name))
-    client.show.record(channel=name, existente=not is_new)
-    if not is_new and _shows_warnings(client):
-        await warn_if_archived(client.board, client.show, channel)
+)(channels.create)
 
 
-async def _require_kind(client: CommandRunner, channel: str, kind: Mapping[str, bool]) -> None:
-    """Fail if an existing channel is not of the kind that was asked for, so that nobody posts secrets in it."""
-    settings = await client.board.settings(channel)
-    setting_by_option = {"private": PRIVATE, "announcements": ANNOUNCEMENTS, "threads": THREADED}
-    if any(kind[option] and not settings.get(setting) for option, setting in setting_by_option.items()):
-        raise UserError(
-            N_("{channel} already exists as another kind of channel. Choose another name."), channel=channel
-        )
-
-
-@command(
+command(
     "publish",
     N_("post a message in a channel"),
     "",
@@ -218,15 +141,10 @@ async def _require_kind(client: CommandRunner, channel: str, kind: Mapping[str, 
     options=(FILE, REPLY, ID, RECEIPT),
     short="post",
     needs_user=True,
-)
-async def publish(client: CommandRunner, channel: str, text: str, reply: int | None, **options: Any) -> None:
-    post = partial(client.board.publish, channel, text, reply=reply or 0)
-    await _post(client, post, channel, N_("Posted in {stream} as #{seq}."), **options)
-    if _shows_warnings(client):
-        await warn_about_mentions(client.board, client.show, channel, text)
+)(posting.publish)
 
 
-@command(
+command(
     "send",
     N_("send a private message"),
     "",
@@ -234,11 +152,7 @@ async def publish(client: CommandRunner, channel: str, text: str, reply: int | N
     POST_TEXT,
     options=(FILE, REPLY, ID, RECEIPT),
     needs_user=True,
-)
-async def send(client: CommandRunner, user: str, text: str, reply: int | None, **options: Any) -> None:
-    post = partial(client.board.send, user, text, reply=reply or 0)
-    await _post(client, post, user, N_("Sent to {stream} as #{seq}."), **options)
-    await _warn_about_privacy(client, user)
+)(posting.send)
 
 
 command(
@@ -257,7 +171,7 @@ command(
 CHOICES: Final = Argument(N_("OPTION"), "choices", many=True)
 
 
-@command(
+command(
     "poll",
     N_("post a poll in a channel"),
     N_("Posts a question with 2 to 12 options. Everybody sees who voted for what."),
@@ -266,15 +180,7 @@ CHOICES: Final = Argument(N_("OPTION"), "choices", many=True)
     CHOICES,
     options=(Option("multiple", FLAG, N_("let each voter choose several options")), REPLY, ID, RECEIPT),
     needs_user=True,
-)
-async def poll(
-    client: CommandRunner, channel: str, question: str, choices: tuple[str, ...], **options: Any
-) -> None:
-    multiple, reply = options.pop("multiple"), options.pop("reply") or 0
-    post = partial(client.board.poll, channel, question, *choices, multiple=multiple, reply=reply)
-    await _post(client, post, channel, N_("Posted in {stream} as #{seq}."), file=None, **options)
-    if _shows_warnings(client):
-        await warn_about_mentions(client.board, client.show, channel, "\n".join((question, *choices)))
+)(posting.poll)
 
 
 command(
@@ -291,45 +197,17 @@ command(
 )(polls.vote)
 
 
-def _shows_warnings(client: CommandRunner) -> bool:
-    # Scripts may treat output on standard error as a failure, and cron mails it.
-    return client.show.console.err.isatty()
-
-
-async def _warn_about_privacy(client: CommandRunner, partner: str | None) -> None:
-    if not _shows_warnings(client):
-        return
-    log_in = invocation.command(invocation.CLIENT, "login", SYSTEM.quote(client.board.user), "--password")
-    await warn_about_privacy(client.board, client.show, partner, log_in)
-
-
-async def _post(
-    client: CommandRunner,
-    post: Callable[..., Awaitable[Posted]],
-    stream: str,
-    message: str,
-    *,
-    id: str | None,  # noqa: A002 - the name of the option
-    file: Sequence[Path] | None,
-    receipt: bool,
-) -> None:
-    posted = await client.post(post, id, file or ())
-    client.show.posted(message, client.board.spelled(stream), posted, receipt=receipt)
-
-
-@command(
+command(
     "history",
     N_("show the posts in a channel"),
     N_("Shows the posts in a channel. Without --since or --before, shows the latest ones."),
     CHANNEL,
     options=(SINCE, BEFORE, limit_option(PAGE_POSTS_DEFAULT), LOCAL),
     short="read",
-)
-async def history(client: CommandRunner, channel: str, **page: Any) -> None:
-    await _show_page(client, partial(client.board.history, channel), **page)
+)(reading.history)
 
 
-@command(
+command(
     "inbox",
     N_("show your private messages"),
     N_("Shows the private messages you received. Without --since or --before, shows the latest ones."),
@@ -348,39 +226,10 @@ async def history(client: CommandRunner, channel: str, **page: Any) -> None:
         LOCAL,
     ),
     needs_user=True,
-)
-async def inbox(client: CommandRunner, **page: Any) -> None:
-    partner = page.pop("with")
-    await _show_page(client, partial(client.board.inbox, partner), mixed=partner is not None, **page)
-    if not page["local"]:  # the check needs a quorum
-        await _warn_about_privacy(client, partner)
+)(reading.inbox)
 
 
-async def _show_page(
-    client: CommandRunner,
-    read: Callable[..., Awaitable[PublishedPage]],
-    since: int | None,
-    before: int | None,
-    *,
-    mixed: bool = False,
-    **options: Any,
-) -> None:
-    """Fetch and print a page of posts.
-
-    :param mixed: whether the posts come from several channels or inboxes. If so, ``since`` and ``before`` are
-        Lamport clock values instead of post numbers.
-    """
-    if since is not None and before is not None:
-        raise UsageError(N_("use either --since or --before, not both"))
-    page = await read(since=since, before=before, **options)
-    for post in page.posts:
-        client.show.post(post, stream=mixed)
-    if page.more and page.posts:
-        option, edge = ("--before", page.posts[0]) if since is None else ("--since", page.posts[-1])
-        client.show.next_page_hint(option, edge.clock if mixed else edge.seq)
-
-
-@command(
+command(
     "tail",
     N_("show new posts as they arrive"),
     N_("Shows the latest posts in one or more channels, then follows new ones. Press Ctrl-C to stop."),
@@ -391,77 +240,7 @@ async def _show_page(
         Option("count", integer(1, COUNT_MAX), N_("stop after this many posts")),
     ),
     needs_proxy=True,
-)
-async def tail(
-    client: CommandRunner, channels: tuple[str, ...], *, since: int | None, limit: int, count: int | None
-) -> None:
-    if not client.options["exact"]:
-        channels = tuple(map(normalize_name, channels))
-    channels = tuple(dict.fromkeys(channels))
-    if len(channels) > TAIL_CHANNELS_MAX:
-        raise UsageError(N_("this command takes at most {most} channels"), most=TAIL_CHANNELS_MAX)
-    if since is not None and len(channels) > 1:
-        raise UsageError(N_("--since works with one channel only"))
-    outage_hint = N_("New posts will be shown when the board answers again.")
-    monitor = OutageMonitor(client.link, client.now, client.show.notice, client.show.language, outage_hint)
-    client.link.on_link_change = monitor.on_link_change
-    client.every(1.0, monitor.tick)
-    client.run_until_interrupted()
-    started: set[Stream] = set()
-    async for event in client.board.events(*channels, since=since, last=limit):
-        monitor.record_outcome(event.why if isinstance(event, Failed) else None)
-        if isinstance(event, Failed):
-            _raise_unless_transient(client, event, started, several=len(channels) > 1)
-            continue
-        started.add(event.stream)
-        _show_event(client.show, event, several=len(channels) > 1)
-        if count is not None and isinstance(event, Delivered):
-            count -= 1
-            if not count:
-                return
-
-
-def _raise_unless_transient(
-    client: CommandRunner, event: Failed, started: Collection[Stream], *, several: bool
-) -> None:
-    """Raise an error for a failed read of a channel or inbox, unless the read is worth retrying.
-
-    It is worth retrying if the failure is temporary and an earlier read of that channel or inbox succeeded.
-
-    :raises Refused: the board refuses to serve the channel.
-    :raises NoAnswer: the first read of the channel timed out.
-    """
-    why, stream = event.why, event.stream
-    if stream in started and (isinstance(why, Unreachable) or why.retry_after is not None):
-        return
-    if isinstance(why, Unreachable):
-        raise NoAnswer(write=False)
-    if several:
-        client.show.notice(
-            N_(
-                "Cannot follow {channel}, so the command stops. Fix the problem below, or run it again without "
-                "this channel."
-            ),
-            channel=escape_controls(stream.name),
-        )
-    raise Refused(as_definite(why), "", stream.name)
-
-
-def _show_event(show: Printer, event: Event, *, several: bool) -> None:
-    match event:
-        case Delivered(_, post):
-            show.post(post, stream=several)
-        case Revised(_, post):
-            show.post(post, stream=several, revised=True)
-        case WasReset(stream, cursor, head):
-            show.record(type="reset", channel=stream.name, cursor=cursor, head=head)
-            if not show.json:
-                show.notice(BOARD_RESET_NOTICE)
-
-
-OLDER: Final = attrs.evolve(
-    BEFORE, doc=N_("show older results; use the value that the previous search printed")
-)
+)(reading.tail)
 
 command(
     "search",
@@ -567,8 +346,6 @@ async def pin(client: CommandRunner, channel: str, seq: int | None, *, remove: b
     await finding.pin(client, channel, seq, remove=remove)
 
 
-LEVEL: Final = Argument(N_("LEVEL"), "level", profile.LEVEL, optional=True)
-
 command(
     "notify",
     N_("choose when a channel notifies you: all, mentions or none"),
@@ -582,9 +359,6 @@ command(
     needs_user=True,
 )(profile.notify)
 
-
-DISPLAY_NAME: Final = Argument(N_("NAME"), "words", optional=True, many=True)
-
 command(
     "name",
     N_("show or change your display name; - removes it"),
@@ -597,7 +371,7 @@ command(
 )(profile.name)
 
 
-@command(
+command(
     "edit",
     N_("edit a post"),
     N_(
@@ -608,13 +382,10 @@ command(
     NUMBER,
     POST_TEXT,
     needs_user=True,
-)
-async def edit(client: CommandRunner, channel: str, seq: int, text: str) -> None:
-    await client.board.edit(channel, seq, text)
-    _confirm_change(client, N_("Edited #{seq} in {stream}."), channel, seq)
+)(posting.edit)
 
 
-@command(
+command(
     "delete",
     N_("delete a post"),
     N_(
@@ -624,18 +395,10 @@ async def edit(client: CommandRunner, channel: str, seq: int, text: str) -> None
     CHANNEL,
     NUMBER,
     needs_user=True,
-)
-async def delete(client: CommandRunner, channel: str, seq: int) -> None:
-    await client.board.delete(channel, seq)
-    _confirm_change(client, N_("Deleted #{seq} in {stream}."), channel, seq)
+)(posting.delete)
 
 
-def _confirm_change(client: CommandRunner, message: str, channel: str, seq: int) -> None:
-    client.show.say(message, stream=escape_controls(client.board.spelled(channel)), seq=seq)
-    client.show.record(seq=seq)
-
-
-@command(
+command(
     "react",
     N_("react to a post with an emoji"),
     N_("Reacts to a post. For a private message that you received, use your own name as CHANNEL."),
@@ -644,20 +407,10 @@ def _confirm_change(client: CommandRunner, message: str, channel: str, seq: int)
     EMOJI,
     options=(Option("remove", FLAG, N_("remove the reaction")),),
     needs_user=True,
-)
-async def react(client: CommandRunner, channel: str, seq: int, emoji: str, *, remove: bool) -> None:
-    await client.board.react(channel, seq, emoji, remove=remove)
-    _confirm_change(
-        client,
-        N_("Removed your reaction from #{seq} in {stream}.")
-        if remove
-        else N_("Added your reaction to #{seq} in {stream}."),
-        channel,
-        seq,
-    )
+)(posting.react)
 
 
-@command(
+command(
     "download",
     N_("download the attachments of a post"),
     N_(
@@ -668,32 +421,7 @@ async def react(client: CommandRunner, channel: str, seq: int, emoji: str, *, re
     CHANNEL,
     NUMBER,
     options=(Option("to", DIRECTORY, N_("where to save the files; by default the current directory")),),
-)
-async def download(host: CommandContext, channel: str, seq: int, to: Path | None) -> None:
-    with Progress(host.show.console) as progress:
-        await save_attachments(host, channel, seq, to, progress.transfer)
-
-
-async def save_attachments(
-    host: CommandContext,
-    channel: str,
-    seq: int,
-    to: Path | None = None,
-    progress: Callable[[str, int, int], object] = lambda *_: None,
-) -> None:
-    def renamed(name: str, path: Path) -> None:
-        message = N_("{name} was saved as {file}, because its name is unsafe, too long or already taken.")
-        host.show.notice(message, name=name, file=path.name)
-
-    try:
-        paths = await host.board.download(channel, seq, to or Path(), renamed=renamed, progress=progress)
-    except OSError as error:
-        file = str(error.filename or to or Path())
-        raise UserError(N_("Cannot write {file}: {why}"), file=file, why=error.strerror) from None
-    for path in paths:
-        host.show.result([escape_controls(str(path))], file=str(path), size=path.stat().st_size)
-    if not paths:
-        raise UserError(N_("This post has no attachments."))
+)(reading.download)
 
 
 @command(
@@ -744,7 +472,7 @@ command(
 )(bots.bot)
 
 
-@command(
+command(
     "channel",
     N_("show or change a channel's settings"),
     N_(
@@ -754,37 +482,7 @@ command(
     Argument(N_("COMMAND"), "words", optional=True, many=True),
     options=(YES, moderation.DELETE_RECENT),
     subcommands=moderation.subcommand_help,
-)
-async def channel(
-    client: CommandRunner, channel: str, words: tuple[str, ...], *, yes: bool, delete_recent: bool
-) -> None:
-    change, values, users = moderation.parse_subcommand(words, client.options) if words else ("", {}, [])
-    author = await moderation.author_to_delete(client.board, change, users) if delete_recent else ""
-    if change:
-        if change == "delete" and not yes:
-            await client.confirm(
-                N_("Permanently delete {channel} and all its posts? [y/N]"), channel=escape_controls(channel)
-            )
-        await moderation.apply_subcommand(client.board, channel, change, values, users)
-        if author:
-            await moderation.delete_recent(client, author)
-        if change == "delete":
-            client.show.say(N_("{channel} was deleted."), channel=escape_controls(channel))
-            client.show.record(channel=channel, removido=True)
-            return
-    try:
-        settings = await client.board.settings(channel)
-    except Refused as refused:
-        if not words or refused.refusal.code not in {Code.FORBIDDEN, Code.NO_SUCH_CHANNEL}:
-            raise
-        # An administrator has changed a private channel from outside, or a member has left it.
-        # A group conversation is deleted when its last member leaves.
-        client.show.say(N_("{channel} was changed. Only its members can see its settings."), channel=channel)
-        client.show.record(channel=channel)
-        return
-    name, now = client.board.spelled(channel), client.now().wall
-    lines = moderation.describe_channel(client.show.language, name, settings, now)
-    client.show.result(lines, channel=name, **settings)
+)(channels.channel)
 
 
 command(

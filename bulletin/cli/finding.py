@@ -3,7 +3,7 @@
 from typing import Any, Final
 
 from bulletin.cli.output import CommandContext, Printer
-from bulletin.core.board.search import FilterProblem
+from bulletin.core.board.reading.search import FilterProblem
 from bulletin.core.errors import N_
 from bulletin.core.limits import PAGE_POSTS_MAX
 from bulletin.core.wire.replies import PublishedPage

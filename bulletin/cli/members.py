@@ -10,10 +10,10 @@ from bulletin.client.connection import Refused
 from bulletin.client.conversations import check_members
 from bulletin.client.suggestions import NameCache
 from bulletin.core.board.commands import Value
-from bulletin.core.board.group_conversations import is_group_name
+from bulletin.core.board.handlers.group_conversations import is_group_name
 from bulletin.core.board.settings import MEMBER, ROLE
 from bulletin.core.errors import N_, Code, Refusal
-from bulletin.core.wire.group_replies import Person
+from bulletin.core.wire.people_replies import Person
 from bulletin.i18n import UserError
 from bulletin.runtime.errors import UsageError
 

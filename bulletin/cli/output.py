@@ -13,8 +13,8 @@ from bulletin import invocation
 from bulletin.client.api import Board
 from bulletin.client.attachments import text_with_attachments
 from bulletin.client.connection import Refused
-from bulletin.core.board.confusables import skeleton
 from bulletin.core.board.model import Poll
+from bulletin.core.board.text.confusables import skeleton
 from bulletin.core.clocks import Instant
 from bulletin.core.errors import N_, Code, Refusal
 from bulletin.core.formatting.names import delimited, quoted

@@ -3,8 +3,8 @@
 from bulletin.cli.members import channel_label
 from bulletin.cli.output import CommandContext
 from bulletin.core.errors import N_
+from bulletin.core.wire.channel_replies import ConversationState
 from bulletin.core.wire.fields import to_fields
-from bulletin.core.wire.group_replies import ConversationState
 from bulletin.runtime.errors import UsageError
 
 

@@ -33,24 +33,16 @@ from bulletin.client.api import Board, NewWebhook
 from bulletin.client.connection import NoAnswer, Refused
 from bulletin.client.links import NewLink
 from bulletin.client.runner import connect, run
-from bulletin.core.board.links import LinkKind
+from bulletin.core.board.access.links import LinkKind
 from bulletin.core.board.model import File, Poll, StreamKind
-from bulletin.core.board.search import FilterProblem, TypedFilter
+from bulletin.core.board.reading.search import FilterProblem, TypedFilter
 from bulletin.core.client.caller import Unreachable
 from bulletin.core.client.reader import Caught, Delivered, Event, Failed, Revised, WasReset
 from bulletin.core.client.streams import Stream
 from bulletin.core.errors import Character, Code, Reason, Refusal, Subject
 from bulletin.core.wire.bot_requests import Bot
-from bulletin.core.wire.group_replies import (
-    About,
-    ConversationState,
-    Link,
-    LinkChecked,
-    MentionReport,
-    Person,
-    Unread,
-    UnreadChannels,
-)
+from bulletin.core.wire.channel_replies import ConversationState, MentionReport, Unread, UnreadChannels
+from bulletin.core.wire.people_replies import About, Link, LinkChecked, Person
 from bulletin.core.wire.publications import Published
 from bulletin.core.wire.replies import LoggedIn, Posted, PublishedPage, Receipt, Webhook
 from bulletin.core.wire.thread_requests import ThreadList, ThreadSummary

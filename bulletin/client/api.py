@@ -42,10 +42,10 @@ from bulletin.client.mistakes import log, warn_of_invalid_reply, warn_of_unknown
 from bulletin.client.polls import refused_option
 from bulletin.client.suggestions import closest_match
 from bulletin.core.board.commands import Value
-from bulletin.core.board.history import PageQuery
 from bulletin.core.board.model import StreamKind
+from bulletin.core.board.reading.history import PageQuery
 from bulletin.core.board.settings import ADMINISTRATOR, LEGACY_WEBHOOK_DEVICE, PAGE_URL, PASSWORD
-from bulletin.core.board.validation import visible_form
+from bulletin.core.board.text.validation import visible_form
 from bulletin.core.client.reader import Delivered, Event, Failed, WasReset
 from bulletin.core.client.streams import Stream
 from bulletin.core.errors import Code, Reason, Refusal
@@ -53,10 +53,10 @@ from bulletin.core.formatting.captions import split_attachment_lines
 from bulletin.core.limits import CHANNELS_MAX, NAME_BYTES_MAX, PAGE_POSTS_DEFAULT, USERS_MAX
 from bulletin.core.wire import replies, requests
 from bulletin.core.wire.english import english_settings, wire_setting
+from bulletin.core.wire.operations import Query, ReadLevel, Write
 from bulletin.core.wire.poll_requests import CreatePoll
 from bulletin.core.wire.publications import Published
 from bulletin.core.wire.replies import LoggedIn, Posted, PublishedPage
-from bulletin.core.wire.requests import Query, ReadLevel, Write
 from bulletin.runtime.media_types import guess_media_type
 
 LOGIN_ATTEMPTS_MAX: Final = 20

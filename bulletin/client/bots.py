@@ -15,9 +15,10 @@ from bulletin.client.mistakes import log
 from bulletin.core.errors import Code
 from bulletin.core.limits import USERS_MAX
 from bulletin.core.wire.bot_requests import AddBot, Bot, BotList, ListBots, ListUpdates, RevokeBot, Updates
+from bulletin.core.wire.operations import ReadLevel
 from bulletin.core.wire.publications import Published
 from bulletin.core.wire.replies import TOKEN_PREFIX, Noted, Posted
-from bulletin.core.wire.requests import Publish, ReadLevel, Send
+from bulletin.core.wire.requests import Publish, Send
 
 T = TypeVar("T")
 

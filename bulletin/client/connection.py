@@ -23,6 +23,7 @@ from bulletin.core.errors import ENGLISH, N_, Code, Reason, Refusal
 from bulletin.core.wire import publications
 from bulletin.core.wire.english import VALUES
 from bulletin.core.wire.feed import Changes, ListChanges
+from bulletin.core.wire.operations import Query, ReadLevel, Write
 from bulletin.core.wire.publications import (
     CHANGES_TOPIC,
     HEADS_TOPIC,
@@ -30,14 +31,8 @@ from bulletin.core.wire.publications import (
     topic_of,
 )
 from bulletin.core.wire.replies import Result
-from bulletin.core.wire.requests import (
-    Query,
-    ReadLevel,
-    Upload,
-    Write,
-    oversized_text_refusal,
-    with_invalid_character,
-)
+from bulletin.core.wire.request_codec import oversized_text_refusal, with_invalid_character
+from bulletin.core.wire.requests import Upload
 from bulletin.i18n import UserError
 from bulletin.transport.curve import encrypted_endpoint
 from bulletin.transport.endpoints import PROXY_PORT_OFFSET, is_port_above

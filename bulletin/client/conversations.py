@@ -4,25 +4,22 @@ from abc import abstractmethod
 from collections.abc import Iterable, Mapping
 from typing import Final, Literal
 
+from bulletin.client.community import CommunityOperations
 from bulletin.client.connection import Refused
-from bulletin.client.group import GroupOperations
 from bulletin.core.board.model import StreamKind
-from bulletin.core.board.settings import ANNOUNCEMENTS, READ_MARKER, ROLE, THREADED
+from bulletin.core.board.settings import ANNOUNCEMENTS, READ_POSITION, ROLE, THREADED
 from bulletin.core.client.streams import Stream
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.limits import PAGE_POSTS_DEFAULT, PAGE_POSTS_MAX
-from bulletin.core.wire.group_replies import (
-    ConversationState,
-    GroupOpened,
-    Person,
-    PostsDeleted,
-    UnreadChannels,
-)
-from bulletin.core.wire.group_requests import POSITIONS_MAX, CountUnread, DeleteRecent, OpenGroup
+from bulletin.core.wire.channel_replies import ConversationState, UnreadChannels
+from bulletin.core.wire.channel_requests import POSITIONS_MAX, CountUnread
+from bulletin.core.wire.operations import ReadLevel
+from bulletin.core.wire.people_replies import GroupOpened, Person, PostsDeleted
+from bulletin.core.wire.people_requests import DeleteRecent, OpenGroup
 from bulletin.core.wire.poll_requests import CastVote
 from bulletin.core.wire.publications import Published
 from bulletin.core.wire.replies import Amended, Noted, PublishedPage, SettingsShown
-from bulletin.core.wire.requests import ReadLevel, SetSetting, ShowSettings
+from bulletin.core.wire.requests import SetSetting, ShowSettings
 from bulletin.core.wire.thread_requests import (
     FollowThread,
     ListThreads,
@@ -45,7 +42,7 @@ def check_members(people: Iterable[Person]) -> None:
             raise Refused(Refusal(code, "membros"), "", person.name)
 
 
-class ConversationOperations(GroupOperations):
+class ConversationOperations(CommunityOperations):
     """A base class of `bulletin.client.Board`, which implements the abstract members."""
 
     @abstractmethod
@@ -162,7 +159,7 @@ class ConversationOperations(GroupOperations):
         if state.conversations is not None:
             return state
         # A server of level 18 counts every post above the stored position.
-        read = (await self.settings()).get(READ_MARKER, {})
+        read = (await self.settings()).get(READ_POSITION, {})
         estimates = {name: ConversationState(name, seq) for name, seq in read.items()} | {
             one.channel: ConversationState(
                 one.channel, read.get(one.channel, 0), count=one.unread, mentions=one.mentions
@@ -190,7 +187,7 @@ class ConversationOperations(GroupOperations):
             (each for each in state.conversations or () if each.name == name), ConversationState(name, 0)
         )
         generation = old.generation + 1 if state.has_generations else None
-        change = SetSetting(self.user, READ_MARKER, "", name, min(old.read, seq - 1), generation=generation)
+        change = SetSetting(self.user, READ_POSITION, "", name, min(old.read, seq - 1), generation=generation)
         await self.ask(change, Noted)
 
     async def mark_read(self, channel: str | None = None) -> None:
@@ -201,10 +198,10 @@ class ConversationOperations(GroupOperations):
         else:
             page = await self.page(Stream(StreamKind.CHANNEL, channel), limit=1)
             heads = {self.spelled(channel): page.head}
-        markers = (await self.settings()).get(READ_MARKER, {})
+        positions = (await self.settings()).get(READ_POSITION, {})
         for name, seq in heads.items():
-            if seq and seq > markers.get(name, 0):
-                await self.ask(SetSetting(self.user, READ_MARKER, "", name, seq, only_higher=True), Noted)
+            if seq and seq > positions.get(name, 0):
+                await self.ask(SetSetting(self.user, READ_POSITION, "", name, seq, only_higher=True), Noted)
 
     def _require_token(self) -> None:
         # The board would refuse with sem_permissao, whose advice is to ask a moderator.

@@ -7,7 +7,7 @@ from itertools import count
 from pathlib import Path
 from typing import BinaryIO, Final
 
-from bulletin.core.board.validation import BLANK_CHARACTERS
+from bulletin.core.board.text.validation import BLANK_CHARACTERS
 from bulletin.system import SYSTEM
 
 NAME_BYTES_MAX: Final = 255

@@ -4,7 +4,7 @@ from secrets import token_urlsafe
 
 import attrs
 
-from bulletin.core.board.links import LinkKind
+from bulletin.core.board.access.links import LinkKind
 
 
 @attrs.frozen

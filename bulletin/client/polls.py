@@ -2,8 +2,8 @@
 
 from collections.abc import Sequence
 
-from bulletin.core.board.polls import OPTION_BYTES_MAX
-from bulletin.core.board.validation import visible_form
+from bulletin.core.board.content.polls import OPTION_BYTES_MAX
+from bulletin.core.board.text.validation import visible_form
 
 
 def refused_option(options: Sequence[str]) -> str | None:

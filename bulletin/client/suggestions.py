@@ -5,9 +5,9 @@ from collections.abc import Iterable
 from itertools import islice
 from typing import Final
 
-from bulletin.core.board.names import NameIndex
-from bulletin.core.board.search import split_words
-from bulletin.core.board.validation import visible_form
+from bulletin.core.board.reading.search import split_words
+from bulletin.core.board.text.names import NameIndex
+from bulletin.core.board.text.validation import visible_form
 from bulletin.core.client.naming import normalize_name
 
 COMPARED_NAMES_MAX: Final = 2000

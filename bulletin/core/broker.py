@@ -23,7 +23,7 @@ from bulletin.core.errors import REASON_BY_WIRE_NAME, Code, Reason, Refusal
 from bulletin.core.fair_queue import FairQueue
 from bulletin.core.limits import MIB, PIECE_BYTES, REQUEST_BYTES_MAX
 from bulletin.core.value_class import value
-from bulletin.core.wire import broker as wire, replies, requests
+from bulletin.core.wire import broker as wire, replies, request_codec
 
 REQUEST_TIMEOUT_SECONDS: Final = 4.5
 """The broker refuses a request that is unanswered for this long, just before its client times out at 5 s."""
@@ -543,7 +543,7 @@ class Dispatcher:
 
     def _encode_refusal(self, body: bytes, refusal: Refusal) -> bytes:
         """Encode a refusal in the request's envelope format and encoding. Only here does the broker decode a request."""
-        incoming = requests.read(body)
+        incoming = request_codec.read(body)
         self.clock.receive(incoming.clock)
         self._count_refusal(refusal.word)
         return replies.refuse(incoming.header, refusal, self.clock.tick(), self._now.wall)

@@ -11,29 +11,26 @@ from typing import Any, Final
 
 import attrs
 
-from bulletin.core.board.accounts import ChannelKind, NewToken
-from bulletin.core.board.attachments import blob_hash, piece_count, references_to
-from bulletin.core.board.bulk_deletion import RecentPosts
 from bulletin.core.board.commands import AuthMethod, Command
+from bulletin.core.board.content.attachments import blob_hash, piece_count, references_to
 from bulletin.core.board.gates import Gate
-from bulletin.core.board.group_conversations import GroupMembers
-from bulletin.core.board.history import HistoryPage, PageQuery
-from bulletin.core.board.marks import Pin, Reaction, Vote
+from bulletin.core.board.handlers.accounts import ChannelKind, NewToken
+from bulletin.core.board.handlers.bulk_deletion import RecentPosts
+from bulletin.core.board.handlers.group_conversations import GroupMembers
+from bulletin.core.board.handlers.marks import Pin, Reaction, Vote
+from bulletin.core.board.handlers.posts import PostEdit, PostExtras
+from bulletin.core.board.handlers.setting_changes import SettingChange
+from bulletin.core.board.handlers.threads import ThreadFlag, ThreadPosition
+from bulletin.core.board.handlers.uploads import UploadPiece
 from bulletin.core.board.model import Post, StreamKind
-from bulletin.core.board.posts import PostEdit, PostExtras
-from bulletin.core.board.setting_changes import SettingChange
-from bulletin.core.board.threads import ThreadFlag, ThreadPosition
-from bulletin.core.board.uploads import UploadPiece
+from bulletin.core.board.reading.history import HistoryPage, PageQuery
 from bulletin.core.errors import CODE_BY_WIRE_NAME, Code
 from bulletin.core.limits import SHARED_QUOTA_BYTES, USER_QUOTA_BYTES
-from bulletin.core.wire.group_replies import About, People, ReplyCounts
-from bulletin.core.wire.group_requests import (
-    ChannelQuery,
-    CountReplies,
-    ListPeople,
-    ShowAbout,
-    ShowThread,
-)
+from bulletin.core.wire.channel_replies import ReplyCounts
+from bulletin.core.wire.channel_requests import ChannelQuery, CountReplies, ShowThread
+from bulletin.core.wire.operations import Query
+from bulletin.core.wire.people_replies import About, People
+from bulletin.core.wire.people_requests import ListPeople, ShowAbout
 from bulletin.core.wire.publications import Published
 from bulletin.core.wire.replies import (
     ChannelNames,
@@ -50,7 +47,6 @@ from bulletin.core.wire.requests import (
     ListChannels,
     ListUsers,
     ListWebhooks,
-    Query,
     Search,
     ShowSettings,
 )

@@ -4,7 +4,7 @@ from typing import Final
 
 import attrs
 
-from bulletin.core.board.accounts import LinkChange, NewToken
+from bulletin.core.board.handlers.accounts import LinkChange, NewToken
 from bulletin.core.errors import Code
 
 _DAY: Final = 86_400

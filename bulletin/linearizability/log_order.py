@@ -10,15 +10,17 @@ from typing import Final, TypeAlias
 
 import attrs
 
-from bulletin.core.board.accounts import NewToken
 from bulletin.core.board.commands import AuthMethod, Command, Findings, OperationId, secret_hash, token_id
 from bulletin.core.board.dedup import content_hash
-from bulletin.core.board.history import HistoryPage
-from bulletin.core.board.setting_changes import SettingChange
+from bulletin.core.board.handlers.accounts import NewToken
+from bulletin.core.board.handlers.setting_changes import SettingChange
+from bulletin.core.board.reading.history import HistoryPage
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.log.interface import index_of
-from bulletin.core.wire.group_replies import GroupOpened, LinkCreated, PostsDeleted
-from bulletin.core.wire.group_requests import DeleteRecent, LinkLogin, PinPost
+from bulletin.core.wire.channel_requests import PinPost
+from bulletin.core.wire.operations import Query, ReadLevel, Write
+from bulletin.core.wire.people_replies import GroupOpened, LinkCreated, PostsDeleted
+from bulletin.core.wire.people_requests import DeleteRecent, LinkLogin
 from bulletin.core.wire.replies import (
     Amended,
     ChannelCreated,
@@ -30,15 +32,7 @@ from bulletin.core.wire.replies import (
     Result,
     WebhookCreated,
 )
-from bulletin.core.wire.requests import (
-    EditPost,
-    History,
-    PasswordLogin,
-    Query,
-    React,
-    ReadLevel,
-    Write,
-)
+from bulletin.core.wire.requests import EditPost, History, PasswordLogin, React
 from bulletin.core.wire.thread_requests import FollowThread, ResolveThread
 from bulletin.linearizability import anomaly
 from bulletin.linearizability.account_model import auth_method_of

@@ -2,24 +2,20 @@
 
 from typing import Any, TypeAlias
 
-from bulletin.core.board.accounts import ChannelKind, LinkChange
-from bulletin.core.board.attachments import blob_hash, references_to, split_pieces
-from bulletin.core.board.bulk_deletion import RecentPosts
 from bulletin.core.board.commands import Command, secret_hash, token_id
-from bulletin.core.board.group_conversations import GroupMembers
-from bulletin.core.board.marks import Pin, Reaction, Vote
-from bulletin.core.board.posts import PostEdit, PostExtras
-from bulletin.core.board.setting_changes import SettingChange
-from bulletin.core.board.threads import ThreadFlag, ThreadPosition
-from bulletin.core.board.uploads import UploadPiece
-from bulletin.core.board.webhooks import WebhookChange
-from bulletin.core.wire.group_requests import (
-    CreateLink,
-    DeleteRecent,
-    OpenGroup,
-    PinPost,
-    RevokeLink,
-)
+from bulletin.core.board.content.attachments import blob_hash, references_to, split_pieces
+from bulletin.core.board.handlers.accounts import ChannelKind, LinkChange
+from bulletin.core.board.handlers.bulk_deletion import RecentPosts
+from bulletin.core.board.handlers.group_conversations import GroupMembers
+from bulletin.core.board.handlers.marks import Pin, Reaction, Vote
+from bulletin.core.board.handlers.posts import PostEdit, PostExtras
+from bulletin.core.board.handlers.setting_changes import SettingChange
+from bulletin.core.board.handlers.threads import ThreadFlag, ThreadPosition
+from bulletin.core.board.handlers.uploads import UploadPiece
+from bulletin.core.board.handlers.webhooks import WebhookChange
+from bulletin.core.wire.channel_requests import PinPost
+from bulletin.core.wire.operations import Write
+from bulletin.core.wire.people_requests import CreateLink, DeleteRecent, OpenGroup, RevokeLink
 from bulletin.core.wire.poll_requests import CastVote, CreatePoll
 from bulletin.core.wire.requests import (
     CancelUpload,
@@ -34,7 +30,6 @@ from bulletin.core.wire.requests import (
     Send,
     SetSetting,
     Upload,
-    Write,
 )
 from bulletin.core.wire.thread_requests import (
     FollowThread,

@@ -15,7 +15,7 @@ from twisted.python.failure import Failure
 from bulletin.client.api import Board
 from bulletin.client.connection import NO_ANSWER_MESSAGE, BoardConnection, Refused, connection_settings
 from bulletin.client.options import TEXT
-from bulletin.core.board.validation import RESERVED_NAMES
+from bulletin.core.board.text.validation import RESERVED_NAMES
 from bulletin.core.errors import Code
 from bulletin.monitoring.health import Health
 from bulletin.monitoring.metrics import Sample, counter, gauge

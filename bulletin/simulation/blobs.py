@@ -3,7 +3,7 @@
 from collections.abc import Callable, Mapping, Sequence
 from typing import Final
 
-from bulletin.core.board.attachments import blob_hash
+from bulletin.core.board.content.attachments import blob_hash
 from bulletin.core.store.blobs import Blobs, NoRoomForBlobs, attempt
 
 

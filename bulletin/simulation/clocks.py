@@ -20,9 +20,9 @@ from bulletin.core.clocks import STEP_THRESHOLD_SECONDS, CorrectedClock, Instant
 from bulletin.core.log.membership import BootstrapDocument, Member
 from bulletin.core.reference.coordinator import Coordinator
 from bulletin.core.reference.registration import ReferenceRecord
-from bulletin.core.server.bootstrap import Bootstrap
-from bulletin.core.server.clock_sync import ClockSync
-from bulletin.core.server.notices import Notices
+from bulletin.core.server.cluster.bootstrap import Bootstrap
+from bulletin.core.server.cluster.clock_sync import ClockSync
+from bulletin.core.server.reporting.notices import Notices
 from bulletin.core.wire import reference as wire
 from bulletin.core.wire.envelope import Dialect
 from bulletin.core.wire.reference import Adjustment, Probe, ProbeAnswer, ReferenceMessage, ReferenceRequest

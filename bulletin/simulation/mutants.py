@@ -14,9 +14,10 @@ from typing import Any, Final
 
 import attrs
 
-from bulletin.core.board import permissions, posts
+from bulletin.core.board.access import permissions
 from bulletin.core.board.commands import AuthMethod, Command, Findings
 from bulletin.core.board.dedup import DedupWindow
+from bulletin.core.board.handlers import posts
 from bulletin.core.board.model import Post
 from bulletin.core.board.retries import Retries
 from bulletin.core.board.settings import OWNER, VOTE
@@ -30,13 +31,13 @@ from bulletin.core.raft.leader import Leader
 from bulletin.core.raft.node import Node
 from bulletin.core.raft.state import RaftState
 from bulletin.core.raft.write_ahead_log import WriteAheadLog
-from bulletin.core.server import post_inspection
-from bulletin.core.server.blob_census import Census
 from bulletin.core.server.blobs import uploads
 from bulletin.core.server.blobs.collector import Collector
 from bulletin.core.server.blobs.local import LocalBlobs
-from bulletin.core.server.reads import Reads
+from bulletin.core.server.cluster.blob_census import Census
+from bulletin.core.server.reading.reads import Reads
 from bulletin.core.server.request_steps import Read, Request
+from bulletin.core.server.writing import post_inspection
 from bulletin.simulation.campaign import process_pool, run_seed
 from bulletin.simulation.cli_support import Parser, integer, run_main, sigint_blocked
 from bulletin.simulation.tiers import TIERS, Tier

@@ -10,10 +10,10 @@ from typing import Final
 import apsw
 import attrs
 
-from bulletin.core.board.history import HistoryPage, PageQuery, conversation_sides
 from bulletin.core.board.model import StreamKind
+from bulletin.core.board.reading.history import HistoryPage, PageQuery, conversation_sides
+from bulletin.core.board.reading.search import SearchQuery
 from bulletin.core.board.rows import StreamRow, WriteBatch
-from bulletin.core.board.search import SearchQuery
 from bulletin.core.limits import DEDUP_WINDOW_OPERATIONS
 from bulletin.core.log.membership import BootstrapDocument
 from bulletin.core.raft.write_ahead_log import LogDamaged, WriteAheadLog
@@ -24,12 +24,12 @@ from bulletin.core.store.records import SEQ_BITS
 from bulletin.core.store.snapshots import CHUNK_BYTES, ID_BYTES, SnapshotAssembler, SnapshotChunk
 from bulletin.simulation.blobs import SimulatedBlobs, SimulatedBlobStore
 from bulletin.simulation.disk import SimulatedFiles
-from bulletin.storage import blob_tables, tables
-from bulletin.storage.history import read_page
-from bulletin.storage.inline_pieces import move_inline_pieces
-from bulletin.storage.legacy_mentions import LegacyMentions
-from bulletin.storage.search_index import SearchIndex
-from bulletin.storage.search_queries import index_entries, needs_index, run_query, run_without_index
+from bulletin.storage.indexes.search_index import SearchIndex
+from bulletin.storage.indexes.search_queries import index_entries, needs_index, run_query, run_without_index
+from bulletin.storage.sql import blob_tables, tables
+from bulletin.storage.sql.history import read_page
+from bulletin.storage.sql.inline_pieces import move_inline_pieces
+from bulletin.storage.sql.legacy_mentions import LegacyMentions
 
 
 class SimulatedDisk:

@@ -30,18 +30,18 @@ import attrs
 
 from bulletin.core.log.membership import Membership
 from bulletin.core.store.errors import StoreBusy, StoreError
-from bulletin.storage.database import DAMAGE_ERRORS, open_reader
-from bulletin.storage.directory_lock import (
+from bulletin.storage.disk.directory_lock import (
     LOCK_FILE,
     DirectoryLock,
     lock_file,
     make_directory,
     missing_directories,
 )
-from bulletin.storage.filesystem import SYSTEM_FILES
-from bulletin.storage.server_directory import DATABASE_FILE
-from bulletin.storage.siblings import find_board_id
-from bulletin.storage.tables import read_applied_state, read_bootstrap_document, read_member
+from bulletin.storage.disk.filesystem import SYSTEM_FILES
+from bulletin.storage.disk.server_directory import DATABASE_FILE
+from bulletin.storage.offline.siblings import find_board_id
+from bulletin.storage.sql.database import DAMAGE_ERRORS, open_reader
+from bulletin.storage.sql.tables import read_applied_state, read_bootstrap_document, read_member
 
 DEFAULT_POOL: Final = "bulletin-servers"
 """The pool of the servers that are started without a name or a directory."""

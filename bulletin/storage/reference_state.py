@@ -13,8 +13,8 @@ from typing import Final
 
 from bulletin.core.reference.registration import RECORD_BYTES_MAX, ReferenceRecord
 from bulletin.core.store.errors import StoreError
-from bulletin.storage.directory_lock import DirectoryLock
-from bulletin.storage.filesystem import replace_durably
+from bulletin.storage.disk.directory_lock import DirectoryLock
+from bulletin.storage.disk.filesystem import replace_durably
 
 FILE_NAME: Final = "ranks"
 

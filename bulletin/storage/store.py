@@ -23,9 +23,9 @@ import apsw
 import attrs
 
 from bulletin import invocation
-from bulletin.core.board.history import HistoryPage, PageQuery, conversation_sides
+from bulletin.core.board.reading.history import HistoryPage, PageQuery, conversation_sides
+from bulletin.core.board.reading.search import SearchQuery
 from bulletin.core.board.rows import PostRow, StreamRow, WriteBatch
-from bulletin.core.board.search import SearchQuery
 from bulletin.core.limits import BALLAST_BYTES, DEDUP_WINDOW_OPERATIONS, MIB
 from bulletin.core.log.membership import ID_BYTES, BootstrapDocument, Membership
 from bulletin.core.raft.write_ahead_log import WriteAheadLog
@@ -34,26 +34,27 @@ from bulletin.core.store.errors import StoreBusy, StoreDamaged, StoreError, Stor
 from bulletin.core.store.interface import OpenedStore
 from bulletin.core.store.records import RowDamaged
 from bulletin.core.store.snapshots import SnapshotChunk
-from bulletin.storage import blob_tables, database, inline_pieces
-from bulletin.storage.blob_directory import BlobDirectory
-from bulletin.storage.blob_worker import BlobWorker
-from bulletin.storage.environment import CallFromThread, ClosingLogFiles, StoreEnvironment
-from bulletin.storage.history import read_page
-from bulletin.storage.legacy_mentions import LegacyMentions
-from bulletin.storage.log_reader import read_log
-from bulletin.storage.migrations import import_legacy_log, load_legacy_log, remove_legacy_log, upgrade
-from bulletin.storage.s3_bucket import Bucket
-from bulletin.storage.s3_switch import SwitchingBlobs, check_switch
-from bulletin.storage.search import Searcher
-from bulletin.storage.server_directory import BLOBS_DIRECTORY, WAL_SUFFIX, ServerDirectory, is_disk_full
-from bulletin.storage.snapshots import (
+from bulletin.storage.blobs.blob_directory import BlobDirectory
+from bulletin.storage.blobs.blob_worker import BlobWorker
+from bulletin.storage.blobs.s3_bucket import Bucket
+from bulletin.storage.blobs.s3_switch import SwitchingBlobs, check_switch
+from bulletin.storage.disk.environment import CallFromThread, ClosingLogFiles, StoreEnvironment
+from bulletin.storage.disk.log_reader import read_log
+from bulletin.storage.disk.server_directory import BLOBS_DIRECTORY, WAL_SUFFIX, ServerDirectory, is_disk_full
+from bulletin.storage.disk.worker import Worker
+from bulletin.storage.indexes.search import Searcher
+from bulletin.storage.sql import blob_tables, database, inline_pieces
+from bulletin.storage.sql.history import read_page
+from bulletin.storage.sql.legacy_mentions import LegacyMentions
+from bulletin.storage.sql.migrations import import_legacy_log, load_legacy_log, remove_legacy_log, upgrade
+from bulletin.storage.sql.snapshots import (
     SnapshotReceiver,
     SnapshotSource,
     finish_install,
     remove_stale_snapshots,
     stage_compact_copy,
 )
-from bulletin.storage.tables import (
+from bulletin.storage.sql.tables import (
     log_continues_from,
     needs_new_raft_log,
     read_applied_state,
@@ -65,7 +66,6 @@ from bulletin.storage.tables import (
     write_bootstrap,
     write_rows,
 )
-from bulletin.storage.worker import Worker
 
 ERASE_DELAY_SECONDS: Final = 10.0
 """Deleted texts stay in the write-ahead log for at most about this long."""

@@ -22,9 +22,9 @@ from bulletin.core.store.records import (
     post_key,
     setting_key,
 )
-from bulletin.storage.database import DAMAGE_ERRORS
-from bulletin.storage.log_reader import read_entry, read_log
-from bulletin.storage.tables import (
+from bulletin.storage.disk.log_reader import read_entry, read_log
+from bulletin.storage.sql.database import DAMAGE_ERRORS
+from bulletin.storage.sql.tables import (
     log_continues_from,
     read_applied_state,
     read_board,

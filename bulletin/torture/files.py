@@ -25,7 +25,7 @@ import zmq
 from bulletin.core.limits import PIECE_BYTES
 from bulletin.simulation.cli_support import Parser, integer, positive_number, run_main
 from bulletin.simulation.mutants import BUGS, Bug
-from bulletin.storage.blob_directory import BlobDirectory
+from bulletin.storage.blobs.blob_directory import BlobDirectory
 from bulletin.torture.cluster import NotReadyError, ProcessCluster, RoleProcess
 from bulletin.torture.forked import run
 from bulletin.torture.raw_client import RawClient, Reply

@@ -12,7 +12,7 @@ from typing import Final
 import apsw
 import attrs
 
-from bulletin.core.board.attachments import file_stream_name
+from bulletin.core.board.content.attachments import file_stream_name
 from bulletin.core.board.model import StreamKind
 from bulletin.core.store.records import RowDamaged
 from bulletin.linearizability.anomaly import Anomaly

@@ -390,12 +390,12 @@ class WalkthroughTests(BrowserCase):
         ana.wait_until_gone(f"{clube} svg")
 
     def check_second_device(self, bia):
-        """Read markers are shared between devices, and a user with the page open is shown as present."""
+        """Read positions are shared between devices, and a user with the page open is shown as present."""
         bia.find("#people .calls").click()
         bia.wait_for_posts(["Psiu"])
         self.ana.find("#people .here[href='#@bia']")
 
-        def read_marker():
+        def read_position():
             return phone.run(
                 "const key = Object.keys(localStorage).find((key) => key.endsWith(' positions/bia'));"
                 "return new Map(JSON.parse(localStorage[key] ?? '[]')).get('@dora')?.[1]"
@@ -409,7 +409,7 @@ class WalkthroughTests(BrowserCase):
         phone.find("#login-password").send_keys("segredos", Keys.ENTER)
         phone.find("#text")
         phone.wait_until(
-            lambda: phone.driver.refresh() or (phone.find("#text") and read_marker()),
+            lambda: phone.driver.refresh() or (phone.find("#text") and read_position()),
             "what was read",
             every=3,  # the other device saves every 30 s, and a reload is expensive
         )

@@ -10,7 +10,7 @@ from functools import partial
 from pathlib import Path
 from random import Random
 
-from bulletin.core.board.read_positions import stored_position
+from bulletin.core.board.handlers.read_positions import stored_position
 from bulletin.core.server.feed import journal, query
 from tests.browser.unread_model import unread_model
 from tests.roles.web.test_feed import FeedTestCase

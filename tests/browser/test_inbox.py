@@ -60,7 +60,7 @@ class InboxTests(BrowserCase):
             self.check_hidden_tab_follows_the_levels,
             self.check_mentions_that_reach_nobody_are_pointed_out,
             self.check_hidden_tab_follows_other_devices,
-            self.check_read_marker_is_sent_again_after_a_failure,
+            self.check_read_position_is_sent_again_after_a_failure,
         ):
             step()
         self.assertEqual([each for each in self.ana.console_errors() if "net::" not in each], [])
@@ -99,7 +99,7 @@ class InboxTests(BrowserCase):
             "return performance.getEntries().filter((each) => /api\\/(unread|mentions)/.test(each.name)).length"
         )
 
-    def read_markers(self):
+    def read_positions(self):
         return self.write("ana", "settings")["settings"]["lido"]
 
     def check_accessibility(self):
@@ -230,7 +230,7 @@ class InboxTests(BrowserCase):
         self.ana.wait_until_gone("dialog[open]")
         self.tokens["ana"] = self.page.write("login", user="ana", password="uma senha")["token"]
         self.ana.run("setHidden(true)")
-        self.ana.wait_until(lambda: {"busy", "home"} <= set(self.read_markers()), "the read markers")
+        self.ana.wait_until(lambda: {"busy", "home"} <= set(self.read_positions()), "the read positions")
         last = self.publish("@ana, on your phone")
         self.publish("@ana, the last one here", "news")
         self.wait_for_total(2)
@@ -240,10 +240,10 @@ class InboxTests(BrowserCase):
         self.wait_for_total(0)
         self.ana.run("setHidden(false)")
 
-    def check_read_marker_is_sent_again_after_a_failure(self):
+    def check_read_position_is_sent_again_after_a_failure(self):
         self.ana.run(FAIL_NEXT_SET)
         last = self.publish("Read during an outage", "home")
         self.ana.wait_until(
-            lambda: self.ana.run("halfAMinutePasses()") or self.read_markers()["home"] == last,
-            "the read marker",
+            lambda: self.ana.run("halfAMinutePasses()") or self.read_positions()["home"] == last,
+            "the read position",
         )

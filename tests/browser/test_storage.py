@@ -233,7 +233,7 @@ class LogoutTests(BrowserCase):
         ana.find("#login-name").send_keys("ana", Keys.ENTER)
         ana.find("#login-password")
 
-    def test_read_markers_survive_cleared_storage(self):
+    def test_read_positions_survive_cleared_storage(self):
         """Safari clears storage after seven days without a visit. Posts that came since still count as unread."""
         self.page.write("login", user="ana")
         for text in ("um", "dois"):
@@ -246,7 +246,7 @@ class LogoutTests(BrowserCase):
         ana.wait_until(lambda: "@bia" in ana.run(READ_BY_ANA), "it counts as read")
         ana.run("location.hash = '#avisos'")
         ana.wait_for_posts(["um", "dois"])
-        ana.open_tab()  # hiding the page makes it save its read markers
+        ana.open_tab()  # hiding the page makes it save its read positions
         ana.open("/icon.svg")
         ana.wait_until(lambda: "avisos=2" in ana.run("return document.cookie"), "a cookie")
         ana.driver.switch_to.window(ana.driver.window_handles[0])

@@ -2,7 +2,7 @@
 
 from selenium.webdriver.common.keys import Keys
 
-from bulletin.core.board.polls import FEW_VOTERS_MAX
+from bulletin.core.board.content.polls import FEW_VOTERS_MAX
 from tests.browser.base import MANUAL_TIMER, BrowserCase
 from tests.browser.test_channel import DROP_FILE, post, texts, wait_for_texts
 

@@ -5,22 +5,16 @@ import io
 import json
 
 from bulletin.cli.output import Console
-from bulletin.core.board.history import PageQuery
 from bulletin.core.board.model import StreamKind
-from bulletin.core.board.validation import visible_form
+from bulletin.core.board.reading.history import PageQuery
+from bulletin.core.board.text.validation import visible_form
 from bulletin.core.client.reader import IDLE_POLL_SECONDS
 from bulletin.core.client.streams import Stream
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.wire import requests
+from bulletin.core.wire.operations import ReadLevel
 from bulletin.core.wire.publications import CHANGES_TOPIC, HEADS_TOPIC
-from bulletin.core.wire.requests import (
-    History,
-    ListChannels,
-    Login,
-    Publish,
-    ReadLevel,
-    Send,
-)
+from bulletin.core.wire.requests import History, ListChannels, Login, Publish, Send
 from tests.support.canned_accounts import AccountTestCase
 from tests.support.command_test_case import CommandTestCase
 

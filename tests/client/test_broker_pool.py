@@ -11,7 +11,8 @@ from bulletin.client.connection import BoardConnection, ConnectionSettings
 from bulletin.core.client.caller import RESEND_TIMEOUT_SECONDS, TICK_SECONDS
 from bulletin.core.clocks import Instant
 from bulletin.core.wire.machines import MACHINES_REQUEST, MachineList, write_machines
-from bulletin.core.wire.requests import ListChannels, ReadLevel
+from bulletin.core.wire.operations import ReadLevel
+from bulletin.core.wire.requests import ListChannels
 from bulletin.roles.web.health import serve_health
 from bulletin.runtime.service import Role
 from bulletin.transport.endpoints import default_proxy_endpoints

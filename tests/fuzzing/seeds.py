@@ -10,12 +10,12 @@ from attrs import evolve
 
 from bulletin.core import codec
 from bulletin.core.board import commands
+from bulletin.core.board.access.links import LinkKind
 from bulletin.core.board.dedup import operation_record, pack_operations, pack_sessions
 from bulletin.core.board.gates import REVISION
-from bulletin.core.board.history import PageQuery
-from bulletin.core.board.links import LinkKind
 from bulletin.core.board.model import StreamKind
 from bulletin.core.board.outcome import Answer
+from bulletin.core.board.reading.history import PageQuery
 from bulletin.core.board.rows import AppliedState, OperationRow, SessionsRow
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.log.membership import BootstrapDocument, Member
@@ -25,20 +25,24 @@ from bulletin.core.store import records
 from bulletin.core.store.snapshots import SnapshotChunk
 from bulletin.core.wire import (
     broker,
+    channel_requests,
     erasure_requests,
-    group_requests,
     import_requests,
+    operations,
     peers,
+    people_requests,
     poll_requests,
     publications,
+    push_requests,
     reference,
     replies,
+    request_codec,
     requests,
     thread_requests,
 )
 from bulletin.core.wire.envelope import Header
+from bulletin.core.wire.operations import ReadLevel
 from bulletin.core.wire.publications import Head
-from bulletin.core.wire.requests import ReadLevel
 from bulletin.simulation.disk import SimulatedFiles
 from bulletin.storage.reference_state import _MAGIC
 from tests.core.board.command_builders import create, login, publish, send
@@ -59,7 +63,7 @@ DOCUMENT = BootstrapDocument(
 MARKS = AppliedState(7, 9, 3, b"d" * 32)
 FILE = "0f" * 16
 FINDINGS = commands.Findings(thread=3, thread_authors=["bia"], posts=[["geral", 4]])
-OUR_REQUESTS: tuple[requests.Write | requests.Query, ...] = (
+OUR_REQUESTS: tuple[operations.Write | operations.Query, ...] = (
     requests.Login("ana"),
     requests.CreateChannel("", "geral"),
     requests.CreateChannel("ana", "geral"),
@@ -88,27 +92,27 @@ OUR_REQUESTS: tuple[requests.Write | requests.Query, ...] = (
     import_requests.ImportChannel("", "antiga", FILE, 2, "Provas", is_private=True),
     import_requests.ImportPost("dora", "antiga", FILE, 2, "oi", 1, (), (("👍", ("ana",)),)),
     import_requests.ListImports(ReadLevel.LOCAL, FILE),
-    group_requests.ShowAbout(ReadLevel.LOCAL),
-    group_requests.ListPeople(ReadLevel.LOCAL, "ana", "bia", "ana"),
-    group_requests.CreateLink("ana", LinkKind.RESET, FILE, "bia", 2),
-    group_requests.ListLinks(ReadLevel.LOCAL, "ana"),
-    group_requests.RevokeLink("ana", FILE),
-    group_requests.CheckLink(ReadLevel.LOCAL, FILE),
-    group_requests.ResetPassword("bia", FILE, "nova", "celular"),
-    group_requests.SetUp("ana", FILE, "segredo", "", "Turma 5", "convite", "avisos"),
-    group_requests.PinPost("ana", "geral", 3, removes=True),
-    group_requests.ListPins(ReadLevel.LOCAL, "ana", "geral"),
-    group_requests.ListFiles(ReadLevel.LOCAL, "ana", "geral", 9, 5),
-    group_requests.CountReplies(ReadLevel.LOCAL, "ana", "geral", 1, 9),
-    group_requests.ShowThread(ReadLevel.LOCAL, "ana", "geral", 3, 4, 5),
-    group_requests.ListMentions(ReadLevel.LOCAL, "ana", 9, 5),
-    group_requests.CountUnread(ReadLevel.LOCAL, "ana"),
-    group_requests.CheckMentions(ReadLevel.LOCAL, "ana", "geral", "@bia `@all`"),
+    people_requests.ShowAbout(ReadLevel.LOCAL),
+    people_requests.ListPeople(ReadLevel.LOCAL, "ana", "bia", "ana"),
+    people_requests.CreateLink("ana", LinkKind.RESET, FILE, "bia", 2),
+    people_requests.ListLinks(ReadLevel.LOCAL, "ana"),
+    people_requests.RevokeLink("ana", FILE),
+    people_requests.CheckLink(ReadLevel.LOCAL, FILE),
+    people_requests.ResetPassword("bia", FILE, "nova", "celular"),
+    people_requests.SetUp("ana", FILE, "segredo", "", "Turma 5", "convite", "avisos"),
+    channel_requests.PinPost("ana", "geral", 3, removes=True),
+    channel_requests.ListPins(ReadLevel.LOCAL, "ana", "geral"),
+    channel_requests.ListFiles(ReadLevel.LOCAL, "ana", "geral", 9, 5),
+    channel_requests.CountReplies(ReadLevel.LOCAL, "ana", "geral", 1, 9),
+    channel_requests.ShowThread(ReadLevel.LOCAL, "ana", "geral", 3, 4, 5),
+    channel_requests.ListMentions(ReadLevel.LOCAL, "ana", 9, 5),
+    channel_requests.CountUnread(ReadLevel.LOCAL, "ana"),
+    channel_requests.CheckMentions(ReadLevel.LOCAL, "ana", "geral", "@bia `@all`"),
     requests.CreateChannel("ana", "duvidas", threads=True),
     requests.SetSetting("ana", "mencao_todos", "geral", "", True),
-    group_requests.OpenGroup("ana", ("bia", "caio")),
-    group_requests.DeleteRecent("ana", "bia"),
-    group_requests.ListLeftPosts(ReadLevel.LOCAL, "ana"),
+    people_requests.OpenGroup("ana", ("bia", "caio")),
+    people_requests.DeleteRecent("ana", "bia"),
+    channel_requests.ListLeftPosts(ReadLevel.LOCAL, "ana"),
     erasure_requests.ListUserPosts(ReadLevel.LOCAL, "bia", 7),
     erasure_requests.AuditExport("", "bia"),
     erasure_requests.EraseUser("", "bia", (("geral", 1),)),
@@ -118,8 +122,8 @@ OUR_REQUESTS: tuple[requests.Write | requests.Query, ...] = (
     thread_requests.ResolveThread("ana", "geral", 3, removes=True),
     thread_requests.FollowThread("ana", "geral", 3),
     thread_requests.MarkThread("ana", "geral", 3, 4, only_higher=True),
-    group_requests.SubscribePush(
-        "ana", group_requests.Subscription("https://a.example/b", "k", "a"), "https://c.example", "pt"
+    push_requests.SubscribePush(
+        "ana", push_requests.Subscription("https://a.example/b", "k", "a"), "https://c.example", "pt"
     ),
 )
 OUTBOX = b"""{"id": "k:1", "user": "ana", "channel": "geral", "message": "oi"}
@@ -251,7 +255,7 @@ def _command_lines() -> Iterator[bytes]:
 def _requests() -> Iterator[bytes]:
     for dialect, encoding in COMBINATIONS:
         for request in OUR_REQUESTS:
-            yield requests.write(
+            yield request_codec.write(
                 request, clock=7, timestamp=1.5, id="a:7", dialect=dialect, encoding=encoding
             )
 
@@ -259,7 +263,7 @@ def _requests() -> Iterator[bytes]:
 def _replies() -> Iterator[bytes]:
     for dialect, encoding in COMBINATIONS:
         for name in dict.fromkeys(
-            operation.name_in(dialect) for operation in requests.OPERATIONS_BY_NAME.values()
+            operation.name_in(dialect) for operation in operations.OPERATIONS_BY_NAME.values()
         ):
             yield replies.write(Header(dialect, encoding, name, "k:1"), RESULTS[name], 9, 1.5)
         for refusal in REFUSALS:

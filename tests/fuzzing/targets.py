@@ -41,7 +41,7 @@ from bulletin.core.reference.registration import RECORD_BYTES_MAX, ReferenceReco
 from bulletin.core.store import records
 from bulletin.core.store.errors import StoreError
 from bulletin.core.store.snapshots import SnapshotChunk
-from bulletin.core.wire import peers, publications, reference, replies, requests, timestamps
+from bulletin.core.wire import peers, publications, reference, replies, request_codec, timestamps
 from bulletin.core.wire.broker import TO_BROKER
 from bulletin.core.wire.envelope import Envelope, decode_envelope
 from bulletin.core.wire.publications import Election, Heads, Published
@@ -57,7 +57,7 @@ from bulletin.roles import (
 from bulletin.roles.supervisor.layout import LAYOUT_FILE, load_layout, save_layout
 from bulletin.runtime.errors import UsageError
 from bulletin.simulation.disk import SimulatedFiles
-from bulletin.storage.directory_lock import DirectoryLock
+from bulletin.storage.disk.directory_lock import DirectoryLock
 from bulletin.storage.reference_state import FILE_NAME, ReferenceStore
 from bulletin.transport.endpoints import EndpointError, parse_endpoint, parse_endpoints, parse_host_port
 from tests.fuzzing import stateful_targets
@@ -122,7 +122,7 @@ def _encode_json(value: Any) -> bytes | None:
 
 
 def _request(body: bytes) -> Any:
-    incoming = requests.read(body)
+    incoming = request_codec.read(body)
     return incoming.header, incoming.request
 
 
@@ -130,9 +130,9 @@ def _encode_request(decoded: tuple[Any, Any]) -> bytes | None:
     heading, request = decoded
     if isinstance(request, Refusal):
         return None
-    if heading.name != requests.operation_of(request).name_in(heading.dialect):
+    if heading.name != request_codec.operation_of(request).name_in(heading.dialect):
         return None  # an alias, which our own client does not use
-    return requests.write(
+    return request_codec.write(
         request, clock=1, timestamp=1.5, id=heading.id, dialect=heading.dialect, encoding=heading.encoding
     )
 

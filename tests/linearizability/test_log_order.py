@@ -6,7 +6,8 @@ from attrs import evolve
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.board.commands import encode
-from bulletin.core.board.history import (
+from bulletin.core.board.model import StreamKind
+from bulletin.core.board.reading.history import (
     HistoryPage,
     PageQuery,
     build_page,
@@ -14,23 +15,14 @@ from bulletin.core.board.history import (
     merge_conversation,
     seq_range,
 )
-from bulletin.core.board.model import StreamKind
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.limits import LIST_BYTES_MAX
 from bulletin.core.log.interface import position_of
+from bulletin.core.wire.operations import ReadLevel
 from bulletin.core.wire.replies import ChannelNames, LoggedIn, Posted, UserNames
-from bulletin.core.wire.requests import (
-    CreateChannel,
-    History,
-    ListChannels,
-    ListUsers,
-    Login,
-    Publish,
-    ReadLevel,
-    Send,
-    result_of,
-)
+from bulletin.core.wire.request_codec import result_of
+from bulletin.core.wire.requests import CreateChannel, History, ListChannels, ListUsers, Login, Publish, Send
 from bulletin.linearizability.board_model import BoardModel
 from bulletin.linearizability.log_order import ReadCall, WriteCall, check_log_order
 from bulletin.linearizability.search import is_linearizable

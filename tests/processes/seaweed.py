@@ -5,8 +5,8 @@ import os
 import subprocess
 from pathlib import Path
 
-from bulletin.storage.s3_address import S3Address
-from bulletin.storage.s3_bucket import Bucket
+from bulletin.storage.blobs.s3_address import S3Address
+from bulletin.storage.blobs.s3_bucket import Bucket
 from bulletin.torture.cluster import free_base_port
 from bulletin.torture.waiting import until
 from tests.support.fake_s3 import BUCKET, CREDENTIALS

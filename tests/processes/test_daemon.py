@@ -13,7 +13,7 @@ import zmq
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.roles.supervisor.layout import LAYOUT_FILE, WEB_PORT_OFFSET
-from bulletin.storage.directory_lock import lock_file
+from bulletin.storage.disk.directory_lock import lock_file
 from bulletin.torture.cluster import free_base_port
 from bulletin.torture.raw_client import RawClient
 from bulletin.torture.waiting import until

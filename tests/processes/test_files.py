@@ -7,7 +7,7 @@ from pathlib import Path
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.core.board.attachments import piece_count
+from bulletin.core.board.content.attachments import piece_count
 from bulletin.core.limits import PIECE_BYTES
 from bulletin.torture.raw_client import RawClient
 from tests.processes.changes import TIMEOUT_SECONDS, Operator

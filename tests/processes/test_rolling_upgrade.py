@@ -8,7 +8,7 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.board.settings import RULES
 from bulletin.core.levels import NEWEST_LEVEL
-from bulletin.core.wire.requests import OPERATIONS_BY_NAME
+from bulletin.core.wire.operations import OPERATIONS_BY_NAME
 from bulletin.torture.cluster import ProcessCluster
 from bulletin.torture.etcd import EtcdCluster
 from bulletin.torture.waiting import until

@@ -6,11 +6,11 @@ from pathlib import Path
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.storage.backup import back_up
-from bulletin.storage.directory_lock import DirectoryLock
-from bulletin.storage.offline_reader import find_server_directories, rank_servers
-from bulletin.storage.rescue import inspect_server, most_up_to_date, rescue
-from bulletin.storage.restore import restore
+from bulletin.storage.disk.directory_lock import DirectoryLock
+from bulletin.storage.offline.offline_reader import find_server_directories, rank_servers
+from bulletin.storage.recovery.backup import back_up
+from bulletin.storage.recovery.rescue import inspect_server, most_up_to_date, rescue
+from bulletin.storage.recovery.restore import restore
 from tests.recorded.sample_data import LATEST, LATEST_POSTS
 
 RECORDED = Path(__file__).parent

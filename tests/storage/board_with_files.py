@@ -8,17 +8,17 @@ from random import Random
 
 import attrs
 
-from bulletin.core.board.attachments import file_stream_name, referenced_hash, split_pieces
-from bulletin.core.board.history import PageQuery
+from bulletin.core.board.content.attachments import file_stream_name, referenced_hash, split_pieces
+from bulletin.core.board.handlers.uploads import UploadPiece
 from bulletin.core.board.model import StreamKind
-from bulletin.core.board.uploads import UploadPiece
+from bulletin.core.board.reading.history import PageQuery
 from bulletin.core.limits import PIECE_BYTES
 from bulletin.linearizability.command_kinds import CommandKind
-from bulletin.storage.environment import StoreEnvironment
-from bulletin.storage.restore import restore
+from bulletin.storage.disk.environment import StoreEnvironment
+from bulletin.storage.recovery.restore import restore
 from bulletin.storage.store import SqliteStore, StoreTuning
 from tests.storage.harness import SqliteHarness
-from tests.storage.test_backup import ignore_progress
+from tests.storage.recovery.test_backup import ignore_progress
 from tests.support.unsynced_files import UnsyncedFiles
 
 

@@ -7,10 +7,10 @@ from random import Random
 
 import attrs
 
-from bulletin.core.board.search import SearchQuery
+from bulletin.core.board.reading.search import SearchQuery
 from bulletin.simulation.store import SimulatedDisk, SimulatedStore
-from bulletin.storage.environment import StoreEnvironment
-from bulletin.storage.filesystem import SystemFiles
+from bulletin.storage.disk.environment import StoreEnvironment
+from bulletin.storage.disk.filesystem import SystemFiles
 from bulletin.storage.store import SqliteStore, StoreTuning
 from tests.support.fake_server_core import FakeServerCore, bootstrap_document
 from tests.support.simulated_disk.disk import SimulatedDisk as SimulatedMachineDisk

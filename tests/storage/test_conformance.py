@@ -4,8 +4,8 @@ import attrs
 import msgpack
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.core.board.history import PageQuery
 from bulletin.core.board.model import StreamKind
+from bulletin.core.board.reading.history import PageQuery
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.store.errors import StoreBusy
 from bulletin.core.store.snapshots import SnapshotChunk

@@ -10,11 +10,11 @@ from twisted.trial.unittest import SynchronousTestCase
 from bulletin.core.store.errors import StoreError
 from bulletin.storage import data_pool as pool_module
 from bulletin.storage.data_pool import claim_slot
-from bulletin.storage.database import create, open_writer
-from bulletin.storage.directory_lock import DirectoryLock
-from bulletin.storage.filesystem import SYSTEM_FILES
-from bulletin.storage.server_directory import DATABASE_FILE
-from bulletin.storage.tables import write_bootstrap
+from bulletin.storage.disk.directory_lock import DirectoryLock
+from bulletin.storage.disk.filesystem import SYSTEM_FILES
+from bulletin.storage.disk.server_directory import DATABASE_FILE
+from bulletin.storage.sql.database import create, open_writer
+from bulletin.storage.sql.tables import write_bootstrap
 from tests.storage.system_calls import record_syncs
 from tests.support.fake_server_core import bootstrap_document
 

@@ -12,15 +12,15 @@ import apsw
 import attrs
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.core.board.history import PageQuery
 from bulletin.core.board.model import StreamKind
+from bulletin.core.board.reading.history import PageQuery
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.levels import FIRST_LEVEL
 from bulletin.core.store.errors import StoreError
-from bulletin.storage import migrations
-from bulletin.storage.log_reader import read_entry
-from bulletin.storage.log_replay import apply_entry
-from bulletin.storage.tables import verify_tables
+from bulletin.storage.disk.log_reader import read_entry
+from bulletin.storage.sql import migrations
+from bulletin.storage.sql.log_replay import apply_entry
+from bulletin.storage.sql.tables import verify_tables
 from tests.storage.harness import SqliteHarness
 
 WINDOW = 40

@@ -7,13 +7,13 @@ from random import Random
 import apsw
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.core.board.history import InterruptedSearch
 from bulletin.core.board.model import Post
-from bulletin.core.board.search import Filters
-from bulletin.core.board.selections import ReceivedSince, ThreadRoots
+from bulletin.core.board.reading.history import InterruptedSearch
+from bulletin.core.board.reading.search import Filters
+from bulletin.core.board.reading.selections import ReceivedSince, ThreadRoots
 from bulletin.core.limits import CLOCK_MAX, PAGE_BYTES_MAX
-from bulletin.storage import search
-from bulletin.storage.server_directory import SEARCH_INDEX_FILE
+from bulletin.storage.disk.server_directory import SEARCH_INDEX_FILE
+from bulletin.storage.indexes import search
 from tests.storage.harness import MemoryHarness, SqliteHarness
 
 WORDS = ("bom", "dia", "Olá", "olaria", "e", "会", "会議", "ol-bo", "👍", '"', "OL")

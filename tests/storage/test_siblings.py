@@ -7,10 +7,10 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.server.settings import JOIN_ONLY
 from bulletin.roles.server import Options
-from bulletin.storage.database import create, open_writer
-from bulletin.storage.filesystem import SYSTEM_FILES
-from bulletin.storage.server_directory import DATABASE_FILE
-from bulletin.storage.tables import write_bootstrap
+from bulletin.storage.disk.filesystem import SYSTEM_FILES
+from bulletin.storage.disk.server_directory import DATABASE_FILE
+from bulletin.storage.sql.database import create, open_writer
+from bulletin.storage.sql.tables import write_bootstrap
 from tests.roles.supervisor.test_layout import roles_of
 from tests.support.fake_server_core import bootstrap_document
 

@@ -12,7 +12,7 @@ from bulletin.core.limits import MIB
 from bulletin.core.log.membership import Membership
 from bulletin.core.store.errors import StoreBusy, StoreError
 from bulletin.storage import store
-from bulletin.storage.database import check_structure, open_writer
+from bulletin.storage.sql.database import check_structure, open_writer
 from tests.storage.harness import SqliteHarness
 
 TABLES = (

@@ -10,7 +10,7 @@ from bulletin.core.board.settings import (
     TOPIC,
 )
 from bulletin.core.errors import Code, Refusal
-from bulletin.core.wire import replies, requests
+from bulletin.core.wire import replies, request_codec, requests
 from bulletin.core.wire.replies import (
     Amended,
     LoggedIn,
@@ -41,7 +41,7 @@ class CannedAccountBoard(FakeBoard):
         self.expired_token = None
 
     def answer(self, body):
-        incoming = requests.read(body)
+        incoming = request_codec.read(body)
         if self.expired_token is not None and incoming.token == self.expired_token:
             return replies.refuse(incoming.header, Refusal(Code.NOT_AUTHORIZED), 9, WALL_TIME)
         return super().answer(body)

@@ -1,7 +1,7 @@
 """The real broker and server logic in memory, in place of `FakeBoard`, for tests that depend on the board's rules."""
 
 from bulletin.core.board.settings import PAGE_URL
-from bulletin.core.wire import replies, requests
+from bulletin.core.wire import replies, request_codec
 from tests.support.fake_board import WALL_TIME
 from tests.support.memory_cluster import MemoryCluster
 
@@ -23,7 +23,7 @@ class CoreBoard(MemoryCluster):
         self.form()
 
     def answer(self, body):
-        incoming = requests.read(body)
+        incoming = request_codec.read(body)
         self.seen.append(incoming)
         if refusal := self.refuses(incoming.request):
             return replies.refuse(incoming.header, refusal, 9, WALL_TIME)

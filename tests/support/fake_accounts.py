@@ -3,12 +3,12 @@
 import attrs
 
 from bulletin.core.board.model import StreamKind
-from bulletin.core.board.settings import MUTED, PASSWORD, PRIVATE, READ_MARKER, ROLE, TOKEN, TOPIC
+from bulletin.core.board.settings import MUTED, PASSWORD, PRIVATE, READ_POSITION, ROLE, TOKEN, TOPIC
 from bulletin.core.client.streams import Stream
 from bulletin.core.errors import Code, Refusal
-from bulletin.core.wire import requests
-from bulletin.core.wire.group_replies import UnreadChannels
-from bulletin.core.wire.group_requests import CountUnread
+from bulletin.core.wire import operations, request_codec, requests
+from bulletin.core.wire.channel_replies import UnreadChannels
+from bulletin.core.wire.channel_requests import CountUnread
 from bulletin.core.wire.replies import Amended, LoggedIn, Noted, PublishedPage, SettingsShown
 from tests.support.fake_board import WALL_TIME, FakeBoard
 
@@ -34,7 +34,7 @@ class BoardWithAccounts(FakeBoard):
         self.present = []
 
     def answer(self, body):
-        self.token = requests.read(body).token
+        self.token = request_codec.read(body).token
         return super().answer(body)
 
     def apply(self, request, id_):
@@ -43,7 +43,7 @@ class BoardWithAccounts(FakeBoard):
         expired = self.token is not None and self.token not in map(self.token_of, self.passwords)
         if expired and not isinstance(request, requests.PasswordLogin):
             return Refusal(Code.NOT_AUTHORIZED)
-        if user in self.passwords and isinstance(request, requests.Write):
+        if user in self.passwords and isinstance(request, operations.Write):
             if isinstance(request, requests.PasswordLogin):
                 if request.password != self.passwords[user]:
                     return Refusal(Code.WRONG_PASSWORD)
@@ -51,7 +51,7 @@ class BoardWithAccounts(FakeBoard):
                 return Refusal(Code.NOT_AUTHORIZED)
         if self.invite and user and not authenticated and isinstance(request, requests.ShowSettings):
             return Refusal(Code.NOT_AUTHORIZED)
-        if self.invite and user and user not in self.passwords and isinstance(request, requests.Write):
+        if self.invite and user and user not in self.passwords and isinstance(request, operations.Write):
             if not isinstance(request, requests.PasswordLogin):
                 return Refusal(Code.NOT_AUTHORIZED)
             if request.invite != self.invite:
@@ -81,7 +81,7 @@ class BoardWithAccounts(FakeBoard):
             case requests.Publish(user, channel) if self.settings.get((MUTED, channel, user)):
                 return Refusal(Code.MUTED)
             case requests.SetSetting(user, setting, channel, which, value):
-                owner = channel or user * (setting in {READ_MARKER, TOKEN})
+                owner = channel or user * (setting in {READ_POSITION, TOKEN})
                 self.settings[setting, owner, which] = (
                     value if setting != MUTED or value is None else WALL_TIME + value
                 )

@@ -6,12 +6,12 @@ from base64 import b64encode
 from pathlib import Path
 
 from bulletin.cli.output import Console
-from bulletin.core.board.attachments import split_pieces
+from bulletin.core.board.content.attachments import split_pieces
 from bulletin.core.board.model import StreamKind
-from bulletin.core.board.validation import visible_form
+from bulletin.core.board.text.validation import visible_form
 from bulletin.core.client.streams import Stream
 from bulletin.core.errors import Code, Refusal
-from bulletin.core.wire import replies, requests
+from bulletin.core.wire import replies, request_codec, requests
 from bulletin.core.wire.machines import MACHINES_REQUEST
 from bulletin.core.wire.publications import Published, write_post
 from bulletin.core.wire.replies import (
@@ -51,7 +51,7 @@ class FakeBoard:
         self.results_by_id = {}
 
     def answer(self, body):
-        incoming = requests.read(body)
+        incoming = request_codec.read(body)
         if body != MACHINES_REQUEST:  # A client sends it before or after its first request.
             self.seen.append(incoming)
         heading = incoming.header

@@ -9,7 +9,7 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from unittest import mock
 from urllib.parse import parse_qsl, urlsplit
 
-from bulletin.storage.s3_address import S3Address
+from bulletin.storage.blobs.s3_address import S3Address
 from tests.support.optional import BOTOCORE, require
 
 BUCKET = "board"

@@ -5,12 +5,12 @@ from random import Random
 import attrs
 
 from bulletin.core.board.commands import AuthMethod, Command, IdScope, encode
-from bulletin.core.board.posts import PostEdit, PostExtras
+from bulletin.core.board.handlers.posts import PostEdit, PostExtras
+from bulletin.core.board.handlers.setting_changes import SettingChange
+from bulletin.core.board.handlers.uploads import UploadPiece
 from bulletin.core.board.rows import WriteBatch
-from bulletin.core.board.setting_changes import SettingChange
 from bulletin.core.board.settings import PURGED
 from bulletin.core.board.state_machine import StateMachine
-from bulletin.core.board.uploads import UploadPiece
 from bulletin.core.log.interface import EntryKind, encode_batch, position_of
 from bulletin.core.log.membership import BootstrapDocument, Member
 from bulletin.core.raft.write_ahead_log import pack_record

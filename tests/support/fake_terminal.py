@@ -229,7 +229,7 @@ class SessionTestCase(SynchronousTestCase):
         return self.screen.unsent_texts
 
     def pending(self):
-        """Return the pending lines that are shown above the prompt, without their markers."""
+        """Return the pending lines that are shown above the prompt, without their positions."""
         return [plain(row).partition(" ")[2] for row in self.session.pending_rows()]
 
     def texts(self):

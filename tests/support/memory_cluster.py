@@ -18,7 +18,7 @@ from bulletin.core.limits import LOG_RETENTION_SECONDS
 from bulletin.core.raft.node import TICK_SECONDS
 from bulletin.core.reference.coordinator import Coordinator
 from bulletin.core.reference.registration import ReferenceRecord
-from bulletin.core.server.passwords import DeriveKey, derive_at_once
+from bulletin.core.server.auth.passwords import DeriveKey, derive_at_once
 from bulletin.core.server.replica import Replica
 from bulletin.core.server.server import ServerCore as Core
 from bulletin.core.server.settings import ServerSettings

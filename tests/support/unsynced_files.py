@@ -4,7 +4,7 @@ import os
 
 import apsw
 
-from bulletin.storage.filesystem import SystemFiles
+from bulletin.storage.disk.filesystem import SystemFiles
 
 
 class UnsyncedVFS(apsw.VFS):

@@ -9,8 +9,8 @@ import attrs
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.board.commands import encode
-from bulletin.core.board.history import PageQuery
 from bulletin.core.board.model import StreamKind
+from bulletin.core.board.reading.history import PageQuery
 from bulletin.core.board.rows import SettingRow
 from bulletin.core.log.interface import encode_batch, index_of
 from bulletin.core.store.records import encode_setting, setting_key

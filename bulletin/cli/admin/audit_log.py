@@ -10,7 +10,7 @@ from bulletin.cli.admin.users import DEVICE_NAME
 from bulletin.cli.moderation import BAN_SECONDS
 from bulletin.cli.output import format_time
 from bulletin.core.board import settings
-from bulletin.core.board.links import LinkKind
+from bulletin.core.board.access.links import LinkKind
 from bulletin.core.errors import N_
 from bulletin.i18n import Language
 from bulletin.runtime.escape import escape_controls

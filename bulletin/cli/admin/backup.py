@@ -21,24 +21,24 @@ from bulletin.roles.machine.roster_file import load_roster
 from bulletin.roles.supervisor.layout import HOST, LAYOUT_FILE
 from bulletin.runtime.escape import escape_controls
 from bulletin.runtime.option_types import DIRECTORY, FLAG, Option, integer
-from bulletin.storage.backup import Freshness, back_up
-from bulletin.storage.backup_directory import back_up_to
-from bulletin.storage.log_replay import PostSummary
-from bulletin.storage.migrations import read_member_of_any_version
-from bulletin.storage.offline_errors import (
+from bulletin.storage.offline.offline_errors import (
     DAMAGED_SERVER_MESSAGE,
     DataDamaged,
     no_data_error,
     report_damage,
     report_io_errors,
 )
-from bulletin.storage.offline_reader import (
+from bulletin.storage.offline.offline_reader import (
     find_server_directories,
     is_in_use,
     open_offline_data,
     rank_servers,
     read_membership,
 )
+from bulletin.storage.recovery.backup import Freshness, back_up
+from bulletin.storage.recovery.backup_directory import back_up_to
+from bulletin.storage.sql.log_replay import PostSummary
+from bulletin.storage.sql.migrations import read_member_of_any_version
 
 
 @command(

@@ -15,7 +15,7 @@ from bulletin.cli.output import format_time
 from bulletin.core.errors import N_
 from bulletin.i18n import UserError
 from bulletin.roles.machine.roster_file import write_private
-from bulletin.storage.offline_reader import find_server_directories
+from bulletin.storage.offline.offline_reader import find_server_directories
 
 STATUS_FILE: Final = "backup.json"
 

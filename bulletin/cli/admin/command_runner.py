@@ -25,8 +25,8 @@ from bulletin.i18n import UserError
 from bulletin.runtime.escape import escape_controls
 from bulletin.runtime.option_types import DIRECTORY, Option, real
 from bulletin.storage.data_pool import DEFAULT_POOL, has_running_server
-from bulletin.storage.offline_copy import ProgressCallback
-from bulletin.storage.offline_reader import is_in_use
+from bulletin.storage.offline.offline_copy import ProgressCallback
+from bulletin.storage.offline.offline_reader import is_in_use
 
 DEFAULT_DATA: Final = "bulletin-data"
 

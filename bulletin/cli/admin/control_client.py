@@ -18,17 +18,19 @@ from bulletin.cli.output import describe_refusal
 from bulletin.client.suggestions import closest_match
 from bulletin.core.errors import N_, Code, Refusal
 from bulletin.core.limits import FRAME_BYTES_MAX, REQUEST_BYTES_MAX
-from bulletin.core.server.table_barriers import BARRIER_TIMEOUT_SECONDS
+from bulletin.core.server.reading.table_barriers import BARRIER_TIMEOUT_SECONDS
 from bulletin.core.wire.envelope import Encoding
+from bulletin.core.wire.operations import Query, ReadLevel, Write
 from bulletin.core.wire.replies import Result, SettingsShown, UserNames, read
-from bulletin.core.wire.requests import ListUsers, Query, ReadLevel, ShowSettings, Write, write
+from bulletin.core.wire.request_codec import write
+from bulletin.core.wire.requests import ListUsers, ShowSettings
 from bulletin.i18n import UserError
 from bulletin.monitoring import http_client
 from bulletin.monitoring.control_socket import CONTROL_SOCKET_NAME
 from bulletin.roles.supervisor.layout import LAYOUT_FILE
-from bulletin.storage.offline_reader import require_one_board
-from bulletin.storage.server_directory import IGNORED_SUFFIXES
-from bulletin.storage.siblings import find_board_id
+from bulletin.storage.disk.server_directory import IGNORED_SUFFIXES
+from bulletin.storage.offline.offline_reader import require_one_board
+from bulletin.storage.offline.siblings import find_board_id
 
 ServerState = Mapping[str, Any]
 """The reply of a local server to ``GET /state`` (:mod:`bulletin.roles.server.control`), and its ``directory``."""

@@ -32,7 +32,7 @@ from bulletin.runtime.errors import UsageError
 from bulletin.runtime.option_types import FILE, FLAG, NAME, Option, OptionType, choice
 from bulletin.runtime.text_input import can_prompt
 from bulletin.storage.import_spool import Spool
-from bulletin.storage.offline_copy import ProgressCallback
+from bulletin.storage.offline.offline_copy import ProgressCallback
 from bulletin.transport.endpoints import quote_input
 
 _READING: Final = N_("Reading")

@@ -7,12 +7,12 @@ from bulletin.cli.admin.control_client import fetch_settings, send_request
 from bulletin.cli.output import format_time
 from bulletin.client.links import link_url, new_link_key
 from bulletin.client.options import TEXT
-from bulletin.core.board.links import DEFAULT_DAYS, LinkKind
+from bulletin.core.board.access.links import DEFAULT_DAYS, LinkKind
 from bulletin.core.board.settings import PAGE_URL
 from bulletin.core.errors import N_
-from bulletin.core.wire.group_replies import About, LinkCreated, LinkList
-from bulletin.core.wire.group_requests import LINK_DAYS_MAX, CreateLink, ListLinks, RevokeLink, ShowAbout
-from bulletin.core.wire.requests import ReadLevel
+from bulletin.core.wire.operations import ReadLevel
+from bulletin.core.wire.people_replies import About, LinkCreated, LinkList
+from bulletin.core.wire.people_requests import LINK_DAYS_MAX, CreateLink, ListLinks, RevokeLink, ShowAbout
 from bulletin.roles.supervisor.banner import qr_code
 from bulletin.runtime.errors import UsageError
 from bulletin.runtime.option_types import FLAG, Option, integer

@@ -24,7 +24,7 @@ from bulletin.cli.admin.votes import (
 )
 from bulletin.cli.parser import Argument
 from bulletin.core.errors import N_
-from bulletin.core.server.membership_messages import VoterChangeOutcome
+from bulletin.core.server.cluster.membership_messages import VoterChangeOutcome
 from bulletin.i18n import UserError
 from bulletin.roles.machine import invitations
 from bulletin.roles.machine.options import ADVERTISE, MACHINE_ADDRESS
@@ -42,7 +42,7 @@ from bulletin.runtime import key_options
 from bulletin.runtime.option_types import FLAG, Option, integer
 from bulletin.runtime.reservations import is_port_free
 from bulletin.runtime.text_input import can_prompt
-from bulletin.storage.offline_reader import is_in_use
+from bulletin.storage.offline.offline_reader import is_in_use
 from bulletin.transport.curve import CurveKeys
 
 RESTART_TIMEOUT_SECONDS: Final = 60.0

@@ -10,14 +10,15 @@ from bulletin.cli.export.directory import INDEX, Conversation, ExportDirectory, 
 from bulletin.cli.export.exporter import json_line
 from bulletin.cli.export.pages import ConversationPage, render_index
 from bulletin.cli.progress import Progress
-from bulletin.core.board.attachments import piece_count
+from bulletin.core.board.content.attachments import piece_count
 from bulletin.core.board.model import File
 from bulletin.core.errors import N_
 from bulletin.core.wire.erasure_requests import AuditExport, EraseUser, ListUserPosts, UserPosts
-from bulletin.core.wire.group_replies import PostsDeleted
+from bulletin.core.wire.operations import ReadLevel
+from bulletin.core.wire.people_replies import PostsDeleted
 from bulletin.core.wire.publications import Published
 from bulletin.core.wire.replies import FileRead
-from bulletin.core.wire.requests import Download, ReadLevel
+from bulletin.core.wire.requests import Download
 from bulletin.i18n import UserError
 
 

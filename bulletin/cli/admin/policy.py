@@ -7,7 +7,7 @@ from bulletin.cli.admin.command_runner import Admin, command
 from bulletin.cli.admin.control_client import fetch_settings, send_request
 from bulletin.cli.parser import Argument
 from bulletin.core.board import settings
-from bulletin.core.board.invitation_codes import new_invitation_code
+from bulletin.core.board.text.invitation_codes import new_invitation_code
 from bulletin.core.errors import N_
 from bulletin.core.wire.requests import SetSetting
 from bulletin.runtime.errors import UsageError

@@ -25,20 +25,27 @@ from bulletin.i18n import UserError
 from bulletin.roles.machine.roster_file import load_roster, update_roster
 from bulletin.roles.supervisor.layout import LAYOUT_FILE
 from bulletin.runtime.option_types import DIRECTORY, FLAG, NAME, Option, OptionType
-from bulletin.storage.backup_directory import compare_renamed, list_backups, most_complete
-from bulletin.storage.backup_file import open_backup
+from bulletin.storage.blobs.s3_address import S3Address
+from bulletin.storage.blobs.s3_bucket import Bucket
 from bulletin.storage.data_pool import DIRECTORY_PREFIX
-from bulletin.storage.log_replay import PostSummary
-from bulletin.storage.offline_copy import ProgressCallback
-from bulletin.storage.offline_errors import (
+from bulletin.storage.disk.server_directory import QUARANTINE_DIRECTORY
+from bulletin.storage.offline.backup_file import open_backup
+from bulletin.storage.offline.offline_copy import ProgressCallback
+from bulletin.storage.offline.offline_errors import (
     DAMAGED_BACKUP_MESSAGE,
     DataDamaged,
     no_data_error,
     report_damage,
     report_io_errors,
 )
-from bulletin.storage.offline_reader import find_server_directories, read_membership, require_one_board
-from bulletin.storage.replacement import (
+from bulletin.storage.offline.offline_reader import (
+    find_server_directories,
+    read_membership,
+    require_one_board,
+)
+from bulletin.storage.offline.siblings import find_board_id
+from bulletin.storage.recovery.backup_directory import compare_renamed, list_backups, most_complete
+from bulletin.storage.recovery.replacement import (
     REFERENCE_DIRECTORY,
     DirectoryInUse,
     RecoveryReport,
@@ -46,7 +53,7 @@ from bulletin.storage.replacement import (
     require_stopped,
     resume_replacement,
 )
-from bulletin.storage.rescue import (
+from bulletin.storage.recovery.rescue import (
     ForkedData,
     SurvivingData,
     inspect_server,
@@ -54,11 +61,8 @@ from bulletin.storage.rescue import (
     rescue as rescue_disk,
     resume_rescue,
 )
-from bulletin.storage.restore import require_empty_directory, restore as restore_backup
-from bulletin.storage.s3_address import S3Address
-from bulletin.storage.s3_bucket import Bucket
-from bulletin.storage.server_directory import QUARANTINE_DIRECTORY
-from bulletin.storage.siblings import find_board_id
+from bulletin.storage.recovery.restore import require_empty_directory, restore as restore_backup
+from bulletin.storage.sql.log_replay import PostSummary
 
 FIRST_SERVER_NAME: Final = "server1"
 """The name of the first server that ``bulletin-board`` starts."""

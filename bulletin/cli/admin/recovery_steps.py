@@ -11,9 +11,9 @@ from bulletin.core.server.settings import JOIN_ONLY_WORD
 from bulletin.roles.machine.roster import server_name
 from bulletin.roles.machine.roster_file import ROSTER_FILE
 from bulletin.roles.supervisor.layout import LAYOUT_FILE
+from bulletin.storage.blobs.s3_address import S3Address
 from bulletin.storage.data_pool import DIRECTORY_PREFIX
-from bulletin.storage.replacement import REFERENCE_DIRECTORY
-from bulletin.storage.s3_address import S3Address
+from bulletin.storage.recovery.replacement import REFERENCE_DIRECTORY
 
 SYSTEMD_BOARD_DIRECTORY: Final = Path("/var/lib/bulletin/board")
 

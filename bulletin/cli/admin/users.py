@@ -13,21 +13,15 @@ from bulletin.cli.moderation import DELETE_RECENT, parse_duration, report_delete
 from bulletin.cli.output import format_time
 from bulletin.cli.parser import YES, Argument
 from bulletin.core.board import settings
+from bulletin.core.board.access.links import LinkKind
 from bulletin.core.board.commands import Value
-from bulletin.core.board.links import LinkKind
 from bulletin.core.errors import N_
 from bulletin.core.limits import TOKEN_DAYS_MAX
-from bulletin.core.wire.group_replies import People, Person, PostsDeleted
-from bulletin.core.wire.group_requests import DeleteRecent, ListPeople
+from bulletin.core.wire.operations import ReadLevel
+from bulletin.core.wire.people_replies import People, Person, PostsDeleted
+from bulletin.core.wire.people_requests import DeleteRecent, ListPeople
 from bulletin.core.wire.replies import LoggedIn, Webhook, WebhookList
-from bulletin.core.wire.requests import (
-    ListWebhooks,
-    Login,
-    PasswordLogin,
-    ReadLevel,
-    RevokeWebhook,
-    SetSetting,
-)
+from bulletin.core.wire.requests import ListWebhooks, Login, PasswordLogin, RevokeWebhook, SetSetting
 from bulletin.i18n import UserError
 from bulletin.runtime.errors import UsageError
 from bulletin.runtime.option_types import DIRECTORY, FLAG, Option, choice

@@ -11,7 +11,7 @@ from bulletin.cli.admin.command_runner import Admin, UnavailableError
 from bulletin.cli.admin.control_client import ask_leader
 from bulletin.core.errors import N_
 from bulletin.core.log.membership import ID_BYTES
-from bulletin.core.server.membership_messages import VoterChangeOutcome
+from bulletin.core.server.cluster.membership_messages import VoterChangeOutcome
 from bulletin.i18n import UserError
 
 POLL_INTERVAL_SECONDS: Final = 0.25

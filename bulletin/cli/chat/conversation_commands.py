@@ -5,10 +5,10 @@ from functools import partial
 from typing import Final
 
 from bulletin.cli import members, polls, threads
+from bulletin.cli.arguments import NUMBER
 from bulletin.cli.chat.line_parser import USERS, command, split_words
 from bulletin.cli.chat.session import Session
 from bulletin.cli.chat.slash_commands import DEFAULT_PAGE_POSTS, enter, leave, split_names
-from bulletin.cli.commands import NUMBER
 from bulletin.cli.parser import Argument
 from bulletin.core.errors import N_
 from bulletin.core.wire.poll_requests import CreatePoll

@@ -6,7 +6,7 @@ from bulletin.cli.chat.people import People
 from bulletin.cli.chat.retrying_client import RetryingClient
 from bulletin.cli.chat.subscriptions import Subscriptions
 from bulletin.client.connection import NoAnswer, Refused
-from bulletin.core.board.group_conversations import is_group_name
+from bulletin.core.board.handlers.group_conversations import is_group_name
 from bulletin.core.wire.publications import Heads
 
 

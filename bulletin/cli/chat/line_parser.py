@@ -10,11 +10,12 @@ from typing import Any, Final, NamedTuple
 import attrs
 
 from bulletin.cli import parser
-from bulletin.cli.commands import CHANNEL, COMMANDS as SHELL_COMMANDS, FILE, POST_TEXT, USER
+from bulletin.cli.arguments import CHANNEL, FILE, POST_TEXT, USER
+from bulletin.cli.commands import COMMANDS as SHELL_COMMANDS
 from bulletin.cli.parser import Argument, Command, CommandFunction
 from bulletin.client.options import TEXT as ANY_TEXT
 from bulletin.client.suggestions import NameCache, closest_match
-from bulletin.core.board.validation import BLANK_CHARACTERS
+from bulletin.core.board.text.validation import BLANK_CHARACTERS
 from bulletin.core.errors import N_, PORTUGUESE
 from bulletin.i18n import Language, UserError
 from bulletin.runtime.escape import escape_controls

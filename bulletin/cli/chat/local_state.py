@@ -13,7 +13,7 @@ import attrs
 
 from bulletin.core.board.model import StreamKind
 from bulletin.core.errors import Refusal
-from bulletin.core.wire import requests
+from bulletin.core.wire import request_codec
 from bulletin.core.wire.poll_requests import CreatePoll
 from bulletin.core.wire.requests import CreateChannel, Publish, Send
 from bulletin.runtime.private_files import replace_private
@@ -212,8 +212,8 @@ def _from_record(record: dict[str, Any]) -> OutboxEntry:
         request = Send(
             user, record["receiver"], record["message"], reply=record.get("reply", 0), secret=secret
         )
-    body = requests.write(request, clock=0, timestamp=0.0, id=record["id"])
-    if isinstance(refusal := requests.read(body).request, Refusal):
+    body = request_codec.write(request, clock=0, timestamp=0.0, id=record["id"])
+    if isinstance(refusal := request_codec.read(body).request, Refusal):
         raise refusal
     landmark = None
     if "landmark" in record:

@@ -19,7 +19,7 @@ from bulletin.cli.moderation import report_mute_expiry
 from bulletin.cli.post_warnings import warn_about_mentions, warn_if_archived
 from bulletin.client.connection import NoAnswer, Refused, as_definite
 from bulletin.core.board.model import StreamKind
-from bulletin.core.board.validation import visible_form
+from bulletin.core.board.text.validation import visible_form
 from bulletin.core.client.streams import Stream
 from bulletin.core.errors import N_, Code
 from bulletin.core.wire.poll_requests import CreatePoll

@@ -9,7 +9,7 @@ from bulletin.cli.profile import notification_levels
 from bulletin.client.connection import NoAnswer, Refused
 from bulletin.client.conversations import GROUPS
 from bulletin.core.board.settings import FOLLOWING
-from bulletin.core.wire.group_replies import Person
+from bulletin.core.wire.people_replies import Person
 from bulletin.core.wire.publications import ChangeNotice
 
 REFRESH_PAUSE_SECONDS: Final = 10.0

@@ -5,10 +5,10 @@ from contextlib import suppress
 from bulletin.cli.chat.retrying_client import RetryingClient
 from bulletin.cli.outage_notice import is_transient
 from bulletin.client.connection import NoAnswer, Refused
-from bulletin.core.board.read_positions import Position
-from bulletin.core.board.settings import NOTIFY_NONE, READ_MARKER
+from bulletin.core.board.handlers.read_positions import Position
+from bulletin.core.board.settings import NOTIFY_NONE, READ_POSITION
 from bulletin.core.errors import Code
-from bulletin.core.wire.group_replies import ConversationState
+from bulletin.core.wire.channel_replies import ConversationState
 from bulletin.core.wire.replies import Noted
 from bulletin.core.wire.requests import SetSetting
 
@@ -93,7 +93,7 @@ class ReadPositions:
     async def _save(self, name: str, position: Position) -> None:
         generation = position.generation if self._has_generations else None
         change = SetSetting(
-            self._board.user, READ_MARKER, "", name, position.seq, only_higher=True, generation=generation
+            self._board.user, READ_POSITION, "", name, position.seq, only_higher=True, generation=generation
         )
         try:
             await self._board.ask(change, Noted)

@@ -25,10 +25,10 @@ from bulletin.cli.output import (
 from bulletin.cli.profile import NEW_THREADS, with_display_name
 from bulletin.client.connection import Refused
 from bulletin.client.suggestions import NameCache
-from bulletin.core.board.mentions import find_mentions
+from bulletin.core.board.handlers.threads import UNFOLLOWED
 from bulletin.core.board.model import StreamKind, post_key
 from bulletin.core.board.settings import NOTIFY_ALL, NOTIFY_NONE
-from bulletin.core.board.threads import UNFOLLOWED
+from bulletin.core.board.text.mentions import find_mentions
 from bulletin.core.clocks import Instant
 from bulletin.core.errors import N_, Code
 from bulletin.core.formatting.names import delimited

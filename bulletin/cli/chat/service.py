@@ -17,7 +17,7 @@ from bulletin.cli.outage_notice import OutageMonitor
 from bulletin.cli.output import describe_refusal
 from bulletin.cli.parser import EXIT_INTERRUPTED, EXIT_NO_ANSWER, EXIT_OK, EXIT_REFUSED
 from bulletin.client.connection import Refused
-from bulletin.core.board import validation
+from bulletin.core.board.text import validation
 from bulletin.core.client.naming import normalize_name
 from bulletin.core.errors import N_, Code, Refusal
 from bulletin.runtime.text_input import is_terminal, read_lines

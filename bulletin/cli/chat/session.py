@@ -43,8 +43,8 @@ from bulletin.runtime.escape import escape_controls
 SAVE_STATE_INTERVAL_SECONDS: Final = 5.0
 """How often the read positions are saved to disk."""
 
-SAVE_MARKERS_INTERVAL_SECONDS: Final = 10.0
-"""How often the read markers are sent to the board."""
+SAVE_POSITIONS_INTERVAL_SECONDS: Final = 10.0
+"""How often the read positions are sent to the board."""
 
 LOAD_SETTINGS_INTERVAL_SECONDS: Final = 60.0
 """How often the user's settings are fetched, for missed group posts and for threads followed on other devices."""
@@ -175,7 +175,7 @@ class Session:
         self.presence = Presence(client)
         client.every(SAVE_STATE_INTERVAL_SECONDS, self.save_state)
         client.every(
-            SAVE_MARKERS_INTERVAL_SECONDS, lambda: self.board.start(self.subscriptions.positions.save())
+            SAVE_POSITIONS_INTERVAL_SECONDS, lambda: self.board.start(self.subscriptions.positions.save())
         )
         await self._groups.follow_unread(is_news=False)
         client.link.on_heads = self._groups.on_heads
@@ -233,7 +233,7 @@ class Session:
             )
 
     async def close(self, seconds: float) -> None:
-        """End the session after executing queued input, flushing the outbox and saving the read markers.
+        """End the session after executing queued input, flushing the outbox and saving the read positions.
 
         :param seconds: the timeout for each of these three steps.
         """

@@ -10,7 +10,8 @@ from contextlib import suppress
 from pathlib import Path
 from typing import Any, Final
 
-from bulletin.cli import commands, finding, members, moderation, profile
+from bulletin.cli import finding, members, moderation, profile, reading
+from bulletin.cli.arguments import CHANNEL, DISPLAY_NAME, EMOJI, LEVEL, NUMBER, USER
 from bulletin.cli.chat.line_parser import (
     COMMANDS,
     COUNT,
@@ -33,7 +34,6 @@ from bulletin.cli.chat.line_parser import (
 )
 from bulletin.cli.chat.renderer import one_line
 from bulletin.cli.chat.session import Session
-from bulletin.cli.commands import CHANNEL, DISPLAY_NAME, EMOJI, LEVEL, NUMBER, USER
 from bulletin.cli.moderation import CHANNEL_SUBCOMMANDS, describe_channel
 from bulletin.cli.outage_notice import OutageKind
 from bulletin.cli.parser import Argument
@@ -345,7 +345,7 @@ async def download(session: Session, seq: int, partner: str = "") -> None:
         post = await session.board.fetch(Stream(StreamKind.INBOX, session.board.user), seq)
         if post is not None and post.user == partner and post.files:
             place = session.board.user
-    await commands.save_attachments(session, place, seq)
+    await reading.save_attachments(session, place, seq)
 
 
 @command("apagar", "delete", N_("delete your last message, or message #NUMBER"), POST)

@@ -182,10 +182,10 @@ class Subscriptions:
         """Return the post number after which to resume, or None to start with the most recent posts."""
         if channel is not None and self.positions.seq(channel) is None:
             await self.positions.load()  # the channel may be newer than this session
-        last, marker = self._last_shown.get(channel), self.positions.seq(channel or "")
+        last, position = self._last_shown.get(channel), self.positions.seq(channel or "")
         if channel is None and last is None:
-            marker = await self._inbox_marker()
-        if last is None and marker is None:
+            position = await self._inbox_position()
+        if last is None and position is None:
             return None
         stream, (since, id_) = self._stream(channel), last or (0, "")
         newest = await self._board.page(stream, limit=1)
@@ -195,8 +195,8 @@ class Subscriptions:
             since, id_ = (newest.head, newest.posts[-1].id) if skips else (0, "")
             self._on_reset(channel, since, id_)
             return since
-        if marker is not None:  # posts that were shown while the user was away are shown again
-            since = marker if last else max(0, min(marker, newest.head - INITIAL_POSTS))
+        if position is not None:  # posts that were shown while the user was away are shown again
+            since = position if last else max(0, min(position, newest.head - INITIAL_POSTS))
         missed = newest.head - max(since, newest.gone)
         if missed <= BACKLOG_POSTS_MAX:
             return since
@@ -205,7 +205,7 @@ class Subscriptions:
         self._announce_gap(channel)
         return end
 
-    async def _inbox_marker(self) -> int | None:
+    async def _inbox_position(self) -> int | None:
         """Return the number before the first unread one among the recent private messages, or None if that is unknown."""
         if not (self._renderer.is_authenticated and self._board.is_interactive):
             return None

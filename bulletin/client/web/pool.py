@@ -22,9 +22,9 @@ from bulletin.core.levels import FIRST_LEVEL
 from bulletin.core.limits import MIB
 from bulletin.core.wire.english import NAMES_HEADER, WIRE_NAMES
 from bulletin.core.wire.envelope import Dialect
-from bulletin.core.wire.group_requests import ShowAbout
+from bulletin.core.wire.operations import OPERATIONS_BY_NAME, ReadLevel
+from bulletin.core.wire.people_requests import ShowAbout
 from bulletin.core.wire.replies import ERROR, SUCCESS, SUCCESS_SHORT
-from bulletin.core.wire.requests import OPERATIONS_BY_NAME, ReadLevel
 from bulletin.i18n import UserError
 from bulletin.runtime.escape import escape_controls
 

@@ -103,7 +103,7 @@ def operator_only(_settings: SettingsStore, actor: Actor, _command: Command, _pa
 
 
 def in_channel(permits: Callable[[SettingsStore, str, AuthMethod, str], bool]) -> Permission[Any]:
-    """Apply a function of :mod:`bulletin.core.board.permissions` to a command's user and channel."""
+    """Apply a function of :mod:`bulletin.core.board.access.permissions` to a command's user and channel."""
     return lambda settings, actor, command, _: permits(settings, actor.user, actor.auth, command.target)
 
 

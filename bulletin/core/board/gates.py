@@ -41,7 +41,7 @@ class Gate:
     EDIT_FINDINGS: Final = 3
     """The author of the post to edit is in the command's findings instead of its payload."""
     SHARES: Final = 3
-    """Limits are divided among users (:mod:`bulletin.core.board.shares`), and so are a post's emojis."""
+    """Limits are divided among users (:mod:`bulletin.core.board.access.shares`), and so are a post's emojis."""
     DELETED_CHANNELS_UNCOUNTED: Final = 3
     """Deleted channels don't count towards the board's limit."""
     UNDELETE_IGNORED: Final = 3

@@ -10,12 +10,12 @@ from typing import Final
 
 import attrs
 
-from bulletin.core.board.mentions import find_legacy_mentions
 from bulletin.core.board.model import Post, StreamHead, StreamKind
-from bulletin.core.board.names import NameIndex
 from bulletin.core.board.settings import BANNED, DISPLAY_NAME, FROZEN_NAME, FROZEN_REMOVAL, FROZEN_STREAMS
 from bulletin.core.board.settings_store import SettingsStore
 from bulletin.core.board.state import BoardState
+from bulletin.core.board.text.mentions import find_legacy_mentions
+from bulletin.core.board.text.names import NameIndex
 from bulletin.core.value_class import value
 
 NAME_SETTINGS: Final = (DISPLAY_NAME, BANNED, FROZEN_NAME, FROZEN_REMOVAL)

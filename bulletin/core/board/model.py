@@ -18,7 +18,7 @@ class StreamKind(IntEnum):
     CHANNEL = 1
     INBOX = 2
     FILE = 3
-    """The pieces of a file, in order (see :mod:`bulletin.core.board.attachments`)."""
+    """The pieces of a file, in order (see :mod:`bulletin.core.board.content.attachments`)."""
 
 
 @value
@@ -83,7 +83,7 @@ class Post:
     :param uncertainty: the error bound of ``received`` in seconds, or None if the clock was never
         synchronised.
     :param chain: the stream's chain hash after this post, 32 bytes (see
-        :mod:`bulletin.core.board.hash_chain`).
+        :mod:`bulletin.core.board.content.hash_chain`).
     :param auth: how the sender was authenticated.
     :param reply: the post that this one replies to: its ``seq`` in a channel, its ``clock`` in a private
         conversation; or 0.

@@ -1,9 +1,9 @@
 """Decides which posts are meant for a user, and who is notified of a post."""
 
+from bulletin.core.board.access.permissions import may_read
 from bulletin.core.board.commands import AuthMethod
-from bulletin.core.board.mentions import is_meant_for
+from bulletin.core.board.handlers.threads import UNFOLLOWED, is_read_in_thread, thread_value
 from bulletin.core.board.model import Post, StreamKind, post_key
-from bulletin.core.board.permissions import may_read
 from bulletin.core.board.settings import (
     FOLLOWING,
     MODERATOR,
@@ -13,13 +13,13 @@ from bulletin.core.board.settings import (
     NOTIFY_NONE,
     OWNER,
     PUSH,
-    READ_MARKER,
+    READ_POSITION,
     ROLE,
     THREADED,
 )
 from bulletin.core.board.settings_store import SettingsStore
 from bulletin.core.board.state_machine import StateMachine
-from bulletin.core.board.threads import UNFOLLOWED, is_read_in_thread, thread_value
+from bulletin.core.board.text.mentions import is_meant_for
 from bulletin.core.value_class import value
 
 
@@ -84,7 +84,7 @@ def recipients(board: StateMachine, post: Post, replied_to: str) -> set[str]:
     return {
         user
         for user in users
-        if user != post.user and (settings.get(READ_MARKER, user, conversation) or 0) < post.seq
+        if user != post.user and (settings.get(READ_POSITION, user, conversation) or 0) < post.seq
     }
 
 

@@ -8,7 +8,7 @@ from typing import Any, Final
 
 import attrs
 
-from bulletin.core.board.validation import CONTROL, check_length, is_blank
+from bulletin.core.board.text.validation import CONTROL, check_length, is_blank
 from bulletin.core.errors import Code, Reason, Refusal, Subject
 from bulletin.core.levels import FIRST_LEVEL
 from bulletin.core.limits import CLOCK_MAX, NAME_BYTES_MAX
@@ -77,7 +77,7 @@ class Audit(Enum):
     REDACTED = auto()
     """Only whether there is a value."""
     BY_HANDLER = auto()
-    """Whatever the handler that changes it passes to :func:`~bulletin.core.board.audit_log.audit`."""
+    """Whatever the handler that changes it passes to :func:`~bulletin.core.board.access.audit_log.audit`."""
     NOTHING = auto()
 
 

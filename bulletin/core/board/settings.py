@@ -1,4 +1,4 @@
-"""The declarations of all settings: passwords, tokens, the access policy, topics, roles, mutes and read markers.
+"""The declarations of all settings: passwords, tokens, the access policy, topics, roles, mutes and read positions.
 
 All settings share one table of the replicated state (:mod:`bulletin.core.board.settings_store`). A value is addressed by the setting's
 name, its ``subject`` and a key (``which``). :mod:`bulletin.core.board.setting_rules` explains the terms of a declaration.
@@ -128,7 +128,7 @@ CHANNEL_POLICY: Final = declare("criar_canais", Scope.BOARD, Key.NONE,
 
 RATE_LIMITED: Final = declare("limite_ritmo", Scope.BOARD, Key.NONE, TRUE,
     Writer.ADMINISTRATOR, Reader.MEMBERS, Audit.VALUE, Ends.NEVER, restricts=False, first_level=19)
-"""See :mod:`bulletin.core.server.rate_limit`."""
+"""See :mod:`bulletin.core.server.admission.rate_limit`."""
 
 RATE_EXEMPT: Final = declare("sem_limite", Scope.BOARD, Key.USER, TRUE,
     Writer.ADMINISTRATOR, Reader.MEMBERS, Audit.VALUE, Ends.WITH_ACCESS, restricts=False, first_level=19)
@@ -150,7 +150,7 @@ BANNED: Final = declare("banido", Scope.BOARD, Key.USER, TRUE,
 
 ERASED: Final = declare("eliminado", Scope.BOARD, Key.USER, INTERNAL,
     Writer.HANDLER, Reader.NOBODY, Audit.BY_HANDLER, Ends.NEVER, restricts=True, first_level=19)
-"""The user is removed for good, and in no list; see :mod:`bulletin.core.board.erasure`."""
+"""The user is removed for good, and in no list; see :mod:`bulletin.core.board.handlers.erasure`."""
 
 REACTION_TIMES: Final = declare("horas_reacoes", Scope.BOARD, Key.NONE, INTERNAL,
     Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.NEVER, restricts=False, first_level=19)
@@ -186,7 +186,7 @@ USER_SHARE: Final = declare("cota_usuarios", Scope.BOARD, Key.NONE, count(10_000
 
 USAGE: Final = declare("uso", Scope.BOARD, Key.OTHER, INTERNAL,
     Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.NEVER, restricts=False)
-"""How much of each share each holder has used; see :mod:`bulletin.core.board.shares`."""
+"""How much of each share each holder has used; see :mod:`bulletin.core.board.access.shares`."""
 
 LINK: Final = declare("link", Scope.BOARD, Key.OTHER, INTERNAL,
     Writer.HANDLER, Reader.NOBODY, Audit.BY_HANDLER, Ends.NEVER, restricts=False)
@@ -309,7 +309,7 @@ PASSWORD: Final = declare("senha", Scope.USER, Key.NONE, INTERNAL,
 
 BOT: Final = declare("robo", Scope.USER, Key.NONE, INTERNAL,
     Writer.HANDLER, Reader.NOBODY, Audit.BY_HANDLER, Ends.NEVER, restricts=False, first_level=19)
-"""The owner of a bot; see :mod:`bulletin.core.board.bots`."""
+"""The owner of a bot; see :mod:`bulletin.core.board.handlers.bots`."""
 
 IMPORTED_USER: Final = declare("origem", Scope.USER, Key.NONE, INTERNAL,
     Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_PASSWORD, restricts=False)
@@ -326,24 +326,24 @@ PUSH: Final = declare("push", Scope.OWN, Key.OTHER, INTERNAL,
 DISPLAY_NAME: Final = declare("apelido", Scope.OWN, Key.NONE, visible_name(Subject.DISPLAY_NAME),
     Writer.NAME, Reader.MEMBERS, Audit.BY_HANDLER, Ends.NEVER, restricts=False)
 
-READ_MARKER: Final = declare("lido", Scope.OWN, Key.OTHER, count(minimum=0),
+READ_POSITION: Final = declare("lido", Scope.OWN, Key.OTHER, count(minimum=0),
     Writer.SELF, Reader.SELF, Audit.NOTHING, Ends.WITH_PASSWORD, restricts=False)
 """The last post that the user has read, in each channel and private conversation."""
 
 READ_GENERATION: Final = declare("lido_geracao", Scope.OWN, Key.OTHER, INTERNAL,
     Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_PASSWORD, restricts=False, first_level=19)
-"""The generation of a read position, unless it is 0; see :mod:`bulletin.core.board.read_positions`."""
+"""The generation of a read position, unless it is 0; see :mod:`bulletin.core.board.handlers.read_positions`."""
 
 NOTIFY: Final = declare("avisos", Scope.OWN, Key.CHANNEL, one_of(NOTIFY_ALL, NOTIFY_MENTIONS, NOTIFY_NONE),
     Writer.NAME, Reader.SELF, Audit.NOTHING, Ends.WITH_CHANNEL | Ends.WITH_PASSWORD, restricts=False)
 
 FOLLOWING: Final = declare("seguindo", Scope.OWN, Key.POST, INTERNAL,
     Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_PASSWORD, restricts=False)
-"""The post after which a thread's replies notify the user; see :mod:`bulletin.core.board.threads`."""
+"""The post after which a thread's replies notify the user; see :mod:`bulletin.core.board.handlers.threads`."""
 
 THREAD_READ: Final = declare("lido_fios", Scope.OWN, Key.POST, INTERNAL,
     Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_PASSWORD, restricts=False)
-"""The last post that the user has read in a thread. It counts where it is above :data:`READ_MARKER`."""
+"""The last post that the user has read in a thread. It counts where it is above :data:`READ_POSITION`."""
 
 # Posts and files
 

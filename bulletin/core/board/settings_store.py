@@ -6,14 +6,13 @@ from typing import Any, Final, NamedTuple
 
 import attrs
 
-from bulletin.core.board.attachments import FileIndex, StoredFile
 from bulletin.core.board.commands import secret_hash
+from bulletin.core.board.content.attachments import FileIndex, StoredFile
+from bulletin.core.board.content.polls import StoredPoll, read_poll
+from bulletin.core.board.content.reaction_index import ReactionIndex
 from bulletin.core.board.model import File, Post, ReactionCounts, StreamHead, post_key, split_post_key
-from bulletin.core.board.names import NameIndex
-from bulletin.core.board.polls import StoredPoll, read_poll
-from bulletin.core.board.reaction_index import ReactionIndex
+from bulletin.core.board.reading.seq_ranges import Ranges, range_of
 from bulletin.core.board.rows import PurgeRow, Row, SettingRow
-from bulletin.core.board.seq_ranges import Ranges, range_of
 from bulletin.core.board.setting_rules import Ends, Key, Scope
 from bulletin.core.board.settings import (
     ADMINISTRATOR,
@@ -49,7 +48,8 @@ from bulletin.core.board.settings import (
     VOTE,
     WEBHOOK,
 )
-from bulletin.core.board.validation import ERASED_NAME
+from bulletin.core.board.text.names import NameIndex
+from bulletin.core.board.text.validation import ERASED_NAME
 
 _EMPTY: Final[Mapping[str, Any]] = {}
 

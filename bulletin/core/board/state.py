@@ -7,14 +7,14 @@ import attrs
 
 from bulletin.core.board.actor import Actor
 from bulletin.core.board.commands import Command
+from bulletin.core.board.content.hash_chain import chain_post, chain_start, text_hash
 from bulletin.core.board.gates import Gate
-from bulletin.core.board.hash_chain import chain_post, chain_start, text_hash
 from bulletin.core.board.model import Post, StreamHead, StreamKind
-from bulletin.core.board.names import NameIndex
 from bulletin.core.board.rows import PostRow, Row, StoredState
 from bulletin.core.board.settings import ERASED, REMOVED
 from bulletin.core.board.settings_store import SettingsStore
 from bulletin.core.board.streams import StreamIndex
+from bulletin.core.board.text.names import NameIndex
 from bulletin.core.errors import Code, Refusal
 
 _CHANNEL: Final = StreamKind.CHANNEL

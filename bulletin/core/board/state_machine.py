@@ -23,21 +23,8 @@ from typing import Any, Final, Self
 
 import msgpack
 
-from bulletin.core.board import (  # noqa: F401 - importing a module declares its commands
-    accounts,
-    bots,
-    bulk_deletion,
-    erasure,
-    group_conversations,
-    imports,
-    level_changes,
-    marks,
-    posts,
-    setting_changes,
-    threads,
-    uploads,
-    webhooks,
-)
+from bulletin.core.board.access.permissions import check_permission, may_read
+from bulletin.core.board.access.shares import count_items
 from bulletin.core.board.actor import Actor
 from bulletin.core.board.command_rules import (
     COMMAND_RULES,
@@ -49,14 +36,27 @@ from bulletin.core.board.command_rules import (
 )
 from bulletin.core.board.commands import NO_FINDINGS, AuthMethod, Command, Findings, decode
 from bulletin.core.board.gates import Gate
+from bulletin.core.board.handlers import (
+    accounts,
+    bots,  # noqa: F401 - importing a module declares its commands
+    bulk_deletion,  # noqa: F401 - importing a module declares its commands
+    erasure,  # noqa: F401 - importing a module declares its commands
+    group_conversations,  # noqa: F401 - importing a module declares its commands
+    imports,  # noqa: F401 - importing a module declares its commands
+    level_changes,  # noqa: F401 - importing a module declares its commands
+    marks,  # noqa: F401 - importing a module declares its commands
+    posts,
+    setting_changes,  # noqa: F401 - importing a module declares its commands
+    threads,  # noqa: F401 - importing a module declares its commands
+    uploads,  # noqa: F401 - importing a module declares its commands
+    webhooks,  # noqa: F401 - importing a module declares its commands
+)
 from bulletin.core.board.legacy_mentions import freeze_names
 from bulletin.core.board.model import Post, StreamKind
 from bulletin.core.board.outcome import Answer, Outcome
-from bulletin.core.board.permissions import check_permission, may_read
 from bulletin.core.board.retries import Retries
 from bulletin.core.board.rows import AppliedState, EditRow, PurgeRow, Row, SettingRow, StoredState, WriteBatch
 from bulletin.core.board.settings import FROZEN_STREAMS, INVITE_ONLY, TOKEN
-from bulletin.core.board.shares import count_items
 from bulletin.core.board.state import BoardState
 from bulletin.core.errors import CODE_BY_WIRE_NAME, Code, Refusal
 from bulletin.core.limits import DEDUP_WINDOW_OPERATIONS

@@ -3,7 +3,7 @@
 A user's stream is their inbox. Users and channels share one namespace, because a stream's name is also its publication topic.
 
 Each stream takes about half a KiB of memory, and 120 bytes more if its name has capitals. So the default limits of 100,000
-users and 10,000 channels need at most about 70 MiB, and the index of names (:mod:`bulletin.core.board.names`) 40 MiB more.
+users and 10,000 channels need at most about 70 MiB, and the index of names (:mod:`bulletin.core.board.text.names`) 40 MiB more.
 """
 
 from array import array
@@ -12,11 +12,11 @@ from collections.abc import Collection, Iterable, Iterator
 from operator import attrgetter
 from typing import Final
 
-from bulletin.core.board.history import take_within_size
 from bulletin.core.board.model import StreamHead, StreamKind
-from bulletin.core.board.names import NameIndex
+from bulletin.core.board.reading.history import take_within_size
 from bulletin.core.board.rows import StreamRow
-from bulletin.core.board.validation import visible_form
+from bulletin.core.board.text.names import NameIndex
+from bulletin.core.board.text.validation import visible_form
 from bulletin.core.limits import FILES_MAX
 
 NAME_OVERHEAD_BYTES: Final = 3

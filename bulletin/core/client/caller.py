@@ -13,8 +13,8 @@ import attrs
 from bulletin.core.clocks import Instant, LamportClock
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.levels import FIRST_LEVEL
-from bulletin.core.wire import replies, requests
-from bulletin.core.wire.requests import OPERATIONS_BY_NAME, Query, Write
+from bulletin.core.wire import replies, request_codec
+from bulletin.core.wire.operations import OPERATIONS_BY_NAME, Query, Write
 
 TICK_SECONDS: Final = 0.05
 """The interval at which :meth:`Caller.tick` must be called."""
@@ -200,11 +200,11 @@ class Caller:
         id_ = self.next_id() if id is None else id
         token = self.token if token is None else token
         now = self._now()
-        body = requests.write(request, clock=self.clock.tick(), timestamp=now.wall, id=id_, token=token)
+        body = request_codec.write(request, clock=self.clock.tick(), timestamp=now.wall, id=id_, token=token)
         is_read = isinstance(request, Query)
         if refusal is None and (self._reads if is_read else len(self._calls) - self._reads) >= CALLS_MAX:
             refusal = Refusal(Code.OVERLOADED)
-        validated = refusal or requests.read(body).request
+        validated = refusal or request_codec.read(body).request
         if isinstance(validated, Refusal):
             callback(FinishedCall(validated))
             return
@@ -230,7 +230,7 @@ class Caller:
         outcome = reply.result
         self._note_backlog(broker, call, outcome)
         if not isinstance(outcome, Refusal):
-            if OPERATIONS_BY_NAME.get(reply.header.name) is not requests.operation_of(call.request):
+            if OPERATIONS_BY_NAME.get(reply.header.name) is not request_codec.operation_of(call.request):
                 return
         elif outcome.retry_after is not None:
             call.in_doubt |= not outcome.definite
@@ -346,5 +346,5 @@ def _is_unknown_to_old_server(request: Write | Query, outcome: replies.Result | 
             outcome.code is Code.UNKNOWN_OPERATION
             or (outcome.field == "ajuste" and outcome.reason is Reason.UNKNOWN_VALUE)
         )
-        and requests.first_level_of(request) > FIRST_LEVEL
+        and request_codec.first_level_of(request) > FIRST_LEVEL
     )

@@ -4,7 +4,7 @@ import re
 import unicodedata
 from typing import Final
 
-from bulletin.core.board.validation import BLANK_CHARACTERS
+from bulletin.core.board.text.validation import BLANK_CHARACTERS
 
 _SURROUNDING_BLANKS: Final = re.compile(rf"\A[{BLANK_CHARACTERS}]+|[{BLANK_CHARACTERS}]+\Z")
 

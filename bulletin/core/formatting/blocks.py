@@ -6,7 +6,7 @@ from enum import StrEnum
 from itertools import groupby
 from typing import Final
 
-from bulletin.core.board.indentation import LINE_BREAK, LIST_MARK, is_preformatted
+from bulletin.core.board.text.indentation import LINE_BREAK, LIST_MARK, is_preformatted
 from bulletin.core.value_class import value
 
 FENCE: Final = "```"

@@ -3,7 +3,7 @@
 import re
 from typing import Final
 
-from bulletin.core.board.mentions import UNSPACED
+from bulletin.core.board.text.mentions import UNSPACED
 
 STYLES: Final = {"*": "bold", "**": "bold", "_": "italic", "~~": "struck"}
 """The style that each mark stands for."""

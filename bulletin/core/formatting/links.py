@@ -5,7 +5,7 @@ import unicodedata
 from string import ascii_letters, digits
 from typing import Final
 
-from bulletin.core.board.validation import NORMALIZED_CHARACTERS_MAX, visible_form
+from bulletin.core.board.text.validation import NORMALIZED_CHARACTERS_MAX, visible_form
 
 URL_START: Final = re.compile(r"https?://|(?<![a-z0-9_])www\.(?=[^\W_])", re.IGNORECASE)
 

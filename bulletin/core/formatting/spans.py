@@ -7,7 +7,7 @@ from typing import Final
 
 import attrs
 
-from bulletin.core.board.mentions import UNSPACED
+from bulletin.core.board.text.mentions import UNSPACED
 from bulletin.core.formatting.blocks import FENCE, Block, Kind
 from bulletin.core.formatting.emphasis import STYLES, WORD, ends_in_italics, find_marks
 from bulletin.core.formatting.links import (

@@ -2,24 +2,18 @@
 
 ::
 
-    server, replica, context            inputs and turns; applying and storing the log; what they share
-    settings, interfaces                the configuration; what the host process provides
-    router, requests, request_steps     a request from its arrival to its reply
-    proposals, similar_names            writes: batching into log entries; the check of new names
-    reads, queries                      reads: when they may be answered; their permissions and results
-    group_queries, search_filters       reads of people, links, pins, threads and mentions; ``from:`` and ``in:``
-    import_queries                      reads of what an import has created so far
-    read_access                         how a query declares who may ask it; the checks that reads share
-    login, passwords, key_derivation    password logins and tokens
-    brokers, publisher, peers           traffic with the brokers, the proxies and the other servers
-    reference_client, clock_sync        traffic with the reference
-    bootstrap, identity                 joining a board; the check of the data directory
-    membership, addresses               the members, and where they are
-    snapshot_transfer, digests          catching up from a snapshot; detecting diverged data
-    blobs/, blob_census, file_requests  the contents of files, which are replicated outside the log
-    push/                               Web Push notifications
-    retention, disk_space               removing old posts; refusing writes on a full disk
-    status, notices, counters           readiness, log messages and metrics
+    server, replica, context    inputs and turns; applying and storing the log; what they share
+    settings, interfaces        the configuration; what the host process provides
+    router, request*            a request from its arrival to its reply
+    retention, upgrades         the leader's background jobs
+    blobs/                      the contents of attachments, which are replicated outside the log
+    feed/, push/                the change feed for pages; Web Push notifications
+    reading/                    schedules reads, checks their permissions and resolves them
+    writing/                    prepares commands, proposes them and publishes their results
+    auth/                       passwords, tokens and the throttle against guessing
+    admission/                  admission control: rate limits, disk space and board-wide limits
+    cluster/                    peers and brokers: bootstrap, membership, snapshots and clocks
+    reporting/                  log messages, traces and the counters behind the metrics
 
 Pitfalls:
 

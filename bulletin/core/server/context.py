@@ -6,16 +6,16 @@ from typing import TYPE_CHECKING, Any
 import attrs
 
 from bulletin.core.clocks import Instant, LamportClock
-from bulletin.core.server.addresses import Addresses
-from bulletin.core.server.brokers import Brokers
-from bulletin.core.server.counters import ServerCounters
-from bulletin.core.server.disk_space import DiskSpace
-from bulletin.core.server.notices import Notices
-from bulletin.core.server.proposals import Proposals
-from bulletin.core.server.publisher import Publisher
+from bulletin.core.server.admission.disk_space import DiskSpace
+from bulletin.core.server.cluster.addresses import Addresses
+from bulletin.core.server.cluster.brokers import Brokers
+from bulletin.core.server.reporting.counters import ServerCounters
+from bulletin.core.server.reporting.notices import Notices
+from bulletin.core.server.reporting.trace import Trace
 from bulletin.core.server.request_steps import Request
 from bulletin.core.server.settings import ServerSettings
-from bulletin.core.server.trace import Trace
+from bulletin.core.server.writing.proposals import Proposals
+from bulletin.core.server.writing.publisher import Publisher
 from bulletin.core.store.interface import Store
 
 if TYPE_CHECKING:

@@ -5,9 +5,9 @@ from collections.abc import Callable
 
 import attrs
 
-from bulletin.core.board.attachments import blob_hash, referenced_hash, references_to, split_pieces
 from bulletin.core.board.commands import Findings
-from bulletin.core.board.uploads import UPLOAD, UploadPiece
+from bulletin.core.board.content.attachments import blob_hash, referenced_hash, references_to, split_pieces
+from bulletin.core.board.handlers.uploads import UPLOAD, UploadPiece
 from bulletin.core.clocks import Instant
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.server.request_steps import Propose, Read, Request, Step

@@ -5,8 +5,8 @@ from typing import Final
 import attrs
 
 from bulletin.core.clocks import CorrectedClock, Instant
-from bulletin.core.server.bootstrap import Bootstrap
-from bulletin.core.server.clock_sync import ClockSync
+from bulletin.core.server.cluster.bootstrap import Bootstrap
+from bulletin.core.server.cluster.clock_sync import ClockSync
 from bulletin.core.server.context import ServerContext
 from bulletin.core.server.interfaces import ServerTransport
 from bulletin.core.server.replica import Replica

@@ -9,8 +9,8 @@ from math import inf
 from typing import TYPE_CHECKING, Final
 
 from bulletin.core.board.outcome import Outcome
+from bulletin.core.board.reading.search import SearchQuery
 from bulletin.core.board.rows import WriteBatch
-from bulletin.core.board.search import SearchQuery
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.clocks import Instant
 from bulletin.core.limits import (
@@ -27,20 +27,20 @@ from bulletin.core.log.interface import (
 )
 from bulletin.core.log.membership import RECOVERED_EPOCH, Membership
 from bulletin.core.raft.node import Node
-from bulletin.core.server.context import ServerContext
-from bulletin.core.server.digests import DIGEST_INTERVAL_ENTRIES
-from bulletin.core.server.feed.journal import Journal
-from bulletin.core.server.interfaces import ServerTransport
-from bulletin.core.server.membership import MembershipManager, describe_changes
-from bulletin.core.server.peers import Peers
-from bulletin.core.server.placement import MachineLayout
-from bulletin.core.server.reads import Reads
-from bulletin.core.server.snapshot_transfer import (
+from bulletin.core.server.cluster.digests import DIGEST_INTERVAL_ENTRIES
+from bulletin.core.server.cluster.membership import MembershipManager, describe_changes
+from bulletin.core.server.cluster.peers import Peers
+from bulletin.core.server.cluster.placement import MachineLayout
+from bulletin.core.server.cluster.snapshot_transfer import (
     SnapshotReceiver,
     SnapshotSender,
     TransferContext,
 )
-from bulletin.core.server.table_barriers import TableBarriers
+from bulletin.core.server.context import ServerContext
+from bulletin.core.server.feed.journal import Journal
+from bulletin.core.server.interfaces import ServerTransport
+from bulletin.core.server.reading.reads import Reads
+from bulletin.core.server.reading.table_barriers import TableBarriers
 from bulletin.core.store.interface import OpenedStore
 
 if TYPE_CHECKING:

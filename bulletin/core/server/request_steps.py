@@ -9,18 +9,14 @@ import attrs
 from bulletin.core.board.commands import (
     AuthMethod,
 )
-from bulletin.core.board.search import SearchQuery
+from bulletin.core.board.reading.search import SearchQuery
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.value_class import value
 from bulletin.core.wire.envelope import Dialect, Encoding, Header
+from bulletin.core.wire.operations import Query, ReadLevel, Write
 from bulletin.core.wire.replies import Result
-from bulletin.core.wire.requests import (
-    DecodedRequest,
-    Query,
-    ReadLevel,
-    SetSetting,
-    Write,
-)
+from bulletin.core.wire.request_codec import DecodedRequest
+from bulletin.core.wire.requests import SetSetting
 
 T = TypeVar("T")
 
@@ -47,7 +43,7 @@ class LoginLane(Enum):
 
 @attrs.frozen
 class Derive(Step[bytes]):
-    """A step that derives the key of a password (see :mod:`bulletin.core.server.passwords`)."""
+    """A step that derives the key of a password (see :mod:`bulletin.core.server.auth.passwords`)."""
 
     password: str
     salt: bytes

@@ -14,8 +14,7 @@ from typing import Any, Final
 
 import attrs
 
-from bulletin.core.board.accounts import LOGIN
-from bulletin.core.board.bulk_deletion import DELETE_RECENT
+from bulletin.core.board.access.permissions import check_permission, closures_of, may_read
 from bulletin.core.board.command_rules import POST, Draft, stream_kind_of
 from bulletin.core.board.commands import (
     NO_FINDINGS,
@@ -27,48 +26,43 @@ from bulletin.core.board.commands import (
     encode,
     token_id,
 )
-from bulletin.core.board.confusables import load_prototypes
 from bulletin.core.board.dedup import content_hash, hash_request
 from bulletin.core.board.gates import REVISION_OF_LEVEL, Gate
-from bulletin.core.board.mentions import find_mentions
+from bulletin.core.board.handlers.accounts import LOGIN
+from bulletin.core.board.handlers.bulk_deletion import DELETE_RECENT
+from bulletin.core.board.handlers.posts import EDIT, PUBLISH
+from bulletin.core.board.handlers.setting_changes import draft_change
+from bulletin.core.board.handlers.uploads import UPLOAD
 from bulletin.core.board.model import StreamKind
-from bulletin.core.board.permissions import check_permission, closures_of, may_read
-from bulletin.core.board.posts import EDIT, PUBLISH
-from bulletin.core.board.setting_changes import draft_change
 from bulletin.core.board.settings import ANNOUNCEMENTS, BOT, BOTS_RESERVED, OPEN, PRIVATE, PUSH, TITLE
 from bulletin.core.board.state_machine import StateMachine
-from bulletin.core.board.uploads import UPLOAD
+from bulletin.core.board.text.confusables import load_prototypes
+from bulletin.core.board.text.mentions import find_mentions
 from bulletin.core.clocks import CorrectedClock, Instant, LamportClock
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.levels import NEWEST_LEVEL
+from bulletin.core.server.auth.login import PasswordLogins
+from bulletin.core.server.auth.passwords import SALT_BYTES
 from bulletin.core.server.feed.journal import Journal
 from bulletin.core.server.feed.query import list_changes
 from bulletin.core.server.feed.updates import list_updates
 from bulletin.core.server.file_requests import download, upload
-from bulletin.core.server.login import PasswordLogins
-from bulletin.core.server.passwords import SALT_BYTES
-from bulletin.core.server.post_inspection import PostInspector, find_recent_posts, inspect_reply
-from bulletin.core.server.publisher import Publisher
-from bulletin.core.server.read_access import check_administrator
+from bulletin.core.server.reading.read_access import check_administrator
+from bulletin.core.server.reporting.trace import Trace
 from bulletin.core.server.request_steps import CATCH_UP, Propose, Read, Request, Step
 from bulletin.core.server.similar_names import check_new_names, check_shown_name
-from bulletin.core.server.trace import Trace
+from bulletin.core.server.writing.post_inspection import PostInspector, find_recent_posts, inspect_reply
+from bulletin.core.server.writing.publisher import Publisher
 from bulletin.core.wire import broker as wire
 from bulletin.core.wire.bot_requests import ListUpdates
+from bulletin.core.wire.channel_requests import PinPost
 from bulletin.core.wire.feed import ListChanges
-from bulletin.core.wire.group_requests import DeleteRecent, LinkLogin, PinPost, SubscribePush
+from bulletin.core.wire.operations import Query, Write
+from bulletin.core.wire.people_requests import DeleteRecent, LinkLogin
+from bulletin.core.wire.push_requests import SubscribePush
 from bulletin.core.wire.replies import Noted, Result, refuse, write
-from bulletin.core.wire.requests import (
-    Download,
-    PasswordLogin,
-    Present,
-    PublishByWebhook,
-    Query,
-    Upload,
-    Write,
-    first_level_of,
-    read,
-)
+from bulletin.core.wire.request_codec import first_level_of, read
+from bulletin.core.wire.requests import Download, PasswordLogin, Present, PublishByWebhook, Upload
 from bulletin.core.wire.traffic_requests import BusiestAccounts, ListBusiest
 
 REQUEST_TIMEOUT_SECONDS: Final = 3.0

@@ -6,18 +6,19 @@ The leader decides what to remove. Its commands go through the log, so all serve
 from typing import Final
 
 from bulletin.core.board.command_rules import Draft
-from bulletin.core.board.history import HistoryPage, PageQuery
+from bulletin.core.board.handlers.setting_changes import draft_change
 from bulletin.core.board.model import StreamKind
-from bulletin.core.board.setting_changes import draft_change
+from bulletin.core.board.reading.history import HistoryPage, PageQuery
 from bulletin.core.board.settings import FILE, KEEP_DAYS, KEEP_POSTS, PURGED
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.clocks import CorrectedClock, Instant
 from bulletin.core.limits import PAGE_POSTS_MAX
-from bulletin.core.server.login import DAY
+from bulletin.core.server.auth.login import DAY
 from bulletin.core.server.request_steps import Read, Request, internal_request
 from bulletin.core.server.requests import Requests
+from bulletin.core.wire.operations import ReadLevel
 from bulletin.core.wire.replies import Noted, Result
-from bulletin.core.wire.requests import History, ReadLevel
+from bulletin.core.wire.requests import History
 
 SCAN_INTERVAL_SECONDS: Final = 5.0
 """The pause between two scans of all channels."""

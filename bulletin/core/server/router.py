@@ -10,29 +10,25 @@ from bulletin.core.board.commands import AuthMethod
 from bulletin.core.board.settings import RATE_LIMITED
 from bulletin.core.clocks import Instant
 from bulletin.core.errors import Code, Reason, Refusal
+from bulletin.core.server.admission.cleanup import full_disk_refusal, reserve_share
+from bulletin.core.server.admission.rate_limit import RateLimit
+from bulletin.core.server.admission.traffic import HANDOVER_LEVEL, Traffic, sender_of
+from bulletin.core.server.auth.key_derivation import DerivationQueue
+from bulletin.core.server.auth.passwords import DeriveKey
 from bulletin.core.server.blobs.claim import UseBlobs
 from bulletin.core.server.blobs.service import BlobService
-from bulletin.core.server.cleanup import full_disk_refusal, reserve_share
-from bulletin.core.server.clock_sync import ClockSync
+from bulletin.core.server.cluster.clock_sync import ClockSync
 from bulletin.core.server.context import ServerContext
 from bulletin.core.server.file_requests import LoadBlobs, ReplicateBlobs
-from bulletin.core.server.key_derivation import DerivationQueue
-from bulletin.core.server.passwords import DeriveKey
 from bulletin.core.server.push.operations import AwaitPushService
-from bulletin.core.server.rate_limit import RateLimit
 from bulletin.core.server.replica import Replica
 from bulletin.core.server.request_steps import Derive, Propose, Read, Request
 from bulletin.core.server.requests import Requests
-from bulletin.core.server.traffic import HANDOVER_LEVEL, Traffic, sender_of
 from bulletin.core.wire import broker as broker_wire
+from bulletin.core.wire.operations import Query, ReadLevel, Write
 from bulletin.core.wire.peers import AdminRequest, ForwardedReplies, ForwardedRequests, TrafficHandover
 from bulletin.core.wire.replies import Result
-from bulletin.core.wire.requests import (
-    Query,
-    ReadLevel,
-    Write,
-    read as read_request,
-)
+from bulletin.core.wire.request_codec import read as read_request
 
 NO_LEADER_TIMEOUT_SECONDS: Final = 1.5
 """Requests that need a leader are refused after this long without one. An election takes less."""

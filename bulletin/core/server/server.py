@@ -25,33 +25,38 @@ from bulletin.core.log.membership import Member, Membership
 from bulletin.core.log.messages import LogMessage
 from bulletin.core.raft.divergence import Diverged, Forked
 from bulletin.core.raft.write_ahead_log import LogDamaged
-from bulletin.core.server.addresses import Addresses
+from bulletin.core.server.admission.disk_space import DiskSpace
+from bulletin.core.server.auth.passwords import DeriveKey, derive_at_once
 from bulletin.core.server.blobs.service import BlobService
-from bulletin.core.server.bootstrap import Bootstrap
-from bulletin.core.server.brokers import PAUSE_TIMEOUT_SECONDS, Brokers
-from bulletin.core.server.clock_sync import ClockSync
+from bulletin.core.server.cluster.addresses import Addresses
+from bulletin.core.server.cluster.bootstrap import Bootstrap
+from bulletin.core.server.cluster.brokers import PAUSE_TIMEOUT_SECONDS, Brokers
+from bulletin.core.server.cluster.clock_sync import ClockSync
+from bulletin.core.server.cluster.membership_messages import (
+    Answer,
+    Question,
+    VoterChangeOutcome,
+    VoterChangeReply,
+)
+from bulletin.core.server.cluster.placement import MachineLayout
 from bulletin.core.server.context import ServerContext
-from bulletin.core.server.counters import ServerCounters
-from bulletin.core.server.disk_space import DiskSpace
 from bulletin.core.server.interfaces import OperatorLog, ServerTransport
-from bulletin.core.server.membership_messages import Answer, Question, VoterChangeOutcome, VoterChangeReply
-from bulletin.core.server.notices import Notices
-from bulletin.core.server.passwords import DeriveKey, derive_at_once
-from bulletin.core.server.placement import MachineLayout
-from bulletin.core.server.proposals import Proposals
-from bulletin.core.server.publisher import Publisher
 from bulletin.core.server.push.gateway import PushGateway
 from bulletin.core.server.push.pusher import Pusher
 from bulletin.core.server.reference_client import ReferenceClient
 from bulletin.core.server.replica import Replica
+from bulletin.core.server.reporting.counters import ServerCounters
+from bulletin.core.server.reporting.notices import Notices
+from bulletin.core.server.reporting.trace import Trace
 from bulletin.core.server.request_steps import Request
 from bulletin.core.server.requests import Requests
 from bulletin.core.server.retention import Retention
 from bulletin.core.server.router import RequestRouter
 from bulletin.core.server.settings import JOIN_ONLY, ServerSettings
 from bulletin.core.server.status import STALE_DATA_DIRECTORY, ServerStatus, describe_fork
-from bulletin.core.server.trace import Trace
 from bulletin.core.server.upgrades import Upgrades
+from bulletin.core.server.writing.proposals import Proposals
+from bulletin.core.server.writing.publisher import Publisher
 from bulletin.core.store.errors import StoreError
 from bulletin.core.store.interface import OpenedStore, Store
 from bulletin.core.wire import broker as broker_wire, peers as peer_wire, reference as reference_wire
@@ -68,9 +73,7 @@ from bulletin.core.wire.peers import (
     SnapshotRequest,
     TrafficHandover,
 )
-from bulletin.core.wire.requests import (
-    starts_like_write,
-)
+from bulletin.core.wire.request_codec import starts_like_write
 
 if TYPE_CHECKING:
     from random import Random

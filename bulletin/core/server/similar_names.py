@@ -5,24 +5,25 @@ from typing import Final
 
 import attrs
 
-from bulletin.core.board.chosen_text import (
+from bulletin.core.board.model import StreamKind
+from bulletin.core.board.setting_rules import Key
+from bulletin.core.board.settings import ADMINISTRATOR, BOARD_NAME, DISPLAY_NAME, RULES, TITLE, TOPIC
+from bulletin.core.board.state_machine import StateMachine
+from bulletin.core.board.text.chosen_text import (
     check_label,
     check_name,
     claims_authority,
     is_board_voice,
     is_emoji,
 )
-from bulletin.core.board.confusables import skeleton
-from bulletin.core.board.lookalikes import COMPARED_NAMES_MAX, Named, imitates
-from bulletin.core.board.model import StreamKind
-from bulletin.core.board.names import EVERYONE_NAMES
-from bulletin.core.board.setting_rules import Key
-from bulletin.core.board.settings import ADMINISTRATOR, BOARD_NAME, DISPLAY_NAME, RULES, TITLE, TOPIC
-from bulletin.core.board.state_machine import StateMachine
-from bulletin.core.board.validation import visible_form
+from bulletin.core.board.text.confusables import skeleton
+from bulletin.core.board.text.lookalikes import COMPARED_NAMES_MAX, Named, imitates
+from bulletin.core.board.text.names import EVERYONE_NAMES
+from bulletin.core.board.text.validation import visible_form
 from bulletin.core.errors import Code, Reason, Refusal, Subject
 from bulletin.core.wire.bot_requests import AddBot
-from bulletin.core.wire.group_requests import CreateLink, LinkLogin, SetUp
+from bulletin.core.wire.operations import Write
+from bulletin.core.wire.people_requests import CreateLink, LinkLogin, SetUp
 from bulletin.core.wire.poll_requests import CastVote, CreatePoll
 from bulletin.core.wire.requests import (
     CreateChannel,
@@ -33,7 +34,6 @@ from bulletin.core.wire.requests import (
     React,
     Send,
     SetSetting,
-    Write,
 )
 from bulletin.core.wire.thread_requests import MarkThread
 

@@ -6,13 +6,13 @@ from bulletin.core.board.settings import POLICY
 from bulletin.core.clocks import Instant
 from bulletin.core.errors import N_, Reason
 from bulletin.core.log.membership import BOOTSTRAP_INDEX
-from bulletin.core.server.bootstrap import REFUSED, Bootstrap
-from bulletin.core.server.clock_sync import ClockSync
-from bulletin.core.server.context import ServerContext
-from bulletin.core.server.replica import BACKLOG_BYTES_MAX, Replica
-from bulletin.core.server.snapshot_transfer import (
+from bulletin.core.server.cluster.bootstrap import REFUSED, Bootstrap
+from bulletin.core.server.cluster.clock_sync import ClockSync
+from bulletin.core.server.cluster.snapshot_transfer import (
     INSTALLING,
 )
+from bulletin.core.server.context import ServerContext
+from bulletin.core.server.replica import BACKLOG_BYTES_MAX, Replica
 from bulletin.core.wire import reference as reference_wire
 
 if TYPE_CHECKING:

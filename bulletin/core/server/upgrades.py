@@ -8,7 +8,7 @@ from collections.abc import Iterable
 from math import inf
 from typing import Final
 
-from bulletin.core.board.level_changes import RAISE_LEVEL, NewLevel
+from bulletin.core.board.handlers.level_changes import RAISE_LEVEL, NewLevel
 from bulletin.core.clocks import Instant
 from bulletin.core.server.context import ServerContext
 from bulletin.core.server.replica import Replica

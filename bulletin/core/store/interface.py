@@ -9,9 +9,9 @@ from typing import Final, Protocol
 
 import attrs
 
-from bulletin.core.board.history import HistoryPage, PageQuery
+from bulletin.core.board.reading.history import HistoryPage, PageQuery
+from bulletin.core.board.reading.search import SearchQuery
 from bulletin.core.board.rows import StoredState, WriteBatch
-from bulletin.core.board.search import SearchQuery
 from bulletin.core.log.membership import BootstrapDocument
 from bulletin.core.raft.write_ahead_log import WriteAheadLog
 from bulletin.core.store.blobs import BlobStore, BlobUsers

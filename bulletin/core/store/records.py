@@ -19,10 +19,10 @@ from typing import Any, Final, TypeVar
 import attrs
 import msgpack
 
-from bulletin.core.board.attachments import blob_hash, referenced_hash, references_to
 from bulletin.core.board.commands import AuthMethod
+from bulletin.core.board.content.attachments import blob_hash, referenced_hash, references_to
+from bulletin.core.board.content.hash_chain import HASH_BYTES as TEXT_HASH_BYTES, chain_start, text_hash
 from bulletin.core.board.dedup import operation_count
-from bulletin.core.board.hash_chain import HASH_BYTES as TEXT_HASH_BYTES, chain_start, text_hash
 from bulletin.core.board.model import Post, StreamHead, StreamKind
 from bulletin.core.board.rows import AppliedState, OperationBlock, SessionsRow, SettingRow, StreamRow
 from bulletin.core.levels import FIRST_LEVEL

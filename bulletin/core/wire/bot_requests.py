@@ -3,19 +3,21 @@
 import re
 from typing import Annotated, Final
 
-from bulletin.core.board import bots, validation
 from bulletin.core.board.command_rules import Draft
 from bulletin.core.board.commands import token_id
+from bulletin.core.board.handlers import bots
+from bulletin.core.board.text import validation
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.limits import PAGE_POSTS_MAX
 from bulletin.core.value_class import value
 from bulletin.core.wire import budgets
 from bulletin.core.wire.fields import FLAG, Field, string
-from bulletin.core.wire.group_replies import objects_field
+from bulletin.core.wire.operations import Query, Write, operation
+from bulletin.core.wire.people_replies import objects_field
 from bulletin.core.wire.publications import Published
 from bulletin.core.wire.replies import MORE, POSTS, Noted, Reply
 from bulletin.core.wire.request_fields import OPTIONAL_USER, number_field
-from bulletin.core.wire.requests import NEW_KEY, Query, Write, operation
+from bulletin.core.wire.requests import NEW_KEY
 
 _CURSOR: Final = re.compile("[0-9a-f]{1,32}-[0-9]{1,19}")
 

@@ -7,7 +7,7 @@ from typing import Annotated, Any, Final, NamedTuple, TypeVar
 
 import attrs
 
-from bulletin.core.board.validation import Text
+from bulletin.core.board.text.validation import Text
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.limits import BATCH_BYTES_MAX, CLOCK_MAX, NAME_BYTES_MAX
 from bulletin.core.value_class import value

@@ -7,11 +7,11 @@ is translated only under an English name that older versions did not send.
 from collections.abc import Mapping
 from typing import Any, Final
 
-from bulletin.core.board.search import FilterProblem
+from bulletin.core.board.reading.search import FilterProblem
 from bulletin.core.errors import CODE_BY_WIRE_NAME, REASON_BY_WIRE_NAME, SUBJECT_BY_WIRE_NAME
 from bulletin.core.wire.fields import Field
-from bulletin.core.wire.group_replies import ENGLISH_POLICIES
-from bulletin.core.wire.requests import OPERATIONS_BY_NAME
+from bulletin.core.wire.operations import OPERATIONS_BY_NAME
+from bulletin.core.wire.people_replies import ENGLISH_POLICIES
 
 NAMES_HEADER: Final = "Bulletin-Names"
 WIRE_NAMES: Final = "wire"

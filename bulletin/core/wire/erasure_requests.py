@@ -2,19 +2,20 @@
 
 from typing import Annotated, Final
 
-from bulletin.core.board import erasure, validation
-from bulletin.core.board.bulk_deletion import BATCH_POSTS
 from bulletin.core.board.command_rules import Draft
+from bulletin.core.board.handlers import erasure
+from bulletin.core.board.handlers.bulk_deletion import BATCH_POSTS
 from bulletin.core.board.outcome import Answer
+from bulletin.core.board.text import validation
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.limits import CLOCK_MAX
 from bulletin.core.value_class import value
 from bulletin.core.wire import budgets
 from bulletin.core.wire.fields import Field, Integer, of_type
-from bulletin.core.wire.group_replies import PostsDeleted
+from bulletin.core.wire.operations import Query, Write, operation
+from bulletin.core.wire.people_replies import PostsDeleted
 from bulletin.core.wire.replies import Noted, PublishedPage, Reply
 from bulletin.core.wire.request_fields import OPTIONAL_USER, number_field
-from bulletin.core.wire.requests import Query, Write, operation
 
 _AUTHOR: Final = Field("qual which", validation.name)
 _CURSOR: Final = number_field("cursor", 0, 2**63 - 1, 0)
@@ -58,7 +59,7 @@ class AuditExport(Write):
 @operation("eliminar usuario", "erase_user", result=PostsDeleted, budget=budgets.ERASURE, first_level=19)
 @value
 class EraseUser(Write):
-    """A request for the next step of a user's erasure; see :mod:`bulletin.core.board.erasure`."""
+    """A request for the next step of a user's erasure; see :mod:`bulletin.core.board.handlers.erasure`."""
 
     user: Annotated[str, OPTIONAL_USER]
     author: Annotated[str, _AUTHOR]

@@ -3,15 +3,15 @@
 import re
 from typing import Annotated, Any, Final
 
-from bulletin.core.board import validation
+from bulletin.core.board.text import validation
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.limits import KIB
 from bulletin.core.value_class import value
 from bulletin.core.wire import budgets
 from bulletin.core.wire.fields import FLAG, Field, Integer, list_of, object_of, of_type, string, to_fields
+from bulletin.core.wire.operations import Query, operation
 from bulletin.core.wire.replies import Reply
 from bulletin.core.wire.request_fields import OPTIONAL_USER, is_true, number_field
-from bulletin.core.wire.requests import Query, operation
 
 LISTENERS_MAX: Final = 5000
 """The maximum number of listeners in one request."""

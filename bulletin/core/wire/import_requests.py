@@ -1,4 +1,4 @@
-"""The requests of ``bulletin import``, which only a server's control socket accepts (see :mod:`bulletin.core.board.imports`).
+"""The requests of ``bulletin import``, which only a server's control socket accepts (see :mod:`bulletin.core.board.handlers.imports`).
 
 Importing this module adds them to the table of operations in :mod:`bulletin.core.wire.requests`.
 """
@@ -7,19 +7,21 @@ from typing import Annotated, Final
 
 import attrs
 
-from bulletin.core.board import imports, validation
 from bulletin.core.board.command_rules import Draft
+from bulletin.core.board.content.reactions import EMOJIS_MAX
+from bulletin.core.board.handlers import imports
 from bulletin.core.board.model import Reactions
-from bulletin.core.board.reactions import EMOJIS_MAX
 from bulletin.core.board.settings import TOPIC_BYTES_MAX
+from bulletin.core.board.text import validation
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.limits import CLOCK_MAX
 from bulletin.core.value_class import value
 from bulletin.core.wire import budgets
 from bulletin.core.wire.fields import Field, Integer, list_of, of_type, string
+from bulletin.core.wire.operations import Query, Write, operation
 from bulletin.core.wire.replies import Noted, Reply
 from bulletin.core.wire.request_fields import CHANNEL, OPTIONAL_USER, USER, is_true, number_field
-from bulletin.core.wire.requests import FILES, MESSAGE, Attachment, Query, Write, operation, valid_emoji
+from bulletin.core.wire.requests import FILES, MESSAGE, Attachment, valid_emoji
 
 _NAMES: Final = list_of(validation.name)
 _SOURCE: Final = Field("origem source", validation.operation_id)

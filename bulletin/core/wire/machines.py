@@ -6,7 +6,7 @@ request by its exact bytes, because it does not decode requests.
 
 from typing import Annotated, Final, TypeVar
 
-from bulletin.core.board.validation import Text
+from bulletin.core.board.text.validation import Text
 from bulletin.core.codec import pack, unpack
 from bulletin.core.limits import ENDPOINT_BYTES_MAX, KIB, MEMBERS_MAX, NAME_BYTES_MAX
 from bulletin.core.value_class import value

@@ -9,7 +9,7 @@ from typing import Any, Final, get_origin
 import attrs
 import msgpack
 
-from bulletin.core.board.hash_chain import HASH_BYTES
+from bulletin.core.board.content.hash_chain import HASH_BYTES
 from bulletin.core.codec import pack
 from bulletin.core.limits import CLOCK_MAX, PIECE_BYTES
 from bulletin.core.log import messages

@@ -2,23 +2,25 @@
 
 from typing import Annotated, Final
 
-from bulletin.core.board import marks, posts, validation
 from bulletin.core.board.command_rules import Draft
-from bulletin.core.board.polls import (
+from bulletin.core.board.content.polls import (
     OPTION_BYTES_MAX,
     OPTIONS_MAX,
     OPTIONS_MIN,
     QUESTION_BYTES_MAX,
     poll_text,
 )
+from bulletin.core.board.handlers import marks, posts
+from bulletin.core.board.text import validation
 from bulletin.core.errors import Code, Reason, Refusal, Subject
 from bulletin.core.limits import CLOCK_MAX
 from bulletin.core.value_class import value
 from bulletin.core.wire import budgets
 from bulletin.core.wire.fields import Field, list_of, of_type, string
+from bulletin.core.wire.operations import Write, operation
 from bulletin.core.wire.replies import Amended, Posted
 from bulletin.core.wire.request_fields import CAREFUL, CHANNEL, SEQ, USER, is_true, number_field
-from bulletin.core.wire.requests import REPLY, SECRET, Write, operation, secret_of
+from bulletin.core.wire.requests import REPLY, SECRET, secret_of
 
 _QUESTION: Final = validation.Text(QUESTION_BYTES_MAX, validation.is_blank, subject=Subject.QUESTION)
 _OPTION: Final = validation.Text(OPTION_BYTES_MAX, validation.is_blank, subject=Subject.OPTION)

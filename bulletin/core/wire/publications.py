@@ -15,8 +15,8 @@ from collections.abc import Iterator, Sequence
 from operator import attrgetter
 from typing import Annotated, Any, Final
 
-from bulletin.core.board import validation
 from bulletin.core.board.model import File, Poll, Post, ReactionCounts, Reactions, StreamKind, Votes
+from bulletin.core.board.text import validation
 from bulletin.core.codec import pack, unpack
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.limits import (

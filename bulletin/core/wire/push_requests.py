@@ -1,16 +1,67 @@
-"""The operations with which a device prepares and tests Web Push, and their results.
+"""The operations with which a device subscribes to and tests Web Push, and their results.
 
-They count as writes because the leader must execute them: it creates the key, and it sends the pushes.
+All count as writes because the leader must execute them: it creates the key, and it sends the pushes.
 """
 
-from typing import Annotated
+from typing import Annotated, Any, Final
 
+from bulletin.core.board.text import validation
+from bulletin.core.limits import KIB
 from bulletin.core.value_class import value
 from bulletin.core.wire import budgets
-from bulletin.core.wire.fields import Field, Integer, string
-from bulletin.core.wire.replies import Reply
-from bulletin.core.wire.request_fields import OPTIONAL_USER, USER
-from bulletin.core.wire.requests import Write, operation
+from bulletin.core.wire.fields import Field, Integer, of_type, string
+from bulletin.core.wire.operations import Write, operation
+from bulletin.core.wire.replies import Noted, Reply
+from bulletin.core.wire.request_fields import (
+    OPTIONAL_USER,
+    USER,
+)
+
+_URL: Final = validation.Text(2 * KIB)
+_PUSH_KEY: Final = validation.Text(128)
+
+
+@value
+class Subscription:
+    """The parts of a browser's ``PushSubscription`` that are needed to send to it."""
+
+    endpoint: str
+    p256dh: str
+    auth: str
+
+
+def _subscription(raw: object, field: str) -> Subscription:
+    subscription = of_type(dict, raw, field)
+    keys = of_type(dict, subscription.get("keys"), field)
+    return Subscription(
+        _URL(subscription.get("endpoint"), field),
+        _PUSH_KEY(keys.get("p256dh"), field),
+        _PUSH_KEY(keys.get("auth"), field),
+    )
+
+
+def _pack_subscription(subscription: Subscription) -> dict[str, Any]:
+    return {
+        "endpoint": subscription.endpoint,
+        "keys": {"p256dh": subscription.p256dh, "auth": subscription.auth},
+    }
+
+
+@operation("assinar push", "subscribe_push", result=Noted, budget=budgets.WRITE, has_steps=True)
+@value
+class SubscribePush(Write):
+    """A request to store the push subscription of the login that sends it, or to remove it if it is None.
+
+    :param page: the URL at which the browser opens the board.
+    :param language: the language of its notifications.
+    """
+
+    user: Annotated[str, OPTIONAL_USER]
+    subscription: Annotated[
+        Subscription | None, Field("subscription", _subscription, None, pack=_pack_subscription)
+    ] = None
+    page: Annotated[str, Field("pagina page", _URL, "")] = ""
+    language: Annotated[str, Field("idioma language lang", validation.name, "")] = ""
 
 
 @value

@@ -6,7 +6,7 @@ encoding, and its reply uses the same. In JSON, bytes are sent as hexadecimal st
 
 from typing import Annotated, Any, Final
 
-from bulletin.core.board.validation import Text
+from bulletin.core.board.text.validation import Text
 from bulletin.core.clocks import SECONDS_MAX, RoundResult, SyncState
 from bulletin.core.errors import ENGLISH, N_, Code, Reason, Refusal
 from bulletin.core.levels import FIRST_LEVEL

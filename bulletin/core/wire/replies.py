@@ -14,9 +14,9 @@ from typing import Annotated, Any, Final
 
 import attrs
 
-from bulletin.core.board import validation
-from bulletin.core.board.history import HistoryPage
-from bulletin.core.board.search import TypedFilter
+from bulletin.core.board.reading.history import HistoryPage
+from bulletin.core.board.reading.search import TypedFilter
+from bulletin.core.board.text import validation
 from bulletin.core.codec import pack
 from bulletin.core.errors import (
     CODE_BY_WIRE_NAME,

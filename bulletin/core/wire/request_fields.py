@@ -3,7 +3,7 @@
 from collections.abc import Callable
 from typing import Final
 
-from bulletin.core.board import validation
+from bulletin.core.board.text import validation
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.limits import (
     CLOCK_MAX,

@@ -1,29 +1,17 @@
-"""The requests of clients. ``read`` turns any bytes into a request, or into the refusal to reply with.
-
-The classes decorated with ``@operation`` form the table of operations. A new operation needs one more such
-class. A write says in ``draft`` which command it becomes, and a query needs a resolver in :mod:`bulletin.core.server.queries`.
-
-Parsing is liberal where that is harmless: all names of operations and fields are valid in both envelope formats, and
-unknown fields are ignored. Everything that is stored is validated strictly by
-:mod:`bulletin.core.board.validation`.
-"""
+"""The basic requests: logins, channels, posts, attachments, settings and webhooks."""
 
 import re
 from base64 import b64decode
-from collections.abc import Callable
-from enum import StrEnum
 from functools import partial
-from typing import Annotated, Any, ClassVar, Final, TypeVar, cast
+from typing import Annotated, Final
 
-import attrs
-
-from bulletin.core.board import accounts, marks, posts, setting_changes, uploads, validation, webhooks
-from bulletin.core.board.attachments import piece_count
 from bulletin.core.board.command_rules import Draft
 from bulletin.core.board.commands import Value, invite_hash, is_file_id, secret_hash, token_id
-from bulletin.core.board.history import PageQuery
+from bulletin.core.board.content.attachments import piece_count
+from bulletin.core.board.handlers import accounts, marks, posts, setting_changes, uploads, webhooks
 from bulletin.core.board.model import StreamKind
 from bulletin.core.board.outcome import Answer
+from bulletin.core.board.reading.history import PageQuery
 from bulletin.core.board.setting_rules import Key, Scope
 from bulletin.core.board.settings import (
     BANNED,
@@ -31,51 +19,41 @@ from bulletin.core.board.settings import (
     DISPLAY_NAME,
     INVITE,
     READ_GENERATION,
-    READ_MARKER,
+    READ_POSITION,
     RULES,
     TOPIC,
 )
-from bulletin.core.errors import CODE_BY_WIRE_NAME, Code, Reason, Refusal
-from bulletin.core.levels import FIRST_LEVEL
+from bulletin.core.board.text import validation
+from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.limits import (
     CLOCK_MAX,
     FILES_PER_POST,
-    MESSAGE_BYTES_MAX,
     PIECE_BYTES,
-    REQUEST_BYTES_MAX,
     TOKEN_DAYS_DEFAULT,
     TOKEN_DAYS_MAX,
 )
 from bulletin.core.value_class import value
 from bulletin.core.wire import budgets
-from bulletin.core.wire.envelope import (
-    Dialect,
-    Encoding,
-    Envelope,
-    Header,
-    decode_envelope,
-    echoable_name,
-    encode_envelope,
-    fallback_header,
-    parse_clock,
-)
 from bulletin.core.wire.fields import (
     Field,
     Fields,
-    OneOf,
-    Schema,
     fields_of,
     from_fields,
     list_of,
     object_of,
-    of_type,
     string,
     text_or_bytes,
     to_fields,
 )
+from bulletin.core.wire.operations import (
+    _LEVEL,
+    Query,
+    ReadLevel,
+    Write,
+    operation,
+)
 from bulletin.core.wire.pacing import CHUNK_PIECES_MAX, DOWNLOAD_PIECES, DOWNLOAD_PIECES_MAX
 from bulletin.core.wire.replies import (
-    RESULTS,
     TOKEN_PREFIX,
     Amended,
     ChannelCreated,
@@ -86,9 +64,7 @@ from bulletin.core.wire.replies import (
     PieceStored,
     Posted,
     PublishedPage,
-    Receipt,
     Reply,
-    Result,
     SettingsShown,
     UserNames,
     WebhookCreated,
@@ -110,8 +86,7 @@ from bulletin.core.wire.request_fields import (
     multiline,
     number_field,
 )
-from bulletin.core.wire.texts import locate_invalid_character, normalize_secret, to_single_line
-from bulletin.core.wire.timestamps import parse_first_timestamp
+from bulletin.core.wire.texts import normalize_secret, to_single_line
 
 PRESENCE_INTERVAL_SECONDS: Final = 20.0
 """The interval at which a client announces presence. After three missed intervals, the user is shown as away."""
@@ -127,13 +102,6 @@ MEDIA_TYPE_BYTES_MAX: Final = 128
 
 EMOJI_BYTES_MAX: Final = 40
 """Maximum length of an emoji. A family emoji with skin tones has 35 bytes."""
-
-
-class ReadLevel(StrEnum):
-    """The consistency level of a read."""
-
-    LINEARIZABLE = "linearizavel"
-    LOCAL = "local"
 
 
 # Field validators.
@@ -190,7 +158,6 @@ def _setting(raw: object, field: str) -> str:
 
 
 NEW_KEY: Final = Field("chave key", _new_key)
-_LEVEL: Final = Field("leitura", OneOf(ReadLevel), ReadLevel.LINEARIZABLE)
 _SENDER: Final = Field("user src from", validation.writable_name)
 _EDITING_USER: Final = Field("user src from", validation.name)
 _RECEIVER: Final = Field("receptor dst to", validation.writable_name)
@@ -229,142 +196,6 @@ REPLY: Final = Field(
 _FILE: Final = Field("arquivo file", _file)
 FILES: Final = Field("arquivos files", _files, (), pack=lambda files: [to_fields(file) for file in files])
 SECRET: Final = Field("segredo secret", validation.secret, "")
-
-
-# The table of operations.
-
-
-_RESULT_OF_ANSWER: Final[dict[type[Reply], Callable[[Answer], Reply]]] = {
-    Posted: lambda answer: Posted(answer.id, answer.seq, Receipt(answer.index, answer.term, answer.chain)),
-    Amended: lambda answer: Amended(answer.seq),
-    PieceStored: lambda answer: PieceStored(answer.seq),
-    LoggedIn: lambda answer: LoggedIn(answer.existing),
-    ChannelCreated: lambda answer: ChannelCreated(answer.existing),
-}
-
-
-@value
-class Write:
-    """Base class of the requests that change the board."""
-
-    operation: ClassVar["Operation"]
-
-    user: str
-
-    def draft(self) -> Draft | None:
-        """Return the command that the request becomes, or None if the server builds it in steps of its own."""
-        return None
-
-    def first_level(self) -> int:
-        """Return the lowest level of a board that can execute this request."""
-        return self.operation.first_level
-
-    def result(self, answer: Answer, /) -> Reply:
-        """Return the result for the client, given the state machine's answer that the write succeeded."""
-        build = _RESULT_OF_ANSWER.get(self.operation.result)
-        return Noted() if build is None else build(answer)
-
-
-@value
-class Query:
-    """Base class of the read-only requests."""
-
-    operation: ClassVar["Operation"]
-
-    level: Annotated[ReadLevel, _LEVEL]
-
-
-@attrs.frozen(eq=False)
-class Operation:
-    """An operation that clients can request.
-
-    :param names: the name in the ``opcao``/``dados`` envelope, the name in the ``service``/``data`` envelope, and any aliases. All
-        are valid in both envelope formats.
-    :param read: builds the request from its fields.
-    :param safe: whether the operation may be requested with HTTP GET.
-    :param numbers: the names of the fields that hold numbers.
-    :param first_level: the lowest level of a board that offers the operation (:mod:`bulletin.core.levels`).
-    :param request: the class whose annotations and docstring describe the operation.
-    :param summary: replaces that docstring, where operations share a class.
-    """
-
-    names: tuple[str, ...]
-    result: type[Reply]
-    read: Callable[[Fields], Write | Query]
-    safe: bool
-    numbers: frozenset[str]
-    first_level: int
-    request: type
-    fields: Schema
-    summary: str
-    budget: budgets.Budget
-
-    def name_in(self, dialect: Dialect) -> str:
-        """Return the operation's canonical name in an envelope format."""
-        return self.names[dialect is Dialect.SERVICE]
-
-
-OPERATIONS_BY_NAME: Final[dict[str, Operation]] = {}
-
-_WRITES: Final[set[bytes]] = set()
-"""The names of all writes."""
-
-_OPERATION_PREFIX: Final = re.compile(rb"[^a-z]*(?:opcao|service)[^A-Za-z]*([A-Za-z_ ]+)")
-"""Matches the start of a body in either encoding, and captures the operation's name."""
-
-Request = TypeVar("Request", bound=Write | Query)
-
-
-def operation(
-    *names: str,
-    result: type[Reply],
-    budget: budgets.Budget,
-    read: Callable[[Fields], Write | Query] | None = None,
-    safe: bool | None = None,
-    extra_fields: Schema = (),
-    omits: str = "",
-    described_by: type | None = None,
-    summary: str = "",
-    has_steps: bool = False,
-    first_level: int = FIRST_LEVEL,
-) -> Callable[[type[Request]], type[Request]]:
-    """Return a class decorator that adds a request to the table of operations.
-
-    :param read: builds the request from its fields; needed if they depend on each other.
-    :param safe: whether the operation may be requested with HTTP GET; by default, true for queries only.
-    :param extra_fields: fields that are not attributes of the request, or that replace an attribute's.
-    :param omits: an attribute that this operation doesn't read.
-    :param described_by: the class with all of the operation's fields, if it is not the decorated one.
-    :param has_steps: whether it is a write without a ``draft``, which :mod:`bulletin.core.server.requests` runs in steps.
-    """
-
-    def add(cls: type[Request]) -> type[Request]:
-        if issubclass(cls, Write) and not has_steps:
-            if cls.draft is Write.draft:
-                raise TypeError(f"{cls.__name__} needs a method draft")
-            if cls.result is Write.result and result not in (Noted, *_RESULT_OF_ANSWER):
-                raise TypeError(f"{cls.__name__} needs a method result, which builds its {result.__name__}")
-        fields = dict((*fields_of(described_by or cls), *extra_fields))
-        fields.pop(omits, None)
-        cls.operation = Operation(
-            names,
-            result,
-            read or partial(from_fields, cls),
-            issubclass(cls, Query) if safe is None else safe,
-            frozenset(name for field in fields.values() if field.number for name in field.names),
-            first_level,
-            described_by or cls,
-            tuple(fields.items()),
-            summary,
-            budget,
-        )
-        OPERATIONS_BY_NAME.update(dict.fromkeys(names, cls.operation))
-        RESULTS.update(dict.fromkeys(names, result))
-        if issubclass(cls, Write):
-            _WRITES.update(name.encode() for name in names)
-        return cls
-
-    return add
 
 
 @value
@@ -539,7 +370,7 @@ def _read_upload(fields: Fields) -> "Upload":
 )
 @value
 class Upload(Write):
-    """A request to store pieces of a file (see :mod:`bulletin.core.board.attachments`).
+    """A request to store pieces of a file (see :mod:`bulletin.core.board.content.attachments`).
 
     :param size: the size of the whole file, in bytes.
     :param number: the first piece's number, starting at 1.
@@ -601,7 +432,7 @@ QUOTES: Final = Field("citacoes quotes", is_true, default=False)
 SKIPS_BULK_DELETED: Final = Field("pular_em_massa skip_bulk_deleted", is_true, default=False)
 """Servers of level 18 ignore it, which is harmless: such a board records no bulk deletions."""
 
-_PAGE: Final = (
+PAGE_FIELDS: Final = (
     ("partner", _PARTNER),
     ("since", SINCE),
     ("before", BEFORE),
@@ -621,7 +452,7 @@ def _read_history(fields: Fields) -> "History":
     if not stream:
         kind, stream = StreamKind.INBOX, OPTIONAL_USER.read(fields) or CHANNEL.refuse_missing(fields)
         partner = _PARTNER.read(fields)
-    since, before, limit, with_quotes, skips = (field.read(fields) for _, field in _PAGE[1:])
+    since, before, limit, with_quotes, skips = (field.read(fields) for _, field in PAGE_FIELDS[1:])
     with_quotes &= kind is StreamKind.CHANNEL
     query = PageQuery(
         kind, stream, partner, since, before, limit, with_quotes=with_quotes, skips_bulk_deleted=skips
@@ -637,7 +468,7 @@ def _read_history(fields: Fields) -> "History":
     result=PublishedPage,
     budget=budgets.PAGE,
     read=_read_history,
-    extra_fields=(("channel", OPTIONAL_CHANNEL), ("user", OPTIONAL_USER), *_PAGE),
+    extra_fields=(("channel", OPTIONAL_CHANNEL), ("user", OPTIONAL_USER), *PAGE_FIELDS),
 )
 @value
 class History(Query):
@@ -779,8 +610,8 @@ def _read_set(fields: Fields) -> "SetSetting":
     elif what == DISPLAY_NAME:
         which = WHICH.read(fields)
     keeps_webhooks = what == BANNED and _KEEP_WEBHOOKS.read(fields)
-    only_higher = what == READ_MARKER and raw is not None and ONLY_HIGHER.read(fields)
-    generation = _GENERATION.read(fields) if what == READ_MARKER else None
+    only_higher = what == READ_POSITION and raw is not None and ONLY_HIGHER.read(fields)
+    generation = _GENERATION.read(fields) if what == READ_POSITION else None
     return SetSetting(
         OPTIONAL_USER.read(fields), what, channel, which, raw, keeps_webhooks, only_higher, generation
     )
@@ -921,193 +752,6 @@ class PublishByWebhook(Write):
 
     def draft(self) -> Draft:
         return posts.PUBLISH.draft(self.channel, None, self.message)
-
-
-def result_of(request: Write, answer: Answer) -> Result | Refusal:
-    """Convert the state machine's answer to a write into the result for the client."""
-    if answer.code:
-        code = CODE_BY_WIRE_NAME[answer.code]
-        if isinstance(request, PublishByWebhook) and code in (Code.NAME_IN_USE, Code.FULL):
-            # Without a valid key, the state machine treats the webhook's name as a new user's, and checks
-            # that first.
-            code = Code.NOT_AUTHORIZED
-        reason = Reason.FILE_TOO_LARGE if code is Code.TOO_LARGE and isinstance(request, Upload) else None
-        return Refusal(code, answer.field or None, reason)
-    return request.result(answer)
-
-
-@value
-class DecodedRequest:
-    """A decoded request with its metadata.
-
-    :param header: the properties that the reply echoes.
-    :param clock: the sender's Lamport clock, or None if it is missing or invalid.
-    :param timestamp: the sender's time in seconds since the epoch, or None if it is missing or invalid.
-    :param sent: the sender's time in its original form, if that was not a float of seconds; otherwise None.
-    :param request: the request, or the refusal if it is invalid.
-    :param token: the sender's authentication token, or None.
-    """
-
-    header: Header
-    clock: int | None
-    timestamp: float | None
-    sent: int | float | str | None
-    request: Write | Query | Refusal
-    token: str | None = None
-
-
-def _read_as_token_holder(operation: Operation, fields: Fields) -> Write | Query:
-    """Read a request that has a token, and may therefore omit its user. The server then fills that in."""
-    try:
-        return operation.read(fields)
-    except Refusal as refusal:
-        if refusal.field != "user" or fields.get("user") not in (None, ""):
-            raise
-        request: Any = operation.read({**fields, "user": "placeholder"})
-        if hasattr(request, "password") or isinstance(request, PublishByWebhook):
-            raise  # the token is not the user's
-    return cast("Write | Query", attrs.evolve(request, user=""))
-
-
-def _read_request(envelope: Envelope, inner: Fields, *, has_token: bool) -> Write | Query:
-    of_type(dict, envelope.inner, envelope.inner_key)
-    for claim in (inner.get("replicado"), envelope.outer.get("replicado")):
-        if claim is not None and claim is not False:
-            raise Refusal(Code.REPLICATED_FORBIDDEN)
-    name = envelope.name
-    operation = OPERATIONS_BY_NAME.get(name) if isinstance(name, str) else None
-    if operation is not None:
-        return _read_as_token_holder(operation, inner) if has_token else operation.read(inner)
-    if name is None or name == "":
-        field = envelope.dialect.value[0]
-        raise Refusal(Code.INVALID_FIELD, field, Reason.MISSING if name is None else Reason.EMPTY)
-    raise Refusal(Code.UNKNOWN_OPERATION)
-
-
-def read(body: bytes) -> DecodedRequest:
-    """Decode a client's request within the size limits. This never raises, whatever the bytes are."""
-    try:
-        envelope = decode_envelope(body)
-    except Refusal as refusal:
-        return DecodedRequest(fallback_header(body), None, None, None, refusal.as_value())
-    return read_envelope(envelope)
-
-
-def read_envelope(envelope: Envelope) -> DecodedRequest:
-    """Read the request from a decoded envelope."""
-    outer, inner = envelope.outer, envelope.inner or {}
-    token = inner.get("ficha") or inner.get("token")
-    if token is not None and not (type(token) is str and token.startswith(TOKEN_PREFIX) and token.isascii()):
-        token = None
-    id_ = clock = None
-    request: Write | Query | Refusal
-    try:
-        # Every refusal echoes a valid id and follows a valid clock, even if the other of the two is invalid.
-        try:
-            clock = parse_clock(inner.get("clock"))
-            if clock is None:  # fall back to the outer map
-                clock = parse_clock(outer.get("clock"))
-        finally:
-            raw = inner.get("id")
-            if raw is not None and raw != "":
-                id_ = validation.operation_id(raw, "id")
-        request = _read_request(envelope, inner, has_token=token is not None)
-    except Refusal as refusal:
-        request = locate_invalid_character(refusal.as_value(), inner)
-    timestamp, sent = parse_first_timestamp(
-        inner.get("timestamp"), inner.get("time"), outer.get("timestamp"), outer.get("time")
-    )
-    name = envelope.name
-    if type(name) is not str or name not in OPERATIONS_BY_NAME:
-        name = echoable_name(name)
-    header = Header(envelope.dialect, envelope.encoding, name, id_)
-    return DecodedRequest(header, clock, timestamp, sent, request, token)
-
-
-def starts_like_write(body: bytes) -> bool:
-    """Return whether a body begins with the name of a write, which a follower can forward without decoding it.
-
-    This only saves time: any other body is decoded, and is then forwarded too if it is a write.
-    """
-    match = _OPERATION_PREFIX.match(body)
-    return match is not None and match[1] in _WRITES
-
-
-def first_level_of(request: Write | Query) -> int:
-    """Return the lowest level of a board that can execute a request."""
-    return request.first_level() if isinstance(request, Write) else request.operation.first_level
-
-
-def operation_of(request: Write | Query) -> Operation:
-    """Return the operation that a request is sent as."""
-    return (
-        OPERATIONS_BY_NAME["editar"]
-        if isinstance(request, EditPost) and request.message
-        else request.operation
-    )
-
-
-def _wire_fields(request: Write | Query) -> dict[str, Any]:
-    """Return a request's wire fields under their canonical names."""
-    fields = to_fields(request)
-    if isinstance(request, EditPost | React):
-        fields["receptor" if request.inbox else "canal"] = request.stream
-    elif isinstance(request, History):
-        query = request.query
-        fields["canal" if query.kind is StreamKind.CHANNEL else "user"] = query.stream
-        fields |= to_fields(query, _PAGE)
-    return fields
-
-
-def oversized_text_refusal(request: Write | Query) -> Refusal | None:
-    """Return the refusal of a post whose text is so long that the request might not reach a server.
-
-    A broker refuses such a request without decoding it, or drops the connection, so only the client can name the cause.
-    """
-    if (
-        isinstance(request, Publish | Send | EditPost)
-        and isinstance(request.message, str)
-        and len(request.message.encode(errors="replace")) > REQUEST_BYTES_MAX // 2
-    ):
-        try:
-            validation.check_length(request.message, MESSAGE_BYTES_MAX, "message")
-        except Refusal as refusal:
-            return refusal.as_value()
-    return None
-
-
-def with_invalid_character(refusal: Refusal, request: Write | Query) -> Refusal:
-    """Add the offending character to a refusal that says a request contains an invalid character.
-
-    The server's reply does not name the character, so the client looks for it in the request that it sent.
-    """
-    return locate_invalid_character(refusal, _wire_fields(request))
-
-
-def write(
-    request: Write | Query,
-    *,
-    clock: int,
-    timestamp: float,
-    id: str | None = None,  # noqa: A002 - the field's name on the wire
-    token: str | None = None,
-    dialect: Dialect = Dialect.NATIVE,
-    encoding: Encoding = Encoding.MSGPACK,
-) -> bytes:
-    """Encode a client's request. This is the inverse of :func:`read`.
-
-    :param clock: the client's Lamport clock, already ticked for this send.
-    :param timestamp: the client's time, in seconds since the epoch.
-    :param id: the request's idempotency key, unique per user; or None to let the broker assign one.
-    :param token: the user's authentication token, or None.
-    """
-    inner = _wire_fields(request)
-    if id is not None:
-        inner["id"] = id
-    if token is not None:
-        inner["ficha"] = token
-    header = Header(dialect, encoding, operation_of(request).name_in(dialect))
-    return encode_envelope(header, inner, clock, timestamp)
 
 
 # Programs may pass requests to `bulletin.client.Board.ask` under these earlier names.

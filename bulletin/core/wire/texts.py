@@ -7,7 +7,7 @@ from typing import Any, Final
 
 import attrs
 
-from bulletin.core.board.validation import CONTROL, CONTROL_IN_TEXT
+from bulletin.core.board.text.validation import CONTROL, CONTROL_IN_TEXT
 from bulletin.core.errors import Character, Reason, Refusal
 
 MULTILINE_FIELDS: Final = ("message", "content", "texto", "text")

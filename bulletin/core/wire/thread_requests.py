@@ -2,17 +2,19 @@
 
 from typing import Annotated, Final
 
-from bulletin.core.board import threads, validation
 from bulletin.core.board.command_rules import Draft
+from bulletin.core.board.handlers import threads
+from bulletin.core.board.text import validation
 from bulletin.core.limits import CLOCK_MAX, PAGE_POSTS_DEFAULT
 from bulletin.core.value_class import value
 from bulletin.core.wire import budgets
+from bulletin.core.wire.channel_requests import ChannelQuery, PostMark
 from bulletin.core.wire.fields import FLAG, Field, Integer, list_of
-from bulletin.core.wire.group_replies import objects_field
-from bulletin.core.wire.group_requests import ChannelQuery, PostMark
+from bulletin.core.wire.operations import Write, operation
+from bulletin.core.wire.people_replies import objects_field
 from bulletin.core.wire.replies import Amended, Noted, PublishedPage
 from bulletin.core.wire.request_fields import BEFORE, LIMIT, ONLY_HIGHER, OPTIONAL_USER, is_true, number_field
-from bulletin.core.wire.requests import SUMMARY_FOR, VOTER, Write, operation
+from bulletin.core.wire.requests import SUMMARY_FOR, VOTER
 
 _COUNT: Final = Integer(0, CLOCK_MAX)
 

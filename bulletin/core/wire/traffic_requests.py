@@ -2,15 +2,15 @@
 
 from typing import Annotated, Final
 
-from bulletin.core.board import validation
+from bulletin.core.board.text import validation
 from bulletin.core.limits import CLOCK_MAX
 from bulletin.core.value_class import value
 from bulletin.core.wire import budgets
 from bulletin.core.wire.fields import Field, Integer
-from bulletin.core.wire.group_replies import objects_field
+from bulletin.core.wire.operations import Write, operation
+from bulletin.core.wire.people_replies import objects_field
 from bulletin.core.wire.replies import Reply
 from bulletin.core.wire.request_fields import OPTIONAL_USER
-from bulletin.core.wire.requests import Write, operation
 
 _COUNT: Final = Integer(0, CLOCK_MAX)
 

@@ -6,7 +6,7 @@ from typing import Final
 
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.wire.replies import DecodedReply
-from bulletin.core.wire.requests import DecodedRequest
+from bulletin.core.wire.request_codec import DecodedRequest
 from bulletin.roles.laboratory.descriptions import Event
 
 READING_SECONDS: Final = 1.0

@@ -14,7 +14,16 @@ import attrs
 from bulletin.core.board.model import StreamKind
 from bulletin.core.errors import Refusal
 from bulletin.core.log import messages as raft
-from bulletin.core.wire import broker, peers, publications, reference, replies, requests
+from bulletin.core.wire import (
+    broker,
+    operations,
+    peers,
+    publications,
+    reference,
+    replies,
+    request_codec,
+    requests,
+)
 from bulletin.core.wire.envelope import Header
 
 Event = dict[str, Any]
@@ -61,7 +70,7 @@ class Describer:
         """Return a short hash, by which two processes that saw the same bytes can be matched."""
         return blake2b(data, digest_size=6, key=self.salt).hexdigest()
 
-    def request(self, decoded: requests.DecodedRequest) -> Event:
+    def request(self, decoded: request_codec.DecodedRequest) -> Event:
         """Describe a client's request. ``claim`` has what may be shown if the request turns out to be public."""
         operation, request = _operation_name(decoded.header), decoded.request
         event: Event = {
@@ -136,7 +145,7 @@ class Describer:
 
     def _requests(self, bodies: list[bytes]) -> Event:
         listed = bodies[:KEYS_MAX]
-        group = _group_of(requests.read(body).header for body in listed)
+        group = _group_of(request_codec.read(body).header for body in listed)
         return {"kind": "request", "group": group, "count": len(bodies), "keys": [*map(self.key, listed)]}
 
     def _replies(self, bodies: list[bytes]) -> Event:
@@ -181,13 +190,13 @@ def _reference_message(message: reference.ReferenceMessage) -> Event:
 
 
 def _operation_name(header: Header) -> str | None:
-    operation = requests.OPERATIONS_BY_NAME.get(header.name)
+    operation = operations.OPERATIONS_BY_NAME.get(header.name)
     return None if operation is None else operation.names[1]
 
 
 def _is_read(header: Header) -> bool:
     """Return whether an operation leaves the log unchanged."""
-    operation = requests.OPERATIONS_BY_NAME.get(header.name)
+    operation = operations.OPERATIONS_BY_NAME.get(header.name)
     return operation is not None and (operation.safe or operation.names[1] == "present")
 
 

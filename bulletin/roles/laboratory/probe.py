@@ -11,7 +11,7 @@ import attrs
 
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.reference.clock_sync import Round
-from bulletin.core.wire import replies, requests
+from bulletin.core.wire import replies, request_codec
 from bulletin.core.wire.machines import MACHINES_REQUEST
 from bulletin.roles.laboratory.client_check import REMEMBERED_MAX, ClientCheck
 from bulletin.roles.laboratory.descriptions import CLOCKS, POSTS, Describer, Event
@@ -155,7 +155,7 @@ class WebProbe(Probe):
         if name.startswith("broker"):
             return SocketTap(
                 self,
-                lambda parts: self.describer.request(requests.read(parts[-1])),
+                lambda parts: self.describer.request(request_codec.read(parts[-1])),
                 lambda parts: self.describer.reply(replies.read(parts[-1])) | {"claim": None},
                 "broker",
             )
@@ -253,7 +253,7 @@ class BrokerProbe(HubProbe):
         return self.server_tap(describer.to_server, describer.to_broker) if name == "servers" else None
 
     def _request(self, parts: Sequence[bytes], connection: Connection) -> Event:
-        client, request = self._clients.get(parts[0]), requests.read(parts[-1])
+        client, request = self._clients.get(parts[0]), request_codec.read(parts[-1])
         # A routing id that the client chose, which can't begin with a zero byte, outlives a restart of the client.
         is_restart = not parts[0].startswith(b"\0") and request.clock == 1
         if client is None or is_restart:

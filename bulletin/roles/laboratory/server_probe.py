@@ -9,7 +9,7 @@ from typing import Any, Final
 
 import attrs
 
-from bulletin.core.board.permissions import is_private
+from bulletin.core.board.access.permissions import is_private
 from bulletin.core.clocks import AGREEMENT_SECONDS, SLEW_RATE
 from bulletin.core.raft.state import RaftState
 from bulletin.roles.laboratory.descriptions import ELECTIONS, POSTS, Event

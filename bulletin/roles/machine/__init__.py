@@ -7,7 +7,7 @@ the active one among them, and the supervisor runs the servers that it assigns t
 
 - ``roster.py`` defines the roster and how copies merge, and ``roster_file.py`` stores it.
 - ``invitations.py`` creates and redeems the one-time secrets with which a machine joins.
-- ``following.py`` applies the leader's decisions to it; see :mod:`bulletin.core.server.placement`.
+- ``following.py`` applies the leader's decisions to it; see :mod:`bulletin.core.server.cluster.placement`.
 - ``service.py`` is the agent, which does the I/O for all of these, and ``options.py`` has its options.
 
 Only the supervisor starts this role, so it has no ``twistd`` command.

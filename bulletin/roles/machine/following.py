@@ -24,7 +24,7 @@ def follow(
     machines that it has replaced.
 
     :param voters: the names of the voters. ``placed`` and ``pinned`` are from the same
-        :class:`~bulletin.core.server.membership_messages.ServerList`.
+        :class:`~bulletin.core.server.cluster.membership_messages.ServerList`.
     """
     own = roster.own
     if not {*own.server_names} <= {*placed, *pinned}:

@@ -20,7 +20,7 @@ from typing import Annotated, Any, Final, Self
 import attrs
 from zmq.utils import z85
 
-from bulletin.core.board.validation import Text
+from bulletin.core.board.text.validation import Text
 from bulletin.core.errors import N_, Refusal
 from bulletin.core.levels import NEWEST_LEVEL, SUPPORTED_LEVELS
 from bulletin.core.limits import KIB, NAME_BYTES_MAX

@@ -14,12 +14,12 @@ from typing import Annotated, Any, Final, Self
 
 import attrs
 
-from bulletin.core.board.validation import Text
+from bulletin.core.board.text.validation import Text
 from bulletin.core.codec import unpack_json
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.limits import MIB, NAME_BYTES_MAX
 from bulletin.core.log.membership import ID_BYTES
-from bulletin.core.server.placement import MachineLayout
+from bulletin.core.server.cluster.placement import MachineLayout
 from bulletin.core.wire.fields import (
     Field,
     Integer,

@@ -10,8 +10,8 @@ from typing import TYPE_CHECKING, Final
 from bulletin.core.errors import N_, Refusal
 from bulletin.i18n import UserError
 from bulletin.roles.machine.roster import Roster, decode_json
-from bulletin.storage.directory_lock import lock_file
-from bulletin.storage.filesystem import SYSTEM_FILES, atomic_write
+from bulletin.storage.disk.directory_lock import lock_file
+from bulletin.storage.disk.filesystem import SYSTEM_FILES, atomic_write
 
 if TYPE_CHECKING:
     from bulletin.runtime.service import Role

@@ -4,7 +4,8 @@ from secrets import token_hex
 
 from bulletin.core.board.settings import INVITE_ONLY, PAGE_URL, POLICY
 from bulletin.core.server.server import ServerCore
-from bulletin.core.wire.requests import SetSetting, write
+from bulletin.core.wire.request_codec import write
+from bulletin.core.wire.requests import SetSetting
 
 
 class ConfiguredSettings:

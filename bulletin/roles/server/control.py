@@ -31,7 +31,7 @@ from twisted.web.resource import Resource
 from twisted.web.server import NOT_DONE_YET
 
 from bulletin.core.levels import NEWEST_LEVEL
-from bulletin.core.server.membership_messages import (
+from bulletin.core.server.cluster.membership_messages import (
     Answer,
     ChangeVoter,
     FinishUpgrade,

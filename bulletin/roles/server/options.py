@@ -36,10 +36,10 @@ from bulletin.runtime.options import HTTP, ProgramOptions, listening, read_varia
 from bulletin.runtime.reservations import is_port_reserved, reserve_port
 from bulletin.runtime.shutdown import print_error
 from bulletin.runtime.web_options import ADDRESS, CLOSED_UNTIL_SETUP, NO_PUSH, PUSH_ORIGINS
+from bulletin.storage.blobs.s3_address import S3Address
+from bulletin.storage.blobs.s3_bucket import check_requirements
 from bulletin.storage.data_pool import DEFAULT_POOL, PoolSlot, claim_slot, has_board
-from bulletin.storage.s3_address import S3Address
-from bulletin.storage.s3_bucket import check_requirements
-from bulletin.storage.server_directory import DATABASE_FILE
+from bulletin.storage.disk.server_directory import DATABASE_FILE
 from bulletin.transport.endpoints import TCP, is_wildcard, parse_endpoint, parse_host_port
 
 DEFAULT_DATA_DIRECTORY: Final = "bulletin-server-data"

@@ -7,10 +7,10 @@ from twisted.internet.threads import deferToThread
 
 from bulletin.core.etcd.keys import TXN_PATH, EtcdKeys, Json
 from bulletin.core.etcd.requests import EtcdRequest
-from bulletin.core.server.capacity import measure_limits
+from bulletin.core.server.admission.capacity import measure_limits
 from bulletin.core.store.blobs import BlobsUnavailable
 from bulletin.roles.server.service import ServerRole
-from bulletin.storage.s3_bucket import Bucket
+from bulletin.storage.blobs.s3_bucket import Bucket
 
 ETCD_TIMEOUT_SECONDS: Final = 3.0
 

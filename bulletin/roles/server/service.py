@@ -18,16 +18,21 @@ from bulletin.core.etcd.backend import EtcdBackend
 from bulletin.core.limits import MIB
 from bulletin.core.raft.node import TICK_SECONDS
 from bulletin.core.server import server as core
-from bulletin.core.server.identity import check_identity
-from bulletin.core.server.key_derivation import DERIVATION_THREADS
-from bulletin.core.server.membership_messages import Answer, Question, VoterChangeOutcome, VoterChangeReply
+from bulletin.core.server.auth.key_derivation import DERIVATION_THREADS
+from bulletin.core.server.cluster.identity import check_identity
+from bulletin.core.server.cluster.membership_messages import (
+    Answer,
+    Question,
+    VoterChangeOutcome,
+    VoterChangeReply,
+)
 from bulletin.core.server.push.operations import refuse_push
 from bulletin.core.server.server import INTERNAL_ERROR, PUSH_GRACE_SECONDS
 from bulletin.core.server.settings import ServerSettings
 from bulletin.core.store.errors import StoreError, StoreFull
 from bulletin.core.store.interface import OpenedStore, Store
 from bulletin.core.wire.replies import refuse
-from bulletin.core.wire.requests import read
+from bulletin.core.wire.request_codec import read
 from bulletin.monitoring.health import Health
 from bulletin.monitoring.metrics import RecentMaximum, Sample, gauge
 from bulletin.roles.server.configured_settings import ConfiguredSettings
@@ -39,9 +44,9 @@ from bulletin.runtime import shutdown
 from bulletin.runtime.escape import escape_controls
 from bulletin.runtime.service import Role, StartError, waiting_for
 from bulletin.runtime.version import installed_version, version
-from bulletin.storage.s3_bucket import Bucket
+from bulletin.storage.blobs.s3_bucket import Bucket
+from bulletin.storage.disk.upgrade_hold import remember_hold
 from bulletin.storage.store import SqliteStore, StoreTuning
-from bulletin.storage.upgrade_hold import remember_hold
 from bulletin.transport.endpoints import EndpointError, with_bound_port
 
 if TYPE_CHECKING:

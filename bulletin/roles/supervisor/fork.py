@@ -18,7 +18,7 @@ from typing import Any, Final
 from twisted.application.app import startApplication
 from twisted.logger import globalLogPublisher
 
-from bulletin.core.board.confusables import load_prototypes
+from bulletin.core.board.text.confusables import load_prototypes
 from bulletin.roles.supervisor import logs
 from bulletin.roles.web.service import PAGE_DIRECTORY
 from bulletin.roles.web.static_files import load_page

@@ -21,11 +21,11 @@ from bulletin.roles.machine.roster import Port, Roster
 from bulletin.roles.machine.roster_file import ROSTER_FILE, update_roster, write_private
 from bulletin.runtime import shutdown
 from bulletin.runtime.errors import UsageError
-from bulletin.storage.offline_moves import unused_retired_path
+from bulletin.storage.disk.server_directory import RETIRED_SUFFIX
+from bulletin.storage.offline.offline_moves import unused_retired_path
+from bulletin.storage.offline.siblings import find_board_id
+from bulletin.storage.recovery.replacement import REFERENCE_DIRECTORY
 from bulletin.storage.reference_state import FILE_NAME as REFERENCE_FILE, ReferenceStore
-from bulletin.storage.replacement import REFERENCE_DIRECTORY
-from bulletin.storage.server_directory import RETIRED_SUFFIX
-from bulletin.storage.siblings import find_board_id
 from bulletin.transport.curve import CurveKeys
 
 PROBE_TIMEOUT_SECONDS: Final = 3.0

@@ -34,7 +34,7 @@ from bulletin.roles.supervisor import layout
 from bulletin.runtime.errors import UsageError
 from bulletin.runtime.key_options import write_key_file
 from bulletin.runtime.option_types import HostPort
-from bulletin.storage.directory_lock import sync
+from bulletin.storage.disk.directory_lock import sync
 from bulletin.transport.curve import CurveKeys
 
 JOINING_FILE: Final = "joining"

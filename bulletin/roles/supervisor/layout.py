@@ -13,8 +13,8 @@ from bulletin.core.server.settings import JOIN_ONLY
 from bulletin.roles.machine.roster import DEFAULT_BASE_PORT, Machine, Port, server_name
 from bulletin.roles.machine.roster_file import ROSTER_FILE
 from bulletin.runtime.errors import UsageError
-from bulletin.storage.filesystem import replace_durably
-from bulletin.storage.siblings import find_board_id
+from bulletin.storage.disk.filesystem import replace_durably
+from bulletin.storage.offline.siblings import find_board_id
 from bulletin.transport.curve import ENCRYPTED_PORT_OFFSET, encrypted_endpoint
 
 HOST: Final = "127.0.0.1"

@@ -4,7 +4,7 @@ from collections.abc import Iterator
 from pathlib import Path
 
 from bulletin.roles.machine.roster import Roster, Stage
-from bulletin.storage.server_directory import RETIRED_SUFFIX
+from bulletin.storage.disk.server_directory import RETIRED_SUFFIX
 
 
 def has_moved_away(before: Roster | None, after: Roster) -> bool:

@@ -45,10 +45,10 @@ from bulletin.runtime.option_types import (
 from bulletin.runtime.options import ProgramOptions, read_variable
 from bulletin.runtime.reservations import is_port_free, reserve_port
 from bulletin.runtime.web_options import CLOSED_UNTIL_SETUP, NO_PUSH, PUSH_ORIGINS
-from bulletin.storage.directory_lock import DirectoryLock, lock_file
-from bulletin.storage.replacement import is_replacement_unfinished
-from bulletin.storage.restore import is_restore_unfinished
-from bulletin.storage.s3_bucket import check_requirements
+from bulletin.storage.blobs.s3_bucket import check_requirements
+from bulletin.storage.disk.directory_lock import DirectoryLock, lock_file
+from bulletin.storage.recovery.replacement import is_replacement_unfinished
+from bulletin.storage.recovery.restore import is_restore_unfinished
 
 
 def _per_server(kind: OptionType) -> OptionType:

@@ -23,8 +23,10 @@ from bulletin.core.errors import Refusal
 from bulletin.core.limits import FRAME_BYTES_MAX
 from bulletin.core.server.server import PUSH_GRACE_SECONDS
 from bulletin.core.wire.envelope import Encoding
+from bulletin.core.wire.operations import Query, ReadLevel, Write
 from bulletin.core.wire.replies import Result, SettingsShown, read
-from bulletin.core.wire.requests import Query, ReadLevel, SetSetting, ShowSettings, Write, write
+from bulletin.core.wire.request_codec import write
+from bulletin.core.wire.requests import SetSetting, ShowSettings
 from bulletin.i18n import UserError
 from bulletin.monitoring import http_client
 from bulletin.monitoring.health import Health
@@ -49,8 +51,8 @@ from bulletin.runtime.key_options import read_key_file
 from bulletin.runtime.process import Process, make_process_service
 from bulletin.runtime.reservations import is_port_free
 from bulletin.runtime.version import version
-from bulletin.storage.directory_lock import lock_file
-from bulletin.storage.server_directory import QUARANTINE_DIRECTORY
+from bulletin.storage.disk.directory_lock import lock_file
+from bulletin.storage.disk.server_directory import QUARANTINE_DIRECTORY
 
 if TYPE_CHECKING:
     from bulletin.roles.laboratory.laboratory import Laboratory

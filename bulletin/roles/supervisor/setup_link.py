@@ -5,11 +5,11 @@ from collections.abc import Awaitable, Callable
 from twisted.logger import Logger
 
 from bulletin.client.links import link_url, new_link_key
-from bulletin.core.board.links import LinkKind
-from bulletin.core.wire.group_replies import About
-from bulletin.core.wire.group_requests import CreateLink, ShowAbout
+from bulletin.core.board.access.links import LinkKind
+from bulletin.core.wire.operations import Query, ReadLevel, Write
+from bulletin.core.wire.people_replies import About
+from bulletin.core.wire.people_requests import CreateLink, ShowAbout
 from bulletin.core.wire.replies import Result
-from bulletin.core.wire.requests import Query, ReadLevel, Write
 from bulletin.roles.supervisor.banner import highlight
 
 _log = Logger()

@@ -12,12 +12,13 @@ from bulletin.client.connection import BoardConnection, NoAnswer, Refused
 from bulletin.core.codec import unpack_json
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.limits import ITEMS_MAX, NESTING_MAX, REQUEST_BYTES_MAX
-from bulletin.core.wire import replies, requests
+from bulletin.core.wire import replies, request_codec, requests
 from bulletin.core.wire.english import with_wire_names
 from bulletin.core.wire.envelope import Dialect, Encoding, Envelope
-from bulletin.core.wire.group_requests import OpenGroup
+from bulletin.core.wire.operations import OPERATIONS_BY_NAME, Write
+from bulletin.core.wire.people_requests import OpenGroup
 from bulletin.core.wire.poll_requests import CastVote, CreatePoll
-from bulletin.core.wire.requests import OPERATIONS_BY_NAME, PasswordLogin, Upload, Write
+from bulletin.core.wire.requests import PasswordLogin, Upload
 from bulletin.roles.web.cookies import (
     bearer_token,
     cookie_device_key,
@@ -128,9 +129,9 @@ def request_fields(request: StreamingRequest, name: str) -> dict[str, Any]:
     return fields
 
 
-def _read_operation(name: str, fields: dict[str, Any], bearer: str | None) -> requests.DecodedRequest:
+def _read_operation(name: str, fields: dict[str, Any], bearer: str | None) -> request_codec.DecodedRequest:
     token = fields.get("token") or bearer  # with a token, the request need not name its user
-    incoming = requests.read_envelope(
+    incoming = request_codec.read_envelope(
         Envelope(Dialect.SERVICE, Encoding.JSON, name, fields | {"token": token}, {})
     )
     match incoming.request:

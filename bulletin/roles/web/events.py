@@ -13,16 +13,17 @@ import attrs
 from twisted.logger import Logger
 
 from bulletin.client.connection import BoardConnection
-from bulletin.core.board.group_conversations import is_group_name
+from bulletin.core.board.handlers.group_conversations import is_group_name
 from bulletin.core.board.model import StreamKind
 from bulletin.core.client.caller import FinishedCall
 from bulletin.core.client.reader import Caught, Delivered, Event, Failed, Revised, WasReset
 from bulletin.core.client.streams import Stream
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.wire.english import with_english_names
+from bulletin.core.wire.operations import ReadLevel
 from bulletin.core.wire.publications import ChangeNotice, Heads, Publication, Published, to_flat_fields
 from bulletin.core.wire.replies import ChannelNames
-from bulletin.core.wire.requests import ListChannels, ReadLevel
+from bulletin.core.wire.requests import ListChannels
 from bulletin.roles.web.presence import OnlineUsers
 from bulletin.roles.web.streams import encode_event
 

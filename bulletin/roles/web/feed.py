@@ -17,8 +17,9 @@ from bulletin.core.client.caller import FinishedCall
 from bulletin.core.codec import pack_json
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.wire.feed import PRESENT_MAX, Changes, ListChanges
+from bulletin.core.wire.operations import ReadLevel
 from bulletin.core.wire.publications import ChangeNotice, Heads, Publication, Published
-from bulletin.core.wire.requests import PRESENCE_INTERVAL_SECONDS, ReadLevel
+from bulletin.core.wire.requests import PRESENCE_INTERVAL_SECONDS
 from bulletin.roles.web.streams import STREAMS_MAX, EventStream, encode_event
 
 IDLE_POLL_SECONDS: Final = 2.0

@@ -9,14 +9,14 @@ import attrs
 
 from bulletin.core.board.commands import Value
 from bulletin.core.board.model import File, Poll, Post
-from bulletin.core.board.search import TypedFilter
+from bulletin.core.board.reading.search import TypedFilter
 from bulletin.core.board.settings import RULES
-from bulletin.core.board.validation import CONTROL, Text
+from bulletin.core.board.text.validation import CONTROL, Text
 from bulletin.core.wire.english import SETTINGS, VALUES, english_name
 from bulletin.core.wire.fields import Field, Schema, fields_of
-from bulletin.core.wire.group_replies import About
-from bulletin.core.wire.group_requests import Subscription
+from bulletin.core.wire.people_replies import About
 from bulletin.core.wire.publications import FILE_FIELDS, POLL_FIELDS, Published
+from bulletin.core.wire.push_requests import Subscription
 from bulletin.core.wire.replies import TYPED_FILTER_FIELDS
 from bulletin.core.wire.requests import NEW_KEY, NEW_KEY_PATTERN
 

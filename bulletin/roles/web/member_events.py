@@ -7,15 +7,16 @@ from typing import Any, Final
 from twisted.internet.defer import Deferred
 
 from bulletin.client.connection import AnyResult, NoAnswer, Refused
-from bulletin.core.board.group_conversations import is_group_name
-from bulletin.core.board.history import PageQuery
+from bulletin.core.board.handlers.group_conversations import is_group_name
 from bulletin.core.board.model import StreamKind
+from bulletin.core.board.reading.history import PageQuery
 from bulletin.core.board.settings import INVITE_ONLY, POLICY, PRIVATE
 from bulletin.core.limits import PAGE_POSTS_MAX
 from bulletin.core.wire.english import with_english_names
+from bulletin.core.wire.operations import Query, ReadLevel
 from bulletin.core.wire.publications import to_flat_fields
 from bulletin.core.wire.replies import ChannelNames, PublishedPage, SettingsShown
-from bulletin.core.wire.requests import History, ListChannels, Query, ReadLevel, ShowSettings
+from bulletin.core.wire.requests import History, ListChannels, ShowSettings
 from bulletin.roles.web.events import Listener
 from bulletin.roles.web.feed import FeedEvents
 from bulletin.roles.web.stream_reads import StreamReads

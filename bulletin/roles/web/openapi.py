@@ -4,13 +4,14 @@ import re
 from functools import cache
 from typing import Final
 
-from bulletin.core.board.validation import operation_id
+from bulletin.core.board.text.validation import operation_id
 from bulletin.core.codec import pack_json
 from bulletin.core.wire import erasure_requests, import_requests
 from bulletin.core.wire.bot_requests import ListUpdates
 from bulletin.core.wire.envelope import Dialect
 from bulletin.core.wire.fields import Field
-from bulletin.core.wire.requests import OPERATIONS_BY_NAME, Operation, PublishByWebhook, Write
+from bulletin.core.wire.operations import OPERATIONS_BY_NAME, Operation, Write
+from bulletin.core.wire.requests import PublishByWebhook
 from bulletin.roles.web.compression import compressed
 from bulletin.roles.web.errors import HttpResponse
 from bulletin.roles.web.http_channel import StreamingRequest

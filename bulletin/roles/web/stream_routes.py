@@ -4,13 +4,13 @@ from collections.abc import Callable
 from typing import Any, Final
 
 from bulletin.client.connection import ALL_TOPICS, BoardConnection, NoAnswer, Refused
-from bulletin.core.board import validation
+from bulletin.core.board.text import validation
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.wire import publications
 from bulletin.core.wire.bot_requests import ListUpdates, Updates, valid_cursor
 from bulletin.core.wire.feed import NAME_PREFIX
+from bulletin.core.wire.operations import ReadLevel
 from bulletin.core.wire.replies import TOKEN_PREFIX
-from bulletin.core.wire.requests import ReadLevel
 from bulletin.roles.web.api import call_operation, query_fields
 from bulletin.roles.web.cookies import bearer_token, set_token_cookie
 from bulletin.roles.web.downloads import user_and_token

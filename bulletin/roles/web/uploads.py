@@ -14,7 +14,6 @@ from urllib.parse import unquote_to_bytes
 
 from bulletin.client.attachments import async_reader, attachment_line, cancel_uploads, upload
 from bulletin.client.connection import BoardConnection, NoAnswer, Refused
-from bulletin.core.board import validation
 from bulletin.core.board.settings import (
     ADMINISTRATOR,
     ARCHIVED,
@@ -26,12 +25,14 @@ from bulletin.core.board.settings import (
     POLICY,
     TOKEN,
 )
+from bulletin.core.board.text import validation
 from bulletin.core.codec import pack_json
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.limits import PIECE_BYTES, REQUEST_BYTES_MAX
 from bulletin.core.wire.english import with_english_names
+from bulletin.core.wire.operations import ReadLevel
 from bulletin.core.wire.replies import TOKEN_PREFIX, PieceStored, Posted, SettingsShown
-from bulletin.core.wire.requests import UNKNOWN_TYPE, Attachment, Publish, ReadLevel, ShowSettings
+from bulletin.core.wire.requests import UNKNOWN_TYPE, Attachment, Publish, ShowSettings
 from bulletin.roles.web.api import query_fields
 from bulletin.roles.web.body import Body, Disconnected
 from bulletin.roles.web.downloads import user_and_token

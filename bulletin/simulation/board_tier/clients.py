@@ -9,10 +9,10 @@ from typing import Any, Final, Protocol
 
 import attrs
 
-from bulletin.core.board.attachments import piece_count
 from bulletin.core.board.commands import AuthMethod, token_id
-from bulletin.core.board.history import PageQuery
+from bulletin.core.board.content.attachments import piece_count
 from bulletin.core.board.model import StreamKind
+from bulletin.core.board.reading.history import PageQuery
 from bulletin.core.board.settings import (
     ACCOUNTS,
     ADMINISTRATOR,
@@ -26,7 +26,7 @@ from bulletin.core.board.settings import (
     OWNER,
     POLICY,
     PRIVATE,
-    READ_MARKER,
+    READ_POSITION,
     REMOVED,
     ROLE,
     SHARED_QUOTA,
@@ -40,9 +40,10 @@ from bulletin.core.client.streams import Stream
 from bulletin.core.clocks import Instant
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.limits import PIECE_BYTES
-from bulletin.core.wire import replies, requests
-from bulletin.core.wire.group_replies import GroupOpened
-from bulletin.core.wire.group_requests import LinkLogin
+from bulletin.core.wire import replies, request_codec
+from bulletin.core.wire.operations import Query, ReadLevel, Write
+from bulletin.core.wire.people_replies import GroupOpened
+from bulletin.core.wire.people_requests import LinkLogin
 from bulletin.core.wire.poll_requests import CastVote, CreatePoll
 from bulletin.core.wire.publications import Published
 from bulletin.core.wire.replies import Amended, LoggedIn, PieceStored, Posted
@@ -61,19 +62,16 @@ from bulletin.core.wire.requests import (
     PasswordLogin,
     Publish,
     PublishByWebhook,
-    Query,
     React,
-    ReadLevel,
     RevokeWebhook,
     Search,
     Send,
     SetSetting,
     ShowSettings,
     Upload,
-    Write,
 )
 from bulletin.simulation.board_tier.conversation_workload import KnownPost, Scene, conversation_request
-from bulletin.simulation.board_tier.group_workload import group_administration, group_request
+from bulletin.simulation.board_tier.people_workload import group_administration, group_request
 from bulletin.simulation.fault_scheduler import FaultTarget
 from bulletin.simulation.machine import Machine
 
@@ -301,7 +299,7 @@ class SimulatedClient(Machine):
         def on_reply(body: bytes) -> None:
             call.returned, call.outcome = self._cluster.time.now, replies.read(body).result
 
-        body = requests.write(request, clock=0, timestamp=self._cluster.now().wall, id=id_)
+        body = request_codec.write(request, clock=0, timestamp=self._cluster.now().wall, id=id_)
         if server.is_running:
             server.later(0, lambda: server.core.admin_request(body, on_reply))
         return call
@@ -572,7 +570,7 @@ class SimulatedClient(Machine):
                 SetSetting(user, ROLE, channel, other, rng.choice((OWNER, MODERATOR, MEMBER, None))),
                 SetSetting(user, PRIVATE, channel, "", rng.choice((True, *none))),
                 SetSetting(user, MUTED, rng.choice((channel, "")), other, rng.choice((0.5, None))),
-                SetSetting(user, READ_MARKER, "", channel, rng.randrange(100)),
+                SetSetting(user, READ_POSITION, "", channel, rng.randrange(100)),
                 SetSetting(user, TOKEN, "", token_id(self._tokens[user]), None),
                 self._admin_setting(user),
             )

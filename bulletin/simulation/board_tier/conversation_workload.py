@@ -4,21 +4,13 @@ from collections.abc import Sequence
 from random import Random
 from typing import Final, NamedTuple
 
-from bulletin.core.board.history import PageQuery
 from bulletin.core.board.model import StreamKind
+from bulletin.core.board.reading.history import PageQuery
 from bulletin.core.board.settings import ALL_MAY_MENTION_ALL, ANNOUNCEMENTS, ROLE, THREADED
-from bulletin.core.wire.group_requests import DeleteRecent, OpenGroup
+from bulletin.core.wire.operations import Query, ReadLevel, Write
+from bulletin.core.wire.people_requests import DeleteRecent, OpenGroup
 from bulletin.core.wire.poll_requests import CastVote, CreatePoll
-from bulletin.core.wire.requests import (
-    CreateChannel,
-    History,
-    Publish,
-    Query,
-    ReadLevel,
-    SetSetting,
-    ShowSettings,
-    Write,
-)
+from bulletin.core.wire.requests import CreateChannel, History, Publish, SetSetting, ShowSettings
 from bulletin.core.wire.thread_requests import FollowThread, ListThreads, MarkThread, ResolveThread
 
 

@@ -3,14 +3,14 @@
 from functools import partial
 from typing import Final
 
-from bulletin.core.board.attachments import blob_hash, file_id_of, split_pieces
+from bulletin.core.board.content.attachments import blob_hash, file_id_of, split_pieces
 from bulletin.core.board.model import StreamKind
-from bulletin.core.server.membership_messages import ChangeVoter, VoterChangeOutcome, VoterChangeReply
+from bulletin.core.server.cluster.membership_messages import ChangeVoter, VoterChangeOutcome, VoterChangeReply
 from bulletin.core.store.blobs import FIRST_HASH
 from bulletin.core.wire.requests import Upload
 from bulletin.simulation.board_tier.cluster import BoardCluster
 from bulletin.simulation.board_tier.roles import SimulatedServer
-from bulletin.storage.blob_tables import list_blobs
+from bulletin.storage.sql.blob_tables import list_blobs
 
 REPLACED_SERVERS_MIN: Final = 3
 """With fewer servers, the others are no quorum while one is replaced."""

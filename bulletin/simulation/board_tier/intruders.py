@@ -4,15 +4,17 @@ from collections.abc import Sequence
 from typing import Final
 
 from bulletin.core.board.commands import AuthMethod, decode
-from bulletin.core.board.history import PageQuery
 from bulletin.core.board.model import StreamKind
+from bulletin.core.board.reading.history import PageQuery
 from bulletin.core.board.settings import ADMINISTRATOR, BANNED, MUTED, OWNER, PRIVATE, REMOVED, ROLE
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.client.caller import Unreachable
 from bulletin.core.errors import Refusal
 from bulletin.core.log.membership import BootstrapDocument
+from bulletin.core.wire.channel_requests import CountUnread, PinPost
 from bulletin.core.wire.feed import Changes, ListChanges
-from bulletin.core.wire.group_requests import CountUnread, DeleteRecent, LinkLogin, PinPost
+from bulletin.core.wire.operations import Query, Write
+from bulletin.core.wire.people_requests import DeleteRecent, LinkLogin
 from bulletin.core.wire.poll_requests import CastVote
 from bulletin.core.wire.replies import TOKEN_PREFIX, LoggedIn, Posted, SettingsShown
 from bulletin.core.wire.requests import (
@@ -23,14 +25,12 @@ from bulletin.core.wire.requests import (
     Login,
     PasswordLogin,
     Publish,
-    Query,
     React,
     Search,
     Send,
     SetSetting,
     ShowSettings,
     Upload,
-    Write,
 )
 from bulletin.core.wire.thread_requests import FollowThread, ListThreads, MarkThread, ResolveThread
 from bulletin.simulation.board_tier.clients import (

@@ -9,8 +9,9 @@ from bulletin.core.board.settings import POLICY, PRIVATE
 from bulletin.core.client.caller import Unreachable
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.log.membership import Membership
+from bulletin.core.wire.operations import ReadLevel
 from bulletin.core.wire.replies import LoggedIn
-from bulletin.core.wire.requests import ListChannels, Login, ReadLevel, SetSetting
+from bulletin.core.wire.requests import ListChannels, Login, SetSetting
 from bulletin.simulation.board_tier.clients import CHANNELS
 from bulletin.simulation.board_tier.cluster import BoardCluster
 from bulletin.simulation.board_tier.roles import SimulatedServer

@@ -5,8 +5,8 @@ from functools import partial
 from random import Random
 from typing import Any, Final, Protocol
 
-from bulletin.core.board.history import HistoryPage, PageQuery
-from bulletin.core.board.search import SearchQuery
+from bulletin.core.board.reading.history import HistoryPage, PageQuery
+from bulletin.core.board.reading.search import SearchQuery
 from bulletin.core.broker import Dispatcher, Envelope
 from bulletin.core.clocks import Instant, LamportClock
 from bulletin.core.errors import Refusal
@@ -23,9 +23,9 @@ from bulletin.core.server.settings import ServerSettings
 from bulletin.core.store.errors import StoreError
 from bulletin.core.store.interface import OpenedStore
 from bulletin.core.wire import broker as broker_wire, peers as peer_wire, reference as reference_wire
+from bulletin.core.wire.operations import Query
 from bulletin.core.wire.publications import HEADS_TOPIC, topic_of
 from bulletin.core.wire.replies import Result
-from bulletin.core.wire.requests import Query
 from bulletin.simulation.board_tier.clients import SimulatedClient
 from bulletin.simulation.board_tier.options import BoardOptions
 from bulletin.simulation.disk import SimulatedFiles

@@ -14,10 +14,11 @@ from bulletin.core.client.streams import Stream
 from bulletin.core.errors import Refusal
 from bulletin.core.log.interface import Entry, EntryKind, decode_batch, position_of
 from bulletin.core.log.membership import BootstrapDocument
+from bulletin.core.wire.channel_requests import CountUnread
 from bulletin.core.wire.feed import ListChanges
-from bulletin.core.wire.group_requests import CountUnread
+from bulletin.core.wire.operations import Query
 from bulletin.core.wire.publications import Published
-from bulletin.core.wire.requests import Query, Search, ShowSettings
+from bulletin.core.wire.requests import Search, ShowSettings
 from bulletin.linearizability.log_order import ReadCall, WriteCall, check_log_order
 from bulletin.simulation.board_tier.clients import Call
 from bulletin.simulation.board_tier.cluster import BoardCluster

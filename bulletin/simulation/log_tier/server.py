@@ -19,7 +19,7 @@ from bulletin.simulation.fault_scheduler import FaultTarget
 from bulletin.simulation.log_tier.options import LogOptions
 from bulletin.simulation.machine import ServerMachine
 from bulletin.simulation.network import Packet
-from bulletin.storage.tables import log_continues_from
+from bulletin.storage.sql.tables import log_continues_from
 
 
 @attrs.frozen

@@ -13,7 +13,7 @@ from twisted.trial.unittest import SynchronousTestCase
 from bulletin.cli.admin.audit_log import describe_entry
 from bulletin.cli.output import format_time
 from bulletin.core.board import settings
-from bulletin.core.board.links import LinkKind
+from bulletin.core.board.access.links import LinkKind
 from bulletin.core.board.setting_rules import Audit
 from bulletin.i18n import Language
 

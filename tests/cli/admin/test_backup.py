@@ -25,11 +25,11 @@ from bulletin.monitoring.control_socket import CONTROL_SOCKET_NAME
 from bulletin.roles.machine.roster import Machine, Roster
 from bulletin.roles.machine.roster_file import save_roster
 from bulletin.roles.supervisor.layout import save_layout
-from bulletin.storage.directory_lock import DirectoryLock
-from bulletin.storage.offline_reader import find_server_directories
+from bulletin.storage.disk.directory_lock import DirectoryLock
+from bulletin.storage.offline.offline_reader import find_server_directories
 from tests.storage.board_with_files import BoardWithFiles
 from tests.storage.harness import SqliteHarness
-from tests.storage.test_backup_history import write_server
+from tests.storage.recovery.test_backup_history import write_server
 
 
 class TtyBuffer(io.BytesIO):
@@ -172,7 +172,7 @@ class BackupCommandTests(TestCase):
         running.acquire()
         self.assertEqual(await self.run_command(*words, "--yes"), (1, []))
         running.release()
-        with mock.patch("bulletin.storage.replacement.move_aside", side_effect=OSError(5, "failed")):
+        with mock.patch("bulletin.storage.recovery.replacement.move_aside", side_effect=OSError(5, "failed")):
             self.assertEqual(await self.run_command(*words, "--yes"), (1, []))
         status, (result,) = await self.run_command(*words, "--yes")
         self.assertEqual((status, result["posts"]), (0, 1))
@@ -294,7 +294,7 @@ class BackupCommandTests(TestCase):
         board.stop()
         shutil.rmtree(board.directory / "files")
         words = ("--data", board.directory, "rescue", "--yes")
-        with mock.patch("bulletin.storage.replacement.move_aside", side_effect=OSError(5, "failed")):
+        with mock.patch("bulletin.storage.recovery.replacement.move_aside", side_effect=OSError(5, "failed")):
             await self.run_command(*words)
         status, (result,) = await self.run_command(*words)
         self.assertEqual((status, result["missing"]), (1, ["geral #1 plan.pdf"]))

@@ -16,7 +16,7 @@ from bulletin.cli.admin.tolerance import LAG_ENTRIES_MAX
 from bulletin.client.connection import NO_ANSWER_MESSAGE
 from bulletin.core.clocks import RoundResult, SyncState
 from bulletin.core.limits import MIB
-from bulletin.core.server.bootstrap import NAME_TAKEN
+from bulletin.core.server.cluster.bootstrap import NAME_TAKEN
 from bulletin.core.server.status import DISK_TOO_SLOW
 from bulletin.core.wire.machines import MachineList
 from bulletin.core.wire.reference import (

@@ -3,18 +3,18 @@
 import json
 
 from bulletin.cli import foreground_job
-from bulletin.core.board import bulk_deletion, erasure
-from bulletin.core.server import author_queries
+from bulletin.core.board.handlers import bulk_deletion, erasure
+from bulletin.core.server.reading import author_queries
 from bulletin.i18n import UserError
-from bulletin.storage import author_scans
+from bulletin.storage.sql import author_scans
 from tests.cli.admin.importer.case import ImportCase
 from tests.core.server.case import BYTES, PHOTO, PLAN
-from tests.core.server.group_case import GroupTestCase
+from tests.core.server.set_up_case import SetUpBoardTestCase
 
 NAME, BOT_KEY, HOOK_KEY = "Zuleica", "bib_" + "b" * 32, "bib_" + "h" * 32
 
 
-class PersonalDataTests(ImportCase, GroupTestCase):
+class PersonalDataTests(ImportCase, SetUpBoardTestCase):
     """Everything that Zuleica writes or chooses contains "zzz"."""
 
     def setUp(self):

@@ -148,6 +148,6 @@ class ConversationTests(UnreadTestCase):
         for text in "abc":
             self.post(self.bia, text)
         self.type("/unread #2", "/status", seconds=11)
-        self.assertEqual(self.marker("geral"), 1)
+        self.assertEqual(self.position("geral"), 1)
         self.type("/read all")
-        self.assertEqual(self.marker("geral"), 3)
+        self.assertEqual(self.position("geral"), 3)

@@ -1,4 +1,4 @@
-"""Tests of the slash commands for passwords, edits, replies and moderation, and of read markers and presence."""
+"""Tests of the slash commands for passwords, edits, replies and moderation, and of read positions and presence."""
 
 import re
 import unicodedata
@@ -9,7 +9,16 @@ from bulletin.cli.chat.presence import PRESENCE_TIMEOUT_SECONDS
 from bulletin.cli.moderation import BAN_SECONDS
 from bulletin.cli.output import format_time
 from bulletin.core.board.model import StreamKind
-from bulletin.core.board.settings import INVITE_ONLY, MUTED, POLICY, PRIVATE, READ_MARKER, ROLE, TOKEN, TOPIC
+from bulletin.core.board.settings import (
+    INVITE_ONLY,
+    MUTED,
+    POLICY,
+    PRIVATE,
+    READ_POSITION,
+    ROLE,
+    TOKEN,
+    TOPIC,
+)
 from bulletin.core.client.reader import REVISION_PAUSE_SECONDS
 from bulletin.core.client.streams import Stream
 from bulletin.core.errors import Code, Refusal
@@ -337,10 +346,10 @@ class ModerationTests(AuthenticatedTestCase):
         self.assertIsNone(self.board.settings[PRIVATE, "geral", ""])
 
 
-class ReadMarkerTests(AuthenticatedTestCase):
-    def markers(self):
+class ReadPositionTests(AuthenticatedTestCase):
+    def positions(self):
         return {
-            which: value for (what, _, which), value in self.board.settings.items() if what == READ_MARKER
+            which: value for (what, _, which), value in self.board.settings.items() if what == READ_POSITION
         }
 
     def test_shown_posts_are_marked_read_after_the_next_input(self):
@@ -348,9 +357,9 @@ class ReadMarkerTests(AuthenticatedTestCase):
         self.sockets.publish(write_post(self.board.posts[ANA][-1]))
         self.publish("geral", "dois")
         self.pass_time(30)
-        self.assertNotIn("bob", self.markers())
+        self.assertNotIn("bob", self.positions())
         self.type("/status", seconds=11)
-        self.assertEqual(self.markers(), {"geral": 2, "bob": 1})
+        self.assertEqual(self.positions(), {"geral": 2, "bob": 1})
 
     def test_posts_that_arrive_after_the_user_last_typed_are_shown_again_in_the_next_session(self):
         self.type("oi", seconds=11)
@@ -364,13 +373,13 @@ class ReadMarkerTests(AuthenticatedTestCase):
 
     def test_new_device_shows_all_unread_posts_and_at_least_the_last_ten(self):
         self.board.write("avisos", *(f"{number}" for number in range(40)))
-        self.board.settings[READ_MARKER, "ana", "avisos"] = 10
+        self.board.settings[READ_POSITION, "ana", "avisos"] = 10
         self.begin()
         self.type("/join avisos", seconds=1)
         self.assertEqual(self.texts(), [f"{number}" for number in range(10, 40)])
         self.type("/leave")
         self.board.write("novo", *(f"{number}" for number in range(40)))
-        self.board.settings[READ_MARKER, "ana", "novo"] = 38
+        self.board.settings[READ_POSITION, "ana", "novo"] = 38
         self.begin()
         self.type("/join novo", seconds=1)
         self.assertEqual(self.texts(), [f"{number}" for number in range(30, 40)])

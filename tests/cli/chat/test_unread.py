@@ -24,7 +24,7 @@ class UnreadTestCase(SessionTestCase):
         self.type("/password")
         self.answer("segredos", "segredos")
 
-    def marker(self, name):
+    def position(self, name):
         return self.board.settings.get("lido", "ana", name)
 
 
@@ -43,16 +43,16 @@ class SkippedPostsTests(UnreadTestCase):
         for expected in (BACKLOG_POSTS_MAX, POSTS):
             self.type("/unread", seconds=1)
             self.type("/status", seconds=11)
-            self.assertEqual(self.marker("prova"), expected)
+            self.assertEqual(self.position("prova"), expected)
         self.assertCountEqual(self.texts(), TEXTS)
 
     def test_skipped_posts_stay_unread_in_the_next_session_until_they_are_dismissed(self):
         self.join_long_channel()
         self.type("/status", seconds=11)
-        self.assertIsNone(self.marker("prova"))
+        self.assertIsNone(self.position("prova"))
         self.begin()
         self.type("/read", seconds=11)
-        self.assertEqual((self.marker("prova"), self.errors), (POSTS, []))
+        self.assertEqual((self.position("prova"), self.errors), (POSTS, []))
 
     def test_skipped_posts_are_remembered_without_a_password(self):
         self.board.do("channel", **self.bia, channel="prova")
@@ -111,7 +111,7 @@ class OtherDeviceTests(UnreadTestCase):
             self.write(channel, texts)
             self.board.do("publish", **self.ana, channel=channel, message="do celular")
             self.type(f"/join {channel}", seconds=11)
-            self.assertEqual((self.texts()[-1], self.marker(channel)), ("do celular", None))
+            self.assertEqual((self.texts()[-1], self.position(channel)), ("do celular", None))
 
     def test_mark_as_unread_holds_until_the_user_returns_to_the_channel(self):
         self.write("prova", "a")
@@ -119,24 +119,24 @@ class OtherDeviceTests(UnreadTestCase):
         self.type("/leave", seconds=11)
         self.write("prova", "b")
         self.type("/join prova", seconds=1)
-        for seq in (2, 1):  # the marker ends where this session has left it
+        for seq in (2, 1):  # the position ends where this session has left it
             self.board.do("set", **self.ana, setting="lido", which="prova", value=seq)
         for _ in range(2):
             self.type("/status", seconds=11)
-            self.assertEqual(self.marker("prova"), 1)
+            self.assertEqual(self.position("prova"), 1)
         self.type("/join prova", seconds=1)
         self.type("/status", seconds=11)
-        self.assertEqual(self.marker("prova"), 2)
+        self.assertEqual(self.position("prova"), 2)
 
-    def test_answering_overrides_a_marker_that_was_not_polled_yet(self):
+    def test_answering_overrides_a_position_that_was_not_polled_yet(self):
         self.write("prova", "abc")
         self.board.do("set", **self.ana, setting="lido", which="prova", value=1)
         self.type("/join prova", seconds=1)
         self.type("my answer", seconds=11)
         self.type("/status", seconds=11)
-        self.assertEqual(self.marker("prova"), 4)
+        self.assertEqual(self.position("prova"), 4)
 
-    def test_poll_for_markers_gets_no_other_events(self):
+    def test_poll_for_positions_gets_no_other_events(self):
         cursor = self.board.do("changes", **self.ana)["cursor"]
         self.write("prova", "ab")
         self.board.do("set", **self.bia, setting="apelido", value="Beatriz")
@@ -197,7 +197,7 @@ class NewcomerTests(UnreadTestCase):
         self.type("/status", seconds=60)
         self.board.refuses = lambda _request: None
         self.pass_time(11)
-        self.assertEqual((self.marker("avisos"), self.marker("geral")), (8, None))
+        self.assertEqual((self.position("avisos"), self.position("geral")), (8, None))
 
     def test_mention_before_the_first_session_stays_unread(self):
         self.board.do("login", user="ana", password="segredos")

@@ -5,18 +5,18 @@ from attrs import evolve
 from hypothesis import given, settings, strategies as st
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.core.board.accounts import ChannelKind, LinkChange, NewToken
-from bulletin.core.board.bulk_deletion import RecentPosts
 from bulletin.core.board.command_rules import decode_payload
 from bulletin.core.board.commands import AuthMethod, IdScope, decode, encode
 from bulletin.core.board.gates import REVISION
-from bulletin.core.board.group_conversations import GroupMembers
-from bulletin.core.board.marks import Pin, Reaction, Vote
-from bulletin.core.board.posts import PostEdit, PostExtras
-from bulletin.core.board.setting_changes import SettingChange
+from bulletin.core.board.handlers.accounts import ChannelKind, LinkChange, NewToken
+from bulletin.core.board.handlers.bulk_deletion import RecentPosts
+from bulletin.core.board.handlers.group_conversations import GroupMembers
+from bulletin.core.board.handlers.marks import Pin, Reaction, Vote
+from bulletin.core.board.handlers.posts import PostEdit, PostExtras
+from bulletin.core.board.handlers.setting_changes import SettingChange
+from bulletin.core.board.handlers.threads import ThreadFlag, ThreadPosition
+from bulletin.core.board.handlers.uploads import UploadPiece
 from bulletin.core.board.state_machine import COMMAND_RULES
-from bulletin.core.board.threads import ThreadFlag, ThreadPosition
-from bulletin.core.board.uploads import UploadPiece
 from bulletin.core.limits import CLOCK_MAX
 from bulletin.linearizability.command_kinds import CommandKind
 from tests.core.board.command_builders import create, drawn_commands, login, publish, send

@@ -2,14 +2,14 @@
 
 from twisted.trial.unittest import SynchronousTestCase
 
+from bulletin.core.board.access.audit_log import AUDIT_LOG_ENTRIES_MAX, audit
 from bulletin.core.board.actor import Actor
-from bulletin.core.board.attachments import StoredFile, file_stream_name
-from bulletin.core.board.audit_log import AUDIT_LOG_ENTRIES_MAX, audit
 from bulletin.core.board.commands import AuthMethod
+from bulletin.core.board.content.attachments import StoredFile, file_stream_name
+from bulletin.core.board.handlers.posts import remove_dependents
+from bulletin.core.board.handlers.setting_changes import SET, SettingChange
 from bulletin.core.board.model import StreamKind, post_key
-from bulletin.core.board.posts import remove_dependents
 from bulletin.core.board.rows import StoredState
-from bulletin.core.board.setting_changes import SET, SettingChange
 from bulletin.core.board.settings import AUDIT_LOG, FILE, MUTED, REACTION, VALUES_PER_SETTING_MAX
 from bulletin.core.board.state import BoardState
 from bulletin.core.errors import Code, Refusal

@@ -6,11 +6,12 @@ from random import Random
 from attrs import evolve
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.core.board import accounts, audit_log, setting_changes
-from bulletin.core.board.accounts import NewToken
+from bulletin.core.board.access import audit_log
 from bulletin.core.board.commands import AuthMethod
-from bulletin.core.board.posts import PostEdit
-from bulletin.core.board.setting_changes import SettingChange
+from bulletin.core.board.handlers import accounts, setting_changes
+from bulletin.core.board.handlers.accounts import NewToken
+from bulletin.core.board.handlers.posts import PostEdit
+from bulletin.core.board.handlers.setting_changes import SettingChange
 from bulletin.core.board.setting_rules import Key, Scope, Writer
 from bulletin.core.board.settings import RULES
 from bulletin.core.board.state_machine import StateMachine

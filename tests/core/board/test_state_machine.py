@@ -12,6 +12,7 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.board.commands import encode
 from bulletin.core.board.dedup import operation_record, pack_sessions
+from bulletin.core.board.handlers.setting_changes import SettingChange
 from bulletin.core.board.model import StreamKind
 from bulletin.core.board.rows import (
     INITIAL_DIGEST,
@@ -21,7 +22,6 @@ from bulletin.core.board.rows import (
     SessionsRow,
     StreamRow,
 )
-from bulletin.core.board.setting_changes import SettingChange
 from bulletin.core.board.state_machine import StateMachine, UnknownCommandError
 from bulletin.core.errors import Code
 from bulletin.core.limits import CLOCK_MAX, DEDUP_WINDOW_OPERATIONS

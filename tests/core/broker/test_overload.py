@@ -10,15 +10,17 @@ from bulletin.core.broker import (
     RETRY_AFTER_SECONDS,
     UNREPORTED_RETRY_SECONDS,
 )
-from bulletin.core.wire import broker as wire, requests
+from bulletin.core.wire import broker as wire, operations, request_codec, requests
 from tests.support.fake_broker_peers import WALL, DispatcherHarness, refusal_of
 
 SERVERS = b"A", b"B"
-READ = requests.write(requests.ListUsers(requests.ReadLevel.LINEARIZABLE), clock=1, timestamp=WALL, id="1")
-DOWNLOAD = requests.write(
-    requests.Download(requests.ReadLevel.LOCAL, "", "ab" * 16), clock=1, timestamp=WALL, id="3"
+READ = request_codec.write(
+    requests.ListUsers(operations.ReadLevel.LINEARIZABLE), clock=1, timestamp=WALL, id="1"
 )
-WRITE = requests.write(requests.Publish("ana", "geral", "oi"), clock=1, timestamp=WALL, id="2")
+DOWNLOAD = request_codec.write(
+    requests.Download(operations.ReadLevel.LOCAL, "", "ab" * 16), clock=1, timestamp=WALL, id="3"
+)
+WRITE = request_codec.write(requests.Publish("ana", "geral", "oi"), clock=1, timestamp=WALL, id="2")
 
 
 class OverloadTests(SynchronousTestCase):

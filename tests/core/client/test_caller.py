@@ -11,7 +11,7 @@ from bulletin.core.clocks import Instant
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.levels import FIRST_LEVEL, NEWEST_LEVEL
 from bulletin.core.limits import CLOCK_MAX
-from bulletin.core.wire import replies, requests
+from bulletin.core.wire import operations, replies, request_codec, requests
 from bulletin.core.wire.replies import ChannelCreated, LoggedIn
 from bulletin.core.wire.requests import CreateChannel, Login, Publish
 
@@ -42,7 +42,7 @@ class Harness:
 
     def answer(self, outcome=None, *, broker=0, body=None, clock=7):
         """Deliver a broker's reply to ``body``, or by default to the last request sent."""
-        header = requests.read(body or self.sent[-1][1]).header
+        header = request_codec.read(body or self.sent[-1][1]).header
         outcome = LoggedIn(existing=False) if outcome is None else outcome
         write = replies.refuse if isinstance(outcome, Refusal) else replies.write
         self.caller.receive(broker, [write(header, outcome, clock, WALL)])
@@ -71,7 +71,7 @@ class RequestIdTests(SynchronousTestCase):
         harness = Harness()
         first = "0a:1"
         harness.call(id_=first)
-        self.assertEqual(requests.read(harness.sent[-1][1]).header.id, first)
+        self.assertEqual(request_codec.read(harness.sent[-1][1]).header.id, first)
         harness.answer()
         harness.call(id_=first)
         harness.answer(LoggedIn(existing=True))
@@ -81,13 +81,13 @@ class RequestIdTests(SynchronousTestCase):
         harness = Harness()
         allocated = [harness.caller.next_id(), harness.caller.next_id()]
         harness.call()
-        self.assertNotIn(requests.read(harness.sent[-1][1]).header.id, allocated)
+        self.assertNotIn(request_codec.read(harness.sent[-1][1]).header.id, allocated)
 
     def test_second_request_with_an_id_in_flight_is_refused(self):
         """The first request is not affected."""
         harness = Harness()
         harness.call()
-        id_ = requests.read(harness.sent[0][1]).header.id
+        id_ = request_codec.read(harness.sent[0][1]).header.id
         harness.call(Login("bia"), id_=id_)
         self.assertEqual(harness.outcomes, [Refusal(Code.TIMED_OUT)])
         harness.answer()
@@ -116,7 +116,7 @@ class ReplyTests(SynchronousTestCase):
         harness = Harness()
         for expected in ("00ff:1", "00ff:2"):
             harness.call(Publish("ana", "geral", "oi"))
-            incoming = requests.read(harness.sent[-1][1])
+            incoming = request_codec.read(harness.sent[-1][1])
             self.assertEqual(incoming.request, Publish("ana", "geral", "oi"))
             self.assertEqual((incoming.header.id, incoming.timestamp), (expected, WALL))
         self.assertEqual(incoming.clock, 2)
@@ -126,14 +126,14 @@ class ReplyTests(SynchronousTestCase):
         harness.call()
         harness.answer(clock=41)
         harness.call()
-        self.assertEqual(requests.read(harness.sent[-1][1]).clock, 42)
+        self.assertEqual(request_codec.read(harness.sent[-1][1]).clock, 42)
 
     def test_lamport_clock_makes_a_large_jump_only_for_a_reply_to_a_pending_request(self):
         """The board may be far ahead, for example after the client slept. An unsolicited reply cannot cause such a jump."""
         harness = Harness()
         harness.call()
         body = harness.sent[-1][1]
-        stray = requests.write(Login("ana"), clock=1, timestamp=WALL, id="other")
+        stray = request_codec.write(Login("ana"), clock=1, timestamp=WALL, id="other")
         harness.answer(clock=2**40, body=stray)
         self.assertEqual(harness.caller.clock.value, 1)
         harness.answer(clock=2**30, body=body)
@@ -325,7 +325,7 @@ class TransientRefusalTests(SynchronousTestCase):
 
 
 class OverloadTests(SynchronousTestCase):
-    READ = requests.ListUsers(requests.ReadLevel.LINEARIZABLE)
+    READ = requests.ListUsers(operations.ReadLevel.LINEARIZABLE)
 
     def pause_after_overload(self, harness):
         harness.answer(Refusal(Code.OVERLOADED))
@@ -397,10 +397,10 @@ class InvalidReplyTests(SynchronousTestCase):
         """The replies are for another operation, for another session, or in two frames."""
         harness = Harness()
         harness.call()
-        other = requests.write(CreateChannel("", "x"), clock=1, timestamp=1.0, id="00ff:1")
+        other = request_codec.write(CreateChannel("", "x"), clock=1, timestamp=1.0, id="00ff:1")
         harness.answer(ChannelCreated(existing=False), body=other)
-        harness.answer(body=requests.write(Login("ana"), clock=1, timestamp=1.0, id="abcd:1"))
-        header = requests.read(harness.sent[0][1]).header
+        harness.answer(body=request_codec.write(Login("ana"), clock=1, timestamp=1.0, id="abcd:1"))
+        header = request_codec.read(harness.sent[0][1]).header
         harness.caller.receive(0, [replies.write(header, LoggedIn(existing=False), 7, WALL), b""])
         self.assertEqual(harness.finished, [])
 

@@ -6,8 +6,8 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.clocks import CorrectedClock, Instant, RoundResult
 from bulletin.core.reference.clock_sync import ClockRounds, Participant
-from bulletin.core.server.clock_sync import ClockSync
-from bulletin.core.server.notices import Notices
+from bulletin.core.server.cluster.clock_sync import ClockSync
+from bulletin.core.server.reporting.notices import Notices
 from bulletin.core.wire.reference import Probe
 
 WALL = 1.7e9

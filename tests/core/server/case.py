@@ -5,7 +5,7 @@ from base64 import b64encode
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.core.board.attachments import piece_count
+from bulletin.core.board.content.attachments import piece_count
 from bulletin.core.limits import PIECE_BYTES
 from tests.support.memory_cluster import MemoryCluster
 

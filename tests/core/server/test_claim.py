@@ -1,12 +1,12 @@
 """Tests that a copy of a board removes nothing from a shared store, and that the original goes on removing."""
 
-from bulletin.core.board.setting_changes import CLAIM_TOKENS_MAX
+from bulletin.core.board.handlers.setting_changes import CLAIM_TOKENS_MAX
 from bulletin.core.server.blobs.claim import RENEWAL_SECONDS, RETRY_SECONDS, START_DELAY_SECONDS
-from bulletin.core.server.membership_messages import ListServers, VoterChangeOutcome
+from bulletin.core.server.cluster.membership_messages import ListServers, VoterChangeOutcome
 from bulletin.core.store.blobs import BlobsUnavailable
 from bulletin.simulation.blobs import SimulatedBlobs
+from tests.core.server.blobs.test_blobs import HASHES, PIN_SECONDS, BlobTestCase
 from tests.core.server.case import PHOTO
-from tests.core.server.test_blobs import HASHES, PIN_SECONDS, BlobTestCase
 from tests.support.memory_cluster import MemoryCluster
 from tests.support.memory_etcd_cluster import EtcdCluster
 

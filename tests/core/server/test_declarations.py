@@ -11,15 +11,15 @@ from twisted.trial.unittest import SynchronousTestCase
 from bulletin.core.board import settings
 from bulletin.core.board.command_rules import COMMAND_RULES, POST, Access, CommandRule, authenticated
 from bulletin.core.board.commands import Payload
-from bulletin.core.board.marks import PIN
+from bulletin.core.board.handlers.marks import PIN
 from bulletin.core.board.model import post_key
 from bulletin.core.board.setting_rules import INTERNAL, TRUE, Audit, Closure, Ends, Key, Reader, Scope, Writer
 from bulletin.core.value_class import value
 from bulletin.core.wire import budgets
-from bulletin.core.wire.group_replies import About
+from bulletin.core.wire.operations import OPERATIONS_BY_NAME, Write, operation
+from bulletin.core.wire.people_replies import About
 from bulletin.core.wire.replies import RESULTS, Amended
 from bulletin.core.wire.request_fields import CHANNEL, SEQ, USER
-from bulletin.core.wire.requests import OPERATIONS_BY_NAME, Write, operation
 from tests.core.server.case import AccountsTestCase
 
 FLAGGED, FROZEN = "marcados", "congelado"

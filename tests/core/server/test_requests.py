@@ -11,14 +11,14 @@ from bulletin.core.board.commands import Command, IdScope, OperationId, decode
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.clocks import CorrectedClock, Instant, LamportClock
 from bulletin.core.errors import Code, Refusal
-from bulletin.core.server.passwords import derive_at_once
-from bulletin.core.server.publisher import Publisher
+from bulletin.core.server.auth.passwords import derive_at_once
 from bulletin.core.server.request_steps import Derive, Propose, Read, Request
 from bulletin.core.server.requests import (
     REQUEST_TIMEOUT_SECONDS,
     SALTS_PER_BATCH,
     Requests,
 )
+from bulletin.core.server.writing.publisher import Publisher
 from bulletin.core.wire import broker
 from bulletin.core.wire.replies import LoggedIn
 from bulletin.core.wire.requests import History, ListUsers

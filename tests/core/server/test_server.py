@@ -3,7 +3,7 @@
 import msgpack
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.core.server.brokers import PAUSE_TIMEOUT_SECONDS
+from bulletin.core.server.cluster.brokers import PAUSE_TIMEOUT_SECONDS
 from bulletin.core.server.replica import BACKLOG_BYTES_MAX
 from bulletin.core.wire.broker import (
     REFUSAL,

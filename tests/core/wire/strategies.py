@@ -4,7 +4,7 @@ from typing import Any
 
 from hypothesis import strategies as st
 
-from bulletin.core.board.validation import Text
+from bulletin.core.board.text.validation import Text
 from bulletin.core.wire import broker
 from bulletin.core.wire.fields import (
     Field,

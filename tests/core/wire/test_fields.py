@@ -7,7 +7,7 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core import codec
 from bulletin.core.errors import Refusal
-from bulletin.core.server import membership
+from bulletin.core.server.cluster import membership
 from bulletin.core.wire import broker
 from bulletin.core.wire.fields import MessageCodec, fields_of
 from tests.core.wire.strategies import messages

@@ -5,7 +5,7 @@ import json
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.errors import ENGLISH, Reason, Subject
-from bulletin.core.wire import group_requests, replies, requests
+from bulletin.core.wire import people_requests, replies, request_codec
 
 LONG = "a" * 70_000
 SETUP = {"user": "ana", "key": "k", "password": "p", "policy": "aberto"}
@@ -13,7 +13,7 @@ SETUP = {"user": "ana", "key": "k", "password": "p", "policy": "aberto"}
 
 def refusal_of(service, **fields):
     """Return the refusal of a request, as a client decodes it."""
-    decoded = requests.read(json.dumps({"service": service, "data": fields}).encode())
+    decoded = request_codec.read(json.dumps({"service": service, "data": fields}).encode())
     return replies.read(replies.refuse(decoded.header, decoded.request, 1, 1.0)).result
 
 
@@ -29,7 +29,7 @@ class LongValueTests(SynchronousTestCase):
             ("publish", post | {"files": [{"id": "0" * 32, "name": LONG}]}, Subject.FILE, 1024),
             ("search", {"text": LONG}, Subject.TEXT, 65_536),
             ("create_webhook", post | {"name": LONG}, Subject.NAME, 64),
-            (group_requests.SetUp.operation.names[0], SETUP | {"board_name": LONG}, Subject.BOARD, 64),
+            (people_requests.SetUp.operation.names[0], SETUP | {"board_name": LONG}, Subject.BOARD, 64),
         ]
         for setting, subject, fits in (
             ("topico", Subject.TOPIC, 512),

@@ -3,7 +3,7 @@
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.wire.envelope import echoable_name
-from bulletin.core.wire.requests import OPERATIONS_BY_NAME
+from bulletin.core.wire.operations import OPERATIONS_BY_NAME
 from tests.operations_page import PAGE, render
 
 

@@ -9,33 +9,31 @@ from attrs import evolve
 from hypothesis import given, settings, strategies as st
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.core.board.history import HistoryPage
-from bulletin.core.board.links import LinkKind
+from bulletin.core.board.access.links import LinkKind
 from bulletin.core.board.model import Poll
 from bulletin.core.board.outcome import Answer
+from bulletin.core.board.reading.history import HistoryPage
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.limits import CLOCK_MAX
-from bulletin.core.wire import replies, requests
+from bulletin.core.wire import replies, request_codec, requests
 from bulletin.core.wire.bot_requests import Bot, BotList, Updates
+from bulletin.core.wire.channel_replies import MentionReport, ReplyCounts, Unread, UnreadChannels
 from bulletin.core.wire.envelope import Dialect, Encoding, Header, fallback_header
 from bulletin.core.wire.erasure_requests import UserPosts
 from bulletin.core.wire.feed import Changes, Delivery
-from bulletin.core.wire.group_replies import (
+from bulletin.core.wire.import_requests import ImportProgress
+from bulletin.core.wire.operations import OPERATIONS_BY_NAME
+from bulletin.core.wire.people_replies import (
     About,
     GroupOpened,
     Link,
     LinkChecked,
     LinkCreated,
     LinkList,
-    MentionReport,
     People,
     Person,
     PostsDeleted,
-    ReplyCounts,
-    Unread,
-    UnreadChannels,
 )
-from bulletin.core.wire.import_requests import ImportProgress
 from bulletin.core.wire.publications import to_flat_fields
 from bulletin.core.wire.push_requests import PushKey, PushTested
 from bulletin.core.wire.replies import (
@@ -59,7 +57,7 @@ from bulletin.core.wire.replies import (
     refuse,
     write,
 )
-from bulletin.core.wire.requests import OPERATIONS_BY_NAME, result_of
+from bulletin.core.wire.request_codec import result_of
 from bulletin.core.wire.thread_requests import ThreadList, ThreadSummary
 from bulletin.core.wire.traffic_requests import AccountTraffic, BusiestAccounts
 from tests.core.wire.test_publications import INBOX, NAMES, POSTS, post, published
@@ -295,7 +293,7 @@ class EchoTests(SynchronousTestCase):
     def replies(self, outer):
         for encoding in Encoding:
             body = msgpack.packb(outer) if encoding is Encoding.MSGPACK else json.dumps(outer).encode()
-            incoming = requests.read(body)
+            incoming = request_codec.read(body)
             request = incoming.request
             if isinstance(request, Refusal):
                 yield refuse(incoming.header, request, 9, 1.5)

@@ -7,27 +7,24 @@ import re
 import msgpack
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.core.board.history import PageQuery
 from bulletin.core.board.model import StreamKind
+from bulletin.core.board.reading.history import PageQuery
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.limits import CLOCK_MAX
 from bulletin.core.wire.envelope import Dialect, Encoding, Header, encode_envelope
+from bulletin.core.wire.operations import OPERATIONS_BY_NAME, Query, ReadLevel
 from bulletin.core.wire.publications import read_flat, to_flat_fields
+from bulletin.core.wire.request_codec import read, starts_like_write
 from bulletin.core.wire.requests import (
-    OPERATIONS_BY_NAME,
     CreateChannel,
     History,
     ListChannels,
     ListUsers,
     Login,
     Publish,
-    Query,
-    ReadLevel,
     Search,
     Send,
     SetSetting,
-    read,
-    starts_like_write,
 )
 from tests.core.wire.test_publications import post, published
 

@@ -6,25 +6,14 @@ import msgpack
 from hypothesis import given, settings, strategies as st
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.core.board.history import PageQuery
 from bulletin.core.board.model import StreamKind
+from bulletin.core.board.reading.history import PageQuery
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.limits import CLOCK_MAX, REQUEST_BYTES_MAX
 from bulletin.core.wire.envelope import Dialect, Encoding, Header
-from bulletin.core.wire.requests import (
-    CreateChannel,
-    DecodedRequest,
-    History,
-    ListChannels,
-    ListUsers,
-    Login,
-    Publish,
-    ReadLevel,
-    Send,
-    operation_of,
-    read,
-    write,
-)
+from bulletin.core.wire.operations import ReadLevel
+from bulletin.core.wire.request_codec import DecodedRequest, operation_of, read, write
+from bulletin.core.wire.requests import CreateChannel, History, ListChannels, ListUsers, Login, Publish, Send
 
 COMBINATIONS = [(dialect, encoding) for dialect in Dialect for encoding in Encoding]
 DETERMINISTIC = settings(deadline=None, max_examples=150, derandomize=True, database=None)

@@ -12,7 +12,7 @@ import attrs
 from bulletin.cli.admin import backup
 from bulletin.cli.main import main
 from bulletin.core.cluster_fence import ClusterFence
-from bulletin.core.server.brokers import Brokers
+from bulletin.core.server.cluster.brokers import Brokers
 from bulletin.roles.machine.roster import Roster
 from bulletin.roles.supervisor import identity
 from bulletin.simulation.mutants import Bug

@@ -9,7 +9,7 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.log.messages import AppendAccepted, AppendEntries
-from bulletin.core.wire import peers, replies, requests
+from bulletin.core.wire import operations, peers, replies, request_codec
 from bulletin.roles.laboratory.descriptions import GROUPS, Describer
 from bulletin.roles.laboratory.probe import BrokerProbe, Session
 from bulletin.roles.laboratory.timeline import GROUP_EVENTS, Timeline
@@ -35,7 +35,7 @@ class BrokerCase(SynchronousTestCase):
         data = {"user": "ana", "channel": "geral", "message": "oi"} | fields
         body = msgpack.packb({"service": service, "data": data})
         self.socket.messageReceived([client, b"", body])
-        return requests.read(body).header
+        return request_codec.read(body).header
 
     def reply(self, header, clock, refusal=None, client=b"\x001"):
         self.time += 0.01
@@ -78,10 +78,10 @@ class PrivacyTests(BrokerCase):
     def test_no_operation_reveals_a_field_other_than_its_sender(self):
         names = "channel dst with message password new_password invite token segredo id text value setting"
         fields = {name: f"hidden-{name}" for name in names.split()}
-        for name in (*requests.OPERATIONS_BY_NAME, "hidden-operation"):
+        for name in (*operations.OPERATIONS_BY_NAME, "hidden-operation"):
             self.reply(self.request(name, clock=1, **fields), 2, Code.NO_LEADER)
         events = self.events()
-        self.assertEqual(len(events), 4 * (len(requests.OPERATIONS_BY_NAME) + 1))
+        self.assertEqual(len(events), 4 * (len(operations.OPERATIONS_BY_NAME) + 1))
         self.assertNotIn("hidden", json.dumps(events))
         self.assertLessEqual(
             {event.get("operation") for event in events}, {None, "login", "users", "channels"}

@@ -2,10 +2,10 @@
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.core.board.links import LinkKind
+from bulletin.core.board.access.links import LinkKind
 from bulletin.core.board.settings import INVITE_ONLY, OPEN, PAGE_URL
-from bulletin.core.wire import requests
-from bulletin.core.wire.group_requests import CreateLink
+from bulletin.core.wire import request_codec
+from bulletin.core.wire.people_requests import CreateLink
 from bulletin.roles.server.configured_settings import ConfiguredSettings
 from tests.support.memory_cluster import TICK, MemoryCluster
 
@@ -51,7 +51,7 @@ class ClosedUntilSetupTests(SynchronousTestCase):
     def test_the_policy_that_the_founder_chooses_outlasts_a_restart(self):
         board, replies = self.board, []
         board.run_roles(10)
-        body = requests.write(CreateLink("", LinkKind.SETUP, KEY), clock=0, timestamp=1.0, id="link")
+        body = request_codec.write(CreateLink("", LinkKind.SETUP, KEY), clock=0, timestamp=1.0, id="link")
         board.leader.core.admin_request(body, replies.append)
         board.until(lambda: replies)
         board.ask("setup", key=KEY, user="ana", password="a password", board_name="3A", policy=OPEN)

@@ -17,7 +17,7 @@ from bulletin.core.clocks import Instant
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.limits import REQUEST_BYTES_MAX
 from bulletin.core.log.membership import Member, Membership
-from bulletin.core.server.membership_messages import (
+from bulletin.core.server.cluster.membership_messages import (
     ChangeVoter,
     ListServers,
     ServerList,
@@ -26,7 +26,8 @@ from bulletin.core.server.membership_messages import (
     VoterChangeReply,
 )
 from bulletin.core.wire.replies import Noted, refuse, write
-from bulletin.core.wire.requests import SetSetting, read
+from bulletin.core.wire.request_codec import read
+from bulletin.core.wire.requests import SetSetting
 from bulletin.i18n import Language, UserError
 from bulletin.monitoring import http_client
 from bulletin.monitoring.control_socket import CONTROL_SOCKET_NAME

@@ -1,6 +1,6 @@
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.core.server.passwords import matches_verifier, token_of
+from bulletin.core.server.auth.passwords import matches_verifier, token_of
 from bulletin.roles.server.service import derive_key
 
 SALT = bytes(range(16))

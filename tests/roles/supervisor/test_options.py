@@ -28,10 +28,10 @@ from bulletin.roles.supervisor.options import Options
 from bulletin.runtime import shutdown
 from bulletin.runtime.key_options import create_key_file
 from bulletin.runtime.reservations import is_port_free
-from bulletin.storage import filesystem
-from bulletin.storage.directory_lock import lock_file
+from bulletin.storage.disk import filesystem
+from bulletin.storage.disk.directory_lock import lock_file
+from bulletin.storage.recovery.rescue import inspect_server, rescue
 from bulletin.storage.reference_state import ReferenceStore
-from bulletin.storage.rescue import inspect_server, rescue
 from bulletin.torture.cluster import free_base_port
 from tests.storage.harness import SqliteHarness
 from tests.support.optional import TLS, require

@@ -7,7 +7,7 @@ from twisted.logger import capturedLogs
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.errors import Code, Refusal
-from bulletin.core.wire import replies, requests
+from bulletin.core.wire import replies, request_codec
 from bulletin.roles.supervisor.setup_link import announcement
 from tests.support.core_backed_board import BOARD_URL, CoreBoard
 
@@ -18,7 +18,7 @@ class SetupLinkTests(SynchronousTestCase):
 
     async def control_request(self, request):
         answers, server = [], self.board.leader
-        body = requests.write(request, clock=0, timestamp=1.0, id=f"request {self.board.now.monotonic}")
+        body = request_codec.write(request, clock=0, timestamp=1.0, id=f"request {self.board.now.monotonic}")
         server.input(server.core.admin_request, body, answers.append)
         self.board.until(lambda: answers)
         return replies.read(answers[0]).result

@@ -8,12 +8,12 @@ import msgpack
 
 from bulletin.core.server.feed import journal, query, selection
 from bulletin.core.server.feed.journal import COUNTED_POSTS_MAX
-from bulletin.core.wire import requests
+from bulletin.core.wire import request_codec, requests
 from bulletin.core.wire.feed import ListChanges
 from bulletin.roles.web import feed, presence, streams
 from bulletin.roles.web.feed import CURSOR_SECONDS, IDLE_POLL_SECONDS, MERGE_SECONDS
 from bulletin.roles.web.service import REQUEST_TIMEOUT_SECONDS
-from tests.core.server.group_case import GroupTestCase
+from tests.core.server.set_up_case import SetUpBoardTestCase
 from tests.support.fake_browser import WebTestCase
 
 
@@ -24,15 +24,15 @@ class ClusterBridge:
         self.cluster, self.operations = cluster, []
 
     def answer(self, body):
-        self.operations.append(type(requests.read(body).request))
+        self.operations.append(type(request_codec.read(body).request))
         call = self.cluster.send_body(body)
         self.cluster.until(lambda: call.answered_at is not None, 6.0)
         return msgpack.packb(call.reply)
 
 
-class FeedTestCase(GroupTestCase, WebTestCase):
+class FeedTestCase(SetUpBoardTestCase, WebTestCase):
     def setUp(self):
-        GroupTestCase.setUp(self)
+        SetUpBoardTestCase.setUp(self)
         self.make_board = lambda: ClusterBridge(self.cluster)
         WebTestCase.setUp(self)
 

@@ -2,7 +2,7 @@
 
 from bulletin.core.client.caller import CALLS_MAX
 from bulletin.core.errors import Code, Refusal
-from bulletin.core.wire import requests
+from bulletin.core.wire import operations, request_codec, requests
 from bulletin.roles.web.visitor_connection import READS_FIRST
 from tests.roles.web.test_feed import FeedTestCase
 from tests.support.fake_browser import WebTestCase
@@ -21,7 +21,7 @@ class RefusalTests(WebTestCase):
         answer, sent = self.board.answer, set()
 
         def ignore_lists_of_users(body):
-            if not isinstance(requests.read(body).request, requests.ListUsers):
+            if not isinstance(request_codec.read(body).request, requests.ListUsers):
                 return answer(body)
             sent.add(body)
             return b""
@@ -37,8 +37,8 @@ class RefusalTests(WebTestCase):
 class PollTests(FeedTestCase):
     def test_page_gets_a_post_while_unanswered_reads_fill_the_connection_of_visitors(self):
         stream = self.open(self.ana)
-        read, answer = requests.ListUsers(requests.ReadLevel.LOCAL), self.board.answer
-        self.board.answer = lambda body: b"" if requests.read(body).request == read else answer(body)
+        read, answer = requests.ListUsers(operations.ReadLevel.LOCAL), self.board.answer
+        self.board.answer = lambda body: b"" if request_codec.read(body).request == read else answer(body)
         refused = []
         for _ in range(CALLS_MAX + 1):
             self.web.link.call(read, refused.append)

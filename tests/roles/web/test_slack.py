@@ -7,7 +7,7 @@ from urllib.parse import quote
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.core.board import validation
+from bulletin.core.board.text import validation
 from bulletin.core.errors import Refusal
 from bulletin.roles.web.slack.message import message_to_text
 from bulletin.roles.web.slack.payload import parse_payload

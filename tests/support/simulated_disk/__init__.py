@@ -7,7 +7,7 @@
     SQLite ── DiskVFS ──▶ OpenedFile ───┘                  pending: the operations in between
 
 ``disk.py`` holds the files, their directory entries and the injected faults. ``mount.py`` is one process's
-view of the disk, and implements :class:`bulletin.storage.filesystem.Files`; ``vfs.py`` does the same for
+view of the disk, and implements :class:`bulletin.storage.disk.filesystem.Files`; ``vfs.py`` does the same for
 SQLite. ``power_loss.py`` decides which unsynced operations survive a power loss.
 
 - *Power loss.* :meth:`~tests.support.simulated_disk.disk.SimulatedDisk.cut_power` keeps none, all or a random

@@ -3,7 +3,7 @@
 from collections.abc import Callable
 from typing import Final
 
-from bulletin.storage.environment import Steppable, StoreEnvironment
+from bulletin.storage.disk.environment import Steppable, StoreEnvironment
 from tests.support.simulated_disk.disk import SimulatedDisk
 
 

@@ -11,12 +11,12 @@ from tests.support.simulated_disk.power_loss import Renamed, Truncated, Wrote
 from tests.support.simulated_disk.vfs import DiskVFS
 
 if TYPE_CHECKING:
-    from bulletin.storage.filesystem import Lock
+    from bulletin.storage.disk.filesystem import Lock
     from tests.support.simulated_disk.disk import SimulatedDisk
 
 
 class OpenedFile:
-    """Implements :class:`bulletin.storage.filesystem.OpenFile` on a simulated disk."""
+    """Implements :class:`bulletin.storage.disk.filesystem.OpenFile` on a simulated disk."""
 
     def __init__(self, mount: "Mount", path: str, file: File, *, synced: bool = False) -> None:
         """Open a simulated file.
@@ -62,7 +62,7 @@ class OpenedFile:
 
 
 class Mount:
-    """Implements :class:`bulletin.storage.filesystem.Files` for one process on a simulated disk."""
+    """Implements :class:`bulletin.storage.disk.filesystem.Files` for one process on a simulated disk."""
 
     def __init__(self, disk: "SimulatedDisk", number: int) -> None:
         """Create the view for a new process.
@@ -157,7 +157,7 @@ class Mount:
 
 
 class DiskLock:
-    """Implements :class:`bulletin.storage.filesystem.Lock` on a simulated disk."""
+    """Implements :class:`bulletin.storage.disk.filesystem.Lock` on a simulated disk."""
 
     def __init__(self, mount: Mount, directory: Path) -> None:
         self._mount: Final = mount

@@ -17,7 +17,7 @@ from bulletin.cli.admin.health_check import HealthReport, check_roles
 from bulletin.core.wire.machines import MachineList
 from bulletin.roles.machine.roster import Machine, Port
 from bulletin.runtime.option_types import HostPort
-from bulletin.storage.offline_reader import find_server_directories
+from bulletin.storage.offline.offline_reader import find_server_directories
 
 
 @attrs.frozen

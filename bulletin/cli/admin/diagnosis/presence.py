@@ -15,7 +15,7 @@ from bulletin.cli.admin.diagnosis.verdicts import Finding, Unchecked, Verdict
 from bulletin.cli.admin.health_check import HealthReport
 from bulletin.cli.admin.tolerance import are_connected
 from bulletin.core.errors import N_
-from bulletin.core.server.placement import FAULT_TOLERANT_VOTERS
+from bulletin.core.server.cluster.placement import FAULT_TOLERANT_VOTERS
 from bulletin.roles.machine.roster import Port, Stage
 from bulletin.roles.supervisor.identity import has_address
 

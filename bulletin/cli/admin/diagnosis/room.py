@@ -13,7 +13,7 @@ from bulletin.cli.admin.diagnosis.verdicts import Finding, Unchecked, Verdict
 from bulletin.core.errors import N_
 from bulletin.core.limits import MIB, UPLOAD_FREE_BYTES_MIN
 from bulletin.core.server.blobs.room import SUCCESSOR_FREE_BYTES_MIN
-from bulletin.storage.backup_room import ROOM_WITH_BUCKET_BYTES
+from bulletin.storage.recovery.backup_room import ROOM_WITH_BUCKET_BYTES
 
 LIMIT_WARNING_FRACTION: Final = 0.9
 

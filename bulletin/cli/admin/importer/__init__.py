@@ -16,5 +16,5 @@
 
 The whole export is read and checked before anything is written. Its posts wait in :mod:`bulletin.storage.import_spool`, so
 that memory does not grow with them. The command is in :mod:`bulletin.cli.admin.imports`,
-and the board's side in :mod:`bulletin.core.board.imports`.
+and the board's side in :mod:`bulletin.core.board.handlers.imports`.
 """

@@ -7,7 +7,7 @@ from bulletin.cli.admin.command_runner import Admin
 from bulletin.cli.admin.importer.names import PLACEHOLDER, SKIP, fits_right_side, without_tilde
 from bulletin.cli.admin.importer.plan import Author, Plan
 from bulletin.cli.admin.importer.target import Target
-from bulletin.core.board.lookalikes import search_form
+from bulletin.core.board.text.lookalikes import search_form
 from bulletin.core.errors import N_
 from bulletin.runtime.escape import escape_controls
 

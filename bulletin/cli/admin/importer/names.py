@@ -10,11 +10,11 @@ from unicodedata import category
 
 from bulletin.cli.admin.importer.archive import LISTED_MAX
 from bulletin.cli.admin.importer.model import Person
-from bulletin.core.board.chosen_text import check_name, is_board_voice
-from bulletin.core.board.confusables import skeleton
-from bulletin.core.board.lookalikes import search_form
-from bulletin.core.board.names import EVERYONE_NAMES
-from bulletin.core.board.validation import CONTROL, RESERVED_NAMES, visible_form, writable_name
+from bulletin.core.board.text.chosen_text import check_name, is_board_voice
+from bulletin.core.board.text.confusables import skeleton
+from bulletin.core.board.text.lookalikes import search_form
+from bulletin.core.board.text.names import EVERYONE_NAMES
+from bulletin.core.board.text.validation import CONTROL, RESERVED_NAMES, visible_form, writable_name
 from bulletin.core.errors import N_, PORTUGUESE, Refusal
 from bulletin.core.limits import MIB, NAME_BYTES_MAX
 from bulletin.i18n import Language, UserError

@@ -13,9 +13,9 @@ import attrs
 from bulletin.cli.admin.importer.archive import Archive
 from bulletin.cli.admin.importer.model import Channel, Message, Omission, Omissions, Person
 from bulletin.cli.admin.importer.names import Namer, clean_name, suits_person
-from bulletin.core.board.reactions import EMOJIS_MAX
+from bulletin.core.board.content.reactions import EMOJIS_MAX
 from bulletin.core.board.settings import TOPIC_BYTES_MAX
-from bulletin.core.board.validation import CONTROL_IN_TEXT, is_blank
+from bulletin.core.board.text.validation import CONTROL_IN_TEXT, is_blank
 from bulletin.core.errors import N_
 from bulletin.core.limits import FILES_PER_POST, MESSAGE_BYTES_MAX
 from bulletin.core.wire.texts import normalize_line_breaks

@@ -10,9 +10,9 @@ from bulletin.cli.admin.command_runner import Admin
 from bulletin.cli.admin.importer.writer import Writer
 from bulletin.cli.admin.links import DEFAULT_PAGE_URL, warn_of_default_url
 from bulletin.client.links import link_url, new_link_key
-from bulletin.core.board.links import LinkKind
+from bulletin.core.board.access.links import LinkKind
 from bulletin.core.errors import N_
-from bulletin.core.wire.group_requests import CreateLink
+from bulletin.core.wire.people_requests import CreateLink
 from bulletin.i18n import UserError
 
 LINK_DAYS: Final = 14

@@ -9,15 +9,16 @@ from bulletin.cli.admin.command_runner import Admin
 from bulletin.cli.admin.control_client import fetch_settings, send_request
 from bulletin.cli.admin.importer.plan import Author, Plan, PlannedChannel
 from bulletin.client.attachments import format_size
-from bulletin.core.board.confusables import skeleton
-from bulletin.core.board.lookalikes import search_form
 from bulletin.core.board.settings import USER_QUOTA, VALUES_PER_SETTING_MAX
+from bulletin.core.board.text.confusables import skeleton
+from bulletin.core.board.text.lookalikes import search_form
 from bulletin.core.errors import N_
-from bulletin.core.wire.group_replies import People, Person
-from bulletin.core.wire.group_requests import ListPeople
 from bulletin.core.wire.import_requests import ImportProgress, ListImports
+from bulletin.core.wire.operations import ReadLevel
+from bulletin.core.wire.people_replies import People, Person
+from bulletin.core.wire.people_requests import ListPeople
 from bulletin.core.wire.replies import ChannelNames, WebhookList
-from bulletin.core.wire.requests import ListChannels, ListWebhooks, ReadLevel
+from bulletin.core.wire.requests import ListChannels, ListWebhooks
 from bulletin.i18n import UserError
 
 MEMBERS_MAX: Final = VALUES_PER_SETTING_MAX

@@ -10,13 +10,14 @@ from bulletin.cli.admin.control_client import BATCH_BYTES_MAX, BATCH_REQUESTS_MA
 from bulletin.cli.admin.importer.plan import Plan, PlannedChannel
 from bulletin.cli.admin.importer.target import Target
 from bulletin.cli.output import describe_refusal
-from bulletin.core.board.attachments import piece_count
+from bulletin.core.board.content.attachments import piece_count
 from bulletin.core.board.settings import BANNED, DISPLAY_NAME, MEMBER, ROLE
 from bulletin.core.errors import N_, Code, Refusal
 from bulletin.core.limits import PIECE_BYTES
-from bulletin.core.server.passwords import SALT_BYTES, verifier_of
+from bulletin.core.server.auth.passwords import SALT_BYTES, verifier_of
 from bulletin.core.wire.import_requests import ImportChannel, ImportPost, ImportUser
-from bulletin.core.wire.requests import UNKNOWN_TYPE, Attachment, SetSetting, Upload, Write
+from bulletin.core.wire.operations import Write
+from bulletin.core.wire.requests import UNKNOWN_TYPE, Attachment, SetSetting, Upload
 from bulletin.i18n import UserError
 from bulletin.runtime.media_types import guess_media_type
 

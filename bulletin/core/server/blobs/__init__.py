@@ -14,7 +14,7 @@
     claim          keeps a copy of the board from removing blobs in a shared store
 
 :mod:`bulletin.core.server.file_requests` has the steps of uploads and downloads, and
-:mod:`bulletin.core.server.blob_census` counts the copies on all servers.
+:mod:`bulletin.core.server.cluster.blob_census` counts the copies on all servers.
 
 Pitfalls:
 

@@ -15,7 +15,7 @@ from typing import Any, Final, cast
 
 import attrs
 
-from bulletin.core.board.setting_changes import draft_change
+from bulletin.core.board.handlers.setting_changes import draft_change
 from bulletin.core.board.settings import STORE_CLAIM
 from bulletin.core.clocks import Instant
 from bulletin.core.errors import N_

@@ -7,7 +7,7 @@ from typing import Final
 
 import attrs
 
-from bulletin.core.board.attachments import blob_hash
+from bulletin.core.board.content.attachments import blob_hash
 from bulletin.core.server.context import ServerContext
 from bulletin.core.wire.pacing import Pacer
 from bulletin.core.wire.peers import BlobData, BlobRequest, PeerMessage

@@ -4,13 +4,12 @@ from functools import partial
 from math import inf
 from typing import Final
 
-from bulletin.core.board.attachments import referenced_hash
+from bulletin.core.board.content.attachments import referenced_hash
 from bulletin.core.board.model import StreamKind
 from bulletin.core.board.rows import PostRow, WriteBatch
 from bulletin.core.clocks import Instant
 from bulletin.core.errors import Code
 from bulletin.core.log.membership import Membership
-from bulletin.core.server.blob_census import REPORT_REPEAT_SECONDS, REPORT_SECONDS
 from bulletin.core.server.blobs.claim import Claim, UseBlobs
 from bulletin.core.server.blobs.collector import Collector
 from bulletin.core.server.blobs.fetcher import Fetcher
@@ -20,6 +19,7 @@ from bulletin.core.server.blobs.room import UploadRoom
 from bulletin.core.server.blobs.shared_reads import SharedReads
 from bulletin.core.server.blobs.shared_writes import TOO_SLOW
 from bulletin.core.server.blobs.uploads import IncomingUploads, OutgoingUploads
+from bulletin.core.server.cluster.blob_census import REPORT_REPEAT_SECONDS, REPORT_SECONDS
 from bulletin.core.server.context import ServerContext
 from bulletin.core.server.file_requests import LoadBlobs, ReplicateBlobs
 from bulletin.core.server.replica import Replica

@@ -9,9 +9,9 @@ import attrs
 
 from bulletin.core.errors import Code
 from bulletin.core.log.membership import Membership
-from bulletin.core.server.blob_census import is_quorum, keepers_of
 from bulletin.core.server.blobs.fetcher import Fetcher, Send
 from bulletin.core.server.blobs.local import LocalBlobs
+from bulletin.core.server.cluster.blob_census import is_quorum, keepers_of
 from bulletin.core.server.context import ServerContext
 from bulletin.core.server.request_steps import Request
 from bulletin.core.store.blobs import BlobsUnavailable, NoRoomForBlobs

@@ -3,9 +3,9 @@
 from collections.abc import Iterable, Sequence
 from typing import Final
 
+from bulletin.core.board.access.permissions import is_private, is_read_restricted
 from bulletin.core.board.commands import token_id
 from bulletin.core.board.model import StreamKind
-from bulletin.core.board.permissions import is_private, is_read_restricted
 from bulletin.core.board.settings import ROLE
 from bulletin.core.board.settings_store import SettingsStore
 from bulletin.core.wire.feed import NAME_PREFIX

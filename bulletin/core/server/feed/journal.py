@@ -22,7 +22,7 @@ from bulletin.core.board.settings import (
     PUSH,
     REACTION,
     READ_GENERATION,
-    READ_MARKER,
+    READ_POSITION,
     REMOVED,
     RESOLVED,
     ROLE,
@@ -135,7 +135,7 @@ class Journal:
             return [Change(Kind.EDIT, subject, int(which))]
         if setting in (FOLLOWING, THREAD_READ):
             return [Change(Kind.THREAD, subject, detail=which)]
-        if setting in (READ_MARKER, READ_GENERATION):
+        if setting in (READ_POSITION, READ_GENERATION):
             return [Change(Kind.READ, subject, detail=which)]
         if rule.of_user:
             candidates = {

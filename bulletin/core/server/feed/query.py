@@ -12,12 +12,13 @@ from math import inf
 from operator import itemgetter
 from typing import Any, Final
 
-from bulletin.core.board.history import HistoryPage, PageQuery, as_quote, post_bytes
-from bulletin.core.board.imports import last_imported_seq
+from bulletin.core.board.access.permissions import is_private, is_read_restricted
+from bulletin.core.board.content.polls import StoredPoll, count_votes
+from bulletin.core.board.handlers.imports import last_imported_seq
+from bulletin.core.board.handlers.read_positions import stored_position
+from bulletin.core.board.handlers.threads import thread_value
 from bulletin.core.board.model import Post, StreamKind, post_key, split_post_key
-from bulletin.core.board.permissions import is_private, is_read_restricted
-from bulletin.core.board.polls import StoredPoll, count_votes
-from bulletin.core.board.read_positions import stored_position
+from bulletin.core.board.reading.history import HistoryPage, PageQuery, as_quote, post_bytes
 from bulletin.core.board.setting_rules import Reader, Scope
 from bulletin.core.board.settings import (
     FOLLOWING,
@@ -29,21 +30,21 @@ from bulletin.core.board.settings import (
     VOTE,
 )
 from bulletin.core.board.state_machine import StateMachine
-from bulletin.core.board.threads import thread_value
 from bulletin.core.codec import pack
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.limits import MIB, PAGE_BYTES_MAX
 from bulletin.core.server.feed.audience import Audience, Listeners
 from bulletin.core.server.feed.journal import COUNTED_POSTS_MAX, Change, Journal, Kind
 from bulletin.core.server.feed.selection import select_changes
-from bulletin.core.server.group_queries import describe_person
-from bulletin.core.server.queries import declared_settings, shared_channel_settings
+from bulletin.core.server.reading.people_queries import describe_person
+from bulletin.core.server.reading.queries import declared_settings, shared_channel_settings
+from bulletin.core.server.reading.thread_queries import one_thread
 from bulletin.core.server.request_steps import IndexQuery, Read, Request
-from bulletin.core.server.thread_queries import one_thread
 from bulletin.core.wire.feed import NAME_PREFIX, Changes, Delivery, ListChanges
 from bulletin.core.wire.fields import to_fields
+from bulletin.core.wire.operations import Query, ReadLevel
 from bulletin.core.wire.publications import to_flat_fields
-from bulletin.core.wire.requests import History, Query, ReadLevel
+from bulletin.core.wire.requests import History
 from bulletin.core.wire.thread_requests import ThreadList, ThreadSummary
 
 READS_MAX: Final = 64

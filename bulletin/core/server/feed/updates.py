@@ -5,10 +5,10 @@ It reads the tables, since the search index may be incomplete. The journal only 
 
 from typing import Any
 
-from bulletin.core.board.history import HistoryPage
 from bulletin.core.board.model import Post
-from bulletin.core.board.search import SearchQuery
-from bulletin.core.board.selections import ClockRange
+from bulletin.core.board.reading.history import HistoryPage
+from bulletin.core.board.reading.search import SearchQuery
+from bulletin.core.board.reading.selections import ClockRange
 from bulletin.core.board.settings import BOT_JOINED
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.errors import Code, Refusal
@@ -17,7 +17,7 @@ from bulletin.core.server.feed.journal import Journal
 from bulletin.core.server.request_steps import CATCH_UP, IndexQuery, Read, Request
 from bulletin.core.wire.bot_requests import ListUpdates, Updates, make_cursor, split_cursor
 from bulletin.core.wire.feed import NAME_PREFIX
-from bulletin.core.wire.requests import ReadLevel
+from bulletin.core.wire.operations import ReadLevel
 
 
 class _Reader:

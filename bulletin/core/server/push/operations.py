@@ -5,7 +5,7 @@ from typing import Any, Final
 import attrs
 
 from bulletin.core.board.commands import AuthMethod
-from bulletin.core.board.setting_changes import draft_change
+from bulletin.core.board.handlers.setting_changes import draft_change
 from bulletin.core.board.settings import VAPID_KEY
 from bulletin.core.clocks import Instant
 from bulletin.core.errors import Code, Reason, Refusal
@@ -14,8 +14,7 @@ from bulletin.core.server.push.gateway import NO_ANSWER, PushResponse
 from bulletin.core.server.push.outbox import Push
 from bulletin.core.server.request_steps import CATCH_UP, Request, Step
 from bulletin.core.server.requests import Requests
-from bulletin.core.wire.group_requests import SubscribePush
-from bulletin.core.wire.push_requests import PushKey, PushTested, SendTestPush, ShowPushKey
+from bulletin.core.wire.push_requests import PushKey, PushTested, SendTestPush, ShowPushKey, SubscribePush
 from bulletin.core.wire.replies import Result
 
 REPLY_RESERVE_SECONDS: Final = 0.5

@@ -7,11 +7,11 @@ import json
 from typing import Any, Final
 from urllib.parse import quote
 
-from bulletin.core.board.chosen_text import LAYOUT_CONTROLS, SHIELD
-from bulletin.core.board.lookalikes import search_form
 from bulletin.core.board.model import Post, StreamKind
 from bulletin.core.board.settings import ROLE, TITLE
 from bulletin.core.board.settings_store import SettingsStore
+from bulletin.core.board.text.chosen_text import LAYOUT_CONTROLS, SHIELD
+from bulletin.core.board.text.lookalikes import search_form
 from bulletin.core.formatting.captions import split_attachment_lines
 from bulletin.core.formatting.names import delimited, quoted
 from bulletin.core.formatting.plain import plain_preview

@@ -1,7 +1,7 @@
 """Decides which devices are notified of which post, and when.
 
 Acknowledging a post only notes its number. A few seconds later, a *round* reads the post again, so that edits,
-deletions, read markers and lost permissions count. It queues one push per device and conversation, for the newest
+deletions, read positions and lost permissions count. It queues one push per device and conversation, for the newest
 post that concerns the device's user.
 """
 
@@ -11,10 +11,10 @@ from typing import Final
 
 import attrs
 
-from bulletin.core.board.history import HistoryPage, PageQuery
+from bulletin.core.board.handlers.setting_changes import draft_change
 from bulletin.core.board.model import Post, StreamKind
 from bulletin.core.board.notifications import recipients
-from bulletin.core.board.setting_changes import draft_change
+from bulletin.core.board.reading.history import HistoryPage, PageQuery
 from bulletin.core.board.settings import PUSH
 from bulletin.core.clocks import CorrectedClock, Instant
 from bulletin.core.errors import Refusal
@@ -26,8 +26,9 @@ from bulletin.core.server.push.outbox import Audience
 from bulletin.core.server.push.payload import conversation_of
 from bulletin.core.server.request_steps import Read, Request, internal_request
 from bulletin.core.server.requests import Requests
+from bulletin.core.wire.operations import Query, ReadLevel
 from bulletin.core.wire.replies import Noted, Result
-from bulletin.core.wire.requests import History, Query, ReadLevel
+from bulletin.core.wire.requests import History
 
 DELAY_SECONDS: Final = 5.0
 """The time that a user has to read a post before it is pushed. It is also the least time between a stream's rounds."""

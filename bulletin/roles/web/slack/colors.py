@@ -4,7 +4,7 @@ import re
 from colorsys import rgb_to_hsv
 from typing import Final
 
-from bulletin.core.board.indentation import LIST_MARK
+from bulletin.core.board.text.indentation import LIST_MARK
 
 _NAMED: Final = {
     "good": "🟢", "warning": "🟡", "danger": "🔴",

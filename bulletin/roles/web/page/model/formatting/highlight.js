@@ -1,5 +1,5 @@
 // @ts-check
-// Finds the words of a search in a text. The rules follow the board's, in core/board/search.py.
+// Finds the words of a search in a text. The rules follow the board's, in core/board/reading/search.py.
 
 import { fold } from '../../basics/text.js';
 

@@ -20,7 +20,7 @@ const CODE = /```[^]+?```|`[^`\s](?:[^`\n]*[^`\s])?`/g;
 
 const ATTACHED = new RegExp(`(?!${UNSPACED.source})[${WORD}\`]`);
 
-/** Pairs of place and text. An `@name` in code is no mention. The terminal has the same rule: see `core/board/mentions.py`. */
+/** Pairs of place and text. An `@name` in code is no mention. The terminal has the same rule: see `core/board/text/mentions.py`. */
 function* code(text) {
   if (!text.includes('`')) return;
   CODE.lastIndex = 0;
@@ -129,7 +129,7 @@ function links(text, rest = plainly, labels = false, italic = false) {
 const folded = (name) => name.toLowerCase();
 const escaped = (name) => name.replace(/[\\^$.*+?()[\]{}|/]/g, '\\$&');
 
-/** Python has the same patterns, in core/board/mentions.py. A word goes on in '@bia.doces', '@all-hands' and '@bia@example.org'. */
+/** Python has the same patterns, in core/board/text/mentions.py. A word goes on in '@bia.doces', '@all-hands' and '@bia@example.org'. */
 const NAME_END = '(?![^\\P{M}\\ufe00-\\ufe0f])(?!(?:[.-]|_*|@[\\p{L}\\p{N}_-]+\\.)[\\p{L}\\p{N}])';
 const IN_WORD = `(?!${UNSPACED.source})[\\p{L}\\p{N}]$`;
 const QUOTED_LINE = /^> .*/gm;

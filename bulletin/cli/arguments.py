@@ -1,0 +1,80 @@
+"""The arguments and options that several commands share."""
+
+from pathlib import Path
+from typing import Final
+
+import attrs
+
+from bulletin.cli import (
+    profile,
+)
+from bulletin.cli.parser import Argument
+from bulletin.client.options import TEXT
+from bulletin.core.errors import N_
+from bulletin.core.limits import CLOCK_MAX, PAGE_POSTS_MAX
+from bulletin.runtime.errors import UsageError
+from bulletin.runtime.option_types import FLAG, Option, OptionType, integer
+from bulletin.transport.endpoints import quote_input
+
+COUNT_MAX: Final = 10**9
+
+CHANNEL: Final = Argument(N_("CHANNEL"), "channel")
+USER: Final = Argument(N_("USER"), "user")
+POST_TEXT: Final = Argument(N_("TEXT"), "text", is_text=True)
+NUMBER: Final = Argument(
+    N_("NUMBER"), "seq", OptionType(lambda text: integer(1, COUNT_MAX).parse(text.removeprefix("#")))
+)
+"""The number of a post, with an optional leading ``#``."""
+
+
+def _parse_emoji(text: str) -> str:
+    if text.isascii():
+        raise UsageError(N_("{given} is not an emoji, such as 👍"), given=quote_input(text))
+    return text
+
+
+EMOJI: Final = Argument("EMOJI", "emoji", OptionType(_parse_emoji))
+
+SINCE: Final = Option("since", integer(0, CLOCK_MAX), N_("show the posts after this number"))
+BEFORE: Final = Option("before", integer(0, CLOCK_MAX), N_("show the last posts before this number"))
+LOCAL: Final = Option("local", FLAG, N_("read from one server, without a quorum; may miss the newest posts"))
+ID: Final = Option(
+    "id", TEXT, N_("any unique text that identifies this post; a retry with the same id never posts twice")
+)
+RECEIPT: Final = Option(
+    "receipt", FLAG, N_("also print a receipt, which can later prove that the post is unchanged")
+)
+REPLY: Final = Option("reply", integer(1, COUNT_MAX), N_("the number of the post to reply to"))
+
+
+def _parse_readable_paths(text: str) -> tuple[Path, ...]:
+    paths = tuple(Path(each).expanduser() for each in text.split("\0"))
+    for path in paths:
+        try:
+            path.open("rb").close()
+        except OSError as error:
+            raise UsageError(
+                N_("cannot read {file}: {why}"), file=quote_input(str(path)), why=error.strerror
+            ) from None
+    return paths
+
+
+FILE: Final = Option(
+    "file", OptionType(_parse_readable_paths, repeatable=True), N_("a file to attach; may be repeated")
+)
+
+
+def limit_option(default: int) -> Option:
+    """Return the ``--limit`` option with this default."""
+    return Option("limit", integer(1, PAGE_POSTS_MAX), N_("the maximum number of posts"), str(default))
+
+
+OLDER: Final = attrs.evolve(
+    BEFORE, doc=N_("show older results; use the value that the previous search printed")
+)
+
+
+LEVEL: Final = Argument(N_("LEVEL"), "level", profile.LEVEL, optional=True)
+
+
+DISPLAY_NAME: Final = Argument(N_("NAME"), "words", optional=True, many=True)

@@ -1,0 +1,86 @@
+"""The commands that list users and channels, and create and change channels."""
+
+from collections.abc import Mapping
+
+from bulletin.cli import (
+    members,
+    moderation,
+)
+from bulletin.cli.command_runner import CommandRunner
+from bulletin.cli.post_warnings import warn_if_archived
+from bulletin.cli.posting import _shows_warnings
+from bulletin.client.connection import Refused
+from bulletin.core.board.settings import ANNOUNCEMENTS, PRIVATE, THREADED
+from bulletin.core.errors import N_, Code
+from bulletin.i18n import UserError
+from bulletin.runtime.escape import escape_controls
+
+
+async def users(client: CommandRunner, *, local: bool) -> None:
+    for user in await client.board.users(local=local):
+        client.show.result([escape_controls(user)], user=user)
+
+
+async def channels(client: CommandRunner, *, local: bool) -> None:
+    names, groups = await client.board.channels(local=local), await client.board.groups(local=local)
+    for channel in names:
+        # Scripts read each line as a channel's name.
+        is_terminal = client.show.console.out.isatty()
+        line = members.channel_label(channel, groups) if is_terminal else escape_controls(channel)
+        client.show.result(
+            [line], channel=channel, **{"members": groups[channel]} if channel in groups else {}
+        )
+
+
+async def create(client: CommandRunner, channel: str, **kind: bool) -> None:
+    is_new = await client.board.create(channel, **kind)
+    if not is_new and any(kind.values()):
+        await _require_kind(client, channel, kind)
+    name = client.board.spelled(channel)
+    message = N_("Channel {channel} created.") if is_new else N_("Channel {channel} already exists.")
+    client.show.say(message, channel=escape_controls(name))
+    client.show.record(channel=name, existente=not is_new)
+    if not is_new and _shows_warnings(client):
+        await warn_if_archived(client.board, client.show, channel)
+
+
+async def _require_kind(client: CommandRunner, channel: str, kind: Mapping[str, bool]) -> None:
+    """Fail if an existing channel is not of the kind that was asked for, so that nobody posts secrets in it."""
+    settings = await client.board.settings(channel)
+    setting_by_option = {"private": PRIVATE, "announcements": ANNOUNCEMENTS, "threads": THREADED}
+    if any(kind[option] and not settings.get(setting) for option, setting in setting_by_option.items()):
+        raise UserError(
+            N_("{channel} already exists as another kind of channel. Choose another name."), channel=channel
+        )
+
+
+async def channel(
+    client: CommandRunner, channel: str, words: tuple[str, ...], *, yes: bool, delete_recent: bool
+) -> None:
+    change, values, users = moderation.parse_subcommand(words, client.options) if words else ("", {}, [])
+    author = await moderation.author_to_delete(client.board, change, users) if delete_recent else ""
+    if change:
+        if change == "delete" and not yes:
+            await client.confirm(
+                N_("Permanently delete {channel} and all its posts? [y/N]"), channel=escape_controls(channel)
+            )
+        await moderation.apply_subcommand(client.board, channel, change, values, users)
+        if author:
+            await moderation.delete_recent(client, author)
+        if change == "delete":
+            client.show.say(N_("{channel} was deleted."), channel=escape_controls(channel))
+            client.show.record(channel=channel, removido=True)
+            return
+    try:
+        settings = await client.board.settings(channel)
+    except Refused as refused:
+        if not words or refused.refusal.code not in {Code.FORBIDDEN, Code.NO_SUCH_CHANNEL}:
+            raise
+        # An administrator has changed a private channel from outside, or a member has left it.
+        # A group conversation is deleted when its last member leaves.
+        client.show.say(N_("{channel} was changed. Only its members can see its settings."), channel=channel)
+        client.show.record(channel=channel)
+        return
+    name, now = client.board.spelled(channel), client.now().wall
+    lines = moderation.describe_channel(client.show.language, name, settings, now)
+    client.show.result(lines, channel=name, **settings)

@@ -1,0 +1,90 @@
+"""The commands that add, edit, delete and react to posts."""
+
+from collections.abc import Awaitable, Callable, Sequence
+from functools import partial
+from pathlib import Path
+from typing import Any
+
+from bulletin import invocation
+from bulletin.cli.command_runner import CommandRunner
+from bulletin.cli.post_warnings import warn_about_mentions, warn_about_privacy
+from bulletin.core.errors import N_
+from bulletin.core.wire.replies import Posted
+from bulletin.runtime.escape import escape_controls
+from bulletin.system import SYSTEM
+
+
+async def publish(client: CommandRunner, channel: str, text: str, reply: int | None, **options: Any) -> None:
+    post = partial(client.board.publish, channel, text, reply=reply or 0)
+    await _post(client, post, channel, N_("Posted in {stream} as #{seq}."), **options)
+    if _shows_warnings(client):
+        await warn_about_mentions(client.board, client.show, channel, text)
+
+
+async def send(client: CommandRunner, user: str, text: str, reply: int | None, **options: Any) -> None:
+    post = partial(client.board.send, user, text, reply=reply or 0)
+    await _post(client, post, user, N_("Sent to {stream} as #{seq}."), **options)
+    await _warn_about_privacy(client, user)
+
+
+async def poll(
+    client: CommandRunner, channel: str, question: str, choices: tuple[str, ...], **options: Any
+) -> None:
+    multiple, reply = options.pop("multiple"), options.pop("reply") or 0
+    post = partial(client.board.poll, channel, question, *choices, multiple=multiple, reply=reply)
+    await _post(client, post, channel, N_("Posted in {stream} as #{seq}."), file=None, **options)
+    if _shows_warnings(client):
+        await warn_about_mentions(client.board, client.show, channel, "\n".join((question, *choices)))
+
+
+def _shows_warnings(client: CommandRunner) -> bool:
+    # Scripts may treat output on standard error as a failure, and cron mails it.
+    return client.show.console.err.isatty()
+
+
+async def _warn_about_privacy(client: CommandRunner, partner: str | None) -> None:
+    if not _shows_warnings(client):
+        return
+    log_in = invocation.command(invocation.CLIENT, "login", SYSTEM.quote(client.board.user), "--password")
+    await warn_about_privacy(client.board, client.show, partner, log_in)
+
+
+async def _post(
+    client: CommandRunner,
+    post: Callable[..., Awaitable[Posted]],
+    stream: str,
+    message: str,
+    *,
+    id: str | None,  # noqa: A002 - the name of the option
+    file: Sequence[Path] | None,
+    receipt: bool,
+) -> None:
+    posted = await client.post(post, id, file or ())
+    client.show.posted(message, client.board.spelled(stream), posted, receipt=receipt)
+
+
+async def edit(client: CommandRunner, channel: str, seq: int, text: str) -> None:
+    await client.board.edit(channel, seq, text)
+    _confirm_change(client, N_("Edited #{seq} in {stream}."), channel, seq)
+
+
+async def delete(client: CommandRunner, channel: str, seq: int) -> None:
+    await client.board.delete(channel, seq)
+    _confirm_change(client, N_("Deleted #{seq} in {stream}."), channel, seq)
+
+
+def _confirm_change(client: CommandRunner, message: str, channel: str, seq: int) -> None:
+    client.show.say(message, stream=escape_controls(client.board.spelled(channel)), seq=seq)
+    client.show.record(seq=seq)
+
+
+async def react(client: CommandRunner, channel: str, seq: int, emoji: str, *, remove: bool) -> None:
+    await client.board.react(channel, seq, emoji, remove=remove)
+    _confirm_change(
+        client,
+        N_("Removed your reaction from #{seq} in {stream}.")
+        if remove
+        else N_("Added your reaction to #{seq} in {stream}."),
+        channel,
+        seq,
+    )

@@ -1,0 +1,156 @@
+"""The commands that show and follow posts, and save their attachments."""
+
+from collections.abc import Awaitable, Callable, Collection
+from functools import partial
+from pathlib import Path
+from typing import Any, Final
+
+from bulletin.cli.command_runner import CommandRunner
+from bulletin.cli.outage_notice import OutageMonitor
+from bulletin.cli.output import BOARD_RESET_NOTICE, CommandContext, Printer
+from bulletin.cli.posting import (
+    _warn_about_privacy,
+)
+from bulletin.cli.progress import Progress
+from bulletin.client.connection import NoAnswer, Refused, as_definite
+from bulletin.core.client.caller import Unreachable
+from bulletin.core.client.naming import normalize_name
+from bulletin.core.client.reader import Delivered, Event, Failed, Revised, WasReset
+from bulletin.core.client.streams import Stream
+from bulletin.core.errors import N_
+from bulletin.core.wire.replies import PublishedPage
+from bulletin.i18n import UserError
+from bulletin.runtime.errors import UsageError
+from bulletin.runtime.escape import escape_controls
+
+TAIL_CHANNELS_MAX: Final = 900
+"""Maximum channels that ``tail`` follows. A proxy allows 1000 topics per subscriber."""
+
+
+async def history(client: CommandRunner, channel: str, **page: Any) -> None:
+    await _show_page(client, partial(client.board.history, channel), **page)
+
+
+async def inbox(client: CommandRunner, **page: Any) -> None:
+    partner = page.pop("with")
+    await _show_page(client, partial(client.board.inbox, partner), mixed=partner is not None, **page)
+    if not page["local"]:  # the check needs a quorum
+        await _warn_about_privacy(client, partner)
+
+
+async def _show_page(
+    client: CommandRunner,
+    read: Callable[..., Awaitable[PublishedPage]],
+    since: int | None,
+    before: int | None,
+    *,
+    mixed: bool = False,
+    **options: Any,
+) -> None:
+    """Fetch and print a page of posts.
+
+    :param mixed: whether the posts come from several channels or inboxes. If so, ``since`` and ``before`` are
+        Lamport clock values instead of post numbers.
+    """
+    if since is not None and before is not None:
+        raise UsageError(N_("use either --since or --before, not both"))
+    page = await read(since=since, before=before, **options)
+    for post in page.posts:
+        client.show.post(post, stream=mixed)
+    if page.more and page.posts:
+        option, edge = ("--before", page.posts[0]) if since is None else ("--since", page.posts[-1])
+        client.show.next_page_hint(option, edge.clock if mixed else edge.seq)
+
+
+async def tail(
+    client: CommandRunner, channels: tuple[str, ...], *, since: int | None, limit: int, count: int | None
+) -> None:
+    if not client.options["exact"]:
+        channels = tuple(map(normalize_name, channels))
+    channels = tuple(dict.fromkeys(channels))
+    if len(channels) > TAIL_CHANNELS_MAX:
+        raise UsageError(N_("this command takes at most {most} channels"), most=TAIL_CHANNELS_MAX)
+    if since is not None and len(channels) > 1:
+        raise UsageError(N_("--since works with one channel only"))
+    outage_hint = N_("New posts will be shown when the board answers again.")
+    monitor = OutageMonitor(client.link, client.now, client.show.notice, client.show.language, outage_hint)
+    client.link.on_link_change = monitor.on_link_change
+    client.every(1.0, monitor.tick)
+    client.run_until_interrupted()
+    started: set[Stream] = set()
+    async for event in client.board.events(*channels, since=since, last=limit):
+        monitor.record_outcome(event.why if isinstance(event, Failed) else None)
+        if isinstance(event, Failed):
+            _raise_unless_transient(client, event, started, several=len(channels) > 1)
+            continue
+        started.add(event.stream)
+        _show_event(client.show, event, several=len(channels) > 1)
+        if count is not None and isinstance(event, Delivered):
+            count -= 1
+            if not count:
+                return
+
+
+def _raise_unless_transient(
+    client: CommandRunner, event: Failed, started: Collection[Stream], *, several: bool
+) -> None:
+    """Raise an error for a failed read of a channel or inbox, unless the read is worth retrying.
+
+    It is worth retrying if the failure is temporary and an earlier read of that channel or inbox succeeded.
+
+    :raises Refused: the board refuses to serve the channel.
+    :raises NoAnswer: the first read of the channel timed out.
+    """
+    why, stream = event.why, event.stream
+    if stream in started and (isinstance(why, Unreachable) or why.retry_after is not None):
+        return
+    if isinstance(why, Unreachable):
+        raise NoAnswer(write=False)
+    if several:
+        client.show.notice(
+            N_(
+                "Cannot follow {channel}, so the command stops. Fix the problem below, or run it again without "
+                "this channel."
+            ),
+            channel=escape_controls(stream.name),
+        )
+    raise Refused(as_definite(why), "", stream.name)
+
+
+def _show_event(show: Printer, event: Event, *, several: bool) -> None:
+    match event:
+        case Delivered(_, post):
+            show.post(post, stream=several)
+        case Revised(_, post):
+            show.post(post, stream=several, revised=True)
+        case WasReset(stream, cursor, head):
+            show.record(type="reset", channel=stream.name, cursor=cursor, head=head)
+            if not show.json:
+                show.notice(BOARD_RESET_NOTICE)
+
+
+async def download(host: CommandContext, channel: str, seq: int, to: Path | None) -> None:
+    with Progress(host.show.console) as progress:
+        await save_attachments(host, channel, seq, to, progress.transfer)
+
+
+async def save_attachments(
+    host: CommandContext,
+    channel: str,
+    seq: int,
+    to: Path | None = None,
+    progress: Callable[[str, int, int], object] = lambda *_: None,
+) -> None:
+    def renamed(name: str, path: Path) -> None:
+        message = N_("{name} was saved as {file}, because its name is unsafe, too long or already taken.")
+        host.show.notice(message, name=name, file=path.name)
+
+    try:
+        paths = await host.board.download(channel, seq, to or Path(), renamed=renamed, progress=progress)
+    except OSError as error:
+        file = str(error.filename or to or Path())
+        raise UserError(N_("Cannot write {file}: {why}"), file=file, why=error.strerror) from None
+    for path in paths:
+        host.show.result([escape_controls(str(path))], file=str(path), size=path.stat().st_size)
+    if not paths:
+        raise UserError(N_("This post has no attachments."))

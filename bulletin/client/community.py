@@ -1,0 +1,233 @@
+"""The coroutines of `Board` with which a group runs its board: setup, people, links, pins, threads and mentions."""
+
+from abc import ABC, abstractmethod
+from typing import Any, Final
+
+from bulletin.client.connection import AnyResult, BoardConnection
+from bulletin.client.links import NewLink, link_url, new_link_key
+from bulletin.core.board.access.links import LinkKind
+from bulletin.core.board.commands import Value
+from bulletin.core.board.settings import (
+    ANNOUNCEMENTS,
+    BANNED,
+    CHANNEL_POLICY,
+    DISPLAY_NAME,
+    NOTIFY,
+    PAGE_URL,
+    POLICY,
+)
+from bulletin.core.limits import PAGE_POSTS_DEFAULT, USERS_MAX
+from bulletin.core.wire import (
+    channel_replies,
+    channel_requests,
+    people_replies as replies,
+    people_requests as requests,
+)
+from bulletin.core.wire.english import english_settings, wire_value
+from bulletin.core.wire.operations import Query, ReadLevel, Write
+from bulletin.core.wire.replies import Amended, LoggedIn, Noted, PublishedPage, SettingsShown
+from bulletin.core.wire.requests import ShowSettings
+
+_LEVEL: Final = ReadLevel.LINEARIZABLE
+
+
+class CommunityOperations(ABC):
+    """A base class of `bulletin.client.Board`, which implements the abstract members."""
+
+    link: BoardConnection
+
+    @property
+    @abstractmethod
+    def user(self) -> str: ...
+
+    @abstractmethod
+    async def ask(self, request: Write | Query, expected: type[AnyResult]) -> AnyResult: ...
+
+    @abstractmethod
+    async def settings(self, channel: str = "") -> dict[str, Any]: ...
+
+    @abstractmethod
+    async def set(self, setting: str, value: Value, *, channel: str = "", which: str = "") -> None: ...
+
+    # The board and its people
+
+    async def about(self) -> replies.About:
+        """Return the board's name and policy. This needs no login."""
+        return await self.ask(requests.ShowAbout(_LEVEL), replies.About)
+
+    async def people(self) -> list[replies.Person]:
+        """Return all users with their details, oldest first. Removed users are included."""
+        people: list[replies.Person] = []
+        while len(people) < USERS_MAX:  # bounded, in case a broker always reports more
+            after = people[-1].name if people else None
+            page = await self.ask(requests.ListPeople(_LEVEL, self.user, after=after), replies.People)
+            people += page.people
+            if not (page.more and page.people):
+                break
+        return people
+
+    async def person(self, name: str) -> replies.Person | None:
+        """Return a user's details, or None if a webhook has taken the name.
+
+        :raises Refused: there is no such user.
+        """
+        page = await self.ask(requests.ListPeople(_LEVEL, self.user, name), replies.People)
+        return next(iter(page.people), None)
+
+    async def set_display_name(self, name: str | None, user: str = "") -> None:
+        """Choose the name that is shown for this user, or remove it. Administrators may name another ``user``."""
+        await self.set(DISPLAY_NAME, name, which=user)
+
+    async def remove_user(self, name: str) -> None:
+        """Remove a user from the board. Their logins, roles and webhooks end, and their name stays reserved."""
+        await self.set(BANNED, True, which=name)
+
+    async def restore_user(self, name: str) -> None:
+        """Let a removed user log in again. Their roles are not restored."""
+        await self.set(BANNED, None, which=name)
+
+    async def audit_log(self) -> list[dict[str, Any]]:
+        """Return what administrators and moderators have done, oldest first."""
+        shown = await self.ask(ShowSettings(_LEVEL, self.user, "", audit_log=True), SettingsShown)
+        return list(english_settings(shown.settings)["log"])
+
+    # Links
+
+    async def create_invitation(self, days: int | None = None) -> NewLink:
+        """Create a link with which any number of people can join, by default for seven days."""
+        return await self._create_link(LinkKind.INVITE, "", days)
+
+    async def create_reset_link(self, user: str, days: int | None = None) -> NewLink:
+        """Create a link that sets a user's password once, by default within a day."""
+        return await self._create_link(LinkKind.RESET, user, days)
+
+    async def _create_link(self, kind: LinkKind, which: str, days: int | None) -> NewLink:
+        page, key = (await self.settings()).get(PAGE_URL) or "", new_link_key()
+        created = await self.ask(requests.CreateLink(self.user, kind, key, which, days), replies.LinkCreated)
+        return NewLink(created.id, key, link_url(page, kind, key))
+
+    async def links(self) -> tuple[replies.Link, ...]:
+        """Return the links that are still valid."""
+        return (await self.ask(requests.ListLinks(_LEVEL, self.user), replies.LinkList)).links
+
+    async def revoke_link(self, link: str) -> None:
+        """Revoke a link by its id."""
+        await self.ask(requests.RevokeLink(self.user, link), Noted)
+
+    async def check_link(self, key: str) -> replies.LinkChecked:
+        """Return what a link does, without using it.
+
+        :raises Refused: the link is not valid.
+        """
+        return await self.ask(requests.CheckLink(_LEVEL, key), replies.LinkChecked)
+
+    async def set_up(
+        self,
+        key: str,
+        password: str,
+        *,
+        board_name: str,
+        policy: str,
+        channel: str = requests.FIRST_CHANNEL,
+        device: str = "",
+        channel_policy: str = "",
+    ) -> LoggedIn:
+        """Use a setup link: log in, and become an administrator and the owner of ``channel``.
+
+        :param password: the user's password. A name without one gets this password.
+        :param policy: who may join: ``open``, ``accounts`` or ``invite``.
+        :param channel_policy: the public channels that members may create: ``all``, ``no_announcements`` or ``none``.
+            By default, that stays as it is.
+        """
+        policy, channel_policy = wire_value(POLICY, policy), wire_value(CHANNEL_POLICY, channel_policy)
+        return await self._log_in(
+            requests.SetUp(
+                self.user, key, password, device, board_name, policy, channel, channel_policy=channel_policy
+            )
+        )
+
+    async def reset_password(self, key: str, password: str, *, device: str = "") -> LoggedIn:
+        """Use a reset link: log in with a new password, and end the user's other logins."""
+        return await self._log_in(requests.ResetPassword(self.user, key, password, device))
+
+    async def _log_in(self, request: requests.LinkLogin) -> LoggedIn:
+        result = await self.ask(request, LoggedIn)
+        self.link.caller.token = result.token
+        return result
+
+    # Announcements, pins, files and threads
+
+    async def set_announcements(self, channel: str, enabled: bool = True) -> None:
+        """Let only a channel's owners, moderators and webhooks post, or let everybody post again."""
+        await self.set(ANNOUNCEMENTS, enabled or None, channel=channel)
+
+    async def pin(self, channel: str, seq: int, *, remove: bool = False) -> None:
+        """Pin a post, or unpin it."""
+        await self.ask(channel_requests.PinPost(self.user, channel, seq, remove), Amended)
+
+    async def pins(self, channel: str) -> PublishedPage:
+        """Return a channel's pinned posts, the latest pin first."""
+        return await self.ask(channel_requests.ListPins(_LEVEL, self.user, channel), PublishedPage)
+
+    async def files(
+        self, channel: str, *, before: int | None = None, limit: int = PAGE_POSTS_DEFAULT
+    ) -> PublishedPage:
+        """Return a channel's posts with attachments, newest first. ``before`` is a Lamport clock."""
+        return await self.ask(
+            channel_requests.ListFiles(_LEVEL, self.user, channel, before, limit), PublishedPage
+        )
+
+    async def reply_counts(
+        self, channel: str, *, since: int | None = None, before: int | None = None
+    ) -> dict[int, int]:
+        """Return the number of replies in each thread, by the number of its first post.
+
+        Only threads that begin after post ``since`` and before post ``before`` are counted.
+        """
+        request = channel_requests.CountReplies(_LEVEL, self.user, channel, since, before)
+        return (await self.ask(request, channel_replies.ReplyCounts)).counts
+
+    async def thread(
+        self, channel: str, seq: int, *, since: int | None = None, limit: int = PAGE_POSTS_DEFAULT
+    ) -> PublishedPage:
+        """Return the thread that contains a post: its first post and all replies, oldest first."""
+        return await self.ask(
+            channel_requests.ShowThread(
+                _LEVEL,
+                self.user,
+                channel,
+                seq,
+                since,
+                limit,
+                skips_bulk_deleted=self.link.reader.skips_bulk_deleted,
+            ),
+            PublishedPage,
+        )
+
+    # Mentions and notifications
+
+    async def mentions(self, *, before: int | None = None, limit: int = PAGE_POSTS_DEFAULT) -> PublishedPage:
+        """Return the posts that mention the user, reply to them or are in their threads, newest first. ``before`` is a Lamport clock."""
+        return await self.ask(channel_requests.ListMentions(_LEVEL, self.user, before, limit), PublishedPage)
+
+    async def left_posts(
+        self, *, before: int | None = None, limit: int = PAGE_POSTS_DEFAULT
+    ) -> PublishedPage:
+        """Return the user's posts in conversations that they have left, newest first. They can still `delete` them."""
+        return await self.ask(channel_requests.ListLeftPosts(_LEVEL, self.user, before, limit), PublishedPage)
+
+    async def unread(self) -> tuple[channel_replies.Unread, ...]:
+        """Return the user's unread posts and mentions in each channel that they have not muted."""
+        return (
+            await self.ask(channel_requests.CountUnread(_LEVEL, self.user), channel_replies.UnreadChannels)
+        ).channels
+
+    async def check_mentions(self, channel: str, text: str) -> channel_replies.MentionReport:
+        """Return whom the mentions in a text would reach in a channel, and whom not."""
+        return await self.ask(
+            channel_requests.CheckMentions(_LEVEL, self.user, channel, text), channel_replies.MentionReport
+        )
+
+    async def set_notifications(self, channel: str, level: str | None) -> None:
+        """Choose what notifies the user in a channel: ``all``, ``mentions``, ``none``, or None for the default."""
+        await self.set(NOTIFY, level, which=channel)

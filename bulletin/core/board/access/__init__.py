@@ -1,0 +1,1 @@
+"""Permissions, quotas, invitation links and the audit log."""

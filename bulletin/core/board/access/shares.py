@@ -1,0 +1,124 @@
+"""Each user's share of the board's limits, so that nobody can use them up for everybody else.
+
+Usage is counted per *holder*: an account with its bots, an invitation, or all names without a password together. Nothing is counted
+for administrators, or on a board without accounts.
+"""
+
+from collections import Counter
+from typing import Final
+
+from bulletin.core.board.access.permissions import has_admin_rights
+from bulletin.core.board.actor import Actor
+from bulletin.core.board.gates import Gate
+from bulletin.core.board.rows import SettingRow
+from bulletin.core.board.setting_rules import Scope
+from bulletin.core.board.settings import (
+    BOT,
+    FILE,
+    ITEM_SHARE,
+    PASSWORD,
+    REACTION,
+    RULES,
+    SETTINGS_MAX,
+    TOKEN,
+    USAGE,
+    VOTE,
+)
+from bulletin.core.board.settings_store import SettingsStore
+from bulletin.core.errors import Code, Refusal
+
+SHARES_WITHOUT_PASSWORD: Final = 5
+"""How many shares all names without a password have together. They can't have one each: anybody can invent names."""
+
+
+def take_share(settings: SettingsStore, actor: Actor, share: str, field: str, holder: str = "") -> None:
+    """Count one more use of a share. This changes the state, so it must be a handler's last check.
+
+    :param share: the setting that holds the size of the share.
+    :param holder: whose share it is, if not the actor's.
+    :raises Refusal: the share is used up.
+    """
+    _check_share(settings, actor, share, field, holder or actor.owner)
+    if _is_counted(settings, actor):
+        _add_usage(settings, share, holder or actor.owner, 1)
+
+
+def check_room(
+    settings: SettingsStore,
+    actor: Actor,
+    field: str,
+    setting: str = "",
+    subject: str = "",
+    values_max: int = 1,
+) -> None:
+    """Refuse to add a value of a setting if the board or the actor's share is full, or its subject has ``values_max``."""
+    if settings.size >= SETTINGS_MAX or len(settings.get_all(setting, subject)) >= values_max:
+        raise Refusal(Code.FULL, field)
+    check_item_share(settings, actor, field)
+
+
+def check_item_share(settings: SettingsStore, actor: Actor, field: str) -> None:
+    _check_share(settings, actor, ITEM_SHARE, field, actor.owner)
+
+
+def has_room_for(settings: SettingsStore, user: str) -> bool:
+    """Return whether a value of a setting can be added that counts for this user."""
+    holder = user if settings.has_password(user) else ""
+    return settings.size < SETTINGS_MAX and not _is_used_up(settings, ITEM_SHARE, holder)
+
+
+def count_items(settings: SettingsStore, actor: Actor) -> None:
+    """Count the values of settings that a command has added or removed.
+
+    A reaction, a vote, and a setting of a user count for that user, whoever removes them. Other values count for the actor.
+    """
+    changes: Counter[str] = Counter()
+    for row in settings.added_or_removed:
+        rule = RULES[row.setting]
+        if rule.scope is Scope.BOARD or row.setting in (PASSWORD, TOKEN, BOT):
+            continue  # these are bounded otherwise
+        if actor.revision >= Gate.CHANNEL_VALUES_UNCOUNTED and rule.scope is Scope.CHANNEL and not row.which:
+            continue  # a full share doesn't refuse these, so their removal would refund another user without end
+        if actor.revision >= Gate.NO_FILE_REFUND and row.setting == FILE and row.value is None:
+            continue  # a removed file still counts towards the board's limit
+        user = _user_of(row)
+        if user or _is_counted(settings, actor):
+            holder = (user if settings.has_password(user) else "") if user else actor.owner
+            changes[holder] += -1 if row.value is None else 1
+    if actor.revision >= Gate.SHARES and settings.by_subject(PASSWORD):
+        for holder, amount in sorted(changes.items()):
+            if not settings.is_administrator(holder):
+                _add_usage(settings, ITEM_SHARE, holder, amount)
+    settings.added_or_removed.clear()
+
+
+def _user_of(row: SettingRow) -> str:
+    """Return the user for whom a value counts, or an empty string if that is the actor."""
+    if row.setting == REACTION:
+        return row.which.split(" ", 1)[1]
+    return row.which if row.setting == VOTE else row.subject if RULES[row.setting].of_user else ""
+
+
+def _is_used_up(settings: SettingsStore, share: str, holder: str) -> bool:
+    allowed: int = settings.get_or_default(share) * (1 if holder else SHARES_WITHOUT_PASSWORD)
+    return (settings.get(USAGE, "", f"{share} {settings.account_of(holder)}") or 0) >= allowed
+
+
+def _is_counted(settings: SettingsStore, actor: Actor) -> bool:
+    return (
+        actor.revision >= Gate.SHARES
+        and bool(settings.by_subject(PASSWORD))
+        and not has_admin_rights(settings, actor.user, actor.auth)
+    )
+
+
+def _check_share(settings: SettingsStore, actor: Actor, share: str, field: str, holder: str) -> None:
+    if _is_used_up(settings, share, holder) and _is_counted(settings, actor):
+        raise Refusal(Code.SHARE_USED_UP, field)
+
+
+def _add_usage(settings: SettingsStore, share: str, holder: str, amount: int) -> None:
+    key = f"{share} {settings.account_of(holder)}"
+    used = settings.get(USAGE, "", key) or 0
+    if max(0, used + amount) != used:
+        settings.set(USAGE, "", key, max(0, used + amount) or None)

@@ -1,0 +1,1 @@
+"""How attachments, polls, reactions and the hash chain are stored."""

@@ -1,0 +1,1 @@
+"""Declares and applies the commands, with one module per subject."""

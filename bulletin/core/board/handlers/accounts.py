@@ -1,0 +1,315 @@
+"""The commands that register users and channels, log users in, and create and revoke links."""
+
+from collections import Counter
+from typing import Final
+
+import attrs
+
+from bulletin.core.board.access.audit_log import audit
+from bulletin.core.board.access.links import (
+    LinkKind,
+    StoredLink,
+    drop_links,
+    drop_unused_links,
+    find_link,
+    stored_links,
+)
+from bulletin.core.board.access.permissions import check_channel_kind, has_admin_rights
+from bulletin.core.board.access.shares import take_share
+from bulletin.core.board.actor import Actor
+from bulletin.core.board.command_rules import BOARD, Access, CommandRule, Effect, Target, anybody
+from bulletin.core.board.commands import AuthMethod, Command, Payload
+from bulletin.core.board.gates import Gate
+from bulletin.core.board.handlers.bots import revoke_tokens
+from bulletin.core.board.model import StreamKind
+from bulletin.core.board.settings import (
+    ADMINISTRATOR,
+    ANNOUNCEMENTS,
+    BOARD_NAME,
+    BOT,
+    CHANNEL_POLICY,
+    CHANNEL_SHARE,
+    CREATED,
+    INVITE,
+    INVITE_ONLY,
+    LINK,
+    OWNER,
+    PASSWORD,
+    PASSWORD_RESET,
+    POLICY,
+    PRIVATE,
+    ROLE,
+    SET_UP,
+    THREADED,
+    TOKEN,
+    USER_SHARE,
+    VALUES_PER_SETTING_MAX,
+)
+from bulletin.core.board.settings_store import SettingsStore
+from bulletin.core.board.state import BoardState
+from bulletin.core.errors import Code, Refusal
+from bulletin.core.value_class import value
+
+TOKENS_MAX: Final = 32
+"""Maximum number of tokens per user. Beyond that, the device with the most loses its oldest."""
+
+_SECONDS_PER_DAY: Final = 86_400
+
+
+# Channels
+
+
+@value
+class ChannelKind(Payload):
+    """The payload of a command that creates a private, an announcement or a threaded channel."""
+
+    private: bool = False
+    announcements: bool = False
+    threads: bool = False
+
+
+def _check_channel_name(board: BoardState, actor: Actor, command: Command, _kind: object) -> None:
+    board.check_channel_name(command.target, actor.revision)
+
+
+def _create_channel(board: BoardState, actor: Actor, command: Command, kind: ChannelKind | None) -> Effect:
+    """Create a channel, unless it exists. An existing channel keeps its kind."""
+    settings, channel = board.settings, command.target
+    if board.has_channel(channel):
+        return Effect(existing=True)
+    if kind is not None and actor.auth is AuthMethod.UNAUTHENTICATED:
+        raise Refusal(Code.NOT_AUTHORIZED, "user")  # Without an owner, nobody could post in it.
+    kind = kind or ChannelKind()
+    check_channel_kind(
+        settings, actor.user, actor.auth, private=kind.private, announcements=kind.announcements
+    )
+    take_share(settings, actor, CHANNEL_SHARE, "canal")
+    board.create_stream(StreamKind.CHANNEL, channel, actor.position)
+    if actor.user and actor.revision >= Gate.FLOOD_CLEANUP:
+        settings.set(CREATED, channel, "", [actor.user, actor.time])
+    if actor.auth is AuthMethod.TOKEN:
+        settings.set(ROLE, channel, actor.user, OWNER)
+    choices = {PRIVATE: kind.private, ANNOUNCEMENTS: kind.announcements, THREADED: kind.threads}
+    wanted = [setting for setting, is_wanted in choices.items() if is_wanted]
+    for setting in wanted:
+        settings.set(setting, channel, "", True)
+    if wanted:  # The audit log holds one entry for each command.
+        audit(settings, actor, next(iter(wanted)), channel, "", True)
+    return Effect()
+
+
+CREATE_CHANNEL: Final[CommandRule[ChannelKind | None]] = CommandRule(
+    kind=2, payload=ChannelKind, is_payload_optional=True, handler=_create_channel,
+    applies_to=Target(_check_channel_name, "canal", before_user=True), needs=Access.NONE, who=anybody, when_muted=False,
+)  # fmt: skip
+
+
+# Logins
+
+
+@value
+class NewToken(Payload):
+    """The payload of a password login. The proposing server has already checked the password.
+
+    :param checked_verifier_hash: the hash of the verifier that the password was checked against; empty if the user had no
+        password.
+    :param verifier: the verifier of a new password; empty if the password is unchanged.
+    :param token: the id of the new token (:func:`token_id`).
+    :param expires_at: when the token expires, in seconds since the epoch.
+    :param invite: the hash of the invitation code in the request, or empty.
+    :param link: the id of the setup or reset link that authorizes the login, or empty.
+    :param request: identifies the request that uses the link, and its retries.
+    :param setup: with a setup link, the board's name, its policy, its first channel and, optionally, its channel policy.
+    """
+
+    checked_verifier_hash: bytes
+    verifier: bytes
+    token: str
+    device: str
+    expires_at: float
+    invite: str
+    link: str = ""
+    request: bytes = b""
+    setup: tuple[str, ...] | list[str] = ()
+
+
+def _check_user_name(board: BoardState, actor: Actor, _command: Command, _new_token: object) -> None:
+    board.check_user_name(actor.user)
+
+
+def _log_in(board: BoardState, actor: Actor, _command: Command, new_token: NewToken | None) -> Effect:
+    """Register a user. A password login also stores a token, and may set up the board."""
+    if new_token is not None and new_token.setup and link_of_login(board.settings, actor, new_token):
+        return _set_up(board, actor, new_token)
+    if new_token is not None:
+        _issue_token(board.settings, actor, new_token)
+    elif not board.has_user(actor.user):
+        take_share(board.settings, actor, USER_SHARE, "user")
+    return Effect(existing=board.create_stream(StreamKind.INBOX, actor.user, actor.position))
+
+
+LOGIN: Final[CommandRule[NewToken | None]] = CommandRule(
+    kind=1, payload=NewToken, is_payload_optional=True, handler=_log_in,
+    applies_to=Target(_check_user_name, "user", before_user=True), needs=Access.NONE, who=anybody, when_muted=True,
+)  # fmt: skip
+
+
+def _issue_token(settings: SettingsStore, actor: Actor, new_token: NewToken) -> None:
+    """Store a user's new token, and the new password if there is one. This uses up the login's link, if any.
+
+    The login is refused if the password has changed since the proposing server checked it.
+    """
+    user, link = actor.user, link_of_login(settings, actor, new_token)
+    is_administrator = actor.auth is AuthMethod.ADMINISTRATOR
+    refusal = login_refusal(settings, user)
+    if refusal is not None:
+        raise refusal
+    if not is_administrator:
+        if new_token.checked_verifier_hash != settings.verifier_hash(user):
+            raise Refusal(Code.NOT_AUTHORIZED, "user")
+        if not (
+            new_token.checked_verifier_hash or link or is_invited(settings, new_token.invite, actor.time)
+        ):
+            raise Refusal(Code.WRONG_INVITE, "user")
+        if settings.policy == INVITE_ONLY and not (new_token.checked_verifier_hash or link):
+            take_share(settings, actor, USER_SHARE, "convite", holder=new_token.invite)
+    if link is not None:
+        settings.set(LINK, "", new_token.link, attrs.evolve(link, used_by=new_token.request).pack())
+        if link.kind == LinkKind.RESET:
+            audit(settings, attrs.evolve(actor, user=link.creator), PASSWORD_RESET, "", user, True)
+    _store_token(settings, actor, new_token)
+    is_reset = new_token.verifier and (is_administrator or link is not None)
+    for bot in settings.bots_of(user) if is_reset else ():  # An intruder may have added it.
+        revoke_tokens(settings, bot)
+    if is_administrator and new_token.verifier:
+        audit(settings, actor, PASSWORD, "", user, True)
+
+
+def login_refusal(settings: SettingsStore, user: str) -> Refusal | None:
+    """Return why nobody can log in under a name, whatever the password, or None."""
+    if settings.is_webhook_name(user) or settings.owner_of(user):
+        return Refusal(Code.NAME_IN_USE, "user")
+    return Refusal(Code.USER_REMOVED, "user") if settings.is_banned(user) else None
+
+
+def link_of_login(settings: SettingsStore, actor: Actor, new_token: NewToken) -> StoredLink | None:
+    """Return the link that a login is about to use, or None if it has none or an earlier attempt has used it.
+
+    :raises Refusal: the link is not valid for this login.
+    """
+    if not new_token.link:
+        return None
+    link = find_link(settings, new_token.link, actor.time, new_token.request)
+    expected = (LinkKind.SETUP, "") if new_token.setup else (LinkKind.RESET, actor.user)
+    if link is None or (link.kind, link.user) != expected:
+        raise Refusal(Code.INVALID_LINK, "chave")
+    return None if link.used_by else link
+
+
+def is_invited(settings: SettingsStore, invite: str, time: float) -> bool:
+    """Return whether a new account may be created with this hash of an invitation code or a link's key."""
+    if settings.policy != INVITE_ONLY or invite == settings.get(INVITE):
+        return True
+    link = find_link(settings, invite, time)
+    return link is not None and link.kind == LinkKind.INVITE
+
+
+def _store_token(settings: SettingsStore, actor: Actor, new_token: NewToken) -> None:
+    user = actor.user
+    tokens = settings.tokens(user)
+    if new_token.verifier:
+        revoked = list(tokens)
+    else:
+        revoked = [id_ for id_, token in tokens.items() if token.expires_at <= actor.time]
+        # Sort by age, because the dictionary's order differs after a restart.
+        remaining = sorted((token.issued_at, id_) for id_, token in tokens.items() if id_ not in revoked)
+        if actor.revision >= Gate.BUSIEST_DEVICE_EVICTED:
+            logins = Counter(tokens[id_].device for _, id_ in remaining)
+            remaining.sort(key=lambda entry: -logins[tokens[entry[1]].device])
+        revoked += [id_ for _, id_ in remaining[: max(0, len(remaining) - TOKENS_MAX + 1)]]
+    for id_ in revoked:
+        settings.set(TOKEN, user, id_, None)
+    if new_token.verifier:
+        settings.set(PASSWORD, user, "", new_token.verifier)
+        drop_unused_links(settings, LinkKind.RESET, user)
+    settings.set(TOKEN, user, new_token.token, [new_token.device, actor.time, new_token.expires_at])
+
+
+def _set_up(board: BoardState, founder: Actor, new_token: NewToken) -> Effect:
+    """Name the board, set its policy, and make the founder an administrator and the owner of a channel."""
+    settings, (board_name, policy, channel, *channel_policy) = board.settings, new_token.setup
+    if channel == founder.user or settings.is_group(channel):
+        raise Refusal(Code.NAME_IN_USE, "canal")
+    board.check_channel_name(channel, founder.revision)
+    _issue_token(settings, founder, new_token)
+    existed = board.create_stream(StreamKind.INBOX, founder.user, founder.position)
+    board.create_stream(StreamKind.CHANNEL, channel, founder.position)
+    settings.set(BOARD_NAME, "", "", board_name)
+    settings.set(POLICY, "", "", policy)
+    if channel_policy:
+        settings.set(CHANNEL_POLICY, "", "", channel_policy[0])
+    settings.set(ADMINISTRATOR, "", founder.user, True)
+    settings.set(ROLE, channel, founder.user, OWNER)
+    audit(settings, founder, SET_UP, channel, founder.user, policy)
+    return Effect(existing=existed)
+
+
+# Links
+
+
+@value
+class LinkChange(Payload):
+    """The payload of a command that creates or revokes a link (see :mod:`bulletin.core.board.access.links`).
+
+    :param id: the :func:`token_id` of the link's key.
+    :param kind: the new link's kind; empty to revoke the link.
+    :param user: the user whose password the link resets, or empty.
+    """
+
+    id: str
+    kind: str = ""
+    user: str = ""
+    days: int = 0
+
+
+def _may_change_link(settings: SettingsStore, actor: Actor, _command: Command, change: LinkChange) -> bool:
+    """Administrators may, but a setup link can only be issued on a server's machine."""
+    if change.kind == LinkKind.SETUP:
+        return actor.auth is AuthMethod.ADMINISTRATOR
+    return has_admin_rights(settings, actor.user, actor.auth)
+
+
+def _change_link(board: BoardState, actor: Actor, _command: Command, change: LinkChange) -> None:
+    """Create or revoke a link."""
+    settings, is_local = board.settings, actor.auth is AuthMethod.ADMINISTRATOR
+    if not change.kind:
+        link = find_link(settings, change.id, actor.time)
+        if link is None:
+            raise Refusal(Code.INVALID_LINK, "link")
+        settings.set(LINK, "", change.id, None)
+        audit(settings, actor, LINK, "", link.user, None)
+        return
+    if change.kind == LinkKind.RESET and not board.has_user(change.user):
+        raise Refusal(Code.NO_SUCH_USER, "qual")
+    if settings.owner_of(change.user):
+        raise Refusal(Code.FORBIDDEN, BOT)
+    if settings.is_banned(change.user):
+        raise Refusal(Code.USER_REMOVED, "qual")
+    current = [id_ for id_, link in stored_links(settings).items() if link.expires_at > actor.time]
+    if change.id in current:
+        raise Refusal(Code.INVALID_LINK, "chave")
+    if len(current) >= VALUES_PER_SETTING_MAX and change.kind != LinkKind.SETUP:
+        raise Refusal(Code.FULL, "chave")
+    drop_links(settings, lambda link: link.expires_at <= actor.time)
+    if change.kind != LinkKind.INVITE:
+        drop_unused_links(settings, change.kind, change.user)
+    expires_at = actor.time + change.days * _SECONDS_PER_DAY
+    link = StoredLink(change.kind, change.user, "" if is_local else actor.user, expires_at)
+    settings.set(LINK, "", change.id, link.pack())
+    audit(settings, actor, LINK, "", change.user, change.kind)
+
+
+CHANGE_LINK: Final = CommandRule(
+    kind=11, payload=LinkChange, handler=_change_link,
+    applies_to=BOARD, needs=Access.NONE, who=_may_change_link, when_muted=True,
+)  # fmt: skip

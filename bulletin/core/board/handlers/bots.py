@@ -1,0 +1,122 @@
+"""The commands that add and revoke *bots*: accounts that belong to a member, and have a token but no password.
+
+A revoked bot keeps its name, its owner and its roles, so adding it again replaces a leaked token.
+"""
+
+from typing import Final
+
+from bulletin.core.board.access.audit_log import audit
+from bulletin.core.board.access.permissions import has_admin_rights, is_private
+from bulletin.core.board.access.shares import take_share
+from bulletin.core.board.actor import Actor
+from bulletin.core.board.command_rules import BOARD, Access, CommandRule, Effect, anybody
+from bulletin.core.board.commands import AuthMethod, Command, Payload
+from bulletin.core.board.handlers.webhooks import revoke_webhooks_of
+from bulletin.core.board.model import StreamKind
+from bulletin.core.board.settings import BOT, BOT_JOINED, BOTS_RESERVED, PASSWORD, ROLE, TOKEN, USER_SHARE
+from bulletin.core.board.settings_store import SettingsStore
+from bulletin.core.board.state import BoardState
+from bulletin.core.errors import Code, Refusal
+from bulletin.core.limits import BOTS_PER_OWNER_MAX
+from bulletin.core.value_class import value
+
+_NO_PASSWORD_MATCHES: Final = b"bot"
+"""A bot's verifier. Having one gives its name and its inbox the protection of an account."""
+
+_ALL_BOTS: Final = "bots"
+"""All bots hold one share of the users together, or they would multiply an invitation's share."""
+
+_DEVICE: Final = "bot"
+_TOKEN_SECONDS: Final = 100 * 365 * 86_400
+
+
+@value
+class BotToken(Payload):
+    """The payload of a command that adds a bot: the :func:`token_id` of its token."""
+
+    id: str
+
+
+def _check_owner(settings: SettingsStore, actor: Actor) -> None:
+    if actor.auth is not AuthMethod.TOKEN:
+        raise Refusal(Code.NOT_AUTHORIZED, "user")
+    if settings.owner_of(actor.user):
+        raise Refusal(Code.FORBIDDEN, BOT)
+    if settings.get(BOTS_RESERVED) and not settings.is_administrator(actor.user):
+        raise Refusal(Code.FORBIDDEN, BOTS_RESERVED)
+
+
+def _check_name(board: BoardState, owner: str, name: str) -> None:
+    """Refuse a name unless it is new, or that of one of the owner's revoked bots."""
+    settings = board.settings
+    if settings.owner_of(name) == owner:
+        if settings.is_banned(name):
+            raise Refusal(Code.USER_REMOVED, "nome")
+        if settings.get_all(TOKEN, name):
+            raise Refusal(Code.NAME_IN_USE, BOT)
+    elif (
+        name in board.streams.by_name or settings.is_webhook_name(name) or settings.user_by_display_name(name)
+    ):
+        raise Refusal(Code.NAME_IN_USE, "nome")
+    elif board.streams.is_full(StreamKind.INBOX):
+        raise Refusal(Code.FULL, "nome")
+    elif len(settings.bots_of(owner)) >= BOTS_PER_OWNER_MAX and not settings.is_administrator(owner):
+        raise Refusal(Code.FULL, BOT)
+
+
+def _add_bot(board: BoardState, actor: Actor, command: Command, token: BotToken) -> Effect:
+    settings, name = board.settings, command.target
+    _check_owner(settings, actor)
+    _check_name(board, actor.user, name)
+    if settings.token_owner(token.id, 0.0) is not None:
+        raise Refusal(Code.INVALID_FIELD, "chave")
+    if not board.has_user(name):
+        take_share(settings, actor, USER_SHARE, "nome", holder=_ALL_BOTS)
+    existed = board.create_stream(StreamKind.INBOX, name, actor.position)
+    settings.set(BOT, name, "", actor.user)
+    settings.set(PASSWORD, name, "", _NO_PASSWORD_MATCHES)
+    settings.set(TOKEN, name, token.id, [_DEVICE, actor.time, actor.time + _TOKEN_SECONDS])
+    audit(settings, actor, BOT, "", name, True)
+    return Effect(existing=existed)
+
+
+ADD_BOT: Final = CommandRule(
+    kind=23, payload=BotToken, handler=_add_bot,
+    applies_to=BOARD, needs=Access.NONE, who=anybody, when_muted=False,
+)  # fmt: skip
+
+
+def revoke_tokens(settings: SettingsStore, bot: str) -> None:
+    """Revoke a bot's token, and the webhooks that it has created."""
+    for token in sorted(settings.get_all(TOKEN, bot)):
+        settings.set(TOKEN, bot, token, None)
+    revoke_webhooks_of(settings, bot)
+
+
+def update_roles(settings: SettingsStore, actor: Actor, channel: str, user: str, *, had_role: bool) -> None:
+    """Apply to bots that a user's role has changed: they leave with their owner, and join at the present."""
+    if settings.get(ROLE, channel, user) is None:
+        for bot in settings.bots_of(user):
+            if had_role and settings.get(ROLE, channel, bot):
+                settings.set(ROLE, channel, bot, None)
+    elif settings.owner_of(user) and not had_role and is_private(settings, channel):
+        settings.set(BOT_JOINED, channel, user, actor.clock)
+
+
+def _revoke_bot(board: BoardState, actor: Actor, command: Command, _payload: None) -> None:
+    settings, name = board.settings, command.target
+    owner = settings.owner_of(name)
+    if not owner:
+        raise Refusal(Code.NO_SUCH_USER, BOT)
+    is_owner = actor.auth is AuthMethod.TOKEN and actor.user == owner
+    if not (is_owner or has_admin_rights(settings, actor.user, actor.auth)):
+        raise Refusal(Code.FORBIDDEN, "nome")
+    if settings.get_all(TOKEN, name):
+        audit(settings, actor, BOT, "", name, None)
+    revoke_tokens(settings, name)
+
+
+REVOKE_BOT: Final[CommandRule[None]] = CommandRule(
+    kind=24, payload=None, handler=_revoke_bot,
+    applies_to=BOARD, needs=Access.NONE, who=anybody, when_muted=True,
+)  # fmt: skip

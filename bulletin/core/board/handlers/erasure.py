@@ -1,0 +1,141 @@
+"""The commands that erase a user, and that audit an export of their posts. Only a control socket may send them.
+
+An erasure is a series of idempotent commands. The first one locks the user out, so that a scan for their posts
+misses none. Each further one deletes a batch of posts or, if it names none, a batch of settings.
+
+The user's name stays stored: it is part of the hash chain, and nobody else may inherit the inbox.
+"""
+
+from collections.abc import Iterator, Set as AbstractSet
+from heapq import nsmallest
+from typing import Any, Final
+
+from bulletin.core.board.access.audit_log import anonymize_entries, audit
+from bulletin.core.board.actor import Actor
+from bulletin.core.board.command_rules import Access, CommandRule, Effect, Target, operator_only
+from bulletin.core.board.commands import AuthMethod, Command, Payload
+from bulletin.core.board.handlers.bulk_deletion import BATCH_SETTINGS, delete_posts, remove_reactions
+from bulletin.core.board.handlers.setting_changes import end_membership
+from bulletin.core.board.handlers.uploads import drop_file
+from bulletin.core.board.handlers.webhooks import revoke_webhooks_of
+from bulletin.core.board.model import StreamKind
+from bulletin.core.board.setting_rules import Key
+from bulletin.core.board.settings import (
+    BANNED,
+    BOT,
+    CHANNEL_SHARE,
+    ERASED,
+    EXPORTED,
+    FROZEN_REMOVAL,
+    ITEM_SHARE,
+    PASSWORD,
+    READ_GENERATION,
+    READ_POSITION,
+    RULES,
+    USAGE,
+    USER_SHARE,
+)
+from bulletin.core.board.settings_store import SettingsStore
+from bulletin.core.board.state import BoardState
+from bulletin.core.board.text.validation import ERASED_NAME
+from bulletin.core.errors import Code, Refusal
+from bulletin.core.value_class import value
+
+_KEPT: Final = frozenset({ERASED, BANNED, FROZEN_REMOVAL, BOT})
+"""These settings reserve the name, and let a repeated erasure find the user's bots."""
+
+
+def _check_user(board: BoardState, actor: Actor, command: Command, _payload: object) -> None:
+    # Others are refused next, and must not learn which names are erased.
+    if actor.auth is AuthMethod.ADMINISTRATOR and not board.has_user(command.target):
+        raise Refusal(Code.NO_SUCH_USER, "qual")
+
+
+_USER: Final = Target(_check_user, "qual")
+
+
+@value
+class ErasedPosts(Payload):
+    """The payload of a command that erases a user: the stream and the ``seq`` of each post to delete."""
+
+    posts: tuple[Any, ...] | list[Any]
+
+
+def _erase(board: BoardState, actor: Actor, command: Command, batch: ErasedPosts) -> Effect:
+    """Take the next step. The effect has the number of deleted posts, and whether anything may be left."""
+    settings, names = board.settings, board.settings.with_bots(command.target)
+    for name, seq in batch.posts:
+        stream = board.streams.by_name.get(name)
+        if stream is None or stream.kind is StreamKind.FILE or seq > stream.seq:
+            raise Refusal(Code.NO_SUCH_POST, "posts")
+    if not settings.is_erased(command.target):
+        for name in sorted(names):
+            settings.set(ERASED, "", name, True)
+            settings.set(BANNED, "", name, True)
+            end_membership(board, name)
+            revoke_webhooks_of(settings, name)
+        audit(settings, actor, ERASED, "", ERASED_NAME, True)
+    if batch.posts:
+        delete_posts(board, actor, batch.posts)
+        return Effect(existing=True, seq=len(batch.posts))
+    anonymize_entries(settings, names)
+    is_unfinished = (
+        _remove_settings(settings, names) or remove_reactions(settings, names) or _drop_uploads(board, names)
+    )
+    return Effect(existing=is_unfinished or _remove_accounts(settings, names))
+
+
+def _settings_naming(settings: SettingsStore, names: AbstractSet[str]) -> Iterator[tuple[str, str, str]]:
+    """Yield the setting, subject and key of each value of these users, and of each value about them."""
+    for setting, rule in RULES.items():
+        if setting in _KEPT or setting == PASSWORD:
+            continue
+        if rule.of_user:
+            yield from ((setting, name, which) for name in names for which in settings.get_all(setting, name))
+        if rule.key is Key.USER or setting in (READ_POSITION, READ_GENERATION):
+            for subject, values in settings.by_subject(setting).items():
+                yield from ((setting, subject, name) for name in names if name in values)
+
+
+def _remove_settings(settings: SettingsStore, names: AbstractSet[str]) -> bool:
+    batch = nsmallest(BATCH_SETTINGS, _settings_naming(settings, names))
+    for address in batch:
+        settings.set(*address, None)
+    return bool(batch)
+
+
+def _drop_uploads(board: BoardState, names: AbstractSet[str]) -> bool:
+    files = ((id_, board.settings.file(id_)) for id_ in board.settings.files.unattached)
+    batch = nsmallest(BATCH_SETTINGS, (id_ for id_, file in files if file and file.owner in names))
+    for id_ in batch:
+        drop_file(board, id_)
+    return bool(batch)
+
+
+def _remove_accounts(settings: SettingsStore, names: AbstractSet[str]) -> bool:
+    """Remove passwords and usage. Any earlier, the removed values would be refunded to the anonymous share."""
+    shares = CHANNEL_SHARE, ITEM_SHARE, USER_SHARE
+    addresses = [(PASSWORD, name, "") for name in names]
+    addresses += [(USAGE, "", f"{share} {name}") for name in names for share in shares]
+    stored = sorted(address for address in addresses if settings.get(*address) is not None)
+    for address in stored:
+        settings.set(*address, None)
+    return bool(stored)
+
+
+ERASE_USER: Final = CommandRule(
+    kind=25, payload=ErasedPosts, handler=_erase,
+    applies_to=_USER, needs=Access.NONE, who=operator_only, when_muted=True,
+)  # fmt: skip
+
+
+def _audit_export(board: BoardState, actor: Actor, command: Command, _payload: None) -> None:
+    if board.settings.is_erased(command.target):
+        raise Refusal(Code.NO_SUCH_USER, "qual")
+    audit(board.settings, actor, EXPORTED, "", command.target, True)
+
+
+AUDIT_EXPORT: Final[CommandRule[None]] = CommandRule(
+    kind=26, payload=None, handler=_audit_export,
+    applies_to=_USER, needs=Access.NONE, who=operator_only, when_muted=True,
+)  # fmt: skip

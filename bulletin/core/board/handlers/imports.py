@@ -1,0 +1,196 @@
+"""The commands that import the history of another chat service. Only a server's control socket may send them.
+
+An import creates each channel itself, and keeps it closed until its last post. So the imported posts are consecutive and
+come first, and one number says which posts of a channel never count as unread.
+
+The posts of a channel are numbered from 1. A number that was applied before changes nothing, and one that would leave a gap
+is refused. Posts can therefore be pipelined, and sent again at any later time, without duplicates or reordering.
+"""
+
+from typing import Any, Final, NamedTuple
+
+import attrs
+
+from bulletin.core.board.access.audit_log import audit
+from bulletin.core.board.actor import Actor
+from bulletin.core.board.command_rules import BOARD, Access, CommandRule, Effect, operator_only
+from bulletin.core.board.commands import AuthMethod, Command, Payload, secret_hash
+from bulletin.core.board.content.reactions import StoredReaction
+from bulletin.core.board.handlers.posts import PostExtras, attach_files, check_extras
+from bulletin.core.board.model import Post, StreamKind, post_key
+from bulletin.core.board.settings import (
+    ARCHIVED,
+    IMPORTED_CHANNEL,
+    IMPORTED_USER,
+    IMPORTING,
+    PASSWORD,
+    PRIVATE,
+    REACTION,
+    SETTINGS_MAX,
+    TOPIC,
+)
+from bulletin.core.board.settings_store import SettingsStore
+from bulletin.core.board.state import BoardState
+from bulletin.core.errors import Code, Refusal
+from bulletin.core.value_class import value
+
+
+class ImportedChannel(NamedTuple):
+    """The import that created a channel.
+
+    :param source: a digest of what is imported.
+    :param base: the channel's last ``seq`` before the import. It is above 0 if a deleted channel had the name.
+    :param total: the number of posts to import.
+    """
+
+    source: str
+    base: int
+    total: int
+
+
+class ImportedUser(NamedTuple):
+    """The import that created a user.
+
+    :param verifier_hash: the hash of the verifier that locked the account.
+    """
+
+    source: str
+    verifier_hash: bytes
+
+
+def imported_channel(settings: SettingsStore, channel: str) -> ImportedChannel | None:
+    stored = settings.get(IMPORTED_CHANNEL, channel)
+    return None if stored is None else ImportedChannel(*stored)
+
+
+def imported_count(settings: SettingsStore, channel: str) -> int:
+    """Return how many posts were imported into a channel so far."""
+    imported, done = imported_channel(settings, channel), settings.get(IMPORTING, channel)
+    return 0 if imported is None else imported.total if done is None else int(done)
+
+
+def last_imported_seq(settings: SettingsStore, channel: str) -> int:
+    """Return the ``seq`` up to which a channel's posts are imported, or 0."""
+    imported = imported_channel(settings, channel)
+    return 0 if imported is None else imported.base + imported_count(settings, channel)
+
+
+@value
+class NewUser(Payload):
+    """The payload of a command that registers an imported author.
+
+    :param verifier: a random password verifier, which no password matches.
+    """
+
+    source: str
+    verifier: bytes
+
+
+def _import_user(board: BoardState, actor: Actor, _command: Command, new: NewUser) -> None:
+    """Register a user and lock the account in one step, so that nobody can claim the name in between."""
+    settings, user = board.settings, actor.user
+    stored = settings.get(IMPORTED_USER, user)
+    if stored is not None and ImportedUser(*stored).source == new.source:
+        return
+    board.check_user_name(user)
+    if board.has_user(user) or settings.is_webhook_name(user):
+        raise Refusal(Code.NAME_IN_USE, "user")
+    board.create_stream(StreamKind.INBOX, user, actor.position)
+    settings.set(PASSWORD, user, "", new.verifier)
+    settings.set(IMPORTED_USER, user, "", [*ImportedUser(new.source, secret_hash(new.verifier))])
+
+
+IMPORT_USER: Final = CommandRule(
+    kind=13, payload=NewUser, handler=_import_user,
+    applies_to=BOARD, needs=Access.NONE, who=operator_only, when_muted=True,
+)  # fmt: skip
+
+
+@value
+class NewChannel(Payload):
+    """The payload of a command that creates a channel for ``total`` imported posts."""
+
+    source: str
+    total: int
+    topic: str
+    is_private: bool
+    is_archived: bool
+
+
+def _import_channel(board: BoardState, actor: Actor, command: Command, new: NewChannel) -> None:
+    settings, channel = board.settings, command.target
+    imported = imported_channel(settings, channel)
+    if imported is not None and imported.source == new.source:
+        return
+    board.check_channel_name(channel, actor.revision)
+    if board.has_channel(channel):
+        raise Refusal(Code.NAME_IN_USE, "canal")
+    board.create_stream(StreamKind.CHANNEL, channel, actor.position)
+    imported = ImportedChannel(new.source, board.last_seq(channel), new.total)
+    settings.set(IMPORTED_CHANNEL, channel, "", [*imported])
+    if new.total:
+        settings.set(IMPORTING, channel, "", 0)
+    for setting, initial in ((TOPIC, new.topic), (PRIVATE, new.is_private), (ARCHIVED, new.is_archived)):
+        if initial:
+            settings.set(setting, channel, "", initial)
+    audit(settings, actor, IMPORTED_CHANNEL, channel, "", True)
+
+
+IMPORT_CHANNEL: Final = CommandRule(
+    kind=14, payload=NewChannel, handler=_import_channel,
+    applies_to=BOARD, needs=Access.NONE, who=operator_only, when_muted=True,
+)  # fmt: skip
+
+
+@value
+class NewPost(Payload):
+    """The payload of a command that adds an imported post. The command's timestamp is the post's original time.
+
+    :param number: the post's number among the channel's imported posts.
+    :param reply: the number of the post that it replies to, or 0.
+    :param files: as in :class:`~bulletin.core.board.handlers.posts.PostExtras`.
+    :param reactions: pairs of an emoji and the users who chose it.
+    """
+
+    source: str
+    number: int
+    reply: int = 0
+    files: tuple[list[Any], ...] | list[list[Any]] = ()
+    reactions: tuple[Any, ...] | list[Any] = ()
+
+
+def _import_post(board: BoardState, actor: Actor, command: Command, new: NewPost) -> Post | Effect:
+    settings, channel = board.settings, command.target
+    imported, done = imported_channel(settings, channel), imported_count(settings, channel)
+    if imported is None or imported.source != new.source:
+        raise Refusal(Code.NO_SUCH_CHANNEL, "canal")
+    if new.number <= done:
+        return Effect()
+    stream = board.streams.by_name[channel]
+    if new.number != done + 1 or new.number > imported.total or stream.seq != imported.base + done:
+        raise Refusal(Code.NO_SUCH_POST, "numero")
+    if not board.has_user(actor.user):
+        raise Refusal(Code.NO_SUCH_USER, "user")
+    extras = PostExtras(new.reply and imported.base + new.reply, b"", new.files)
+    check_extras(board, actor, stream, extras)
+    reactions = [
+        StoredReaction(emoji, user)
+        for emoji, users in new.reactions
+        for user in users
+        if not settings.is_erased(user)
+    ]
+    if reactions and settings.size + len(reactions) > SETTINGS_MAX:
+        raise Refusal(Code.FULL, "reacoes")
+    post = board.append(attrs.evolve(actor, auth=AuthMethod.IMPORTED), command, stream, extras.reply)
+    attach_files(settings, channel, post.seq, extras)
+    # A reaction's value only orders it. Negative numbers keep this order, before the clocks of later ones.
+    for place, reaction in enumerate(reactions, -len(reactions)):
+        settings.set(REACTION, post_key(channel, post.seq), reaction.which, place)
+    settings.set(IMPORTING, channel, "", new.number if new.number < imported.total else None)
+    return post
+
+
+IMPORT_POST: Final = CommandRule(
+    kind=15, payload=NewPost, handler=_import_post,
+    applies_to=BOARD, needs=Access.NONE, who=operator_only, when_muted=True,
+)  # fmt: skip

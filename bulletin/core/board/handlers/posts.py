@@ -1,0 +1,246 @@
+"""The commands that add, edit and delete posts."""
+
+from typing import Any, Final
+
+import attrs
+
+from bulletin.core.board.access.audit_log import audit
+from bulletin.core.board.access.permissions import may_edit, may_mention_all
+from bulletin.core.board.access.shares import check_room, take_share
+from bulletin.core.board.actor import Actor
+from bulletin.core.board.command_rules import POST, Access, CommandRule, Target, anybody
+from bulletin.core.board.commands import AuthMethod, Command, Payload
+from bulletin.core.board.content.attachments import file_stream_name, piece_count
+from bulletin.core.board.content.polls import StoredPoll
+from bulletin.core.board.gates import Gate
+from bulletin.core.board.handlers.threads import follow_on_reply
+from bulletin.core.board.handlers.uploads import drop_file
+from bulletin.core.board.model import Post, StreamHead, StreamKind, post_key
+from bulletin.core.board.rows import EditRow
+from bulletin.core.board.settings import CREATED, DELETED, EDITED, FILE, POLL, USER_SHARE
+from bulletin.core.board.settings_store import SettingsStore
+from bulletin.core.board.state import BoardState
+from bulletin.core.board.text.mentions import has_everyone_word
+from bulletin.core.errors import Code, Refusal
+from bulletin.core.value_class import value
+
+_TOKEN: Final = AuthMethod.TOKEN
+_WEBHOOK: Final = AuthMethod.WEBHOOK
+_CHANNEL: Final = StreamKind.CHANNEL
+_INBOX: Final = StreamKind.INBOX
+# In Python 3.11, a global is ten times as fast to look up as an enum member.
+
+_NO_MENTIONS: Final = False, None
+
+
+@value
+class PostExtras(Payload):
+    """The optional data of a post: the post it replies to, a secret for editing it, and attachments.
+
+    :param reply: identifies the post that this one replies to: by its sequence number in a channel, or by its
+        Lamport clock in a private conversation. It is 0 if this post is not a reply.
+    :param secret: the hash of the secret that lets the sender edit the post for a while; empty if there is
+        none.
+    :param files: the id, name, media type, width and height of each attachment.
+    :param poll_options: if the post is a poll, the number of its options (see :mod:`bulletin.core.board.content.polls`).
+    """
+
+    reply: int = 0
+    secret: bytes = b""
+    files: tuple[list[Any], ...] | list[list[Any]] = ()
+    poll_options: int = 0
+    poll_multiple: bool = False
+
+
+def _destination(kind: StreamKind, missing: Code, field: str) -> Target:
+    """Return the target of a new post: a stream that exists, from a sender who can be registered."""
+
+    def check(board: BoardState, actor: Actor, command: Command, _extras: object) -> None:
+        if board.head(kind, command.target) is None:
+            raise Refusal(missing, field)
+        sender = board.streams.by_name.get(actor.user)
+        if (sender is None or sender.kind is not _INBOX) and actor.auth is not _WEBHOOK:
+            board.check_user_name(actor.user)
+
+    return Target(check, field, before_user=True)
+
+
+def _is_administrator_in_person(settings: SettingsStore, actor: Actor) -> bool:
+    """Return whether an administrator sent a command with a login, and not through a webhook or a control socket."""
+    return (
+        actor.auth is _TOKEN
+        and settings.is_administrator(actor.user)
+        and actor.revision >= Gate.ADMINISTRATOR_BADGE
+        and not actor.findings.is_hook
+    )
+
+
+def _check_post(board: BoardState, actor: Actor, command: Command, extras: PostExtras | None) -> None:
+    stream = board.streams.by_name[command.target]
+    if stream.kind is _INBOX and board.settings.is_banned(stream.name):
+        raise Refusal(Code.USER_REMOVED, "receptor")
+    if extras is not None and actor.auth is not _WEBHOOK:
+        check_extras(board, actor, stream, extras)
+        if extras.poll_options:
+            check_room(board.settings, actor, "opcoes")
+
+
+def _post(board: BoardState, actor: Actor, command: Command, extras: PostExtras | None) -> Post:
+    """Add a post to a channel or an inbox, and register its sender."""
+    settings, streams = board.settings, board.streams.by_name
+    stream = streams[command.target]
+    if actor.auth is _WEBHOOK:
+        extras = None
+    if actor.user not in streams and actor.auth is not _WEBHOOK:
+        take_share(settings, actor, USER_SHARE, "user")
+        board.create_stream(_INBOX, actor.user, actor.position)
+    to_all, mentions = (
+        _mentions(settings, actor, stream, command.message) if "@" in command.message else _NO_MENTIONS
+    )
+    created = settings.get(CREATED, stream.name)
+    if created and settings.account_of(created[0]) != settings.account_of(actor.user):
+        settings.set(CREATED, stream.name, "", None)
+    has_badge = _is_administrator_in_person(settings, actor)
+    is_bot = actor.auth is _TOKEN and settings.owner_of(actor.user)
+    if extras is None:
+        post = board.append(actor, command, stream, 0, b"", to_all, has_badge, mentions)
+        return settings.complete_post(post) if is_bot else post
+    thread = actor.findings.thread
+    if thread:
+        follow_on_reply(board, actor, stream)
+    post = board.append(
+        actor, command, stream, extras.reply, extras.secret, to_all, has_badge, mentions, thread
+    )
+    attach_files(settings, stream.name, post.seq, extras)
+    if extras.poll_options:
+        poll = StoredPoll(extras.poll_options, extras.poll_multiple)
+        settings.set(POLL, post_key(stream.name, post.seq), "", list(poll))
+    return settings.complete_post(post) if extras.files or extras.poll_options or is_bot else post
+
+
+PUBLISH: Final[CommandRule[PostExtras | None]] = CommandRule(
+    kind=3, payload=PostExtras, is_payload_optional=True, handler=_post, precheck=_check_post,
+    applies_to=_destination(_CHANNEL, Code.NO_SUCH_CHANNEL, "canal"), needs=Access.POST, who=anybody, when_muted=False,
+)  # fmt: skip
+
+SEND: Final[CommandRule[PostExtras | None]] = CommandRule(
+    kind=4, payload=PostExtras, is_payload_optional=True, handler=_post, precheck=_check_post,
+    applies_to=_destination(_INBOX, Code.NO_SUCH_USER, "receptor"), needs=Access.NONE, who=anybody, when_muted=False,
+)  # fmt: skip
+
+
+def _mentions(
+    settings: SettingsStore, actor: Actor, stream: StreamHead, text: str
+) -> tuple[bool, tuple[str, ...] | None]:
+    """Return the ``may_mention_all`` and ``mentions`` of a post that gets this text."""
+    if "@" not in text or stream.kind is not _CHANNEL or actor.revision < Gate.MENTION_ALL_STORED:
+        return _NO_MENTIONS
+    is_allowed = may_mention_all(settings, actor.user, actor.auth, stream.name)
+    if actor.revision < Gate.MENTIONS_STORED:
+        return is_allowed and has_everyone_word(text), None
+    return is_allowed and actor.findings.mentions_all, tuple(actor.findings.mentions)
+
+
+def check_extras(board: BoardState, actor: Actor, stream: StreamHead, extras: PostExtras) -> None:
+    """Refuse a post that replies to a missing post, or attaches an unusable file.
+
+    A file is unusable if it is missing, incomplete, already attached, or owned by another user.
+    """
+    if stream.kind is StreamKind.CHANNEL and extras.reply > stream.seq:
+        raise Refusal(Code.NO_SUCH_POST, "responde")
+    for id_, *_ in extras.files:
+        stored = board.settings.file(id_)
+        if (
+            stored is None
+            or stored.stream
+            or stored.owner != actor.owner
+            or board.streams.by_name[file_stream_name(id_)].seq < piece_count(stored.size)
+        ):
+            raise Refusal(Code.NO_SUCH_FILE, "arquivos")
+
+
+def attach_files(settings: SettingsStore, stream: str, seq: int, extras: PostExtras) -> None:
+    for place, (id_, name, type_, width, height) in enumerate(extras.files):
+        stored = settings.file(id_)
+        assert stored is not None
+        attached = attrs.evolve(
+            stored, stream=stream, seq=seq, name=name, type=type_, width=width, height=height, index=place
+        )
+        settings.set(FILE, id_, "", attached.pack())
+
+
+@value
+class PostEdit(Payload):
+    """The payload of a command that edits or deletes a post.
+
+    :param inbox: whether the post is a private message.
+    :param author: like ``has_secret``, one of the :class:`~bulletin.core.board.commands.Findings` before revision 3.
+    """
+
+    inbox: bool
+    seq: int
+    author: str
+    has_secret: bool = False
+
+
+def _may_edit(settings: SettingsStore, actor: Actor, command: Command, edit: PostEdit) -> bool:
+    channel, deletes = "" if edit.inbox else command.target, not command.message
+    if actor.findings.by_administrator and not (deletes or _is_administrator_in_person(settings, actor)):
+        return False  # The new text would get the badge.
+    found = actor.findings if actor.revision >= Gate.EDIT_FINDINGS else edit
+    return may_edit(
+        settings, actor.user, actor.auth, channel, found.author, deletes=deletes, has_secret=found.has_secret
+    )
+
+
+def _check_edit(board: BoardState, _actor: Actor, command: Command, edit: PostEdit) -> None:
+    if command.message and board.settings.get(POLL, post_key(command.target, edit.seq)):
+        raise Refusal(Code.FORBIDDEN, "enquete")  # the votes would seem to be for the new text
+
+
+def _edit(board: BoardState, actor: Actor, command: Command, edit: PostEdit) -> None:
+    """Edit a post, or delete it if the new text is empty."""
+    stream, seq, message = board.streams.by_name[command.target], edit.seq, command.message
+    to_all, mentions = (
+        _mentions(board.settings, actor, stream, message)
+        if actor.revision >= Gate.MENTIONS_STORED
+        else (None, None)
+    )
+    board.rows.append(EditRow(stream.number, seq, message, actor.user, actor.time, mentions, to_all))
+    if not message:
+        remove_dependents(board, stream.name, seq - 1, seq)
+    author = actor.findings.author or edit.author
+    if actor.user != author or actor.auth is AuthMethod.ADMINISTRATOR:
+        channel = "" if edit.inbox or board.settings.is_group(stream.name) else stream.name
+        audit(board.settings, actor, EDITED if message else DELETED, channel, author, seq)
+
+
+EDIT: Final = CommandRule(
+    kind=5, payload=PostEdit, handler=_edit, precheck=_check_edit,
+    applies_to=POST, needs=Access.WRITE, who=_may_edit, when_muted=False,
+)  # fmt: skip
+
+
+def deletes_own_post(actor: Actor, command: Command) -> bool:
+    """Return whether a proven author deletes a post, which no mute and no closed channel prevents."""
+    return (
+        actor.revision >= Gate.AUTHORS_ALWAYS_DELETE
+        and command.kind == EDIT.kind
+        and not command.message
+        and actor.findings.author == actor.user
+        and (actor.auth is _TOKEN or actor.findings.has_secret)
+    )
+
+
+def purge_posts(board: BoardState, stream: StreamHead, last: int) -> None:
+    """Purge a channel's posts up to the number ``last``."""
+    purged_seq = board.settings.purged_seq(stream.name)
+    board.settings.mark_purged(stream, last)
+    remove_dependents(board, stream.name, purged_seq, last)
+
+
+def remove_dependents(board: BoardState, stream: str, after: int, last: int) -> None:
+    """Remove the files and settings, such as reactions and pins, of the posts with ``after < seq <= last``."""
+    for id_ in board.settings.files.between(stream, after, last):
+        drop_file(board, id_)
+    board.settings.remove_with_posts(stream, range(after + 1, last + 1))

@@ -1,0 +1,442 @@
+"""The command that changes a setting, and the settings whose change takes more than storing a value."""
+
+from collections.abc import Iterable
+from typing import Any, Final, Self
+
+from bulletin.core.board.access.audit_log import audit
+from bulletin.core.board.access.links import LinkKind, drop_links, drop_unused_links
+from bulletin.core.board.access.permissions import (
+    check_channel_kind,
+    has_admin_rights,
+    has_owner,
+    is_moderator,
+    is_private,
+    role_of,
+)
+from bulletin.core.board.access.shares import check_item_share
+from bulletin.core.board.actor import Actor
+from bulletin.core.board.command_rules import Access, CommandRule, Draft, Target
+from bulletin.core.board.commands import AuthMethod, Command, Payload, Value
+from bulletin.core.board.gates import Gate
+from bulletin.core.board.handlers.bots import update_roles
+from bulletin.core.board.handlers.posts import purge_posts
+from bulletin.core.board.handlers.read_positions import (
+    Position,
+    forget_thread_positions,
+    implied_generation,
+    stored_position,
+)
+from bulletin.core.board.handlers.uploads import drop_file
+from bulletin.core.board.handlers.webhooks import revoke_webhooks_of
+from bulletin.core.board.setting_rules import Audit, Ends, Key, Writer
+from bulletin.core.board.settings import (
+    ADMINISTRATOR,
+    ANNOUNCEMENTS,
+    ANNOUNCING,
+    BANNED,
+    BOARD_NAME,
+    BOT,
+    DISPLAY_NAME,
+    FILE,
+    GROUP_CREATOR,
+    MODERATOR,
+    MUTED,
+    NOTIFY,
+    OWNER,
+    PASSWORD,
+    PRIVATE,
+    PURGED,
+    PUSH,
+    READ_GENERATION,
+    READ_POSITION,
+    REMOVED,
+    ROLE,
+    RULES,
+    SETTINGS_MAX,
+    STORE_CLAIM,
+    THREADED,
+    TITLE,
+    TOPIC,
+    VALUES_PER_SETTING_MAX,
+    VAPID_KEY,
+)
+from bulletin.core.board.settings_store import SettingsStore
+from bulletin.core.board.state import BoardState
+from bulletin.core.errors import Code, Refusal
+from bulletin.core.value_class import value as value_class
+
+CLAIM_TOKENS_MAX: Final = 16
+"""The board also knows earlier tokens of its claim, since a deposed leader's write may reach the store late."""
+
+CONVERSATIONS_PER_USER_MAX: Final = 10_000
+"""The limit of a user's read positions, and of their notification levels. It is far above one account's share of channels."""
+
+_REPLACED_KIND: Final = {ANNOUNCEMENTS: THREADED, THREADED: ANNOUNCEMENTS}
+
+
+@value_class
+class SettingChange(Payload):
+    """The payload of a command that changes a setting (see :mod:`bulletin.core.board.settings`).
+
+    :param value: the new value, or None to remove the setting.
+    :param keeps_webhooks: whether the removal of a user leaves the webhooks that they created.
+    :param only_higher: whether a stored number stays if the new one is lower.
+    :param generation: the generation of a read position, or None if the client knows none.
+    """
+
+    setting: str
+    subject: str
+    which: str
+    value: Value
+    keeps_webhooks: bool = False
+    only_higher: bool = False
+    generation: int | None = None
+
+    @classmethod
+    def unpack(cls, data: bytes) -> Self:
+        """Decode the payload, and raise ``ValueError`` if this version doesn't know the setting."""
+        change = super().unpack(data)
+        if change.setting not in RULES or RULES[change.setting].writer is Writer.HANDLER:
+            raise ValueError(f"unknown setting {change.setting!r}")
+        return change
+
+
+def _check_names(board: BoardState, _actor: Actor, _command: Command, change: SettingChange) -> None:
+    """Refuse to change a setting of a channel or a user that does not exist."""
+    rule, subject, which = RULES[change.setting], change.subject, change.which
+    if subject and rule.of_channel and not board.has_channel(subject):
+        raise Refusal(Code.NO_SUCH_CHANNEL, "canal")
+    if rule.of_user and (not board.has_user(subject) or board.settings.is_erased(subject)):
+        raise Refusal(Code.NO_SUCH_USER, "user")
+    if rule.key is Key.CHANNEL and change.value is not None and not board.has_channel(which):
+        raise Refusal(Code.NO_SUCH_CHANNEL, "qual")
+    # A webhook's name is not a user, but it can be muted, and unmuted even after the webhook is revoked.
+    mutes_webhook = change.setting == MUTED and (
+        board.settings.is_webhook_name(which) or which in board.settings.get_all(MUTED, subject)
+    )
+    if (
+        rule.key is Key.USER
+        and not mutes_webhook
+        and (not board.has_user(which) or board.settings.is_erased(which))
+    ):
+        raise Refusal(Code.NO_SUCH_USER, "qual")
+
+
+def _may_change(settings: SettingsStore, actor: Actor, _command: Command, change: SettingChange) -> bool:
+    writer, user, auth, subject = RULES[change.setting].writer, actor.user, actor.auth, change.subject
+    if settings.is_group(subject):
+        return _is_leaving(actor, change) and auth is AuthMethod.TOKEN
+    if has_admin_rights(settings, user, auth):
+        return True
+    if writer in (Writer.SELF, Writer.NAME) or change.setting == PUSH:
+        return subject == user and (auth is not AuthMethod.UNAUTHENTICATED or writer is Writer.NAME)
+    if writer is Writer.ADMINISTRATOR or not subject:
+        return False
+    if (
+        actor.revision >= Gate.ADMINISTRATORS_UNMUTABLE
+        and change.setting == MUTED
+        and settings.is_administrator(change.which)
+    ):
+        return False  # an owner could otherwise keep administrators from moderating the channel
+    if _is_leaving(actor, change):
+        return auth is not AuthMethod.UNAUTHENTICATED  # everybody may leave
+    if change.setting == TOPIC and not (has_owner(settings, subject) or settings.restricts_posting(subject)):
+        return not is_private(settings, subject)
+    role = role_of(settings, user, auth, subject)
+    if writer is Writer.MODERATOR and role == MODERATOR:
+        return change.setting != MUTED or role_of(settings, change.which, AuthMethod.TOKEN, subject) != OWNER
+    return role == OWNER
+
+
+def _is_leaving(actor: Actor, change: SettingChange) -> bool:
+    return change.setting == ROLE and change.which == actor.user and change.value is None
+
+
+def _change_setting(board: BoardState, actor: Actor, _command: Command, change: SettingChange) -> None:
+    if actor.revision >= Gate.TOPICS_RESTRICTED and change.setting in (TOPIC, TITLE):
+        _check_topic_permission(board.settings, actor, change.subject)
+    if actor.revision >= Gate.WIDER_SANCTIONS and _is_stopped_by_mute(board.settings, actor, change):
+        raise Refusal(Code.MUTED, "user")
+    if actor.revision >= Gate.UNDELETE_IGNORED and change.setting == REMOVED and change.value is None:
+        return  # The channel exists, so there is nothing to undo. Earlier revisions emptied it.
+    if actor.revision >= Gate.READ_GENERATIONS and change.setting == READ_POSITION:
+        _change_read_position(board, actor, change)
+        return
+    stored = board.settings.get(change.setting, change.subject, change.which) or 0
+    if change.only_higher and stored > change.value:  # type: ignore[operator]
+        return
+    if change.setting in (PRIVATE, THREADED, *ANNOUNCING):
+        _check_new_kind(board.settings, actor, change)
+    if change.setting in (ADMINISTRATOR, PASSWORD) and board.settings.owner_of(
+        change.which or change.subject
+    ):
+        raise Refusal(Code.FORBIDDEN, BOT)
+    _check_an_administrator_remains(board.settings, actor, change)
+    _apply_change(board, actor, change)
+    if (
+        actor.revision >= Gate.WIDER_SANCTIONS
+        and change.setting == BANNED
+        and change.value
+        and not change.keeps_webhooks
+    ):
+        for name in (change.which, *board.settings.bots_of(change.which)):
+            revoke_webhooks_of(board.settings, name)
+
+
+def _change_read_position(board: BoardState, actor: Actor, change: SettingChange) -> None:
+    settings, user, name, seq = board.settings, change.subject, change.which, change.value
+    stored, generation = stored_position(settings, user, name) or Position(0, 0), change.generation
+    if not isinstance(seq, int):
+        generation = 0
+    else:
+        if generation is None:
+            generation = implied_generation(board, user, name, seq, may_lower=not change.only_higher)
+        if Position(generation, seq) < stored:
+            return
+    _store_value(board, actor, change)
+    if generation != stored.generation and name in board.streams.by_name:
+        settings.set(READ_GENERATION, user, name, generation or None)
+        if change.generation and isinstance(seq, int):
+            forget_thread_positions(settings, user, name, seq)
+
+
+def _is_stopped_by_mute(settings: SettingsStore, actor: Actor, change: SettingChange) -> bool:
+    """Return whether a muted user tries to manage a channel. They may still leave it, and administrators are exempt."""
+    return (
+        RULES[change.setting].of_channel
+        and settings.is_muted(actor.user, change.subject, actor.time)
+        and not (_is_leaving(actor, change) or has_admin_rights(settings, actor.user, actor.auth))
+    )
+
+
+def _apply_change(board: BoardState, actor: Actor, change: SettingChange) -> None:
+    settings, setting, subject, value = board.settings, change.setting, change.subject, change.value
+    if setting == PURGED:
+        stream = board.streams.by_name[subject]
+        if not isinstance(value, int) or not settings.purged_seq(subject) < value <= stream.seq:
+            raise Refusal(Code.NO_SUCH_POST, "valor")
+        purge_posts(board, stream, value)
+    elif setting == FILE:
+        if subject in settings.files.unattached:
+            drop_file(board, subject)
+    elif setting == VAPID_KEY:
+        if settings.get(VAPID_KEY) is None:  # a new key would void all subscriptions
+            settings.set(VAPID_KEY, "", "", value)
+    elif setting == STORE_CLAIM:
+        tokens = [*(value if isinstance(value, list) else ()), *(settings.get(STORE_CLAIM) or ())]
+        settings.set(STORE_CLAIM, "", "", list(dict.fromkeys(tokens))[:CLAIM_TOKENS_MAX])
+    elif setting == PUSH:
+        _change_subscription(settings, change)
+    elif setting == DISPLAY_NAME:
+        _change_display_name(board, actor, change)
+    else:
+        _store_and_audit(board, actor, change)
+
+
+SET: Final = CommandRule(
+    kind=6, payload=SettingChange, handler=_change_setting,
+    applies_to=Target(_check_names, "ajuste"), needs=Access.NONE, who=_may_change, when_muted=True,
+)  # fmt: skip
+
+
+def draft_change(setting: str, subject: str, which: str, value: Value, **options: Any) -> Draft:
+    return SET.draft("", SettingChange(setting, subject, which, value, **options))
+
+
+def _store_and_audit(board: BoardState, actor: Actor, change: SettingChange) -> None:
+    rule, row_count = RULES[change.setting], len(board.rows)
+    had_value = board.settings.get(change.setting, change.subject, change.which) is not None
+    stored = _store_value(board, actor, change)
+    is_audited = len(board.rows) > row_count and actor.auth is not AuthMethod.UNAUTHENTICATED
+    if change.setting == ROLE:
+        update_roles(board.settings, actor, change.subject, change.which, had_role=had_value)
+    _apply_consequences(board, change)
+    if (
+        is_audited
+        and rule.audit in (Audit.VALUE, Audit.REDACTED)
+        and not board.settings.is_group(change.subject)
+    ):
+        place = ("", change.subject) if rule.of_user else (change.subject, change.which)
+        shown = stored if rule.audit is Audit.VALUE else stored is not None
+        audit(board.settings, actor, change.setting, *place, shown)
+
+
+def _apply_consequences(board: BoardState, change: SettingChange) -> None:
+    """Change the settings that depend on one that was just stored."""
+    settings = board.settings
+    if change.setting == REMOVED:
+        _empty_channel(board, change.subject)
+    elif change.setting == ROLE and settings.is_group(change.subject):
+        _delete_abandoned(board, [change.subject])
+    elif change.setting in _REPLACED_KIND:
+        if change.value and settings.get(_REPLACED_KIND[change.setting], change.subject):
+            settings.set(_REPLACED_KIND[change.setting], change.subject, "", None)
+    elif change.setting == BANNED and change.value:
+        end_membership(board, change.which)
+    elif change.setting == ADMINISTRATOR and change.value:
+        # A setup link that was printed and never used must not remain a way in.
+        drop_unused_links(settings, LinkKind.SETUP)
+    elif change.setting == ADMINISTRATOR:
+        drop_links(settings, lambda link: link.creator == change.which)
+
+
+def end_membership(board: BoardState, user: str) -> None:
+    """Apply the consequences of a user's removal from the board."""
+    _revoke_access(board, Ends.WITH_REMOVAL, user)
+    for group, creator in sorted(board.settings.by_subject(GROUP_CREATOR).items()):
+        # Pages don't list a group without posts, so its other members can't leave it.
+        if creator[""] == user and not board.last_seq(group):
+            delete_channel(board, group)
+
+
+def _empty_channel(board: BoardState, channel: str) -> None:
+    stream = board.streams.by_name[channel]
+    if board.settings.purged_seq(channel) < stream.seq:
+        purge_posts(board, stream, stream.seq)
+    board.settings.remove_with(Ends.WITH_CHANNEL, channel)
+
+
+def _delete_abandoned(board: BoardState, groups: Iterable[str]) -> None:
+    """Delete those of these group conversations that have no member left."""
+    for group in sorted(groups):
+        if not board.settings.get_all(ROLE, group):
+            delete_channel(board, group)
+
+
+def delete_channel(board: BoardState, channel: str) -> None:
+    board.settings.set(REMOVED, channel, "", True)
+    _empty_channel(board, channel)
+
+
+def _revoke_access(board: BoardState, event: Ends, user: str) -> None:
+    """End a user's logins, roles and bots, and revoke the links that they issued or that reset their password."""
+    settings = board.settings
+    groups = settings.groups_of(user)
+    settings.remove_with(event, user)
+    _delete_abandoned(board, groups)
+    drop_links(settings, lambda link: user in (link.user, link.creator))
+    for bot in settings.bots_of(user):
+        _revoke_access(board, event, bot)
+
+
+def _check_an_administrator_remains(settings: SettingsStore, actor: Actor, change: SettingChange) -> None:
+    """Refuse a change that would leave the board without an administrator, unless it comes from a server's machine."""
+    if change.setting == BANNED and change.value is not None:
+        user = change.which
+    elif change.setting in (ADMINISTRATOR, PASSWORD) and change.value is None and settings.get(BOARD_NAME):
+        # A board that was never set up has no name, and is administered from a terminal.
+        user = change.which or change.subject
+    else:
+        return
+    if actor.auth is not AuthMethod.ADMINISTRATOR and list(settings.get_all(ADMINISTRATOR)) == [user]:
+        raise Refusal(Code.LAST_ADMINISTRATOR, "qual")
+
+
+def _change_display_name(board: BoardState, actor: Actor, change: SettingChange) -> None:
+    """Set or remove a display name.
+
+    The proposing server has refused imitations. Equal names are refused again here, since two users may
+    have asked for one at the same time.
+    """
+    settings, user, name = board.settings, change.subject, change.value
+    is_own = actor.user == user and actor.auth is not AuthMethod.ADMINISTRATOR
+    if is_own and settings.is_muted(user, "", actor.time):
+        raise Refusal(Code.MUTED, "user")
+    if isinstance(name, str) and (
+        settings.user_by_display_name(name) not in (None, user) or (name != user and board.has_user(name))
+    ):
+        raise Refusal(Code.NAME_IN_USE, "valor")
+    _store_value(board, actor, change)
+    if not is_own:
+        audit(settings, actor, DISPLAY_NAME, "", user, name)
+
+
+def _change_subscription(settings: SettingsStore, change: SettingChange) -> None:
+    """Store or remove the push subscription of a login. A browser has only one, so its latest user takes it over."""
+    subscription = change.value
+    if settings.get(PUSH, change.subject, change.which) == subscription:
+        return
+    if isinstance(subscription, list):
+        holders = [
+            (user, token)
+            for user, subscriptions in settings.by_subject(PUSH).items()
+            for token, (endpoint, *_) in subscriptions.items()
+            if endpoint == subscription[0]
+        ]
+        for user, token in holders:
+            settings.set(PUSH, user, token, None)
+    settings.set(PUSH, change.subject, change.which, subscription)
+
+
+def _check_new_kind(settings: SettingsStore, actor: Actor, change: SettingChange) -> None:
+    """Refuse to turn a channel into a kind that the user may not create."""
+    old = {setting: settings.get(setting, change.subject) is not None for setting in (PRIVATE, *ANNOUNCING)}
+    if change.setting != THREADED:
+        new = old | {change.setting: change.value is not None}
+    else:
+        new = old | {ANNOUNCEMENTS: old[ANNOUNCEMENTS] and change.value is None}
+    if new != old:
+        check_channel_kind(
+            settings,
+            actor.user,
+            actor.auth,
+            private=new[PRIVATE],
+            announcements=any(new[setting] for setting in ANNOUNCING),
+        )
+
+
+def _check_topic_permission(settings: SettingsStore, actor: Actor, channel: str) -> None:
+    """Refuse a topic or title from a muted user, or from a non-moderator if the channel is archived."""
+    if actor.auth is not AuthMethod.ADMINISTRATOR and settings.is_muted(actor.user, channel, actor.time):
+        raise Refusal(Code.MUTED, "user")
+    if settings.is_archived(channel) and not is_moderator(settings, actor.user, actor.auth, channel):
+        raise Refusal(Code.FORBIDDEN, "ajuste")
+
+
+def _check_value(board: BoardState, change: SettingChange) -> None:
+    """Refuse a title that is taken, and a role for a user who can't have one."""
+    settings = board.settings
+    setting, subject, which, value = change.setting, change.subject, change.which, change.value
+    if setting == TITLE and isinstance(value, str):
+        other = settings.channel_by_title(value)
+        if other not in (None, subject) or (value in board.streams.by_name and value != subject):
+            raise Refusal(Code.NAME_IN_USE, "valor")
+    if setting in (ADMINISTRATOR, ROLE) and settings.is_banned(which):
+        raise Refusal(Code.USER_REMOVED, "qual")
+    if setting in (ADMINISTRATOR, ROLE) and not settings.has_password(which):
+        raise Refusal(Code.NO_PASSWORD, "ajuste")  # the next owner of the name would inherit it
+
+
+def _store_value(board: BoardState, actor: Actor, change: SettingChange) -> Any:
+    """Store a setting's new value, and return it."""
+    settings = board.settings
+    setting, subject, which, value = change.setting, change.subject, change.which, change.value
+    values = settings.get_all(setting, subject)
+    if value is None:
+        if which in values:
+            settings.set(setting, subject, which, None)
+        if setting == PASSWORD:
+            _revoke_access(board, Ends.WITH_PASSWORD, subject)
+        return None
+    _check_value(board, change)
+    expired: list[str] = []
+    if setting == MUTED and isinstance(value, int | float):
+        value += actor.time
+        expired = [name for name, until in values.items() if until <= actor.time and name != which]
+    values_max = VALUES_PER_SETTING_MAX
+    if actor.revision >= Gate.MORE_READ_POSITIONS and setting in (READ_POSITION, NOTIFY):
+        values_max = CONVERSATIONS_PER_USER_MAX
+        if which not in values and len(values) >= VALUES_PER_SETTING_MAX:
+            expired = sorted(name for name in values if not (board.has_channel(name) or board.has_user(name)))
+    # Administrators are exempt from the limit, so that other users cannot lock them out by reaching it.
+    is_full = settings.size >= SETTINGS_MAX and not has_admin_rights(settings, actor.user, actor.auth)
+    if which not in values and (is_full or len(values) - len(expired) >= values_max):
+        raise Refusal(Code.FULL, "ajuste")
+    if (
+        which not in values and which
+    ):  # a subject's single value is bounded, and may be how its owner deletes it
+        check_item_share(settings, actor, "ajuste")
+    settings.set(setting, subject, which, value)
+    for name in expired:
+        settings.set(setting, subject, name, None)
+    return value

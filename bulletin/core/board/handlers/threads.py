@@ -1,0 +1,181 @@
+"""Who follows which thread, how far they have read it, and which threads are resolved.
+
+A thread is named by its channel and its *root*, the ``seq`` of its first post. The state machine holds no posts, so the
+proposing server finds the root (:mod:`bulletin.core.server.writing.post_inspection`).
+"""
+
+from typing import Final, NamedTuple
+
+from bulletin.core.board.access.permissions import is_moderator, may_read
+from bulletin.core.board.access.shares import check_room, has_room_for
+from bulletin.core.board.actor import Actor
+from bulletin.core.board.command_rules import (
+    CHANNEL,
+    POST,
+    Access,
+    CommandRule,
+    Effect,
+    anybody,
+    authenticated,
+)
+from bulletin.core.board.commands import AuthMethod, Command, Payload
+from bulletin.core.board.model import Post, StreamHead, post_key, split_post_key
+from bulletin.core.board.settings import FOLLOWING, READ_POSITION, RESOLVED, THREAD_READ, THREADED
+from bulletin.core.board.settings_store import SettingsStore
+from bulletin.core.board.state import BoardState
+from bulletin.core.board.text.mentions import is_meant_for
+from bulletin.core.errors import Code, Refusal
+from bulletin.core.value_class import value
+
+THREADS_PER_USER_MAX: Final = 500
+"""How many threads a user follows, and for how many a read position is kept. A further one evicts the oldest."""
+
+UNFOLLOWED: Final = 0
+"""Stored in place of the ``seq`` after which a user follows a thread, if they have stopped."""
+
+THREAD_LIST: Final = 0
+"""Stands for the root in the read position of a channel's list of threads; see :func:`is_read_in_thread`."""
+
+
+class _Stored(NamedTuple):
+    """A value of :data:`FOLLOWING` or :data:`THREAD_READ`, with the Lamport clock of its last change."""
+
+    seq: int
+    clock: int
+
+
+def thread_value(settings: SettingsStore, setting: str, user: str, key: str) -> int | None:
+    """Return a user's ``seq`` of :data:`FOLLOWING` or :data:`THREAD_READ` for the thread with this `post_key`."""
+    stored = settings.get(setting, user, key)
+    return None if stored is None else _Stored(*stored).seq
+
+
+def thread_values(settings: SettingsStore, setting: str, user: str) -> dict[str, int]:
+    """Like :func:`thread_value`, for all of a user's threads."""
+    return {key: _Stored(*stored).seq for key, stored in settings.get_all(setting, user).items()}
+
+
+def is_read_in_thread(settings: SettingsStore, user: str, post: Post) -> bool:
+    """Return whether a user's position in a post's thread covers it, or for a first post, that in the list of threads.
+
+    The list's position passes threads that were never on the screen, so it covers no post that is meant for the user.
+    """
+    roots = [post.seq, post.thread or post.seq]  # A mention that was seen has a position of its own.
+    if settings.get(THREADED, post.stream) and not (post.reply or is_meant_for(user, post, "", None)):
+        roots.append(THREAD_LIST)
+    keys = (post_key(post.stream, root) for root in roots)
+    return any((thread_value(settings, THREAD_READ, user, key) or 0) >= post.seq for key in keys)
+
+
+def _store(
+    settings: SettingsStore, setting: str, user: str, key: str, stored: _Stored
+) -> tuple[str, int] | None:
+    """Store a user's value for a thread, and return the key and the ``seq`` of the one that it evicts, if any."""
+    values, evicted = settings.get_all(setting, user), None
+    if key not in values and len(values) >= THREADS_PER_USER_MAX:
+        oldest = min(values, key=lambda other: (_Stored(*values[other]).clock, other))
+        evicted = oldest, _Stored(*values[oldest]).seq
+        settings.set(setting, user, oldest, None)
+    settings.set(setting, user, key, list(stored))
+    return evicted
+
+
+def follow_on_reply(board: BoardState, actor: Actor, channel: StreamHead) -> None:
+    """Make the author of the channel's next post follow its thread, and those whom it answers, unless they have stopped."""
+    settings, key = board.settings, post_key(channel.name, actor.findings.thread)
+    for user in dict.fromkeys((actor.user, *actor.findings.thread_authors)):
+        after = thread_value(settings, FOLLOWING, user, key)
+        if after is None:
+            auth = AuthMethod.TOKEN if settings.has_password(user) else AuthMethod.UNAUTHENTICATED
+            follows = (
+                board.has_user(user)
+                and has_room_for(settings, user)
+                and may_read(settings, user, auth, channel.kind, channel.name)
+            )
+        else:
+            follows = user == actor.user
+        if follows:
+            _store(settings, FOLLOWING, user, key, _Stored(after or channel.seq, actor.clock))
+
+
+@value
+class ThreadFlag(Payload):
+    """The payload of a command that follows or resolves the thread of a post, or takes that back."""
+
+    seq: int
+    removes: bool = False
+
+
+def _follow(board: BoardState, actor: Actor, command: Command, mark: ThreadFlag) -> Effect:
+    settings, root = board.settings, actor.findings.thread
+    if not board.has_user(actor.user):
+        raise Refusal(Code.NO_SUCH_USER, "user")
+    key = post_key(command.target, root)
+    after = thread_value(settings, FOLLOWING, actor.user, key)
+    if after is None:
+        check_room(settings, actor, "seq")
+    after = UNFOLLOWED if mark.removes else after or board.last_seq(command.target)
+    _store(settings, FOLLOWING, actor.user, key, _Stored(after, actor.clock))
+    return Effect(seq=root)
+
+
+FOLLOW: Final = CommandRule(
+    kind=16, payload=ThreadFlag, handler=_follow,
+    applies_to=POST, needs=Access.READ, who=anybody, when_muted=True,
+)  # fmt: skip
+
+
+def _may_resolve(settings: SettingsStore, actor: Actor, command: Command, _mark: ThreadFlag) -> bool:
+    is_author = actor.user == actor.findings.author != ""
+    return is_author or is_moderator(settings, actor.user, actor.auth, command.target)
+
+
+def _resolve(board: BoardState, actor: Actor, command: Command, mark: ThreadFlag) -> Effect:
+    settings, root = board.settings, actor.findings.thread
+    if root <= settings.purged_seq(command.target):
+        raise Refusal(Code.NO_SUCH_POST, "seq")  # nothing would ever remove the value
+    if mark.removes == settings.is_resolved(command.target, root):
+        if not mark.removes:
+            check_room(settings, actor, "seq")
+        settings.set(RESOLVED, command.target, str(root), None if mark.removes else True)
+    return Effect(seq=root)
+
+
+RESOLVE: Final = CommandRule(
+    kind=17, payload=ThreadFlag, handler=_resolve,
+    applies_to=POST, needs=Access.WRITE, who=_may_resolve, when_muted=False,
+)  # fmt: skip
+
+
+@value
+class ThreadPosition(Payload):
+    """The payload of a command that saves a read position in a thread.
+
+    :param only_higher: whether a stored position stays if the new one is lower.
+    """
+
+    root: int
+    seq: int
+    only_higher: bool = False
+
+
+def _mark_read(board: BoardState, actor: Actor, command: Command, position: ThreadPosition) -> None:
+    settings, last = board.settings, board.last_seq(command.target)
+    if position.root > last:
+        raise Refusal(Code.NO_SUCH_POST, "fio")
+    key = post_key(command.target, position.root)
+    stored = thread_value(settings, THREAD_READ, actor.user, key)
+    if stored is None:
+        check_room(settings, actor, "fio")
+    seq = max(min(position.seq, last), (stored or 0) if position.only_higher else 0)
+    if evicted := _store(settings, THREAD_READ, actor.user, key, _Stored(seq, actor.clock)):
+        # The channel's position takes over, or replies that were read would become unread again.
+        channel, read = split_post_key(evicted[0])[0], evicted[1]
+        if board.has_channel(channel) and read > (settings.get(READ_POSITION, actor.user, channel) or 0):
+            settings.set(READ_POSITION, actor.user, channel, read)
+
+
+MARK_THREAD_READ: Final = CommandRule(
+    kind=18, payload=ThreadPosition, handler=_mark_read,
+    applies_to=CHANNEL, needs=Access.READ, who=authenticated, when_muted=True,
+)  # fmt: skip

@@ -1,0 +1,90 @@
+"""The command that creates and revokes webhooks."""
+
+from typing import Final
+
+from bulletin.core.board.access.audit_log import audit
+from bulletin.core.board.access.permissions import check_permission, may_manage_webhooks, role_of
+from bulletin.core.board.access.shares import check_room, take_share
+from bulletin.core.board.actor import Actor
+from bulletin.core.board.command_rules import CHANNEL, Access, CommandRule, Target, in_channel
+from bulletin.core.board.commands import AuthMethod, Command, Payload
+from bulletin.core.board.handlers.posts import PUBLISH
+from bulletin.core.board.settings import CHANNEL_SHARE, OWNER, TOKEN, WEBHOOK
+from bulletin.core.board.settings_store import SettingsStore, StoredWebhook
+from bulletin.core.board.state import BoardState
+from bulletin.core.errors import Code, Refusal
+from bulletin.core.value_class import value
+
+WEBHOOKS_MAX: Final = 100
+"""Maximum number of webhooks per channel."""
+
+
+@value
+class WebhookChange(Payload):
+    """The payload of a command that creates or revokes a webhook.
+
+    :param id: the :func:`token_id` of the webhook's key.
+    :param name: the name under which the new webhook posts; empty to revoke the webhook.
+    """
+
+    id: str
+    name: str = ""
+
+
+def _check_channel(board: BoardState, actor: Actor, command: Command, change: WebhookChange) -> None:
+    if command.target:
+        CHANNEL.check(board, actor, command, change)
+
+
+def _change_webhook(board: BoardState, actor: Actor, command: Command, change: WebhookChange) -> None:
+    """Create or revoke a channel's webhook. Without a channel, revoke a legacy webhook token."""
+    settings, channel = board.settings, command.target
+    if change.name:
+        _create_webhook(settings, actor, channel, change)
+    name = change.name or _revoke_webhook(settings, actor, channel, change.id)
+    if actor.auth is not AuthMethod.UNAUTHENTICATED:
+        audit(settings, actor, WEBHOOK, channel, name, True if change.name else None)
+
+
+CHANGE_WEBHOOK: Final = CommandRule(
+    kind=10, payload=WebhookChange, handler=_change_webhook,
+    applies_to=Target(_check_channel, "canal"), needs=Access.NONE, who=in_channel(may_manage_webhooks), when_muted=True,
+)  # fmt: skip
+
+
+def _create_webhook(settings: SettingsStore, actor: Actor, channel: str, change: WebhookChange) -> None:
+    code = check_permission(settings, PUBLISH, actor.user, actor.auth, channel, actor.time)
+    if code is not None:
+        raise Refusal(code, "user")
+    if settings.has_password(change.name) or settings.is_banned(change.name):
+        raise Refusal(Code.NAME_IN_USE, "nome")
+    check_room(settings, actor, "canal", WEBHOOK, channel, WEBHOOKS_MAX)
+    take_share(settings, actor, CHANNEL_SHARE, "canal")
+    settings.set(WEBHOOK, channel, change.id, list(StoredWebhook(change.name, actor.user, actor.time)))
+
+
+def _revoke_webhook(settings: SettingsStore, actor: Actor, channel: str, id_: str) -> str:
+    """Revoke a webhook, and return the name under which it posted."""
+    is_owner = role_of(settings, actor.user, actor.auth, channel) == OWNER
+    if not is_owner and settings.is_muted(actor.user, channel, actor.time):
+        raise Refusal(Code.MUTED, "user")
+    name = settings.webhook_name(channel, id_) if channel else settings.legacy_webhook_user(id_)
+    if name is None:
+        raise Refusal(Code.NO_SUCH_WEBHOOK, "gancho")
+    if channel:
+        settings.set(WEBHOOK, channel, id_, None)
+    else:
+        settings.set(TOKEN, name, id_, None)
+    return name
+
+
+def revoke_webhooks_of(settings: SettingsStore, creator: str) -> None:
+    """Revoke the webhooks that a user has created."""
+    created = sorted(
+        (channel, id_)
+        for channel in settings.by_subject(WEBHOOK)
+        for id_, webhook in settings.webhooks(channel).items()
+        if webhook.creator == creator
+    )
+    for channel, id_ in created:
+        settings.set(WEBHOOK, channel, id_, None)

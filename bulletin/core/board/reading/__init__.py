@@ -1,0 +1,1 @@
+"""Queries for posts: pages of history, searches and other selections."""

@@ -1,0 +1,288 @@
+"""Full-text search: splits texts into words, parses queries, and matches them against posts.
+
+Search matches whole words, and ignores accents, case and punctuation: ``São-Paulo!`` becomes ``sao paulo``, and ``Straße`` becomes ``strasse``.
+Emoji, and scripts without spaces such as Chinese, Japanese and Thai, are split into single characters.
+
+A post must match every term of the query. A term without spaces (``example.com``, ``会議``) or in quotation marks is a phrase, whose
+words must be adjacent. The last word of a phrase also matches as a prefix (``reuni`` finds ``reunião``), unless it ends at a closing
+quotation mark or has only one letter. :func:`fts_expression` implements these rules for SQLite's index, and :func:`text_matches` for a single post.
+"""
+
+import re
+import unicodedata
+from collections.abc import Iterable, Iterator
+from enum import StrEnum
+from typing import Final
+
+import attrs
+
+from bulletin.core.board.model import Post, StreamKind
+from bulletin.core.board.reading.selections import Selection, WithFiles
+from bulletin.core.board.text.validation import is_blank
+from bulletin.core.value_class import value
+
+QUERY_WORDS_MAX: Final = 32
+"""Maximum number of words in a query. Further words are ignored."""
+
+WORD_LETTERS_MAX: Final = 64
+"""Words are truncated to this many letters."""
+
+_UNSPACED_SCRIPTS: Final = ("CJK", "HIRAGANA", "IDEOGRAPHIC", "KATAKANA", "KHMER", "LAO", "MYANMAR", "THAI")
+"""Prefixes of the Unicode character names of scripts that have no spaces between words."""
+
+_ASCII_REPLACEMENTS: Final = {"ł": "l", "ø": "o", "đ": "d", "ı": "i", "æ": "ae", "œ": "oe"}
+"""Replacements for letters that Unicode does not decompose, such as those with a stroke."""
+
+QUOTATION_MARKS: Final = '"“”„‟«»'
+
+_QUOTES: Final = re.compile(f"[{QUOTATION_MARKS}]")
+
+_ZERO_WIDTH_SPACE: Final = "\u200b"
+"""The word separator of scripts that have no visible spaces."""
+
+_CACHED_CODE_POINTS: Final = 0x20000
+"""Only code points below this are cached. That covers most scripts and emoji, but not the rarest ideographs."""
+
+
+class FilterProblem(StrEnum):
+    """Why a filter doesn't do what its user probably expects, by the name on the wire."""
+
+    NO_NAME = "sem_nome"
+    NO_SUCH_USER = "usuario_inexistente"
+    NO_SUCH_CHANNEL = "canal_inexistente"
+    AMBIGUOUS = "ambiguo"
+    TOO_MANY = "filtros_demais"
+    NO_DATE = "data_invalida"
+    NO_SUCH_CONTENT = "conteudo_desconhecido"
+    OTHER_CHANNEL = "outro_canal"
+    """The filter works, but replaces the channel that the request names."""
+
+
+@value
+class TypedFilter:
+    """A filter as it stands in the text of a search.
+
+    :param problem: a `FilterProblem`, or empty if there is none.
+    """
+
+    text: str
+    problem: str = ""
+
+
+@value
+class Filters:
+    """The filters of a search. A post must be by any of the authors and in any of the places, if there are some.
+
+    :param partners: the users whose private conversation with the caller is among the places.
+    :param contents: the index terms that a post must have: `FILES_TERM` and `LINK_TERM`.
+    :param period: the half-open range of a post's time, or None for any time.
+    """
+
+    authors: frozenset[str] = frozenset()
+    channels: frozenset[str] = frozenset()
+    typed: tuple[TypedFilter, ...] = ()
+    partners: frozenset[str] = frozenset()
+    contents: frozenset[str] = frozenset()
+    period: tuple[float, float] | None = None
+    without_webhooks: bool = False
+
+
+_NO_FILTERS: Final = Filters()
+
+
+@value
+class SearchQuery:
+    """A validated search request.
+
+    :param channel: the only channel to search, or None to search everywhere.
+    :param hidden: channels that must not be searched. Anybody can change them, so a change doesn't make a query run
+        again: its results are checked when they arrive.
+    :param inbox: the user whose sent and received private messages are searched too, or empty.
+    :param before: select only posts with a Lamport clock below this; or None.
+    :param filters: unlike ``channel``, they select posts even if the text has no words.
+    :param selection: selects the posts in another way than by their words; or None.
+    """
+
+    text: str
+    channel: str | None
+    hidden: frozenset[str] = attrs.field(eq=False)
+    inbox: str
+    before: int | None
+    limit: int
+    filters: Filters = _NO_FILTERS
+    selection: Selection | None = None
+
+    @property
+    def channels(self) -> frozenset[str]:
+        """The only channels to search. Without any, and without partners, the search covers everything."""
+        if self.filters.channels or self.filters.partners or self.channel is None:
+            return self.filters.channels
+        return frozenset((self.channel,))
+
+
+@value
+class Phrase:
+    """A sequence of words that must be adjacent in a matching post.
+
+    :param words: at least one word.
+    :param is_prefix: whether the last word also matches as a prefix.
+    """
+
+    words: tuple[str, ...]
+    is_prefix: bool
+
+
+class _FoldingTable(dict[int, str]):
+    """A translation table that folds each character to plain letters, to a word separator, or to nothing."""
+
+    def __missing__(self, code: int) -> str:
+        # Normalise one character at a time: for a whole text, the cost is quadratic in the accents on one
+        # letter.
+        parts = map(_fold, unicodedata.normalize("NFKD", chr(code)))
+        letters = "".join(parts).casefold()
+        letters = _ASCII_REPLACEMENTS.get(letters, letters)
+        if code < _CACHED_CODE_POINTS:
+            self[code] = letters
+        return letters
+
+
+def _fold(character: str) -> str:
+    """Normalise one character for searching: keep it, turn it into a word separator, or drop it.
+
+    The character must come from Unicode-decomposed text, in which accents are separate characters.
+    """
+    category = unicodedata.category(character)
+    if is_blank(character):
+        return " " if character.isspace() or character == _ZERO_WIDTH_SPACE else ""
+    if category[0] == "M":  # an accent, or a vowel sign as in Hindi
+        return "" if unicodedata.combining(character) or category == "Me" else character
+    is_unspaced = unicodedata.name(character, "").startswith(_UNSPACED_SCRIPTS)
+    if category[0] in "LN" and not is_unspaced:
+        return character
+    return f" {character} " if is_unspaced or category == "So" else " "
+
+
+_FOLDING_TABLE: Final = _FoldingTable()
+
+
+def split_words(text: str) -> list[str]:
+    """Split a text into normalised words, which contain only characters that SQLite treats as letters."""
+    return [word[:WORD_LETTERS_MAX] for word in text.translate(_FOLDING_TABLE).split()]
+
+
+def parse_phrases(text: str) -> tuple[Phrase, ...]:
+    """Parse the text of a query into phrases. The result is empty if the text has no words."""
+    phrases: dict[Phrase, None] = {}
+    words_left = QUERY_WORDS_MAX
+    for part, closed in _split_query(text):
+        words = tuple(split_words(part)[:words_left])
+        phrase = Phrase(words, not closed and len("".join(words[-1:])) > 1)
+        if words and phrase not in phrases:
+            phrases[phrase] = None
+            words_left -= len(words)
+    return tuple(phrases)
+
+
+def _split_query(text: str) -> Iterator[tuple[str, bool]]:
+    """Yield the raw text of each phrase, and whether it ends at a closing quotation mark."""
+    parts = _QUOTES.split(text)
+    for number, part in enumerate(parts):
+        if number % 2:
+            yield part, number < len(parts) - 1
+        else:
+            yield from ((word, False) for word in part.split())
+
+
+def searchable_text(message: str, files: Iterable[tuple[str, str]]) -> str:
+    """Return the text to index for a post, with the URLs of its attachments replaced by their file names.
+
+    :param files: the id and name of each attachment.
+    """
+    for id_, name in files:
+        path = f"/api/file/{id_}"
+        message = " ".join([*(word for word in message.split() if path not in word), name])
+    return message
+
+
+def text_matches(phrases: tuple[Phrase, ...], text: str) -> bool:
+    """Return whether a text contains all the phrases. Without phrases, nothing matches."""
+    words = f" {' '.join(split_words(text))} "
+    return bool(phrases) and all(
+        f" {' '.join(phrase.words)}{'' if phrase.is_prefix else ' '}" in words for phrase in phrases
+    )
+
+
+def is_in_search_scope(query: SearchQuery, post: Post) -> bool:
+    """Return whether a post is in a channel or conversation that the query searches, and by its author."""
+    if query.filters.authors and post.user not in query.filters.authors:
+        return False
+    if query.filters.without_webhooks and post.by_webhook:
+        return False
+    channels, partners = query.channels, query.filters.partners
+    is_everywhere = not (channels or partners)
+    if post.kind is StreamKind.INBOX:
+        partner = post.user if post.stream == query.inbox else post.stream
+        return query.inbox in (post.stream, post.user) and (is_everywhere or partner in partners)
+    return post.stream not in query.hidden and (is_everywhere or post.stream in channels)
+
+
+def index_terms(post: Post, *, has_files: bool, has_link: bool = False) -> str:
+    """Return the search index tokens that say where a post is, who wrote it, and what it contains.
+
+    :func:`fts_expression` matches these tokens. They are not used to exclude channels that the user may not read.
+    """
+    if post.deleted:
+        return ""
+    terms = [_ANY_TERM, _term(_AUTHOR, post.user), *[FILES_TERM] * has_files, *[LINK_TERM] * has_link]
+    if post.kind is StreamKind.INBOX:
+        return " ".join(
+            [*terms, _PRIVATE_TERM, _term(_PARTICIPANT, post.stream), _term(_PARTICIPANT, post.user)]
+        )
+    return " ".join([*terms, _term(_CHANNEL, post.stream)])
+
+
+_PRIVATE_TERM: Final = "private"
+_ANY_TERM: Final = "x"
+FILES_TERM: Final = "withfiles"
+LINK_TERM: Final = "withlink"
+_AUTHOR: Final = "a"
+_CHANNEL: Final = "c"
+_PARTICIPANT: Final = "p"
+
+
+def _term(prefix: str, name: str) -> str:
+    return prefix + name.encode().hex()
+
+
+def _any_of(prefix: str, names: Iterable[str]) -> str:
+    return f"places : ({' OR '.join(_term(prefix, name) for name in sorted(names))})"
+
+
+def fts_expression(query: SearchQuery, phrases: tuple[Phrase, ...]) -> str:
+    """Build the MATCH expression for an FTS5 table with the columns ``places`` and ``words``.
+
+    The result is empty if the query selects nothing. The caller must filter out hidden channels by number,
+    because FTS5 takes seconds for an expression with thousands of names.
+    """
+    conditions = []
+    if phrases:
+        terms = " AND ".join(f'"{" ".join(phrase.words)}"{"*" * phrase.is_prefix}' for phrase in phrases)
+        conditions.append(f"words : ({terms})")
+    if query.filters.authors:
+        conditions.append(_any_of(_AUTHOR, query.filters.authors))
+    filters = query.filters
+    contents = [FILES_TERM] if isinstance(query.selection, WithFiles) else sorted(filters.contents)
+    conditions += (f"places : {term}" for term in contents)
+    if not conditions:
+        if not (filters.channels or filters.partners or filters.period):
+            return ""
+        conditions.append(f"places : {_ANY_TERM}")
+    places = [_any_of(_CHANNEL, query.channels)] if query.channels else []
+    if filters.partners:
+        places.append(
+            f"({_any_of(_PARTICIPANT, filters.partners)} AND {_any_of(_PARTICIPANT, [query.inbox])})"
+        )
+    if places:
+        return " AND ".join([*conditions, f"({' OR '.join(places)})"])
+    excluded = f"({_PRIVATE_TERM} NOT {_term(_PARTICIPANT, query.inbox)})" if query.inbox else _PRIVATE_TERM
+    return f"({' AND '.join(conditions)}) NOT places : {excluded}"

@@ -1,0 +1,192 @@
+"""The ways in which a query of the search index can select posts, other than by their words.
+
+``stream`` is always a channel's number.
+
+A query is run again if it compares unequal once its page has been read, since permissions may have changed. Fields that change
+all the time and grant nothing are left out of that comparison, or a busy user could keep others' queries from ever finishing.
+"""
+
+from collections.abc import Container, Mapping
+
+import attrs
+
+from bulletin.core.board.reading.seq_ranges import Ranges
+from bulletin.core.value_class import value
+
+
+@value
+class WithFiles:
+    """Selects the posts that have attachments."""
+
+
+@value
+class Listed:
+    """Selects these posts, in this order, except deleted ones. Each is a stream's number and a ``seq``."""
+
+    posts: tuple[tuple[int, int], ...]
+
+
+@value
+class Thread:
+    """Selects the posts between ``since`` and ``before`` in the thread of post ``seq``.
+
+    A thread is a post that is not a reply, with all direct and indirect replies to it.
+
+    :param backwards: whether the newest post comes first.
+    """
+
+    stream: int
+    seq: int
+    since: int
+    before: int | None = None
+    backwards: bool = False
+    with_quotes: bool = False
+    skipped: Ranges = attrs.field(default=(), eq=False)
+
+
+@value
+class ThreadSizes:
+    """Counts the undeleted replies in each thread that begins between ``since`` and ``before``, both exclusive.
+
+    :param up_to: the last ``seq`` that is counted, or None for all.
+    """
+
+    stream: int
+    since: int
+    before: int | None
+    up_to: int | None = None
+
+
+@value
+class ThreadRoots:
+    """Selects the first posts of threads between ``since`` and ``before``, newest first, and summarizes their replies.
+
+    :param resolved: the ``seq`` of the resolved threads, as strings, if only open ones are selected; or None.
+        It is not copied, so another thread may only test for membership.
+    :param by_last_reply: whether to select threads with replies instead, by the ``seq`` of their last one.
+    """
+
+    stream: int
+    since: int
+    before: int | None
+    resolved: Container[str] | None = attrs.field(eq=False)
+    by_last_reply: bool = False
+
+
+@value
+class ReceivedSince:
+    """Selects the posts by some authors that the board has received since a time, except imported ones.
+
+    :param streams: each stream's number, its last purged ``seq``, and its bulk-deleted ranges, which are skipped.
+    :param with_deleted: whether posts that were deleted singly are included.
+    """
+
+    time: float
+    authors: frozenset[str]
+    streams: tuple[tuple[int, int, Ranges], ...]
+    with_deleted: bool = False
+
+
+@value
+class ByAuthors:
+    """Selects some users' undeleted posts among a limited number of rows after the key ``after``."""
+
+    authors: frozenset[str]
+    after: int
+
+
+ThreadValues = frozenset[tuple[int, int, int]]
+"""Triples of a channel's number, a thread's root, and a ``seq``; see :mod:`bulletin.core.board.handlers.threads`."""
+
+
+@value
+class ForUser:
+    """Selects the channel posts that mention a user, reply to them, or are in a thread that they follow.
+
+    :param joined: the log position after which mentions of everyone include the user.
+    :param positions: pairs of a channel's number and the user's read position in it. If given, the posts above the
+        positions are counted instead of returned.
+    :param thread_positions: the read positions in threads, which count like ``positions``.
+    :param uncounted_after: pairs of a channel's number and a ``seq``. The user's own posts and the deleted ones
+        above it are added to the counts, each with 0.
+    """
+
+    user: str
+    joined: int
+    positions: frozenset[tuple[int, int]] | None = None
+    following: ThreadValues = attrs.field(default=frozenset(), eq=False)
+    thread_positions: ThreadValues = attrs.field(default=frozenset(), eq=False)
+    uncounted_after: tuple[tuple[int, int], ...] = attrs.field(default=(), eq=False)
+    with_roots: bool = False
+
+
+@value
+class UnreadMessages:
+    """Counts the last few messages from each sender in an inbox that are above that sender's read position."""
+
+    inbox: int
+    positions: dict[str, int] = attrs.field(eq=False)
+
+
+@value
+class UnreadChannel:
+    """The state of a channel that its unread posts depend on.
+
+    :param position: the user's, or None if it is still the starting position.
+    :param floor: the last post that is expired or imported.
+    :param backlog: how many posts from before the user joined the board start out unread.
+    :param listed: the user's position in the list of threads. Up to there, only mentions are unread.
+    """
+
+    name: str
+    stream: int
+    last: int
+    position: tuple[int, int] | None
+    floor: int
+    backlog: int
+    listed: int
+    bulk_deleted: Ranges
+
+
+@value
+class UnreadState:
+    """Finds a user's unread posts in all conversations.
+
+    :param joined: the log position at which the user registered.
+    :param partners: the user's position with each other user for whom there is one.
+    :param inboxes: the stream numbers of those of them, and of the user, whose messages the caller may read.
+    :param bulk_deleted: the bulk-deleted ranges of those inboxes.
+    :param groups: the channels that are group conversations, the most recent first.
+    """
+
+    mentions: ForUser
+    joined: int
+    channels: tuple[UnreadChannel, ...] = attrs.field(eq=False)
+    partners: Mapping[str, tuple[int, int]] = attrs.field(eq=False)
+    inboxes: Mapping[str, int] = attrs.field(eq=False)
+    bulk_deleted: Mapping[str, Ranges] = attrs.field(eq=False)
+    groups: tuple[UnreadChannel, ...] = attrs.field(eq=False)
+
+
+@value
+class ClockRange:
+    """Selects the posts of some streams whose Lamport clock is above ``after`` and at most ``last``, oldest first."""
+
+    streams: frozenset[int]
+    after: int
+    last: int
+
+
+Selection = (
+    ClockRange
+    | UnreadMessages
+    | UnreadState
+    | WithFiles
+    | Listed
+    | Thread
+    | ThreadSizes
+    | ThreadRoots
+    | ReceivedSince
+    | ByAuthors
+    | ForUser
+)

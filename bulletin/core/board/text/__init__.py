@@ -1,0 +1,1 @@
+"""The rules for names and texts: validation, look-alikes and mentions."""

@@ -1,0 +1,163 @@
+"""The rule that decides whom a text mentions. ``markup.js`` implements it for the page.
+
+A mention is ``@`` followed by a user's name or display name in any case, outside code, links and quoted lines. It must
+not be part of a longer word, such as ``x@bia`` or ``@bia.doces``. Names may contain spaces, so the longest one wins.
+``@all``, ``@todos``, ``@channel`` and ``@here`` mention everyone, unless that is the name of a user who was not removed.
+
+The server that proposes a post or an edit applies the rule, and the result is stored with the post.
+
+Both implementations are tested against ``tests/support/mention_cases.json``.
+"""
+
+import re
+from collections.abc import Callable, Iterator
+from itertools import islice, pairwise
+from typing import Final
+from unicodedata import category
+
+from bulletin.core.board.model import Post
+from bulletin.core.board.text.indentation import LINE_BREAK, mask_indented_code
+from bulletin.core.board.text.names import EVERYONE_NAMES, NameIndex
+from bulletin.core.board.text.validation import compose_start
+from bulletin.core.limits import MENTIONS_MAX, NAME_BYTES_MAX
+from bulletin.core.value_class import value
+
+UNSPACED: Final = re.compile(r"[\u0e01-\u0eff\u3041-\u30fa\u30fc\u3400-\u9fff\uac00-\ud7a3]")
+"""Matches Thai, Lao, Japanese, Chinese and Korean, which put no spaces around a name, code or emphasis."""
+
+_CODE_OR_LINK: Final = re.compile(
+    rf"```.+?```|`(?<!(?!{UNSPACED.pattern})[^\W_]`)(?<!``)[^`\s](?:[^`\n]*[^`\s])?`(?!`)"
+    r"|(?:https?://|(?<![a-z0-9_])www\.)[^\s<>\"]+",
+    re.DOTALL | re.IGNORECASE,
+)
+_LEGACY_CODE_OR_LINK: Final = re.compile(
+    r"```.+?```|(?<![^\W_])(?<!`)`[^`\s](?:[^`\n]*[^`\s])?`(?!`)|^(?: {2}|\t)(?![ \t]*(?:-|\d+\.) )[^\n]+"
+    r"|\b(?:https?://|www\.)[^\s<>\"]+",
+    re.DOTALL | re.IGNORECASE | re.MULTILINE,
+)
+_QUOTE_OR_BARE_LINK: Final = re.compile(
+    r"(?<![^\n])> .*|(?<![\w.@-])(?=[\w.-]++[:/])[\w.-]+\.[a-zA-Z]{2,}+(?::[0-9]++)?/[^\s<>\"]*"
+)
+"""Matches a quoted line, or a link without a scheme, such as ``youtube.com/@channel``."""
+
+_AT_SIGN: Final = re.compile(rf"@(?:(?<![^\W_]@)|(?<={UNSPACED.pattern}@))")
+_NAME_END: Final = re.compile(r"(?!(?:[.-]|_*+|@[\w-]++\.)[^\W_])")
+"""Matches where a word ends. It goes on in ``bia.doces``, ``all-hands``, ``todos_nos`` and ``bia@example.org``."""
+
+_LEGACY_AT_SIGN: Final = re.compile(r"(?<![^\W_])@")
+_LEGACY_NAME_END: Final = re.compile(r"(?![^\W_])")
+_WORD: Final = re.compile(r"[^\W_]+(?:(?:[.-]|_+|@(?=[\w-]+\.[^\W_]))[^\W_]+)*")
+
+_LOOKAHEAD: Final = 32
+"""This many characters after the longest possible name show whether the word goes on."""
+
+_EVERYONE_CANDIDATE: Final = re.compile(f"@(?:{'|'.join(sorted(EVERYONE_NAMES))})", re.IGNORECASE | re.ASCII)
+
+
+@value
+class Mentions:
+    """The mentions in a text.
+
+    :param everyone: whether the text has ``@all`` or a synonym. Its author may lack the permission for that.
+    :param unknown: the words after an ``@`` that are nobody's name.
+    """
+
+    users: frozenset[str] = frozenset()
+    everyone: bool = False
+    unknown: tuple[str, ...] = ()
+
+    @property
+    def stored(self) -> tuple[str, ...]:
+        """The users as a post stores them."""
+        return tuple(sorted(self.users)[:MENTIONS_MAX])
+
+
+def find_mentions(text: str, names: NameIndex) -> Mentions:
+    """Return whom a text mentions."""
+    prose = mask_indented_code(LINE_BREAK.sub("\n", text))
+    prose = _QUOTE_OR_BARE_LINK.sub(lambda match: match[0].replace("@", "#"), prose)
+    prose = _CODE_OR_LINK.sub("\n", prose)
+    found = _find(prose, names)
+    # Some programs write accents as separate characters.
+    normalized = "@".join(map(compose_start, prose.split("@", MENTIONS_MAX))) if found.unknown else prose
+    composed = found if normalized == prose else _find(normalized, names)
+    return composed if composed.users >= found.users else found
+
+
+def find_legacy_mentions(text: str, names: NameIndex) -> Mentions:
+    """Return whom a text mentioned before revision 3. The result must never change, since old posts depend on it."""
+    return _find(_LEGACY_CODE_OR_LINK.sub("\n", text), names, is_legacy=True)
+
+
+def _is_name_end(text: str, end: int) -> bool:
+    following = text[end : end + 1]
+    if UNSPACED.match(following):
+        return not UNSPACED.match(text, end - 1)
+    # A vowel sign or a combining accent continues the word. A variation selector doesn't.
+    is_mark = following and category(following)[0] == "M" and not "\ufe00" <= following <= "\ufe0f"
+    return not is_mark and _NAME_END.match(text, end) is not None
+
+
+def _overshadowed(text: str, ends: list[int], names: NameIndex) -> Iterator[str]:
+    """Yield the users whose mentions a longer name must not capture: one that only adds punctuation, or a removed user's.
+
+    :param ends: the lengths of the names with which the text begins, the longest first.
+    """
+    for longer, end in pairwise(ends):
+        if _WORD.search(text, end, longer) and not names.removed.issuperset(names.called(text[:longer])):
+            return
+        yield from names.called(text[:end])
+
+
+def _find(prose: str, names: NameIndex, *, is_legacy: bool = False) -> Mentions:
+    at_signs = _LEGACY_AT_SIGN if is_legacy else _AT_SIGN
+    is_name_end: Callable[[str, int], object] = _LEGACY_NAME_END.match if is_legacy else _is_name_end
+    users: set[str] = set()
+    unknown: dict[str, None] = {}
+    everyone, consumed = False, 0
+    for at_sign in islice(at_signs.finditer(prose), MENTIONS_MAX):
+        start = at_sign.end()
+        if start < consumed:  # this @ is part of the previous name
+            continue
+        rest = prose[start : start + NAME_BYTES_MAX + _LOOKAHEAD]
+        ends = [end for end in names.name_lengths(rest[:NAME_BYTES_MAX]) if is_name_end(rest, end)]
+        for end in ends:
+            called = names.called(rest[:end])
+            if called or rest[:end].lower() in EVERYONE_NAMES:
+                users.update(called, _overshadowed(rest, ends, names) if called and not is_legacy else ())
+                everyone, consumed = everyone or not called, start + end
+                break
+        else:
+            if word := _WORD.match(rest, 0, NAME_BYTES_MAX + 1):
+                unknown[word[0]] = None
+    return Mentions(frozenset(users), everyone, tuple(unknown))
+
+
+def has_everyone_word(text: str) -> bool:
+    """Return whether a text may mention everyone. This needs no Unicode tables, so revision 2 applies it."""
+    return _EVERYONE_CANDIDATE.search(text) is not None
+
+
+def addressees(post: Post, replied_to: str) -> set[str]:
+    """Return the other users whom a channel's post mentions by name or replies to.
+
+    :param replied_to: the author of the post that this one replies to, or empty.
+    """
+    return set() if post.deleted or post.imported else {*(post.mentions or ()), replied_to} - {post.user, ""}
+
+
+def is_meant_for(user: str, post: Post, replied_to: str, follows_after: int | None = None) -> bool:
+    """Return whether somebody else's post mentions a user or everyone, replies to the user, or is in a thread that they follow.
+
+    :param follows_after: the ``seq`` after which the user follows the post's thread; 0 if they have stopped, which also
+        silences replies to their own posts; or None.
+    """
+    if post.deleted or post.imported or user == post.user:
+        return False
+    if post.may_mention_all or user in (post.mentions or ()):
+        return True
+    return (
+        user == replied_to
+        if follows_after is None
+        else follows_after > 0 and (user == replied_to or post.seq > follows_after)
+    )

@@ -1,0 +1,103 @@
+"""Finds users by their names and display names, for mentions and for refusing imitations.
+
+The index depends on Python's Unicode tables, so it must not influence how the log is applied.
+"""
+
+import re
+from collections.abc import Mapping
+from typing import Final, Self
+
+from bulletin.core.board.text.lookalikes import LookalikeIndex
+
+EVERYONE_NAMES: Final = frozenset({"all", "todos", "channel", "here"})
+"""After an ``@``, these words mention every reader of a channel, unless a user has the word as their name."""
+
+_LIKE_EVERYONE: Final = re.compile(rf"(?:{'|'.join(sorted(EVERYONE_NAMES))})[\W_]*")
+"""Matches a lowercase name that would capture mentions of everyone, such as ``all`` or ``todos,``."""
+
+
+class NameIndex:
+    """The names and display names of users, and what all names look like. Other threads may read it while it changes."""
+
+    def __init__(self) -> None:
+        self._by_lowercase: Final[dict[str, tuple[str, ...]]] = {}
+        self.users: Final = LookalikeIndex()
+        self.display_names: Final = LookalikeIndex()
+        self.channels: Final = LookalikeIndex()
+        """Includes the deleted channels."""
+        self.titles: Final = LookalikeIndex()
+        self.webhooks: Final = LookalikeIndex()
+        self.removed: Final[set[str]] = set()
+        """The users who were removed from the board."""
+
+    @classmethod
+    def of(cls, people: Mapping[str, str]) -> Self:
+        """Build an index from a map of user names to display names, which may be empty."""
+        index = cls()
+        for user, display_name in people.items():
+            index.add_user(user)
+            if display_name:
+                index.add(display_name, user)
+        return index
+
+    def add_user(self, user: str) -> None:
+        self.users.add(user, user)
+        self._add_mention(user, user)
+
+    def add(self, display_name: str, user: str) -> None:
+        """Record a user's display name."""
+        self.display_names.add(display_name, user)
+        if _can_be_mentioned(display_name):
+            self._add_mention(display_name, user)
+
+    def _add_mention(self, name: str, user: str) -> None:
+        self._by_lowercase[name.lower()] = (*self._by_lowercase.get(name.lower(), ()), user)
+
+    def remove(self, display_name: str, user: str) -> None:
+        """Undo one call of :meth:`add`."""
+        self.display_names.remove(display_name, user)
+        if not _can_be_mentioned(display_name):
+            return
+        users = list(self._by_lowercase[display_name.lower()])
+        users.remove(user)
+        if users:
+            self._by_lowercase[display_name.lower()] = tuple(users)
+        else:
+            del self._by_lowercase[display_name.lower()]
+
+    def name_lengths(self, text: str) -> list[int]:
+        """Return the lengths of the names and words for everyone with which a text begins, the longest first."""
+        names = self._by_lowercase
+        return [
+            length
+            for length in range(len(text), 0, -1)
+            if (beginning := text[:length].lower()) in names or beginning in EVERYONE_NAMES
+        ]
+
+    def called(self, name: str) -> tuple[str, ...]:
+        """Return the users who have this name or display name, ignoring case.
+
+        A removed user's name doesn't capture ``@all``, so that an administrator can get it back.
+        """
+        lowercase = name.lower()
+        users = self._by_lowercase.get(lowercase, ())
+        if users and _LIKE_EVERYONE.fullmatch(lowercase):
+            return tuple(user for user in users if user not in self.removed)
+        return users
+
+    def resembling(self, name: str) -> tuple[str, ...]:
+        """Return the users who have this name or display name, ignoring case, accents and punctuation."""
+        entries = (*self.users.matching(name), *self.display_names.matching(name))
+        return tuple(dict.fromkeys(entry.owner for entry in entries))
+
+    def beginning_with(self, beginning: str) -> set[str]:
+        """Return the users whose name or display name begins like this.
+
+        Only the thread that changes the index may call this.
+        """
+        return self.users.beginning_with(beginning) | self.display_names.beginning_with(beginning)
+
+
+def _can_be_mentioned(display_name: str) -> bool:
+    # Otherwise anybody could switch off @all for the whole board by choosing a display name.
+    return not _LIKE_EVERYONE.fullmatch(display_name.lower())

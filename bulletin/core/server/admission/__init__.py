@@ -1,0 +1,1 @@
+"""Admission control: rate limits, disk space and board-wide limits."""

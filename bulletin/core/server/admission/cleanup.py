@@ -1,0 +1,56 @@
+"""Decides which writes may use the reserve of a full disk: those with which staff stop a flood and delete it."""
+
+from typing import Final
+
+from bulletin.core.board.access.permissions import check_permission, is_moderator
+from bulletin.core.board.commands import AuthMethod
+from bulletin.core.board.handlers.accounts import LOGIN
+from bulletin.core.board.settings import BANNED, KEEP_DAYS, KEEP_POSTS, MUTED, RATE_LIMITED, REMOVED, ROLE
+from bulletin.core.board.settings_store import SettingsStore
+from bulletin.core.errors import Code, Refusal
+from bulletin.core.server.admission.traffic import sender_of
+from bulletin.core.server.request_steps import Request
+from bulletin.core.wire.bot_requests import RevokeBot
+from bulletin.core.wire.erasure_requests import EraseUser
+from bulletin.core.wire.people_requests import DeleteRecent
+from bulletin.core.wire.requests import EditPost, Login, PasswordLogin, RevokeWebhook, SetSetting
+from bulletin.core.wire.traffic_requests import ListBusiest
+
+_SETTINGS: Final = frozenset({MUTED, BANNED, REMOVED, KEEP_DAYS, KEEP_POSTS, RATE_LIMITED})
+
+
+def full_disk_refusal(request: Request, settings: SettingsStore, time: float) -> Refusal:
+    """Refuse a write that may not use the reserve. The page asks for a password only after `NOT_AUTHORIZED`."""
+    login = request.operation
+    if isinstance(login, Login) and request.incoming.token is None:
+        code = check_permission(settings, LOGIN, login.user, request.auth_method, "", time)
+        if code is not None:
+            return Refusal(code, "user")
+    return request.refusal(Code.DISK_FULL)
+
+
+def reserve_share(request: Request, settings: SettingsStore, time: float) -> float:
+    """Return how much of the reserve a write may use, from 0 to 1.
+
+    Any member can own a channel, so moderators leave half of it to the administrators.
+    """
+    name, is_proven = sender_of(request, settings, time)
+    channels: list[str] = []
+    match request.operation:
+        case PasswordLogin(user):
+            name, is_proven, channels = user, True, list(settings.by_subject(ROLE))
+        case Login():
+            channels = list(settings.by_subject(ROLE))
+        case SetSetting(what=what, channel=channel) if what in _SETTINGS:
+            channels = [channel]
+        case EditPost(message="", stream=channel) | RevokeWebhook(channel=channel):
+            channels = [channel]
+        case DeleteRecent() | EraseUser() | RevokeBot() | ListBusiest():
+            pass
+        case _:
+            return 0.0
+    if request.auth_method is AuthMethod.ADMINISTRATOR or (is_proven and settings.is_administrator(name)):
+        return 1.0
+    return 0.5 * (
+        is_proven and any(is_moderator(settings, name, AuthMethod.TOKEN, each) for each in channels)
+    )

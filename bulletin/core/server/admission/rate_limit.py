@@ -1,0 +1,136 @@
+"""Limits each account's requests and bytes at one server, with a token bucket.
+
+A request that finds its bucket empty waits for a moment before it is refused. That slows a loop down instead of
+letting it spin on refusals, and lets those who share a bucket take turns: an owner and their bots, or everybody
+without a login.
+"""
+
+from math import inf
+from typing import Final
+
+import attrs
+
+from bulletin.core.board.settings import RATE_EXEMPT
+from bulletin.core.board.settings_store import SettingsStore
+from bulletin.core.clocks import Instant
+from bulletin.core.fair_queue import FairQueue
+from bulletin.core.limits import KIB
+from bulletin.core.server.admission.traffic import WRITE_COST, WRITTEN_BYTES_PER_UNIT
+from bulletin.core.server.request_steps import Request
+from bulletin.core.wire.feed import ListChanges
+from bulletin.core.wire.operations import Query
+from bulletin.core.wire.people_requests import CheckLink, LinkLogin, ShowAbout
+from bulletin.core.wire.requests import Download, Login, PasswordLogin, Upload
+
+UNITS_PER_SECOND: Final = 40
+BURST_SECONDS: Final = 10
+"""An account can make 10 short posts a second, after 100 at once. A unit is the cost of one read."""
+
+ANONYMOUS_FACTOR: Final = 10
+"""All callers without a login have as much together as this many accounts."""
+
+READ_BYTES_PER_UNIT: Final = 16 * KIB
+FILE_BYTES_PER_UNIT: Final = 1024 * KIB
+"""Attachments are cheap for their size, and have quotas of their own."""
+
+WAIT_SECONDS: Final = 0.9
+"""Clients resend a request after 1.2 s."""
+
+WAITING_MAX: Final = 96
+"""Waiting requests occupy the broker's slots, so they must leave most of those free."""
+
+_LOGIN_STEPS: Final = (PasswordLogin, LinkLogin, CheckLink, ShowAbout)
+
+
+@attrs.define
+class _Bucket:
+    """An account's credit, which may be negative, and its waiting requests with their deadlines."""
+
+    rate: float
+    credit: float
+    refilled_at: float
+    waiting: FairQueue[tuple[Request, float]] = attrs.Factory(FairQueue)
+
+    def refill(self, now: float) -> None:
+        self.credit = min(self.rate * BURST_SECONDS, self.credit + (now - self.refilled_at) * self.rate)
+        self.refilled_at = now
+
+
+def _cost(request: Request) -> float:
+    if isinstance(request.operation, Upload):
+        return 1 + request.size / FILE_BYTES_PER_UNIT
+    return 1 if isinstance(request.operation, Query) else WRITE_COST + request.size / WRITTEN_BYTES_PER_UNIT
+
+
+def _is_exempt(request: Request, name: str, is_proven: bool, settings: SettingsStore) -> bool:
+    operation = request.operation
+    if is_proven:
+        return settings.is_administrator(name) or bool(settings.get(RATE_EXEMPT, "", name))
+    if isinstance(operation, ListChanges):
+        return bool(operation.listeners)  # a web role's poll for all its pages
+    return isinstance(operation, Login)
+
+
+class RateLimit:
+    """The buckets of the accounts that were active recently. The key of the shared one is empty."""
+
+    def __init__(self) -> None:
+        self._buckets: Final[dict[str, _Bucket]] = {}
+        self._throttled: Final[dict[str, _Bucket]] = {}
+        """The buckets at which requests wait."""
+
+    def admit(
+        self, request: Request, name: str, is_proven: bool, settings: SettingsStore, instant: Instant
+    ) -> bool:
+        """Return whether a request may start now. If not, `tick` returns it later."""
+        if isinstance(request.operation, _LOGIN_STEPS) or _is_exempt(request, name, is_proven, settings):
+            return True
+        now, key = instant.monotonic, settings.account_of(name) if is_proven else ""
+        if key and key != name and settings.is_muted(name, "", instant.wall):
+            key += "\nmuted"  # A muted bot that keeps trying doesn't use up its owner's credit.
+        request.bucket = key
+        if (bucket := self._buckets.get(key)) is None:
+            rate = UNITS_PER_SECOND * (1 if key else ANONYMOUS_FACTOR)
+            bucket = self._buckets[key] = _Bucket(rate, rate * BURST_SECONDS, now)
+        bucket.refill(now)
+        if bucket.credit > 0 and not bucket.waiting:
+            bucket.credit -= _cost(request)
+            return True
+        # Operations take turns first, so that no flood of invented names holds up other operations.
+        turn = type(request.operation), name or (request.incoming.header.id or "").rpartition(":")[0]
+        bucket.waiting.append((request, now + WAIT_SECONDS), *turn)
+        self._throttled[key] = bucket
+        return False
+
+    def charge_reply(self, request: Request, size: int) -> None:
+        if request.bucket in self._buckets:
+            unit = FILE_BYTES_PER_UNIT if isinstance(request.operation, Download) else READ_BYTES_PER_UNIT
+            bucket = self._buckets[request.bucket]
+            # A debt that outlasts the wait would get the next request of a sequential reader refused.
+            floor = -inf if bucket.waiting else min(bucket.credit, -bucket.rate * WAIT_SECONDS / 2)
+            bucket.credit = max(bucket.credit - size / unit, floor)
+
+    def tick(self, now: float) -> tuple[list[Request], list[Request]]:
+        """Return the waiting requests that may start now, and those to refuse."""
+        admitted, refused = [], []
+        for key, bucket in tuple(self._throttled.items()):
+            bucket.refill(now)
+            waiting = bucket.waiting
+            while waiting and bucket.credit > 0:
+                admitted.append(waiting.popleft()[0])
+                bucket.credit -= _cost(admitted[-1])
+            refused += waiting.remove(lambda entry: entry[1] <= now)
+            share = max(1, WAITING_MAX // len(self._throttled))
+            refused += [waiting.pop() for _ in range(len(waiting) - share)]
+            if not waiting:
+                del self._throttled[key]
+        self._forget_one_if_idle(now)
+        return admitted, [request for request, _ in refused]
+
+    def _forget_one_if_idle(self, now: float) -> None:
+        if self._buckets:
+            key = next(iter(self._buckets))
+            bucket = self._buckets.pop(key)
+            bucket.refill(now)
+            if bucket.waiting or bucket.credit < bucket.rate * BURST_SECONDS:
+                self._buckets[key] = bucket

@@ -1,0 +1,242 @@
+"""Logs users in with a password, changes passwords and issues tokens."""
+
+from collections.abc import Callable
+from hashlib import blake2b
+from typing import Any, Final
+
+import attrs
+
+from bulletin.core.board.access.links import find_link
+from bulletin.core.board.actor import Actor
+from bulletin.core.board.commands import AuthMethod, invite_hash, secret_hash, token_id
+from bulletin.core.board.handlers.accounts import LOGIN, NewToken, is_invited, link_of_login, login_refusal
+from bulletin.core.board.model import StreamKind
+from bulletin.core.board.settings import INVITE, INVITE_ONLY, PASSWORD, TOKEN
+from bulletin.core.board.state_machine import StateMachine
+from bulletin.core.board.text.invitation_codes import looks_generated
+from bulletin.core.clocks import CorrectedClock, Instant
+from bulletin.core.errors import Code, Reason, Refusal
+from bulletin.core.server.auth.passwords import (
+    SALT_BYTES,
+    device_key_of,
+    is_device_key,
+    matches_verifier,
+    salt_of,
+    stored_forms,
+    token_of,
+    verifier_of,
+)
+from bulletin.core.server.auth.throttle import FAILED_GUESSES_MAX, Throttle
+from bulletin.core.server.request_steps import CATCH_UP, Derive, LoginLane, Propose, Request
+from bulletin.core.wire.people_requests import LinkLogin, SetUp
+from bulletin.core.wire.replies import LoggedIn, Result
+from bulletin.core.wire.requests import (
+    PasswordLogin,
+)
+from bulletin.core.wire.texts import normalize_secret
+
+DAY: Final = 86_400.0
+
+FAILED_INVITATIONS_MAX: Final = 100
+"""A chosen invitation code is locked after this many wrong ones. A lecture hall's typing errors must not lock it."""
+
+
+class PasswordLogins:
+    """Handles password logins: checks the password, then stores a new token through the replicated log.
+
+    :param now: returns the current time.
+    :param salt_key: a random secret from which the salts of new passwords are derived.
+    :param command: returns an awaitable that proposes a command and yields its result.
+    """
+
+    def __init__(
+        self,
+        time: CorrectedClock,
+        now: Callable[[], Instant],
+        salt_key: bytes,
+        command: Callable[..., Propose],
+    ) -> None:
+        self._time = time
+        self._now = now
+        self._salt_key = salt_key
+        self._command = command
+        self._passwords = Throttle(FAILED_GUESSES_MAX)
+        """Each known device of a user has a count of its own. All other devices share one."""
+        self._invitation_codes = Throttle(FAILED_INVITATIONS_MAX)
+
+    async def log_in(self, request: Request, login: PasswordLogin, board: StateMachine) -> Result:
+        try:
+            return await self._try_log_in(request, login, board)
+        except Refusal as refusal:
+            if refusal.code is not Code.NOT_AUTHORIZED or login.password is None:
+                raise
+        return await self._try_log_in(request, login, board)  # The password was changed concurrently.
+
+    async def use_link(self, request: Request, operation: LinkLogin, board: StateMachine) -> Result:
+        """Log in with a setup or reset link."""
+        await CATCH_UP  # This server may have become the leader just after the link was created.
+        login = PasswordLogin(operation.user, operation.password, device=operation.device)
+        return await self.log_in(request, login, board)
+
+    def _link_fields(self, request: Request, board: StateMachine) -> tuple[dict[str, Any], bool]:
+        """Return the fields of `NewToken` that describe a request's link, and whether it resets the password now.
+
+        :raises Refusal: the link is not valid. The state machine checks it again, but this saves a key derivation.
+        """
+        operation = request.operation
+        if not isinstance(operation, LinkLogin):
+            return {}, False
+        setup: tuple[str, ...] = ()
+        if isinstance(operation, SetUp):
+            setup = (operation.board_name, operation.policy, operation.channel)
+            setup += (operation.channel_policy,) if operation.channel_policy else ()
+        attempt = secret_hash(f"{operation.user}\n{request.retry_id}".encode())
+        fields: dict[str, Any] = {"link": token_id(operation.key), "request": attempt, "setup": setup}
+        actor = Actor(operation.user, request.auth_method, self._time.read(self._now()), 0)
+        link = link_of_login(board.settings, actor, NewToken(b"", b"", "", "", 0.0, "", **fields))
+        return fields, link is not None and not setup
+
+    async def _try_log_in(self, request: Request, login: PasswordLogin, board: StateMachine) -> Result:
+        settings, user = board.settings, login.user
+        is_local = request.auth_method is AuthMethod.ADMINISTRATOR
+        link_fields, is_reset = self._link_fields(request, board)
+        needs_invitation = not (is_local or link_fields)
+        if (
+            self._refusal_before_password(request, login, board, needs_invitation=needs_invitation)
+            is not None
+        ):
+            await CATCH_UP  # This server may lack the invitation, or the effect of an earlier attempt.
+            refusal = self._refusal_before_password(request, login, board, needs_invitation=needs_invitation)
+            if refusal is not None:
+                raise refusal
+        verifier, known = settings.get(PASSWORD, user), settings.verifier_hash(user)
+        new_password, key = login.new or login.password, b""
+        lane = LoginLane.KNOWN_DEVICE if is_local or link_fields else LoginLane.NEW_ACCOUNT
+        if is_reset:
+            # A user who forgot the password may be locked out by wrong guesses.
+            self._passwords.reset((user, ""))
+        elif verifier is not None and (link_fields or not is_local):
+            device = self._known_device(request, login, verifier, board)
+            lane = LoginLane.KNOWN_DEVICE if device else LoginLane.ACCOUNT
+            key, new_password = await self._check_password(request, login, verifier, device, lane)
+        new_verifier = b""
+        if new_password is not None:
+            # A retried login gets the same salt, and therefore the key that is already cached.
+            salt = blake2b(user.encode() + known, key=self._salt_key, digest_size=SALT_BYTES).digest()
+            key = await Derive(normalize_secret(new_password), salt, lane)
+            new_verifier = verifier_of(salt, key)
+        now = self._now()
+        time = self._time.read(now)
+        expires_at = time + login.days * DAY
+        token = token_of(key, request.retry_id, login.device, login.days, time)
+        new_token = NewToken(
+            known,
+            new_verifier,
+            token_id(token),
+            login.device,
+            expires_at,
+            _invite_hash_for(login.invite, board),
+            **link_fields,
+        )
+        # Bypass deduplication: a retry has a later token expiry, so it would be refused as a reused id.
+        result = await self._command(request, now, LOGIN.draft("", new_token), deduplicate=False)
+        assert isinstance(result, LoggedIn)
+        return attrs.evolve(
+            result,
+            token=token,
+            device_key=device_key_of(new_verifier or verifier or b"", user, token_id(token)),
+        )
+
+    def _refusal_before_password(
+        self, request: Request, login: PasswordLogin, board: StateMachine, *, needs_invitation: bool
+    ) -> Refusal | None:
+        """Return a refusal that needs no key derivation. The state machine checks all but similar names again."""
+        settings = board.settings
+        finding, refusal = request.finding, login_refusal(settings, login.user)
+        # A stranger may learn that a person has the name, but not that a channel or a webhook does.
+        if finding is not None and finding.similar and board.has_user(finding.similar):
+            return finding
+        if settings.has_password(login.user) or settings.is_banned(login.user):
+            return finding or refusal
+        if needs_invitation and settings.policy == INVITE_ONLY:
+            uninvited = self._check_invitation(request, login.invite, board)
+            if uninvited is not None:
+                return uninvited
+        refusal = finding or refusal
+        if refusal is None and not board.has_user(login.user) and board.streams.is_full(StreamKind.INBOX):
+            return Refusal(Code.FULL, "user")
+        return refusal
+
+    def _check_invitation(self, request: Request, code: str | None, board: StateMachine) -> Refusal | None:
+        now, hashed = self._now(), _invite_hash_for(code, board)
+        time = self._time.read(now)
+        # Links and generated codes can't be guessed, so nobody can lock them.
+        is_guess = (
+            code is not None and not looks_generated(code) and find_link(board.settings, hashed, time) is None
+        )
+        if is_guess and self._invitation_codes.is_locked(INVITE, now):
+            return Refusal(Code.TOO_MANY_TRIES, "convite", Reason.TOO_MANY_GUESSES)
+        if is_invited(board.settings, hashed, time):
+            return None
+        if is_guess:
+            self._invitation_codes.record_failure(INVITE, (request.retry_id, hashed), now)
+        return Refusal(Code.WRONG_INVITE, "user")
+
+    def _known_device(
+        self, request: Request, login: PasswordLogin, verifier: bytes, board: StateMachine
+    ) -> str:
+        """Return an id of the device if it proves that it has logged in before, or else an empty text."""
+        if login.device_key is not None and is_device_key(verifier, login.user, login.device_key):
+            return login.device_key
+        token = token_id(request.incoming.token or "")
+        return token if board.settings.get(TOKEN, login.user, token) is not None else ""
+
+    async def _check_password(
+        self, request: Request, login: PasswordLogin, verifier: bytes, device: str, lane: LoginLane
+    ) -> tuple[bytes, str | None]:
+        """Verify a login's password. Return the key derived from it, and the new password to set.
+
+        The new password is None if the login asks for no change, or if an earlier attempt has already made
+        the change.
+        """
+        if login.password is None:
+            raise Refusal(Code.NOT_AUTHORIZED)
+        guesses: list[tuple[str, str | None]] = [(login.password, login.new)]
+        if login.new is not None and login.new != login.password:
+            # The new password may already be in effect if the reply to an earlier attempt was lost.
+            guesses.append((login.new, None))
+        secret = login.user, device
+        for guess, new_password in guesses:
+            for form in stored_forms(guess):
+                self._require_unlocked(secret)
+                try:
+                    key = await Derive(form, salt_of(verifier), lane)
+                except Refusal:
+                    # Even an overloaded server answers the right password at once if its key is cached. Retries count once.
+                    self._passwords.record_failure(secret, ("", guess), self._now())
+                    raise
+                self._require_unlocked(secret)  # Concurrent guesses may have used up the allowance meanwhile.
+                if matches_verifier(verifier, key):
+                    self._passwords.reset(secret)
+                    return key, new_password
+            # Somebody who mistypes the old password repeats the same new one, which is no further guess.
+            attempt = request.retry_id if guess == login.password else ""
+            self._passwords.record_failure(secret, (attempt, guess), self._now())
+        raise Refusal(Code.WRONG_PASSWORD)
+
+    def _require_unlocked(self, secret: tuple[str, str]) -> None:
+        if self._passwords.is_locked(secret, self._now()):
+            raise Refusal(Code.TOO_MANY_TRIES)
+
+
+def _invite_hash_for(code: str | None, board: StateMachine) -> str:
+    """Return the hash of an invitation code.
+
+    The same code can be written in several Unicode forms. If one of them matches the hash that the board has
+    stored, that hash is returned.
+    """
+    if code is None:
+        return invite_hash(None)
+    hashes = [invite_hash(form) for form in stored_forms(code)]
+    stored = board.settings.get(INVITE)
+    return stored if stored in hashes else hashes[0]

@@ -1,0 +1,1 @@
+"""Peers and brokers: bootstrap, membership, snapshots and clocks."""

@@ -1,0 +1,1 @@
+"""Schedules reads, checks their permissions and resolves them."""

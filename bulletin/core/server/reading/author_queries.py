@@ -1,0 +1,47 @@
+"""Resolves the queries for an author's own posts, wherever they are."""
+
+import attrs
+
+from bulletin.core.board.commands import AuthMethod
+from bulletin.core.board.handlers.bulk_deletion import BATCH_POSTS
+from bulletin.core.board.model import StreamKind
+from bulletin.core.board.reading.history import HistoryPage, ScanPage, post_bytes, take_within_size
+from bulletin.core.board.reading.search import Filters, SearchQuery
+from bulletin.core.board.reading.selections import ByAuthors
+from bulletin.core.board.state_machine import StateMachine
+from bulletin.core.limits import PAGE_BYTES_MAX
+from bulletin.core.server.reading.read_access import Askers, forbidden, hidden_channels, resolves
+from bulletin.core.server.request_steps import Request
+from bulletin.core.server.similar_names import unknown_name_refusal
+from bulletin.core.store.records import post_key
+from bulletin.core.wire.channel_requests import ListLeftPosts
+from bulletin.core.wire.erasure_requests import ListUserPosts, UserPosts
+
+
+@resolves(ListUserPosts, Askers.OPERATOR)
+def _list_user_posts(board: StateMachine, _request: Request, query: ListUserPosts) -> SearchQuery:
+    if not board.has_user(query.author):
+        raise unknown_name_refusal(board, StreamKind.INBOX, query.author, "qual")
+    selection = ByAuthors(board.settings.with_bots(query.author), query.cursor)
+    return SearchQuery("", None, frozenset(), "", None, BATCH_POSTS, selection=selection)
+
+
+@resolves(ListLeftPosts, Askers.MEMBERS)
+def _list_left_posts(board: StateMachine, request: Request, query: ListLeftPosts) -> SearchQuery:
+    if request.auth_method is not AuthMethod.TOKEN:
+        raise forbidden(request)
+    readable = frozenset(head.name for head in board.heads()) - hidden_channels(board, request)
+    filters = Filters(authors=frozenset({request.user}), without_webhooks=True)
+    return SearchQuery("", None, readable, "", query.before, query.limit, filters)
+
+
+def authors_page(board: StateMachine, page: HistoryPage) -> HistoryPage | UserPosts:
+    """Add the attachments to an author's posts, but not what others have added, such as reactions and votes."""
+    completed = (attrs.evolve(post, files=board.settings.files_of(post)) for post in page.posts)
+    posts, is_cut = take_within_size(completed, post_bytes, PAGE_BYTES_MAX)
+    if not isinstance(page, ScanPage):
+        return HistoryPage(tuple(posts), page.more or is_cut)
+    cursor = page.scanned
+    if page.more or is_cut:
+        cursor = post_key(board.streams.by_name[posts[-1].stream].number, posts[-1].seq)
+    return UserPosts(tuple(posts), cursor > 0, cursor=cursor)  # type: ignore[arg-type]  # a Post is encoded alike

@@ -1,0 +1,98 @@
+"""Resolves the queries for pins, attachments and reply chains, and checks the mentions in a draft."""
+
+from typing import Final
+
+from bulletin.core.board.access.permissions import may_mention_all, may_read
+from bulletin.core.board.commands import AuthMethod
+from bulletin.core.board.model import StreamKind
+from bulletin.core.board.reading.search import SearchQuery
+from bulletin.core.board.reading.selections import (
+    Listed,
+    Selection,
+    Thread,
+    ThreadSizes,
+    WithFiles,
+)
+from bulletin.core.board.state_machine import StateMachine
+from bulletin.core.board.text.mentions import find_mentions
+from bulletin.core.errors import Code, Refusal
+from bulletin.core.limits import PAGE_POSTS_MAX
+from bulletin.core.server.reading.read_access import Askers, resolves
+from bulletin.core.server.request_steps import Request
+from bulletin.core.wire.channel_replies import MentionReport
+from bulletin.core.wire.channel_requests import (
+    ChannelQuery,
+    CheckMentions,
+    CountReplies,
+    ListFiles,
+    ListPins,
+    ShowThread,
+)
+
+COUNTED_MAX: Final = 1000
+"""The maximum number of threads, of unread mentions, and of channels with unread posts in one reply."""
+
+
+@resolves(ListPins, Askers.CHANNEL_READERS)
+def _list_pins(board: StateMachine, _request: Request, query: ListPins) -> SearchQuery:
+    stream = board.streams.by_name[query.channel].number
+    selection = Listed(tuple((stream, seq) for seq in board.settings.pinned(query.channel)))
+    return _select(query, selection, PAGE_POSTS_MAX)
+
+
+@resolves(ListFiles, Askers.CHANNEL_READERS)
+def _list_files(_board: StateMachine, _request: Request, query: ListFiles) -> SearchQuery:
+    return _select(query, WithFiles(), query.limit, query.before)
+
+
+@resolves(CountReplies, Askers.CHANNEL_READERS)
+def _count_replies(board: StateMachine, _request: Request, query: CountReplies) -> SearchQuery:
+    head, gone = board.streams.by_name[query.channel], board.settings.purged_seq(query.channel)
+    selection = ThreadSizes(head.number, max(gone, query.since or 0), query.before, query.up_to)
+    return _select(query, selection, COUNTED_MAX)
+
+
+@resolves(ShowThread, Askers.CHANNEL_READERS)
+def _show_thread(board: StateMachine, _request: Request, query: ShowThread) -> SearchQuery:
+    head, gone = board.streams.by_name[query.channel], board.settings.purged_seq(query.channel)
+    if not gone < query.seq <= head.seq:
+        raise Refusal(Code.NO_SUCH_POST, "seq")
+    backwards = query.since is None and query.before is not None
+    skipped = board.settings.bulk_deleted(query.channel) if query.skips_bulk_deleted else ()
+    selection = Thread(
+        head.number,
+        query.seq,
+        max(gone, query.since or 0),
+        query.before,
+        backwards,
+        query.with_quotes,
+        skipped,
+    )
+    return _select(query, selection, query.limit)
+
+
+def _select(query: ChannelQuery, selection: Selection, limit: int, before: int | None = None) -> SearchQuery:
+    return SearchQuery("", query.channel, frozenset(), "", before, limit, selection=selection)
+
+
+@resolves(CheckMentions, Askers.CHANNEL_READERS)
+def _check_mentions(board: StateMachine, request: Request, query: CheckMentions) -> MentionReport:
+    settings, mentions = board.settings, find_mentions(query.text, board.names)
+    reached = {
+        user
+        for user in mentions.users
+        if not (settings.is_banned(user) or settings.is_webhook_name(user))
+        and may_read(
+            settings,
+            user,
+            AuthMethod.TOKEN if settings.has_password(user) else AuthMethod.UNAUTHENTICATED,
+            StreamKind.CHANNEL,
+            query.channel,
+        )
+    }
+    return MentionReport(
+        tuple(sorted(reached)),
+        tuple(sorted(mentions.users - reached)),
+        mentions.unknown,
+        mentions.everyone and not may_mention_all(settings, request.user, request.auth_method, query.channel),
+    )

@@ -1,0 +1,395 @@
+"""Checks the permissions of a read request, then answers it from memory or turns it into a database query."""
+
+from typing import Any, Final
+
+import attrs
+
+from bulletin.core.board.access.permissions import (
+    check_permission,
+    has_admin_rights,
+    has_owner,
+    is_moderator,
+    may_manage_webhooks,
+    may_mention_all,
+    may_pin,
+    may_read,
+)
+from bulletin.core.board.command_rules import CommandRule
+from bulletin.core.board.commands import AuthMethod, token_id
+from bulletin.core.board.content.attachments import file_stream_name, piece_count
+from bulletin.core.board.handlers.imports import last_imported_seq
+from bulletin.core.board.handlers.marks import PIN
+from bulletin.core.board.handlers.posts import PUBLISH
+from bulletin.core.board.handlers.threads import thread_values
+from bulletin.core.board.handlers.webhooks import CHANGE_WEBHOOK
+from bulletin.core.board.model import StreamKind
+from bulletin.core.board.notifications import watches_new_threads
+from bulletin.core.board.reading.history import PageQuery, conversation_sides, take_within_size
+from bulletin.core.board.reading.search import SearchQuery
+from bulletin.core.board.setting_rules import Key, Reader, Scope
+from bulletin.core.board.settings import (
+    ADMINISTRATOR,
+    ANNOUNCEMENTS,
+    AUDIT_ENTRY_FIELDS,
+    AUDIT_LOG,
+    FOLLOWING,
+    IMPORTED_CHANNEL,
+    INVITE_ONLY,
+    LEGACY_WEBHOOK_DEVICE,
+    PASSWORD,
+    PRIVATE,
+    PUSH,
+    READ_POSITION,
+    ROLE,
+    RULES,
+    THREAD_READ,
+    THREADED,
+    TITLE,
+    TOKEN,
+    VALUES_PER_SETTING_MAX,
+    WEBHOOK,
+)
+from bulletin.core.board.state_machine import StateMachine
+from bulletin.core.board.streams import NAME_OVERHEAD_BYTES
+from bulletin.core.errors import Code, Refusal
+from bulletin.core.limits import KIB, LIST_BYTES_MAX
+from bulletin.core.server.reading.read_access import (
+    Askers,
+    TableQuery,
+    check_administrator,
+    check_and_resolve,
+    check_channel,
+    forbidden,
+    hidden_channels,
+    resolves,
+)
+from bulletin.core.server.reading.search_filters import extract_filters
+from bulletin.core.server.request_steps import IndexQuery, Request
+from bulletin.core.server.similar_names import unknown_name_refusal
+from bulletin.core.wire.envelope import Encoding
+from bulletin.core.wire.operations import Query
+from bulletin.core.wire.replies import (
+    ChannelNames,
+    FileRead,
+    Noted,
+    Result,
+    SettingsShown,
+    UserNames,
+    Webhook,
+    WebhookList,
+)
+from bulletin.core.wire.requests import (
+    CheckWebhook,
+    Download,
+    History,
+    ListChannels,
+    ListUsers,
+    ListWebhooks,
+    Search,
+    ShowSettings,
+)
+
+WEBHOOKS_LISTED_MAX: Final = 2000
+"""The maximum number of webhooks in one listing, so that the reply fits into a frame."""
+
+GROUPS_LISTED_BYTES_MAX: Final = 256 * KIB
+"""Bounds the members of group conversations in a user's settings, since anybody can add that user to a thousand of them."""
+
+
+def resolve(board: StateMachine, request: Request, query: Query, *, trusted: bool) -> TableQuery | Result:
+    """Answer a query from memory, or return the database query that the caller must run to answer it.
+
+    :raises Refusal: the query is not allowed.
+    """
+    if isinstance(query, IndexQuery):
+        return query.query
+    if trusted:
+        return _history_query(board, query.query) if isinstance(query, History) else Noted()
+    if request.token and board.settings.get(TOKEN, request.user, request.token) is None:
+        raise Refusal(Code.NOT_AUTHORIZED)  # It was revoked after the request arrived.
+    return check_and_resolve(board, request, query)
+
+
+def _may_read(board: StateMachine, request: Request, kind: StreamKind, stream: str) -> bool:
+    return may_read(board.settings, request.user, request.auth_method, kind, stream)
+
+
+def _history_query(board: StateMachine, query: PageQuery) -> PageQuery:
+    """Check that a history query's channel or users exist, and make it skip posts purged as too old."""
+    if query.kind is StreamKind.CHANNEL:
+        if not board.has_channel(query.stream):
+            raise unknown_name_refusal(board, query.kind, query.stream, "canal")
+        gone = board.settings.purged_seq(query.stream)
+        return attrs.evolve(query, gone=gone) if gone else query
+    for name, field in ((query.stream, "user"), (query.partner, "com")):
+        if name is not None and not board.has_user(name):
+            raise unknown_name_refusal(board, query.kind, name, field)
+    return query
+
+
+@resolves(History, Askers.MEMBERS)
+def _history(board: StateMachine, request: Request, history: History) -> PageQuery:
+    """Restrict a history query to the posts that the user may read."""
+    query = _history_query(board, history.query)
+    if query.skips_bulk_deleted:
+        names = filter(None, (query.stream, query.partner))
+        query = attrs.evolve(query, skipped={name: board.settings.bulk_deleted(name) for name in names})
+    if not board.settings.has_restrictions:
+        return query
+    if query.partner is None:
+        if not _may_read(board, request, query.kind, query.stream):
+            raise forbidden(request)
+        return query
+    sides = conversation_sides(query)
+    hidden = [
+        side.inbox
+        for side in sides
+        if not _may_read(board, request, query.kind, side.inbox)
+        and (request.auth_method is AuthMethod.UNAUTHENTICATED or request.user != side.sender)
+    ]
+    if len(hidden) == len(sides):
+        raise forbidden(request)
+    return attrs.evolve(query, hidden_inbox=hidden[0]) if hidden else query
+
+
+@resolves(Search, Askers.MEMBERS)
+def _search_query(board: StateMachine, request: Request, search: Search) -> SearchQuery:
+    """Build a search over the posts that the user may read. Private messages are included only for authenticated users."""
+    if search.channel is not None:
+        check_channel(board, request, search.channel)
+    hidden = hidden_channels(board, request)
+    words, filters = extract_filters(board, request, search, hidden)
+    inbox = "" if (search.channel or filters.channels) and not filters.partners else request.user
+    return SearchQuery(words, search.channel, hidden, inbox, search.before, search.limit, filters)
+
+
+@resolves(Download, Askers.MEMBERS)
+def _file_query(board: StateMachine, request: Request, download: Download) -> PageQuery | FileRead:
+    """Return the query for a file's pieces, if the user may read the post that it is attached to."""
+    stored = board.settings.file(download.file)
+    if stored is None or not stored.stream:
+        raise Refusal(Code.NO_SUCH_FILE, "arquivo")
+    kind = StreamKind.CHANNEL if board.has_channel(stored.stream) else StreamKind.INBOX
+    is_sender = (
+        kind is StreamKind.INBOX
+        and request.auth_method is not AuthMethod.UNAUTHENTICATED
+        and request.user == stored.owner
+    )
+    is_operator = request.auth_method is AuthMethod.ADMINISTRATOR  # who exports a user's attachments
+    if not (is_sender or is_operator) and not _may_read(board, request, kind, stored.stream):
+        raise forbidden(request)
+    if (download.since or 0) >= piece_count(stored.size):  # The web role checks a permission this way.
+        return FileRead(stored.name, stored.type, stored.size, (), more=False)
+    stream = file_stream_name(download.file)
+    return PageQuery(StreamKind.FILE, stream, None, download.since or 0, None, download.limit)
+
+
+def _list_bytes_max(request: Request) -> int:
+    # JSON escapes some characters of a name as two bytes.
+    return LIST_BYTES_MAX // (2 if request.incoming.header.encoding is Encoding.JSON else 1)
+
+
+@resolves(ListUsers, Askers.MEMBERS)
+def _list_users(board: StateMachine, request: Request, query: ListUsers) -> UserNames:
+    names, more = board.users(query.after, _list_bytes_max(request))
+    settings = board.settings
+    if not has_admin_rights(settings, request.user, request.auth_method):
+        return UserNames(names, more)
+    accounts = tuple(filter(settings.has_password, names))
+    administrators = tuple(name for name in accounts if settings.get(ADMINISTRATOR, "", name))
+    return UserNames(names, more, accounts, administrators)
+
+
+@resolves(ListChannels, Askers.MEMBERS)
+def _list_channels(board: StateMachine, request: Request, query: ListChannels) -> ChannelNames:
+    names, more = board.channels(query.after, _list_bytes_max(request), request.user)
+    settings = board.settings
+    hidden = hidden_channels(board, request)
+    seqs = tuple(None if name in hidden else board.last_seq(name) for name in names)
+    readable = [name for name in names if name not in hidden]
+    titles = {name: title for name in readable if (title := settings.get(TITLE, name)) is not None}
+    return ChannelNames(names, more, seqs, titles, tuple(filter(settings.is_archived, readable)))
+
+
+@resolves(ListWebhooks, Askers.MEMBERS)
+def _list_webhooks(board: StateMachine, request: Request, query: ListWebhooks) -> WebhookList:
+    settings, channel = board.settings, query.channel
+    if channel and not board.has_channel(channel):
+        raise unknown_name_refusal(board, StreamKind.CHANNEL, channel, "canal")
+    if not may_manage_webhooks(settings, request.user, request.auth_method, channel):
+        raise forbidden(request)
+    webhooks = [
+        Webhook(id_, place, webhook.name, webhook.creator, webhook.created_at)
+        for place in ([channel] if channel else settings.by_subject(WEBHOOK))
+        for id_, webhook in settings.webhooks(place).items()
+    ]
+    if not channel:
+        webhooks += [
+            Webhook(id_, "", user, "", token.issued_at)
+            for user in settings.by_subject(TOKEN)
+            for id_, token in settings.tokens(user).items()
+            if token.device == LEGACY_WEBHOOK_DEVICE
+        ]
+    webhooks.sort(key=lambda webhook: (webhook.created, webhook.id))
+    return WebhookList(tuple(webhooks[:WEBHOOKS_LISTED_MAX]), len(webhooks) > WEBHOOKS_LISTED_MAX)
+
+
+@resolves(CheckWebhook, Askers.ANYBODY)
+def _check_webhook(board: StateMachine, request: Request, query: CheckWebhook) -> Noted:
+    settings, key = board.settings, token_id(query.key)
+    if not (settings.webhook_name(query.channel, key) or settings.token_owner(key, request.time)):
+        raise Refusal(Code.NOT_AUTHORIZED)
+    return Noted()
+
+
+@resolves(ShowSettings, Askers.MEMBERS)
+def _show_settings(board: StateMachine, request: Request, query: ShowSettings) -> SettingsShown:
+    if query.audit_log:
+        check_administrator(board, request)
+        entries = sorted(board.settings.get_all(AUDIT_LOG).items())
+        return SettingsShown({AUDIT_LOG: [_audit_entry(board, request, entry) for _, entry in entries]})
+    if query.channel:
+        return _channel_settings(board, request, query.user, query.channel)
+    return _user_settings(board, request, query.user)
+
+
+def _audit_entry(board: StateMachine, request: Request, stored: list[Any]) -> dict[str, Any]:
+    """Return an entry of the audit log. It has a title only if the user can see that on the channel now.
+
+    An earlier title may be from when the channel was private, or from a deleted channel of the same name.
+    """
+    entry = dict(zip(AUDIT_ENTRY_FIELDS, stored, strict=True))
+    channel, title = entry["canal"], entry["valor"]
+    if entry["ajuste"] == TITLE and title:
+        is_current = title == board.settings.get(TITLE, channel)
+        if not (is_current and _may_read(board, request, StreamKind.CHANNEL, channel)):
+            entry["valor"] = True
+    return entry
+
+
+def declared_settings(board: StateMachine, reader: Reader, subjects: dict[Scope, str]) -> dict[str, Any]:
+    """Return the values of the settings that are declared for this reader, with one subject for each scope."""
+    return {
+        setting: board.settings.get_or_default(setting, subjects[rule.scope])
+        if rule.key is Key.NONE
+        else dict(board.settings.get_all(setting, subjects[rule.scope]))
+        for setting, rule in RULES.items()
+        if rule.reader is reader and rule.scope in subjects
+    }
+
+
+def shared_channel_settings(board: StateMachine, channel: str) -> dict[str, Any]:
+    """Return the settings of a channel that are the same for all its readers."""
+    subjects = {Scope.CHANNEL: channel, Scope.CHANNEL_OR_BOARD: channel}
+    return declared_settings(board, Reader.MEMBERS, subjects) | {
+        "fixados": list(board.settings.pinned(channel))
+    }
+
+
+def _channel_settings(board: StateMachine, request: Request, named_user: str, channel: str) -> SettingsShown:
+    check_channel(board, request, channel)
+    settings, user, auth = board.settings, request.user or named_user, request.auth_method
+
+    def permits(rule: CommandRule[Any]) -> bool:
+        return check_permission(settings, rule, user, auth, channel, request.time) is None
+
+    return SettingsShown(
+        {
+            **shared_channel_settings(board, channel),
+            "modera": is_moderator(settings, user, auth, channel),
+            "pode_publicar": permits(PUBLISH),
+            "pode_fixar": permits(PIN) and may_pin(settings, user, auth, channel),
+            "pode_todos": may_mention_all(settings, user, auth, channel),
+            "pode_ganchos": permits(CHANGE_WEBHOOK) and may_manage_webhooks(settings, user, auth, channel),
+        }
+    )
+
+
+def _user_settings(board: StateMachine, request: Request, named_user: str) -> SettingsShown:
+    settings, user = board.settings, named_user or request.user
+    is_unknown = not board.has_user(user) or settings.is_erased(user)
+    if request.auth_method is AuthMethod.ADMINISTRATOR and user and is_unknown:
+        raise unknown_name_refusal(board, StreamKind.INBOX, user, "user")
+    if settings.is_banned(user) and request.auth_method is not AuthMethod.ADMINISTRATOR:
+        raise Refusal(Code.USER_REMOVED, "user")
+    subjects = {Scope.BOARD: "", Scope.CHANNEL_OR_BOARD: "", Scope.OWN: user, Scope.USER: user}
+    others_groups = settings.groups_without(request.user)
+    shown = declared_settings(board, Reader.MEMBERS, subjects) | {
+        PASSWORD: settings.has_password(user),
+        ADMINISTRATOR: request.auth_method is not AuthMethod.UNAUTHENTICATED
+        and settings.is_administrator(user),
+        "privados": [name for name in settings.by_subject(PRIVATE) if name not in others_groups],
+        "grupos": _members_of_groups(board, request.user),
+    }
+    if times := {
+        name: head.received for name in shown["grupos"] if (head := board.streams.by_name[name]).seq
+    }:
+        shown["grupos_recebido"] = times
+    for kind in (ANNOUNCEMENTS, THREADED):
+        shown[kind] = sorted(
+            name for name in settings.by_subject(kind) if _may_read(board, request, StreamKind.CHANNEL, name)
+        )
+    if has_admin_rights(settings, request.user, request.auth_method):
+        shown["sem_dono"] = sorted(
+            name
+            for name in settings.by_subject(PRIVATE)
+            if not (settings.is_group(name) or has_owner(settings, name))
+        )
+    if imported := {
+        name: last_imported_seq(settings, name)
+        for name in settings.by_subject(IMPORTED_CHANNEL)
+        if _may_read(board, request, StreamKind.CHANNEL, name)
+    }:
+        shown["importados"] = imported
+    if request.user == user or not settings.has_password(user):
+        shown |= declared_settings(board, Reader.SELF, subjects)
+        shown |= {setting: thread_values(settings, setting, user) for setting in (FOLLOWING, THREAD_READ)}
+        shown[PUSH] = bool(settings.get_all(PUSH, user))
+        shown[TOKEN] = {
+            id_: {
+                "aparelho": token.device,
+                "desde": token.issued_at,
+                "ate": token.expires_at,
+                "este": id_ == request.token,
+            }
+            for id_, token in settings.tokens(user).items()
+        }
+    if request.user == user != "":
+        # Posts in restricted channels are not published, so the client needs their heads.
+        restricted = (
+            board.channels(None, LIST_BYTES_MAX, user)[0]
+            if settings.policy == INVITE_ONLY
+            else settings.by_subject(PRIVATE)
+        )
+        hidden = hidden_channels(board, request)
+        shown["canais"] = {name: board.last_seq(name) for name in restricted if name not in hidden}
+        if moderated := [name for name in shown[THREADED] if watches_new_threads(settings, user, name)]:
+            shown["fios_moderados"] = moderated
+        shown["novos"] = _unopened_channels(board, request)
+    return SettingsShown(shown)
+
+
+def _members_of_groups(board: StateMachine, user: str) -> dict[str, list[str]]:
+    """Return the members of a user's group conversations. If they don't all fit, the largest groups are left out."""
+    groups = {name: sorted(board.settings.get_all(ROLE, name)) for name in board.settings.groups_of(user)}
+
+    def size(name: str) -> int:
+        return len("".join([name, *groups[name]]).encode()) + NAME_OVERHEAD_BYTES * len(groups[name])
+
+    listed, _ = take_within_size(sorted(groups, key=size), size, GROUPS_LISTED_BYTES_MAX)
+    return {name: groups[name] for name in listed}
+
+
+def _unopened_channels(board: StateMachine, request: Request) -> list[str]:
+    """Return the names of the channels that the user may read but has never marked as read.
+
+    Only private channels and channels created after the user registered are considered.
+    """
+    settings = board.settings
+    read = settings.get_all(READ_POSITION, request.user)
+    names = [
+        *settings.by_subject(PRIVATE),
+        *board.channels_since(request.user, VALUES_PER_SETTING_MAX),
+    ]
+    hidden = hidden_channels(board, request)
+    return [name for name in dict.fromkeys(names) if name not in read and name not in hidden]

@@ -1,0 +1,99 @@
+"""How a query declares its resolver and who may ask it, and the permission checks that many queries share."""
+
+from collections.abc import Callable
+from enum import Enum, auto
+from typing import Any, Final, TypeVar
+
+from bulletin.core.board.access.permissions import has_admin_rights, may_read
+from bulletin.core.board.commands import AuthMethod
+from bulletin.core.board.model import StreamKind
+from bulletin.core.board.reading.history import PageQuery
+from bulletin.core.board.reading.search import SearchQuery
+from bulletin.core.board.settings import INVITE_ONLY, PRIVATE
+from bulletin.core.board.state_machine import StateMachine
+from bulletin.core.errors import Code, Refusal
+from bulletin.core.server.request_steps import Request
+from bulletin.core.server.similar_names import unknown_name_refusal
+from bulletin.core.wire.operations import Query
+from bulletin.core.wire.replies import Result
+
+TableQuery = PageQuery | SearchQuery
+"""A query that cannot be answered from memory and must be run against the database."""
+
+Q = TypeVar("Q", bound=Query)
+Resolver = Callable[[StateMachine, Request, Q], TableQuery | Result]
+
+
+class Askers(Enum):
+    """The permission that a query requires."""
+
+    ANYBODY = auto()
+    """Even a stranger on an invite-only board."""
+    MEMBERS = auto()
+    """Access to the board. On an open board, anonymous clients have it. The resolver may check more."""
+    CHANNEL_READERS = auto()
+    """Read access to the query's ``channel``, which must exist."""
+    ADMINISTRATORS = auto()
+    OPERATOR = auto()
+    """Access to a server's control socket."""
+
+
+_RESOLVERS: Final[dict[type[Query], tuple[Askers, Resolver[Any]]]] = {}
+
+
+def resolves(query: type[Q], askers: Askers) -> Callable[[Resolver[Q]], Resolver[Any]]:
+    """Return a decorator for the function that answers a query from memory, or returns its `TableQuery`."""
+
+    def add(resolver: Resolver[Q]) -> Resolver[Q]:
+        _RESOLVERS[query] = askers, resolver
+        return resolver
+
+    return add
+
+
+def check_and_resolve(board: StateMachine, request: Request, query: Any) -> TableQuery | Result:
+    """Check who asks a query, and call its resolver."""
+    if type(query) not in _RESOLVERS:
+        raise Refusal(Code.UNKNOWN_OPERATION)
+    askers, resolver = _RESOLVERS[type(query)]
+    if askers is not Askers.ANYBODY:
+        _check_member(board, request)  # first, so that no other refusal tells a stranger what exists
+    if askers is Askers.CHANNEL_READERS:
+        check_channel(board, request, query.channel)
+    elif askers is Askers.ADMINISTRATORS:
+        check_administrator(board, request)
+    elif askers is Askers.OPERATOR and request.auth_method is not AuthMethod.ADMINISTRATOR:
+        raise forbidden(request)
+    return resolver(board, request, query)
+
+
+def forbidden(request: Request) -> Refusal:
+    """Return the refusal for a forbidden read: ``NOT_AUTHORIZED`` if unauthenticated, else ``FORBIDDEN``."""
+    return Refusal(
+        Code.NOT_AUTHORIZED if request.auth_method is AuthMethod.UNAUTHENTICATED else Code.FORBIDDEN
+    )
+
+
+def _check_member(board: StateMachine, request: Request) -> None:
+    """Raise a refusal if the board is invite-only and the request is unauthenticated."""
+    if board.settings.policy == INVITE_ONLY and request.auth_method is AuthMethod.UNAUTHENTICATED:
+        raise Refusal(Code.NOT_AUTHORIZED)
+
+
+def check_administrator(board: StateMachine, request: Request) -> None:
+    if not has_admin_rights(board.settings, request.user, request.auth_method):
+        raise forbidden(request)
+
+
+def check_channel(board: StateMachine, request: Request, channel: str) -> None:
+    """Raise a refusal if a channel does not exist or the user may not read it."""
+    if not board.has_channel(channel):
+        raise unknown_name_refusal(board, StreamKind.CHANNEL, channel, "canal")
+    if not may_read(board.settings, request.user, request.auth_method, StreamKind.CHANNEL, channel):
+        raise forbidden(request)
+
+
+def hidden_channels(board: StateMachine, request: Request) -> frozenset[str]:
+    """Return the private channels of which the user is not a member."""
+    settings = board.settings
+    return frozenset(settings.by_subject(PRIVATE).keys() - settings.channels_of(request.user))

@@ -1,0 +1,214 @@
+"""Extracts filters such as ``from:ana``, ``in:geral``, ``has:link`` and ``before:2026-03-01`` from the text of a search."""
+
+import re
+from collections.abc import Collection, Iterator
+from datetime import UTC, datetime
+from math import inf
+from typing import Final
+
+from bulletin.core.board.model import StreamKind
+from bulletin.core.board.reading.search import (
+    FILES_TERM,
+    LINK_TERM,
+    QUOTATION_MARKS,
+    FilterProblem,
+    Filters,
+    TypedFilter,
+)
+from bulletin.core.board.state_machine import StateMachine
+from bulletin.core.limits import NAME_BYTES_MAX
+from bulletin.core.server.request_steps import Request
+from bulletin.core.wire.requests import Search
+
+FILTERS_MAX: Final = 8
+"""Further filters in one search are treated as ordinary words."""
+
+NAME_WORDS_MAX: Final = 4
+"""A name with more words needs quotation marks."""
+
+_TYPED_LENGTH_MAX: Final = 2 * NAME_BYTES_MAX
+"""Nothing longer can be a name, however its accents are encoded."""
+
+_PORTUGUESE: Final = {"de": "from", "em": "in", "tem": "has", "antes": "before", "depois": "after"}
+_SELF: Final = frozenset({"me", "eu", "mim"})
+_CONTENTS: Final = {"link": LINK_TERM} | dict.fromkeys(("file", "attachment", "arquivo", "anexo"), FILES_TERM)
+_DAYS_AGO: Final = {"today": 0, "hoje": 0, "yesterday": 1, "ontem": 1}
+_DAY: Final = 86_400
+
+_KEYWORD: Final = rf"(?:{'|'.join([*_PORTUGUESE, *_PORTUGUESE.values()])})[:：]"
+_WORD: Final = rf"(?!{_KEYWORD})\S+"
+_NEXT_WORD: Final = re.compile(rf"\s+({_WORD})", re.IGNORECASE)
+
+_TERM: Final = re.compile(
+    rf"""(?<!\S)(?P<keyword>{_KEYWORD})
+        (?:\s*+(?:[@#]?[{QUOTATION_MARKS}](?P<quoted>[^{QUOTATION_MARKS}]*)[{QUOTATION_MARKS}]?|(?P<word>{_WORD})))?
+    | [{QUOTATION_MARKS}][^{QUOTATION_MARKS}]*[{QUOTATION_MARKS}]""",
+    re.IGNORECASE | re.VERBOSE,
+)
+"""Matches a filter, or a phrase in quotation marks, inside which there are no filters."""
+
+
+def extract_filters(
+    board: StateMachine, request: Request, search: Search, hidden: frozenset[str]
+) -> tuple[str, Filters]:
+    """Split the text of a search into its words and its filters. A filter that names nothing stays among the words.
+
+    :param hidden: the channels that the user may not read. They are treated like channels that don't exist.
+    """
+    parser = _FilterParser(board, request, search, hidden)
+    typed: list[TypedFilter] = []
+    text, position = search.text, 0
+    while term := _TERM.search(text, position):
+        position = term.end()
+        if not term["keyword"]:
+            continue
+        if len(typed) == FILTERS_MAX:
+            typed.append(TypedFilter(term[0][:_TYPED_LENGTH_MAX], FilterProblem.TOO_MANY))
+            break
+        position, problem = parser.add(term)
+        typed.append(TypedFilter(text[term.start() : position][:_TYPED_LENGTH_MAX], problem))
+        if problem in {"", FilterProblem.OTHER_CHANNEL}:
+            text, position = f"{text[: term.start()]} {text[position:]}", term.start()
+    return text, parser.result(tuple(typed))
+
+
+class _FilterParser:
+    """Collects the filters of one search."""
+
+    def __init__(self, board: StateMachine, request: Request, search: Search, hidden: frozenset[str]) -> None:
+        caller = request.user or search.user
+        self._authors, self._partners = _Authors(board, caller), _Authors(board, caller)
+        self._channels = _Channels(board, hidden)
+        self._only_in = search.channel
+        self._now, self._utc_offset = request.time, 60 * (search.utc_offset or 0)
+        self._contents: set[str] = set()
+        self._period: tuple[float, float] | None = None
+
+    def add(self, term: re.Match[str]) -> tuple[int, str]:
+        """Apply a filter, and return where it ends and its problem, if any."""
+        typed, value = term["keyword"][:-1].lower(), (term["quoted"] or term["word"] or "").lower()
+        keyword = _PORTUGUESE.get(typed, typed)
+        if keyword == "has":
+            if content := _CONTENTS.get(value.removesuffix("s")):
+                self._contents.add(content)
+            return term.end(), "" if content else FilterProblem.NO_SUCH_CONTENT
+        if keyword in {"before", "after"}:
+            day = self._start_of_day(value, is_day_first=typed in _PORTUGUESE)
+            if day is None:
+                return term.end(), FilterProblem.NO_DATE
+            first, end = self._period or (-inf, inf)
+            self._period = (first, min(end, day)) if keyword == "before" else (max(first, day + _DAY), end)
+            return term.end(), ""
+        directory = self._authors if keyword == "from" else self._places(term)
+        found, position, problem = _look_up(term, directory)
+        directory.selected.update(found)
+        if keyword == "in" and found and self._only_in is not None and set(found) != {self._only_in}:
+            problem = FilterProblem.OTHER_CHANNEL
+        return position, problem
+
+    def _places(self, term: re.Match[str]) -> "_Authors | _Channels":
+        has_at_sign = term[0].removeprefix(term["keyword"]).lstrip().startswith("@")
+        is_channel = not has_at_sign or self._channels.is_readable(term["word"] or "")
+        return self._channels if is_channel else self._partners
+
+    def _start_of_day(self, text: str, *, is_day_first: bool) -> float | None:
+        """Parse a date. In English, 03/04 may be in March or in April, so only Portuguese has that form."""
+        if text in _DAYS_AGO:
+            return ((self._now + self._utc_offset) // _DAY - _DAYS_AGO[text]) * _DAY - self._utc_offset
+        if is_day_first and "/" in text:
+            text = "-".join(reversed(text.split("/")))
+        try:
+            return datetime.strptime(text, "%Y-%m-%d").replace(tzinfo=UTC).timestamp() - self._utc_offset
+        except ValueError:
+            return None
+
+    def result(self, typed: tuple[TypedFilter, ...]) -> Filters:
+        authors, channels = frozenset(self._authors.selected), frozenset(self._channels.selected)
+        partners = frozenset(self._partners.selected)
+        return Filters(authors, channels, typed, partners, frozenset(self._contents), self._period)
+
+
+class _Authors:
+    """Finds users and webhooks by their names and display names."""
+
+    unknown: Final = FilterProblem.NO_SUCH_USER
+
+    def __init__(self, board: StateMachine, caller: str) -> None:
+        self._caller = caller
+        self._board = board
+        self.selected: set[str] = set()
+
+    def called(self, typed: str) -> Collection[str]:
+        board = self._board
+        for name in (typed, typed.removeprefix("@")):
+            if board.has_user(name) or board.settings.is_webhook_name(name):
+                return (name,)
+        if self._caller and name.lower() in _SELF:
+            return (self._caller,)
+        users = board.names.called(name) or board.names.resembling(name)
+        return users or [webhook.owner for webhook in board.names.webhooks.matching(name)]
+
+    def beginning_with(self, typed: str) -> set[str]:
+        return self._board.names.beginning_with(typed) | self._board.names.webhooks.beginning_with(typed)
+
+
+class _Channels:
+    """Finds readable channels by their names and titles."""
+
+    unknown: Final = FilterProblem.NO_SUCH_CHANNEL
+
+    def __init__(self, board: StateMachine, hidden: frozenset[str]) -> None:
+        self._board = board
+        self._hidden = hidden
+        self.selected: set[str] = set()
+
+    def is_readable(self, channel: str) -> bool:
+        return self._board.has_channel(channel) and channel not in self._hidden
+
+    def called(self, typed: str) -> Collection[str]:
+        for name in (typed, typed.removeprefix("#")):
+            if self.is_readable(name):
+                return (name,)
+        similar = self._board.similar_name(StreamKind.CHANNEL, name)
+        if similar is not None and self.is_readable(similar):
+            return (similar,)
+        names = self._board.names
+        entries = (*names.channels.matching(name), *names.titles.matching(name))
+        return {entry.owner for entry in entries if self.is_readable(entry.owner)}
+
+    def beginning_with(self, typed: str) -> set[str]:
+        names = self._board.names
+        found = names.channels.beginning_with(typed) | names.titles.beginning_with(typed)
+        return set(filter(self.is_readable, found))
+
+
+def _look_up(term: re.Match[str], directory: _Authors | _Channels) -> tuple[Collection[str], int, str]:
+    """Return the names that a filter selects, where it ends, and its problem if it selects none."""
+    if not (term["quoted"] or term["word"] or "").strip():
+        return (), term.end(), FilterProblem.NO_NAME
+    readings = list(_readings(term))
+    for name, end in readings:
+        if found := directory.called(name):
+            return found, end, ""
+    problem = directory.unknown
+    for name, end in readings:
+        found = directory.beginning_with(name)
+        if len(found) == 1:
+            return found, end, ""
+        if not found:
+            break
+        problem = FilterProblem.AMBIGUOUS
+    return (), term.end(), problem
+
+
+def _readings(term: re.Match[str]) -> Iterator[tuple[str, int]]:
+    """Yield what a filter may name, and where that ends. An unquoted name may go on in the next words."""
+    name, end = term["quoted"] or term["word"], term.end()
+    for _ in range(NAME_WORDS_MAX):
+        if len(name) > _TYPED_LENGTH_MAX:
+            return
+        yield name, end
+        following = None if term["quoted"] else _NEXT_WORD.match(term.string, end)
+        if following is None:
+            return
+        name, end = f"{name} {following[1]}", following.end()

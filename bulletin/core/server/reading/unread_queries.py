@@ -1,0 +1,232 @@
+"""Resolves the queries for a user's mentions and unread posts."""
+
+from collections import defaultdict
+from itertools import chain
+from typing import Any, Final
+
+import attrs
+
+from bulletin.core.board.access.permissions import may_read
+from bulletin.core.board.handlers.imports import last_imported_seq
+from bulletin.core.board.handlers.read_positions import Position
+from bulletin.core.board.handlers.threads import THREAD_LIST, thread_value, thread_values
+from bulletin.core.board.legacy_mentions import is_legacy_user
+from bulletin.core.board.model import StreamKind, post_key, split_post_key
+from bulletin.core.board.notifications import notification_level
+from bulletin.core.board.reading.history import PostCounts, UnreadPage, as_quote
+from bulletin.core.board.reading.search import SearchQuery
+from bulletin.core.board.reading.selections import (
+    ForUser,
+    ThreadValues,
+    UnreadChannel,
+    UnreadMessages,
+    UnreadState,
+)
+from bulletin.core.board.reading.seq_ranges import count_above, range_of
+from bulletin.core.board.settings import (
+    FOLLOWING,
+    NOTIFY,
+    NOTIFY_NONE,
+    READ_GENERATION,
+    READ_POSITION,
+    RULES,
+    THREAD_READ,
+    THREADED,
+)
+from bulletin.core.board.state_machine import StateMachine
+from bulletin.core.errors import Code, Reason, Refusal
+from bulletin.core.server.reading.channel_queries import COUNTED_MAX
+from bulletin.core.server.reading.read_access import Askers, forbidden, hidden_channels, resolves
+from bulletin.core.server.request_steps import Request
+from bulletin.core.server.similar_names import unknown_name_refusal
+from bulletin.core.wire.channel_replies import ConversationState, ReplyCounts, Unread, UnreadChannels
+from bulletin.core.wire.channel_requests import POSITION_LINE, CountReplies, CountUnread, ListMentions
+from bulletin.core.wire.replies import Reply
+
+UNCOUNTED_CHANNELS_MAX: Final = 100
+UNCOUNTED_DEPTH: Final = 1000
+"""Own and deleted posts are looked for in this many unread channels, among this many of the last posts of each."""
+
+NEWCOMER_ANNOUNCEMENTS: Final = 5
+"""The number of posts from before a user joined that are unread in each announcement channel."""
+
+RANGES_MAX: Final = 20_000
+"""Bounds a reply. Beyond it, each further conversation lists only its last range of unread posts."""
+
+
+@resolves(ListMentions, Askers.MEMBERS)
+@resolves(CountUnread, Askers.MEMBERS)
+def _for_user(board: StateMachine, request: Request, query: ListMentions | CountUnread) -> SearchQuery:
+    settings, user = board.settings, query.user or request.user
+    if not user:
+        raise Refusal(Code.INVALID_FIELD, "user", Reason.MISSING)
+    if user != request.user and settings.has_password(user):
+        raise forbidden(request)
+    if not board.has_user(user):
+        raise unknown_name_refusal(board, StreamKind.INBOX, user, "user")
+    inbox = board.streams.by_name[user]
+    if isinstance(query, CountUnread) and query.private and not query.final:
+        if not may_read(settings, request.user, request.auth_method, StreamKind.INBOX, user):
+            raise forbidden(request)
+        messages = UnreadMessages(inbox.number, dict(settings.get_all(READ_POSITION, user)))
+        return SearchQuery("", None, frozenset(), "", None, COUNTED_MAX, selection=messages)
+    joined = 0 if is_legacy_user(settings, inbox) else inbox.position
+    hidden = hidden_channels(board, request)
+    following = _thread_values(board, FOLLOWING, user)
+    if isinstance(query, ListMentions):
+        selection = ForUser(user, joined, following=following, with_roots=query.with_roots)
+        return SearchQuery("", None, hidden, "", query.before, query.limit, selection=selection)
+    if query.final:
+        state = _unread_state(board, request, query, ForUser(user, joined, following=following), hidden)
+        return SearchQuery("", None, hidden, "", None, COUNTED_MAX, selection=state)
+    positions = frozenset(
+        (head.number, seq)
+        for channel, seq in settings.get_all(READ_POSITION, user).items()
+        if (head := board.head(StreamKind.CHANNEL, channel)) is not None
+    )
+    muted = {channel for channel, level in settings.get_all(NOTIFY, user).items() if level == NOTIFY_NONE}
+    ranges = _uncounted_ranges(board, user, hidden | muted) if query.uncounted else ()
+    selection = ForUser(user, joined, positions, following, _thread_values(board, THREAD_READ, user), ranges)
+    return SearchQuery("", None, hidden | muted, "", None, COUNTED_MAX, selection=selection)
+
+
+def _uncounted_ranges(board: StateMachine, user: str, skipped: frozenset[str]) -> tuple[tuple[int, int], ...]:
+    """Return `ForUser.uncounted_after`. The fewer unread posts a channel has, the more each one matters."""
+    positions = board.settings.get_all(READ_POSITION, user)
+    unread = sorted(
+        (head.seq - read, head.number, max(read, head.seq - UNCOUNTED_DEPTH))
+        for head in board.heads()
+        if head.name not in skipped and head.seq > (read := positions.get(head.name, 0))
+    )
+    return tuple((number, after) for _, number, after in unread[:UNCOUNTED_CHANNELS_MAX])
+
+
+def _thread_values(board: StateMachine, setting: str, user: str) -> ThreadValues:
+    split = ((split_post_key(key), seq) for key, seq in thread_values(board.settings, setting, user).items())
+    return frozenset((board.streams.by_name[channel].number, root, seq) for (channel, root), seq in split)
+
+
+def _unread_state(
+    board: StateMachine, request: Request, query: CountUnread, mentions: ForUser, hidden: frozenset[str]
+) -> UnreadState:
+    settings, user, streams = board.settings, mentions.user, board.streams.by_name
+    positions, threads = _merge_positions(board, user, query.positions)
+    joined = streams[user].position
+    channels = [
+        UnreadChannel(
+            name,
+            head.number,
+            head.seq,
+            positions.get(name, Position(0, 0) if head.position >= joined else None),
+            max(settings.purged_seq(name), last_imported_seq(settings, name)),
+            NEWCOMER_ANNOUNCEMENTS if settings.is_for_announcements(name) else 0,
+            threads.get((head.number, THREAD_LIST), 0) if settings.get(THREADED, name) else 0,
+            settings.bulk_deleted(name),
+        )
+        for head in board.heads()
+        if head.seq and (name := head.name) not in hidden and not settings.is_deleted(name)
+    ]
+    partners = {
+        name: position
+        for name, position in positions.items()
+        if board.has_user(name) and not settings.is_erased(name)
+    }
+    inboxes = {
+        name: streams[name].number
+        for name in (user, *partners)
+        if request.user == user
+        or may_read(settings, request.user, request.auth_method, StreamKind.INBOX, name)
+    }
+    groups = [channel for channel in channels if settings.is_group(channel.name)]
+    return UnreadState(
+        attrs.evolve(mentions, thread_positions=frozenset((*thread, seq) for thread, seq in threads.items())),
+        joined,
+        tuple(channels),
+        partners,
+        inboxes,
+        {name: settings.bulk_deleted(name) for name in inboxes},
+        tuple(sorted(groups, key=lambda group: -streams[group.name].received)),
+    )
+
+
+def _merge_positions(
+    board: StateMachine, user: str, sent: str
+) -> tuple[dict[str, Position], dict[tuple[int, int], int]]:
+    """Return the higher of the stored and the sent positions: by conversation, and by stream and root."""
+    generations = board.settings.get_all(READ_GENERATION, user)
+    stored = board.settings.get_all(READ_POSITION, user)
+    positions = {name: Position(generations.get(name, 0), seq) for name, seq in stored.items()}
+    threads = {(number, root): seq for number, root, seq in _thread_values(board, THREAD_READ, user)}
+    for root, generation, seq, name in POSITION_LINE.findall(sent):
+        if root == "-":
+            positions[name] = max(Position(int(generation), int(seq)), positions.get(name, Position(0, 0)))
+        elif (head := board.head(StreamKind.CHANNEL, name)) and int(root) <= head.seq:
+            thread = head.number, int(root)
+            threads[thread] = max(min(int(seq), head.seq), threads.get(thread, 0))
+    return positions, threads
+
+
+def unread_reply(board: StateMachine, request: Request, page: UnreadPage) -> UnreadChannels:
+    """Return the reply to a request for final counts. The page's posts must be readable by the caller."""
+    hidden, room, states = hidden_channels(board, request), RANGES_MAX, []
+    for found in page.conversations:
+        is_private = board.has_user(found.name)
+        if found.name in hidden or not (is_private or board.has_channel(found.name)):
+            continue
+        count, bounds = count_above(found.ranges, 0), tuple(chain(*found.ranges[-max(room, 1) :]))
+        room -= len(found.ranges)
+        mentions = tuple(found.mentions), tuple(found.mentions.values())
+        states.append(
+            ConversationState(found.name, found.read, found.generation, is_private, count, bounds, *mentions)
+        )
+    latest: Any = tuple(
+        as_quote(board.settings.complete_post(post))
+        for post in page.posts
+        if not any(map(board.settings.is_erased, (post.user, post.stream)))
+    )
+    return UnreadChannels((), tuple(states), latest, board.level >= RULES[READ_GENERATION].first_level)
+
+
+def count_reply(board: StateMachine, request: Request, page: PostCounts) -> Reply:
+    """Turn the index's counts into the reply to a `CountReplies` or `CountUnread` request."""
+    query = request.operation
+    if isinstance(query, CountReplies):
+        return ReplyCounts({seq: count for _, seq, count in page.counts})
+    assert isinstance(query, CountUnread)
+    settings, user = board.settings, query.user or request.user
+    mentions: defaultdict[str, dict[int, int]] = defaultdict(dict)
+    uncounted: defaultdict[str, list[int]] = defaultdict(list)
+    for channel, seq, root in sorted(page.counts):
+        if not query.private and range_of(settings.bulk_deleted(channel), seq):
+            continue  # The index may still have it as a mention.
+        if root:
+            mentions[channel][seq] = root
+        else:
+            uncounted[channel].append(seq)
+    if query.private:
+        return UnreadChannels(tuple(Unread(name, len(seqs), tuple(seqs)) for name, seqs in mentions.items()))
+    hidden, channels = hidden_channels(board, request), []
+    for head in board.heads():
+        name = head.name
+        if (
+            name in hidden
+            or settings.is_deleted(name)
+            or notification_level(settings, user, name) == NOTIFY_NONE
+        ):
+            continue
+        position, gone = settings.get(READ_POSITION, user, name) or 0, settings.purged_seq(name)
+        read = max(position, gone, last_imported_seq(settings, name))
+        seqs = tuple(seq for seq in mentions[name] if seq > read)
+        if settings.get(THREADED, name):
+            read = max(read, thread_value(settings, THREAD_READ, user, post_key(name, THREAD_LIST)) or 0)
+        deleted = settings.bulk_deleted(name)
+        bounds = (
+            tuple(seq for pair in deleted if pair[1] > position for seq in pair) if query.uncounted else ()
+        )
+        count = max(head.seq - read - count_above(deleted, read), len(seqs))
+        purged = gone if query.uncounted and gone > position else 0
+        roots = tuple(mentions[name][seq] for seq in seqs) if query.uncounted else ()
+        if count or purged or bounds:
+            channels.append(Unread(name, count, seqs, tuple(uncounted[name]), purged, roots, bounds))
+    channels.sort(key=lambda channel: not channel.mentions)
+    return UnreadChannels(tuple(channels[:COUNTED_MAX]))

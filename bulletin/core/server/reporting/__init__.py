@@ -1,0 +1,1 @@
+"""Log messages, traces and the counters behind the metrics."""

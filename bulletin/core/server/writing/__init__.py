@@ -1,0 +1,1 @@
+"""Prepares commands, proposes them and publishes their results."""

@@ -1,0 +1,178 @@
+"""Reads the posts that a command applies to before the command is proposed. The state machine holds no posts."""
+
+from collections.abc import Callable
+from typing import Any, Final
+
+from bulletin.core.board.access.permissions import has_admin_rights
+from bulletin.core.board.command_rules import Draft, stream_kind_of
+from bulletin.core.board.commands import NO_FINDINGS, AuthMethod, Findings, secret_hash
+from bulletin.core.board.handlers.bulk_deletion import BATCH_POSTS, RECENT_SECONDS
+from bulletin.core.board.handlers.marks import PIN
+from bulletin.core.board.handlers.threads import FOLLOW, RESOLVE
+from bulletin.core.board.model import Post, StreamKind
+from bulletin.core.board.reading.history import HistoryPage, PageQuery
+from bulletin.core.board.reading.search import SearchQuery
+from bulletin.core.board.reading.selections import ReceivedSince
+from bulletin.core.board.state_machine import StateMachine
+from bulletin.core.clocks import CorrectedClock, Instant
+from bulletin.core.errors import Code, Reason, Refusal
+from bulletin.core.server.auth.throttle import FAILED_GUESSES_MAX, UNGUESSABLE_LENGTH, Throttle
+from bulletin.core.server.request_steps import CATCH_UP, IndexQuery, Read, Request
+from bulletin.core.wire.operations import Query, ReadLevel
+from bulletin.core.wire.people_requests import DeleteRecent
+from bulletin.core.wire.requests import EditPost, History
+
+SECRET_VALID_SECONDS: Final = 600.0
+"""For how long after posting the author can edit or delete a post with the post's secret, without a login."""
+
+ANCESTORS_MAX: Final = 50
+"""How many replies that don't store their thread are followed upwards to find it."""
+
+
+async def _read(request: Request, query: Query) -> HistoryPage:
+    """Run a query for a write.
+
+    :raises Refusal: a retry may succeed. Any other refusal becomes the request's ``finding``, and the page is empty.
+    """
+    try:
+        page = await Read(query, trusted=True)
+    except Refusal as error:
+        if error.retry_after is not None:
+            # An earlier attempt of the same change may have reached the log through another server.
+            raise request.refusal(error.code) from None
+        request.finding = request.finding or error.as_value()
+        return HistoryPage((), more=False)
+    assert isinstance(page, HistoryPage)
+    return page
+
+
+async def _read_post(
+    request: Request, kind: StreamKind, stream: str, seq: int, level: ReadLevel = ReadLevel.LINEARIZABLE
+) -> Post | None:
+    page = await _read(request, History(level, PageQuery(kind, stream, None, seq - 1, None, 1)))
+    return next((post for post in page.posts if post.seq == seq), None)
+
+
+async def _find_thread(request: Request, post: Post) -> Findings:
+    """Return the thread of a channel's post, with the authors of the posts that were read to find it."""
+    chain = [post]
+    while post.reply and not post.thread:
+        # Tables that have a post also have the earlier ones, so these reads need no barrier.
+        parent = await _read_post(request, post.kind, post.stream, post.reply, ReadLevel.LOCAL)
+        if parent is None or len(chain) == ANCESTORS_MAX:
+            return NO_FINDINGS
+        chain.append(post := parent)
+    authors = dict.fromkeys(one.user for one in chain if not one.by_webhook)
+    return Findings(thread=post.thread or post.seq, thread_authors=tuple(authors))
+
+
+async def _inspect_thread(request: Request, post: Post | None, *, needs_first_post: bool) -> Findings:
+    """Return the findings for a command that applies to the thread of a post.
+
+    :param needs_first_post: whether that must be undeleted. Its author is then among the findings.
+    """
+    root = 0 if post is None else (await _find_thread(request, post)).thread
+    if root and not needs_first_post:
+        return Findings(thread=root)
+    if post is not None and root not in (0, post.seq):
+        post = await _read_post(request, post.kind, post.stream, root, ReadLevel.LOCAL)
+    if post is None or not root or post.deleted:
+        request.finding = request.finding or Refusal(Code.NO_SUCH_POST, "seq")
+        return NO_FINDINGS
+    return Findings(author="" if post.by_webhook else post.user, thread=root)
+
+
+async def inspect_reply(request: Request, board: StateMachine, channel: str, parent_seq: int) -> Findings:
+    """Return the findings for a reply in a channel. The state machine refuses one to a post that doesn't exist."""
+    if not board.has_channel(channel):
+        await CATCH_UP
+    if not board.has_channel(channel):
+        return NO_FINDINGS
+    finding, place = request.finding, (StreamKind.CHANNEL, channel, parent_seq)
+    # A post's author and thread never change, so the cheaper local read is enough if it finds the post.
+    parent = await _read_post(request, *place, ReadLevel.LOCAL) or await _read_post(request, *place)
+    found = NO_FINDINGS if parent is None else await _find_thread(request, parent)
+    request.finding = (
+        finding  # If the channel was deleted meanwhile, the state machine's refusal is remembered.
+    )
+    return found
+
+
+async def find_recent_posts(
+    request: Request, board: StateMachine, operation: DeleteRecent, time: float
+) -> Findings:
+    """Return the findings for the deletion of an author's recent posts. Only an administrator's request costs a search."""
+    await CATCH_UP
+    if not has_admin_rights(board.settings, request.user, request.auth_method):
+        # An appointment may precede the command in the log, which would then report that nothing is left to delete.
+        request.finding = request.finding or Refusal(Code.FORBIDDEN, "user")
+        return NO_FINDINGS
+    settings, since = board.settings, time - RECENT_SECONDS
+
+    def is_included(kind: StreamKind, name: str) -> bool:
+        is_private = kind is StreamKind.INBOX or settings.is_group(name)
+        return kind is not StreamKind.FILE and (operation.everything or not is_private)
+
+    streams = tuple(
+        (head.number, settings.purged_seq(name), tuple(map(tuple, settings.bulk_deleted(name))))
+        for name, head in board.streams.by_name.items()
+        if head.received >= since and is_included(head.kind, name)
+    )
+    authors = settings.with_bots(operation.author)
+    recent = ReceivedSince(since, authors, streams, with_deleted=operation.everything)
+    query = SearchQuery("", None, frozenset(), "", None, BATCH_POSTS, selection=recent)
+    page = await _read(request, IndexQuery(ReadLevel.LINEARIZABLE, query))
+    # A deleted channel's name may have gone to a group conversation during the read.
+    posts = [post for post in page.posts if is_included(post.kind, post.stream)]
+    return Findings(
+        posts=tuple((post.stream, post.seq) for post in posts),
+        already_deleted=sum(post.deleted for post in posts),
+    )
+
+
+class PostInspector:
+    """Finds out whether a post exists, who wrote it, and whether a request has its secret."""
+
+    def __init__(self, time: CorrectedClock, now: Callable[[], Instant]) -> None:
+        self._time: Final = time
+        self._now: Final = now
+        self._throttle: Final = Throttle(FAILED_GUESSES_MAX)
+
+    async def inspect(self, request: Request, draft: Draft) -> Findings:
+        """Return the findings for a command, and set the request's ``finding`` if it is to be refused.
+
+        The state machine gives that refusal only to a user who may know, and never to a retry.
+        """
+        operation = request.operation
+        payload: Any = draft.payload
+        post = await _read_post(request, stream_kind_of(payload), draft.target, payload.seq)
+        if draft.rule in (FOLLOW, RESOLVE):
+            return await _inspect_thread(request, post, needs_first_post=draft.rule is RESOLVE)
+        # A deleted post can be deleted again or unpinned, but not edited.
+        is_deletion = (
+            not draft.message if isinstance(operation, EditPost) else draft.rule is PIN and payload.removes
+        )
+        if post is None or (post.deleted and not is_deletion):
+            request.finding = request.finding or Refusal(Code.NO_SUCH_POST, "seq")
+        if post is None or not isinstance(operation, EditPost):
+            return NO_FINDINGS
+        # A user who registers the name of a revoked webhook is not the author of its posts.
+        author = "" if post.auth == AuthMethod.WEBHOOK and post.user == operation.user else post.user
+        has_secret = self._has_secret(request, operation, post)
+        return Findings(author=author, has_secret=has_secret, by_administrator=post.by_administrator)
+
+    def _has_secret(self, request: Request, edit: EditPost, post: Post) -> bool:
+        now = self._now()
+        is_usable = post.secret and self._time.read(now) - post.time <= SECRET_VALID_SECONDS
+        if not is_usable or request.auth_method is not AuthMethod.UNAUTHENTICATED or edit.user != post.user:
+            return False
+        is_right = secret_hash(edit.secret.encode()) == post.secret
+        if 0 < len(edit.secret) < UNGUESSABLE_LENGTH:
+            if self._throttle.is_locked(post.clock, now):
+                request.finding = request.finding or Refusal(
+                    Code.TOO_MANY_TRIES, "segredo", Reason.TOO_MANY_GUESSES
+                )
+                return False
+            if not is_right:
+                self._throttle.record_failure(post.clock, (request.retry_id, edit.secret), now)
+        return is_right

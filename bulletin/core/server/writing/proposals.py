@@ -1,0 +1,129 @@
+"""Batches commands into log entries, and completes their requests once the entries are applied."""
+
+from collections.abc import Callable, Hashable, Sequence
+from typing import Any, Final
+
+import attrs
+
+from bulletin.core.board.access.permissions import is_read_restricted
+from bulletin.core.board.model import Post
+from bulletin.core.board.outcome import Outcome
+from bulletin.core.board.rows import EditRow
+from bulletin.core.board.settings import IMPORTING
+from bulletin.core.board.state_machine import StateMachine
+from bulletin.core.clocks import Instant
+from bulletin.core.errors import Refusal
+from bulletin.core.limits import (
+    KIB,
+)
+from bulletin.core.log.interface import (
+    EntryKind,
+    Log,
+    encode_batch,
+    split_batch,
+)
+from bulletin.core.server.request_steps import Request
+from bulletin.core.server.similar_names import add_suggestion
+from bulletin.core.server.writing.publisher import Publisher
+from bulletin.core.wire.erasure_requests import EraseUser
+from bulletin.core.wire.operations import Write
+from bulletin.core.wire.people_replies import GroupOpened
+from bulletin.core.wire.people_requests import DeleteRecent
+from bulletin.core.wire.poll_requests import CastVote
+from bulletin.core.wire.publications import Head
+from bulletin.core.wire.request_codec import result_of
+from bulletin.core.wire.requests import CreateChannel, EditPost, React, SetSetting
+from bulletin.core.wire.thread_requests import ResolveThread
+
+ENTRY_BYTES_MAX: Final = 128 * KIB
+"""The maximum total size of the commands that are batched into one entry."""
+
+
+class Proposals:
+    """The writes that this server has accepted and that are not yet applied.
+
+    :param finished: receives each request with its result.
+    """
+
+    def __init__(self, publisher: Publisher, finished: list[tuple[Request, Any]]) -> None:
+        self._publisher: Final = publisher
+        self._finished: Final = finished
+        self.on_post: Callable[[Post, Instant], None] | None = None
+        """Is told of each post that this server has proposed, once it is applied."""
+        self.queued: list[tuple[Request, bytes]] = []
+        """The commands for the next log entry, each with its request."""
+        self.in_flight: dict[Hashable, Sequence[Request]] = {}
+        """The requests that wait for a proposed log entry to be applied, one per command in the entry.
+
+        The key is the identifier that ``Log.propose`` returned for the entry.
+        """
+
+    def propose(self, log: Log) -> None:
+        """Append the queued commands to the log in batches, stopping at the first batch that the log refuses."""
+        queued, self.queued = self.queued, []
+        start = 0
+        for batch in split_batch([command for _, command in queued], ENTRY_BYTES_MAX) if queued else ():
+            ticket = log.propose(EntryKind.OPERATIONS, encode_batch(batch))
+            if ticket is None:
+                break
+            self.in_flight[ticket] = [request for request, _ in queued[start : start + len(batch)]]
+            start += len(batch)
+        self.queued = queued[start:]
+
+    def complete(self, request: Request, outcome: Outcome, board: StateMachine, now: Instant) -> None:
+        """Finish a request whose command this server has now applied: notify subscribers and pass on the result."""
+        operation = request.operation
+        assert isinstance(operation, Write)
+        self._announce(operation, outcome, board, now)
+        result = result_of(operation, outcome.answer)
+        if isinstance(result, Refusal):
+            finding = request.finding
+            is_finding = finding is not None and (finding.code, finding.field) == (result.code, result.field)
+            result = finding if finding and is_finding else add_suggestion(board, operation, result)
+        elif isinstance(result, GroupOpened):
+            result = attrs.evolve(result, channel=board.streams.by_number(outcome.answer.seq).name)
+        self._finished.append((request, result))
+
+    def _announce(self, operation: Write, outcome: Outcome, board: StateMachine, now: Instant) -> None:
+        post, settings = outcome.post, board.settings
+        if post is not None and post.imported:
+            # History is no news: nothing is published or pushed, except that the channel has opened.
+            if settings.get(IMPORTING, post.stream) is None:
+                self._publisher.publish_settings_change(post.stream, now)
+        elif post is not None:
+            is_hidden = settings.has_restrictions and is_read_restricted(settings, post.kind, post.stream)
+            self._publisher.publish(post, now, secret=is_hidden)
+            if self.on_post is not None:
+                self.on_post(post, now)
+        elif not outcome.answer.code and (changed := _changed_posts(board, operation, outcome)):
+            for head in changed:
+                self._publisher.publish_post_change(head, now)
+        elif (isinstance(operation, SetSetting) and operation.channel and not outcome.answer.code) or (
+            isinstance(operation, CreateChannel)
+            and (operation.private or operation.announcements or operation.threads)
+            and outcome.rows
+        ):
+            self._publisher.publish_settings_change(operation.channel, now)
+        if post is None:
+            self._publisher.publish_changed_rows(outcome.rows, now)
+
+    def drain(self) -> list[Request]:
+        """Forget all queued and proposed commands, and return their requests."""
+        requests = [request for request, _ in self.queued]
+        for batch in self.in_flight.values():
+            requests += batch
+        self.queued, self.in_flight = [], {}
+        return requests
+
+
+def _changed_posts(board: StateMachine, operation: Write, outcome: Outcome) -> list[Head]:
+    """Return the existing posts that a successful request has changed.
+
+    A retry names its post again, since the first attempt's server may have died before it notified the readers.
+    """
+    if isinstance(operation, EditPost | React | CastVote | ResolveThread):
+        stream = board.streams.by_name[operation.stream]
+        return [Head(stream.kind, stream.name, outcome.answer.seq)]
+    rows = outcome.rows if isinstance(operation, DeleteRecent | EraseUser) else ()
+    edits = ((board.streams.by_number(row.number), row.seq) for row in rows if isinstance(row, EditRow))
+    return [Head(stream.kind, stream.name, seq) for stream, seq in edits]

@@ -1,0 +1,133 @@
+"""The results of the operations in :mod:`bulletin.core.wire.people_requests`."""
+
+from typing import Annotated, Final
+
+from bulletin.core.board.access.links import LinkKind
+from bulletin.core.board.text import validation
+from bulletin.core.limits import CLOCK_MAX
+from bulletin.core.value_class import value
+from bulletin.core.wire.fields import (
+    FLAG,
+    Field,
+    Integer,
+    OneOf,
+    Real,
+    list_of,
+    object_of,
+    to_fields,
+)
+from bulletin.core.wire.replies import Reply
+
+ENGLISH_POLICIES: Final = {"aberto": "open", "contas": "accounts", "convite": "invite"}
+
+_COUNT: Final = Integer(0, CLOCK_MAX)
+_TIME: Final = Real(-1e18, 1e18)
+_KIND: Final = Field("tipo kind", OneOf(LinkKind), pack=str)
+_EXPIRES: Final = Field("ate expires", _TIME)
+
+
+def _optional_name(names: str) -> Field:
+    return Field(names, validation.name, "", always=True)
+
+
+def objects_field(names: str, cls: type) -> Field:
+    return Field(
+        names, list_of(object_of(cls)), pack=lambda items: [to_fields(item, aliases=True) for item in items]
+    )
+
+
+@value
+class About(Reply):
+    """What anybody may know about a board. ``name`` is empty until an administrator sets it."""
+
+    name: Annotated[str, _optional_name("nome name")]
+    policy: Annotated[str, Field("politica policy", validation.name)]
+    has_administrator: Annotated[bool, Field("administrado has_administrator", FLAG)]
+
+    @property
+    def access(self) -> str:
+        """The policy in English: ``open``, ``accounts`` or ``invite``."""
+        return ENGLISH_POLICIES.get(self.policy, self.policy)
+
+
+@value
+class Person:
+    """One user in a list of people.
+
+    :param display_name: empty if the user has not chosen one.
+    :param muted_until: when the user's mute on the whole board ends, in seconds since the epoch; or 0.
+    :param owner: the owner of a bot, or empty for a person.
+    """
+
+    name: Annotated[str, Field("nome name", validation.name)]
+    display_name: Annotated[str, _optional_name("apelido display_name")]
+    has_password: Annotated[bool, Field("senha has_password", FLAG)]
+    is_administrator: Annotated[bool, Field("administrador administrator", FLAG)]
+    is_removed: Annotated[bool, Field("banido removed", FLAG)]
+    muted_until: Annotated[float, Field("silenciado muted_until", _TIME)]
+    owner: Annotated[str, Field("dono owner", validation.name, "")] = ""
+
+
+@value
+class People(Reply):
+    """One page of people, in order of registration."""
+
+    people: Annotated[tuple[Person, ...], objects_field("pessoas people", Person)]
+    more: Annotated[bool, Field("mais more", FLAG)] = False
+
+
+@value
+class GroupOpened(Reply):
+    """The channel of a group conversation, and whether it already existed."""
+
+    channel: Annotated[str, Field("canal channel", validation.name)]
+    existing: Annotated[bool, Field("existente", FLAG)]
+
+
+@value
+class PostsDeleted(Reply):
+    """The number of posts that a request has deleted, and whether to repeat it even if that is 0."""
+
+    count: Annotated[int, Field("apagadas deleted", _COUNT)]
+    more: Annotated[bool, Field("mais more", FLAG, default=False)] = False
+
+
+@value
+class LinkCreated(Reply):
+    """The result of creating a link: the id by which it is listed and revoked."""
+
+    id: Annotated[str, Field("link", validation.name)]
+
+
+@value
+class LinkChecked(Reply):
+    """What a valid link does.
+
+    :param which: the user whose password it resets, or empty.
+    :param expires: when it expires, in seconds since the epoch.
+    """
+
+    kind: Annotated[LinkKind, _KIND]
+    which: Annotated[str, _optional_name("qual which")]
+    expires: Annotated[float, _EXPIRES]
+
+
+@value
+class Link:
+    """One link in a list. Its key is not stored, so it cannot be listed.
+
+    :param creator: the administrator who issued it; empty if it was issued on a server's machine.
+    """
+
+    id: Annotated[str, Field("id", validation.name)]
+    kind: Annotated[LinkKind, _KIND]
+    which: Annotated[str, _optional_name("qual which")]
+    creator: Annotated[str, _optional_name("criador creator")]
+    expires: Annotated[float, _EXPIRES]
+
+
+@value
+class LinkList(Reply):
+    """The valid links, in order of expiry."""
+
+    links: Annotated[tuple[Link, ...], objects_field("links", Link)]

@@ -1,0 +1,210 @@
+"""The requests about people: setup, invitations, password resets, group conversations and bulk deletion."""
+
+import re
+from typing import Annotated, Final
+
+from bulletin.core.board.access.links import DEFAULT_DAYS, LinkKind
+from bulletin.core.board.command_rules import Draft
+from bulletin.core.board.commands import token_id
+from bulletin.core.board.handlers import accounts, bulk_deletion, group_conversations
+from bulletin.core.board.outcome import Answer
+from bulletin.core.board.settings import BOARD_NAME, CHANNEL_POLICY, POLICY, RULES
+from bulletin.core.board.text import validation
+from bulletin.core.errors import Code, Reason, Refusal
+from bulletin.core.value_class import value
+from bulletin.core.wire import budgets
+from bulletin.core.wire.fields import Field, Fields, OneOf, from_fields, list_of, string
+from bulletin.core.wire.operations import Query, Write, operation
+from bulletin.core.wire.people_replies import (
+    About,
+    GroupOpened,
+    LinkChecked,
+    LinkCreated,
+    LinkList,
+    People,
+    PostsDeleted,
+)
+from bulletin.core.wire.replies import LoggedIn, Noted, Reply
+from bulletin.core.wire.request_fields import (
+    CAREFUL,
+    OPTIONAL_USER,
+    USER,
+    WHICH,
+    is_true,
+    number_field,
+)
+
+FIRST_CHANNEL: Final = "geral"
+"""The channel that the founder gets if the setup names none."""
+
+LINK_DAYS_MAX: Final = 365
+
+_LINK_KEY: Final = re.compile("[A-Za-z0-9_-]{22,128}")
+
+
+def _new_key(raw: object, field: str) -> str:
+    """Validate a new link's key, which must be URL-safe and too long to guess."""
+    key = string(raw, field)
+    if _LINK_KEY.fullmatch(key) is None:
+        raise Refusal(Code.INVALID_FIELD, field, Reason.UNKNOWN_VALUE)
+    return key
+
+
+_KEY: Final = Field("chave key", validation.secret)
+_PASSWORD: Final = Field("senha password", validation.secret)
+_DEVICE: Final = Field("aparelho device", validation.name, "")
+
+
+# The board and its people.
+
+
+@operation("sobre", "about", result=About, budget=budgets.LOOKUP)
+@value
+class ShowAbout(Query):
+    """A request for the board's name and policy (over HTTP also in English, as ``access``). It needs no login, even on an invite-only board."""
+
+
+@operation("listar pessoas", "people", result=People, budget=budgets.NAMES)
+@value
+class ListPeople(Query):
+    """A request for the users with their details: only ``which``, or one page after the name ``after``."""
+
+    user: Annotated[str, OPTIONAL_USER] = ""
+    which: Annotated[str, WHICH] = ""
+    after: Annotated[str | None, Field("desde since", validation.name, None)] = None
+
+
+@operation("abrir grupo", "group", result=GroupOpened, budget=budgets.WRITE)
+@value
+class OpenGroup(Write):
+    """A request for the group conversation of the user and these others. It is created unless it exists."""
+
+    user: Annotated[str, OPTIONAL_USER]
+    members: Annotated[tuple[str, ...], Field("membros members", list_of(validation.name))]
+
+    def draft(self) -> Draft:
+        return group_conversations.OPEN_GROUP.draft(
+            "", group_conversations.GroupMembers(sorted(set(self.members)))
+        )
+
+    def result(self, answer: Answer) -> Reply:
+        return GroupOpened(
+            "", answer.existing
+        )  # The answer has the stream's number, whose name the server adds.
+
+
+@operation("apagar recentes", "delete_recent", result=PostsDeleted, budget=budgets.BATCH)
+@value
+class DeleteRecent(Write):
+    """A request to delete the next batch of somebody's channel posts and reactions of the last day. ``everything`` adds their private messages and new channels."""
+
+    user: Annotated[str, OPTIONAL_USER]
+    author: Annotated[str, Field("qual which", validation.name)]
+    everything: Annotated[bool, Field("tudo everything", is_true, default=False)] = False
+
+    def first_level(self) -> int:
+        return 19 if self.everything else self.operation.first_level
+
+    def draft(self) -> Draft:
+        return bulk_deletion.DELETE_RECENT.draft("", bulk_deletion.RecentPosts(self.author, self.everything))
+
+    def result(self, answer: Answer) -> Reply:
+        return PostsDeleted(answer.seq, answer.existing)
+
+
+# Links.
+
+
+def _read_new_link(fields: Fields) -> "CreateLink":
+    request = from_fields(CreateLink, fields)
+    if request.kind is LinkKind.RESET and not request.which:
+        WHICH.refuse_missing(fields)
+    return request
+
+
+@operation("criar link", "create_link", result=LinkCreated, budget=budgets.WRITE, read=_read_new_link)
+@value
+class CreateLink(Write):
+    """A request to create a setup, invitation or reset link.
+
+    :param key: the link's secret. The client chooses it, so that a retry creates no second link.
+    :param which: the user whose password a reset link resets.
+    :param days: for how long the link is valid; None for the default of its kind.
+    """
+
+    user: Annotated[str, OPTIONAL_USER]
+    kind: Annotated[LinkKind, Field("tipo kind", OneOf(LinkKind), pack=str)]
+    key: Annotated[str, Field("chave key", _new_key)]
+    which: Annotated[str, WHICH] = ""
+    days: Annotated[int | None, number_field("dias days", 1, LINK_DAYS_MAX)] = None
+
+    def result(self, _answer: Answer) -> Reply:
+        return LinkCreated(token_id(self.key))
+
+    def draft(self) -> Draft:
+        user, days = self.which if self.kind is LinkKind.RESET else "", self.days or DEFAULT_DAYS[self.kind]
+        return accounts.CHANGE_LINK.draft(
+            "", accounts.LinkChange(token_id(self.key), self.kind.value, user, days)
+        )
+
+
+@operation("listar links", "links", result=LinkList, budget=budgets.NAMES)
+@value
+class ListLinks(Query):
+    """A request for the links that are still valid."""
+
+    user: Annotated[str, OPTIONAL_USER] = ""
+
+
+@operation("revogar link", "revoke_link", result=Noted, budget=budgets.WRITE)
+@value
+class RevokeLink(Write):
+    """A request to revoke a link by its id."""
+
+    user: Annotated[str, OPTIONAL_USER]
+    link: Annotated[str, Field("link", validation.name)]
+
+    def draft(self) -> Draft:
+        return accounts.CHANGE_LINK.draft("", accounts.LinkChange(self.link))
+
+
+@operation("ver link", "check_link", result=LinkChecked, budget=budgets.LOOKUP, safe=False)
+@value
+class CheckLink(Query):
+    """A request for what a link does, without using it. It needs no login."""
+
+    key: Annotated[str, _KEY]
+
+
+@value
+class LinkLogin(Write):
+    """Base class of the password logins that use up a link."""
+
+    user: Annotated[str, USER]
+    key: Annotated[str, _KEY]
+    password: Annotated[str, _PASSWORD]
+    device: Annotated[str, _DEVICE]
+
+
+@operation("redefinir senha", "reset_password", result=LoggedIn, budget=budgets.WRITE, has_steps=True)
+@value
+class ResetPassword(LinkLogin):
+    """A request to replace a forgotten password with ``password``, which ends all other logins."""
+
+
+@operation("configurar", "setup", result=LoggedIn, budget=budgets.WRITE, has_steps=True)
+@value
+class SetUp(LinkLogin):
+    """A request to become the board's founder. If the name has a password, ``password`` must be that one.
+
+    :param channel: the channel that the founder will own. It is created unless it exists.
+    :param channel_policy: the public channels that members may create, or empty to leave that as it is.
+    """
+
+    board_name: Annotated[str, Field("nome board_name", RULES[BOARD_NAME].values.check)]
+    policy: Annotated[str, Field("politica policy", RULES[POLICY].values.check)]
+    channel: Annotated[str, Field("canal channel", validation.writable_name, FIRST_CHANNEL)] = FIRST_CHANNEL
+    careful: Annotated[bool, CAREFUL] = False
+    channel_policy: Annotated[
+        str, Field("criar_canais channel_policy", RULES[CHANNEL_POLICY].values.check, "")
+    ] = ""

@@ -1,0 +1,250 @@
+"""Encodes and decodes requests. ``read`` turns any bytes into a request, or into the refusal to reply with.
+
+Parsing is liberal where that is harmless: all names of operations and fields are valid in both envelope
+formats, and unknown fields are ignored. Everything that is stored is validated strictly by
+:mod:`bulletin.core.board.text.validation`.
+"""
+
+import re
+from typing import Any, Final, cast
+
+import attrs
+
+from bulletin.core.board.model import StreamKind
+from bulletin.core.board.outcome import Answer
+from bulletin.core.board.text import validation
+from bulletin.core.errors import CODE_BY_WIRE_NAME, Code, Reason, Refusal
+from bulletin.core.limits import (
+    MESSAGE_BYTES_MAX,
+    REQUEST_BYTES_MAX,
+)
+from bulletin.core.value_class import value
+from bulletin.core.wire.envelope import (
+    Dialect,
+    Encoding,
+    Envelope,
+    Header,
+    decode_envelope,
+    echoable_name,
+    encode_envelope,
+    fallback_header,
+    parse_clock,
+)
+from bulletin.core.wire.fields import (
+    Fields,
+    of_type,
+    to_fields,
+)
+from bulletin.core.wire.operations import (
+    OPERATIONS_BY_NAME,
+    WRITE_NAMES,
+    Operation,
+    Query,
+    Write,
+)
+from bulletin.core.wire.replies import (
+    TOKEN_PREFIX,
+    Result,
+)
+from bulletin.core.wire.requests import (
+    PAGE_FIELDS,
+    EditPost,
+    History,
+    Publish,
+    PublishByWebhook,
+    React,
+    Send,
+    Upload,
+)
+from bulletin.core.wire.texts import locate_invalid_character
+from bulletin.core.wire.timestamps import parse_first_timestamp
+
+_OPERATION_PREFIX: Final = re.compile(rb"[^a-z]*(?:opcao|service)[^A-Za-z]*([A-Za-z_ ]+)")
+"""Matches the start of a body in either encoding, and captures the operation's name."""
+
+
+def result_of(request: Write, answer: Answer) -> Result | Refusal:
+    """Convert the state machine's answer to a write into the result for the client."""
+    if answer.code:
+        code = CODE_BY_WIRE_NAME[answer.code]
+        if isinstance(request, PublishByWebhook) and code in (Code.NAME_IN_USE, Code.FULL):
+            # Without a valid key, the state machine treats the webhook's name as a new user's, and checks
+            # that first.
+            code = Code.NOT_AUTHORIZED
+        reason = Reason.FILE_TOO_LARGE if code is Code.TOO_LARGE and isinstance(request, Upload) else None
+        return Refusal(code, answer.field or None, reason)
+    return request.result(answer)
+
+
+@value
+class DecodedRequest:
+    """A decoded request with its metadata.
+
+    :param header: the properties that the reply echoes.
+    :param clock: the sender's Lamport clock, or None if it is missing or invalid.
+    :param timestamp: the sender's time in seconds since the epoch, or None if it is missing or invalid.
+    :param sent: the sender's time in its original form, if that was not a float of seconds; otherwise None.
+    :param request: the request, or the refusal if it is invalid.
+    :param token: the sender's authentication token, or None.
+    """
+
+    header: Header
+    clock: int | None
+    timestamp: float | None
+    sent: int | float | str | None
+    request: Write | Query | Refusal
+    token: str | None = None
+
+
+def _read_as_token_holder(operation: Operation, fields: Fields) -> Write | Query:
+    """Read a request that has a token, and may therefore omit its user. The server then fills that in."""
+    try:
+        return operation.read(fields)
+    except Refusal as refusal:
+        if refusal.field != "user" or fields.get("user") not in (None, ""):
+            raise
+        request: Any = operation.read({**fields, "user": "placeholder"})
+        if hasattr(request, "password") or isinstance(request, PublishByWebhook):
+            raise  # the token is not the user's
+    return cast("Write | Query", attrs.evolve(request, user=""))
+
+
+def _read_request(envelope: Envelope, inner: Fields, *, has_token: bool) -> Write | Query:
+    of_type(dict, envelope.inner, envelope.inner_key)
+    for claim in (inner.get("replicado"), envelope.outer.get("replicado")):
+        if claim is not None and claim is not False:
+            raise Refusal(Code.REPLICATED_FORBIDDEN)
+    name = envelope.name
+    operation = OPERATIONS_BY_NAME.get(name) if isinstance(name, str) else None
+    if operation is not None:
+        return _read_as_token_holder(operation, inner) if has_token else operation.read(inner)
+    if name is None or name == "":
+        field = envelope.dialect.value[0]
+        raise Refusal(Code.INVALID_FIELD, field, Reason.MISSING if name is None else Reason.EMPTY)
+    raise Refusal(Code.UNKNOWN_OPERATION)
+
+
+def read(body: bytes) -> DecodedRequest:
+    """Decode a client's request within the size limits. This never raises, whatever the bytes are."""
+    try:
+        envelope = decode_envelope(body)
+    except Refusal as refusal:
+        return DecodedRequest(fallback_header(body), None, None, None, refusal.as_value())
+    return read_envelope(envelope)
+
+
+def read_envelope(envelope: Envelope) -> DecodedRequest:
+    """Read the request from a decoded envelope."""
+    outer, inner = envelope.outer, envelope.inner or {}
+    token = inner.get("ficha") or inner.get("token")
+    if token is not None and not (type(token) is str and token.startswith(TOKEN_PREFIX) and token.isascii()):
+        token = None
+    id_ = clock = None
+    request: Write | Query | Refusal
+    try:
+        # Every refusal echoes a valid id and follows a valid clock, even if the other of the two is invalid.
+        try:
+            clock = parse_clock(inner.get("clock"))
+            if clock is None:  # fall back to the outer map
+                clock = parse_clock(outer.get("clock"))
+        finally:
+            raw = inner.get("id")
+            if raw is not None and raw != "":
+                id_ = validation.operation_id(raw, "id")
+        request = _read_request(envelope, inner, has_token=token is not None)
+    except Refusal as refusal:
+        request = locate_invalid_character(refusal.as_value(), inner)
+    timestamp, sent = parse_first_timestamp(
+        inner.get("timestamp"), inner.get("time"), outer.get("timestamp"), outer.get("time")
+    )
+    name = envelope.name
+    if type(name) is not str or name not in OPERATIONS_BY_NAME:
+        name = echoable_name(name)
+    header = Header(envelope.dialect, envelope.encoding, name, id_)
+    return DecodedRequest(header, clock, timestamp, sent, request, token)
+
+
+def starts_like_write(body: bytes) -> bool:
+    """Return whether a body begins with the name of a write, which a follower can forward without decoding it.
+
+    This only saves time: any other body is decoded, and is then forwarded too if it is a write.
+    """
+    match = _OPERATION_PREFIX.match(body)
+    return match is not None and match[1] in WRITE_NAMES
+
+
+def first_level_of(request: Write | Query) -> int:
+    """Return the lowest level of a board that can execute a request."""
+    return request.first_level() if isinstance(request, Write) else request.operation.first_level
+
+
+def operation_of(request: Write | Query) -> Operation:
+    """Return the operation that a request is sent as."""
+    return (
+        OPERATIONS_BY_NAME["editar"]
+        if isinstance(request, EditPost) and request.message
+        else request.operation
+    )
+
+
+def _wire_fields(request: Write | Query) -> dict[str, Any]:
+    """Return a request's wire fields under their canonical names."""
+    fields = to_fields(request)
+    if isinstance(request, EditPost | React):
+        fields["receptor" if request.inbox else "canal"] = request.stream
+    elif isinstance(request, History):
+        query = request.query
+        fields["canal" if query.kind is StreamKind.CHANNEL else "user"] = query.stream
+        fields |= to_fields(query, PAGE_FIELDS)
+    return fields
+
+
+def oversized_text_refusal(request: Write | Query) -> Refusal | None:
+    """Return the refusal of a post whose text is so long that the request might not reach a server.
+
+    A broker refuses such a request without decoding it, or drops the connection, so only the client can name the cause.
+    """
+    if (
+        isinstance(request, Publish | Send | EditPost)
+        and isinstance(request.message, str)
+        and len(request.message.encode(errors="replace")) > REQUEST_BYTES_MAX // 2
+    ):
+        try:
+            validation.check_length(request.message, MESSAGE_BYTES_MAX, "message")
+        except Refusal as refusal:
+            return refusal.as_value()
+    return None
+
+
+def with_invalid_character(refusal: Refusal, request: Write | Query) -> Refusal:
+    """Add the offending character to a refusal that says a request contains an invalid character.
+
+    The server's reply does not name the character, so the client looks for it in the request that it sent.
+    """
+    return locate_invalid_character(refusal, _wire_fields(request))
+
+
+def write(
+    request: Write | Query,
+    *,
+    clock: int,
+    timestamp: float,
+    id: str | None = None,  # noqa: A002 - the field's name on the wire
+    token: str | None = None,
+    dialect: Dialect = Dialect.NATIVE,
+    encoding: Encoding = Encoding.MSGPACK,
+) -> bytes:
+    """Encode a client's request. This is the inverse of :func:`read`.
+
+    :param clock: the client's Lamport clock, already ticked for this send.
+    :param timestamp: the client's time, in seconds since the epoch.
+    :param id: the request's idempotency key, unique per user; or None to let the broker assign one.
+    :param token: the user's authentication token, or None.
+    """
+    inner = _wire_fields(request)
+    if id is not None:
+        inner["id"] = id
+    if token is not None:
+        inner["ficha"] = token
+    header = Header(dialect, encoding, operation_of(request).name_in(dialect))
+    return encode_envelope(header, inner, clock, timestamp)

@@ -1,0 +1,93 @@
+"""The part of the board tier's workload that runs a group: links, removals, display names, pins and threads."""
+
+from collections.abc import Sequence
+from random import Random
+from typing import Final
+
+from bulletin.core.board.access.links import LinkKind
+from bulletin.core.board.commands import token_id
+from bulletin.core.board.settings import (
+    ADMINISTRATOR,
+    ANNOUNCEMENTS,
+    BANNED,
+    CHANNEL_POLICY,
+    DISPLAY_NAME,
+    NO_ANNOUNCEMENT_CHANNELS,
+    NO_PUBLIC_CHANNELS,
+    NOTIFY,
+    NOTIFY_NONE,
+    OPEN,
+)
+from bulletin.core.wire.channel_requests import CountReplies, PinPost, ShowThread
+from bulletin.core.wire.operations import Query, ReadLevel, Write
+from bulletin.core.wire.people_requests import (
+    CreateLink,
+    ListPeople,
+    ResetPassword,
+    RevokeLink,
+    SetUp,
+    ShowAbout,
+)
+from bulletin.core.wire.requests import CreateChannel, SetSetting
+
+LINKS_PER_KIND: Final = 3
+"""All clients draw keys from a small pool, so that they race to use and revoke the same links."""
+
+
+def _key(rng: Random, kind: LinkKind) -> str:
+    return f"{kind}{rng.randrange(LINKS_PER_KIND):_<22}"
+
+
+def group_administration(
+    rng: Random, accounts: Sequence[str], others: Sequence[str], user: str = ""
+) -> Write:
+    """Return a random request that needs an administrator.
+
+    Only users with a password are removed. Removing another hides their side of a conversation, and a local read
+    may combine that permission with older posts, whereas the model has a single state for both.
+
+    :param accounts: the users with a password.
+    :param others: the users without one.
+    :param user: the requesting user; empty for a request through a server's control socket.
+    """
+    kind = rng.choice(list(LinkKind))
+    return rng.choice(
+        (
+            CreateLink(user, kind, _key(rng, kind), rng.choice(accounts) if kind is LinkKind.RESET else ""),
+            CreateLink(user, LinkKind.SETUP, _key(rng, LinkKind.SETUP)),
+            SetSetting(
+                user,
+                CHANNEL_POLICY,
+                "",
+                "",
+                rng.choice((NO_ANNOUNCEMENT_CHANNELS, NO_PUBLIC_CHANNELS, None, None)),
+            ),
+            RevokeLink(user, token_id(_key(rng, kind))),
+            SetSetting(user, BANNED, "", rng.choice(accounts), rng.choice((True, None, None, None))),
+            SetSetting(user, ADMINISTRATOR, "", rng.choice((*accounts, others[0])), rng.choice((True, None))),
+        )
+    )
+
+
+def group_request(
+    rng: Random, level: ReadLevel, accounts: Sequence[str], others: Sequence[str], channel: str
+) -> Write | Query:
+    """Return a random request of a client. Passwords never change, so that all clients can still log in."""
+    account, user, seq = rng.choice(accounts), rng.choice((*accounts, *others)), rng.randrange(1, 8)
+    password = f"senha de {account}"
+    return rng.choice(
+        (
+            group_administration(rng, accounts, others, account),
+            SetUp(account, _key(rng, LinkKind.SETUP), password, "", "Turma", OPEN, channel),
+            ResetPassword(account, _key(rng, LinkKind.RESET), password, ""),
+            SetSetting(user, DISPLAY_NAME, "", "", rng.choice(("Profe", "profe", None))),
+            SetSetting(user, NOTIFY, "", channel, rng.choice((NOTIFY_NONE, None))),
+            SetSetting(account, ANNOUNCEMENTS, channel, "", rng.choice((True, None, None))),
+            CreateChannel(user, channel, False, rng.random() < 0.3, rng.random() < 0.5),
+            PinPost(user, channel, seq, rng.random() < 0.3),
+            ShowAbout(level),
+            ListPeople(level),
+            CountReplies(ReadLevel.LINEARIZABLE, "", channel),
+            ShowThread(ReadLevel.LINEARIZABLE, "", channel, 1),
+        )
+    )

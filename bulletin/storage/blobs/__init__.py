@@ -1,0 +1,1 @@
+"""The contents of attachments, in a directory or in an S3 bucket."""

@@ -1,0 +1,1 @@
+"""The search index, which also finds threads, mentions and unread posts."""

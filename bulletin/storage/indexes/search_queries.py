@@ -1,0 +1,284 @@
+"""Prepares posts for the search index, and answers queries from it.
+
+The index only yields candidates. Each is read from the tables and checked again, so the old text of an edited
+or deleted post is never found. Only counts come from the index alone.
+"""
+
+import re
+from collections.abc import Callable, Iterable, Iterator
+from contextlib import closing
+from functools import partial
+from itertools import islice
+from typing import Final, assert_never
+
+import apsw
+import attrs
+
+from bulletin.core.board.model import Post, StreamKind
+from bulletin.core.board.reading.history import (
+    QUOTES_MAX,
+    HistoryPage,
+    PostCounts,
+    ThreadPage,
+    ThreadReplies,
+    build_search_page,
+)
+from bulletin.core.board.reading.search import (
+    SearchQuery,
+    fts_expression,
+    index_terms,
+    is_in_search_scope,
+    parse_phrases,
+    split_words,
+    text_matches,
+)
+from bulletin.core.board.reading.selections import (
+    ByAuthors,
+    ClockRange,
+    ForUser,
+    Listed,
+    ReceivedSince,
+    Thread,
+    ThreadRoots,
+    ThreadSizes,
+    UnreadMessages,
+    UnreadState,
+    WithFiles,
+)
+from bulletin.core.board.reading.seq_ranges import gaps
+from bulletin.core.board.text.mentions import is_meant_for
+from bulletin.core.limits import CLOCK_MAX
+from bulletin.core.store.records import SEQ_BITS, SEQ_MAX, post_key
+from bulletin.storage.indexes import recipient_index, thread_index
+from bulletin.storage.indexes.search_index import IndexEntry, SearchIndex
+from bulletin.storage.indexes.unread_queries import unread_state
+from bulletin.storage.sql.author_scans import recent_posts, scan_posts
+from bulletin.storage.sql.clock_order import posts_in_range
+from bulletin.storage.sql.history import add_quoted, unread_by_sender
+from bulletin.storage.sql.legacy_mentions import LegacyMentions
+from bulletin.storage.sql.tables import read_posts, read_searchable_text, read_stream, transaction
+from bulletin.storage.sql.uncounted import own_or_deleted
+
+_ROOTS_PER_READ_MAX: Final = 2000
+_LINK: Final = re.compile(r"https?://\S|\bwww\.\w", re.IGNORECASE)
+
+
+def index_entries(tables: apsw.Connection, keys: Iterable[int], legacy: LegacyMentions) -> list[IndexEntry]:
+    """Read posts from the tables, and return what the index stores about them."""
+    entries = []
+    for key, post in read_posts(tables, keys):
+        text, parent = read_searchable_text(tables, post), _parent_key(key, post)
+        # Only attachments make the searchable text differ from the message.
+        terms = index_terms(post, has_files=text != post.message, has_link=bool(_LINK.search(text)))
+        recipients = recipient_index.recipients_of(
+            key, legacy.resolve(post), parent, _replied_to(tables, key, post)
+        )
+        reply = None if parent is None else thread_index.reply_of(key, post)
+        words, author = " ".join(split_words(text)), "" if post.deleted else post.user
+        time = int(post.timestamp if post.imported else post.time)
+        entries.append(
+            IndexEntry(key, post.clock, terms, words, post.deleted, reply, recipients, author, time)
+        )
+    return entries
+
+
+def needs_index(query: SearchQuery) -> bool:
+    """Return whether a query is for :func:`run_query`, rather than for :func:`run_without_index`."""
+    return not isinstance(query.selection, Listed | UnreadMessages | ClockRange | ReceivedSince | ByAuthors)
+
+
+def run_query(
+    index: SearchIndex,
+    tables: apsw.Connection,
+    query: SearchQuery,
+    hidden: frozenset[int],
+    legacy: LegacyMentions,
+) -> HistoryPage:
+    """Answer a query.
+
+    :param hidden: the numbers of the query's hidden channels.
+    :raises IndexUnusable: the index is damaged.
+    """
+    selection = query.selection
+    match selection:
+        case Thread(stream, with_quotes=with_quotes):
+            keys = islice(_thread_keys(index, selection, query.limit + 1), query.limit + 1)
+            page = build_search_page((post for _, post in read_posts(tables, keys)), query)
+            return add_quoted(tables, stream, page) if with_quotes else page
+        case ThreadSizes(stream, since, before, up_to):
+            bounds = _bound(stream, since), _bound(stream, before)
+            sizes = index.query(thread_index.thread_sizes, *bounds, _bound(stream, up_to), query.limit)
+            return PostCounts(
+                (), False, counts=tuple((query.channel or "", key & SEQ_MAX, size) for key, size in sizes)
+            )
+        case ThreadRoots():
+            found = list(islice(_threads(index, tables, selection, query.limit + 1), query.limit + 1))
+            page = build_search_page((post for post, _ in found), query)
+            return ThreadPage(page.posts, page.more, replies=tuple(replies for _, replies in found))
+        case ForUser(positions=None):
+            candidates = _candidates(
+                lambda *batch: index.query(recipient_index.newest, selection, *batch), query, hidden
+            )
+            roots: dict[int, None] = {}
+            page = build_search_page(_meant_for(selection, index, tables, candidates, legacy, roots), query)
+            quoted = read_posts(tables, islice(roots, QUOTES_MAX if selection.with_roots else 0))
+            return attrs.evolve(page, quoted=tuple(post for _, post in quoted))
+        case ForUser():
+            unread = index.query(recipient_index.unread, selection, hidden, query.limit)
+            ranges = [(_bound(one, seq + 1), _bound(one, None)) for one, seq in selection.uncounted_after]
+            uncounted = index.query(own_or_deleted, selection.user, ranges)
+            mentions = {key: root & SEQ_MAX for key, root in unread.items()}
+            return _counts(tables, dict.fromkeys(uncounted, 0) | mentions)
+        case UnreadState():
+            return unread_state(index, tables, selection, hidden, query.limit)
+        case Listed() | UnreadMessages() | ClockRange() | ReceivedSince() | ByAuthors():
+            return run_without_index(tables, query)
+        case WithFiles() | None:
+            return build_search_page(_matching_posts(index, tables, query, hidden), query)
+    assert_never(selection)
+
+
+def run_without_index(tables: apsw.Connection, query: SearchQuery) -> HistoryPage:
+    """Answer a query that needs no index. Any other query finds nothing."""
+    match query.selection:
+        case ClockRange():
+            with transaction(tables):
+                return build_search_page(posts_in_range(tables, query.selection), query)
+        case ReceivedSince():
+            with transaction(tables), closing(recent_posts(tables, query.selection)) as recent:
+                return build_search_page(recent, query)
+        case ByAuthors():
+            with transaction(tables):
+                return scan_posts(tables, query.selection, query)
+        case Listed(listed):
+            posts = read_posts(tables, [post_key(stream, seq) for stream, seq in listed])
+            return build_search_page((post for _, post in posts if not post.deleted), query)
+        case UnreadMessages(inbox, positions):
+            senders = islice(unread_by_sender(tables, inbox, positions), query.limit)
+            return PostCounts(
+                (), False, counts=tuple((name, seq, 1) for name, seqs in senders for seq in seqs)
+            )
+        case UnreadState():
+            return unread_state(None, tables, query.selection, frozenset(), query.limit)
+        case ThreadSizes() | ForUser(positions=frozenset()):
+            return PostCounts((), more=False)
+        case ThreadRoots():
+            return ThreadPage((), more=False)
+    return HistoryPage((), more=False)
+
+
+def _bound(stream: int, seq: int | None) -> int:
+    """Return the key for one end of a range. None is the end of the stream."""
+    return post_key(stream, SEQ_MAX if seq is None else min(seq, SEQ_MAX))
+
+
+def _matching_posts(
+    index: SearchIndex, tables: apsw.Connection, query: SearchQuery, hidden: frozenset[int]
+) -> Iterator[Post]:
+    phrases = parse_phrases(query.text)
+    expression = fts_expression(query, phrases)
+    find = partial(index.find, expression, period=query.filters.period)
+    for key in _candidates(find, query, hidden) if expression else ():
+        for _, post in read_posts(tables, [key]):
+            if (
+                is_in_search_scope(query, post)
+                and not post.deleted
+                and (not phrases or text_matches(phrases, read_searchable_text(tables, post)))
+            ):
+                yield post
+
+
+def _thread_keys(index: SearchIndex, selection: Thread, limit: int) -> Iterator[int]:
+    stream, backwards = selection.stream, selection.backwards
+    root = index.query(thread_index.root_of, post_key(stream, selection.seq))
+    last = (_bound(stream, selection.before) & SEQ_MAX) - 1
+    runs = gaps(selection.skipped, selection.since + 1, last)
+    if selection.since < (seq := root & SEQ_MAX) <= last and not any(seq in run for run in runs):
+        runs.insert(0, range(seq, seq + 1))  # others' replies keep their deleted first post
+    for run in reversed(runs) if backwards else runs:
+        bounds = post_key(stream, run.start - 1), post_key(stream, run.stop)
+        yield from index.query(thread_index.thread, root, *bounds, backwards, limit)
+
+
+def _threads(
+    index: SearchIndex, tables: apsw.Connection, selection: ThreadRoots, batch: int
+) -> Iterator[tuple[Post, ThreadReplies]]:
+    """Yield the selected threads. One whose first post is deleted is not open, and is listed only while it has replies."""
+    after = post_key(selection.stream, selection.since)
+    before = _bound(selection.stream, selection.before)
+    if selection.by_last_reply:
+        for root, post in read_posts(
+            tables, index.query(thread_index.roots_by_last_reply, after, before, batch)
+        ):
+            yield post, index.query(thread_index.summarize, root)
+        return
+    resolved = selection.resolved or ()
+    while roots := index.query(thread_index.roots, after, before, selection.resolved is None, batch):
+        batch = min(2 * batch, _ROOTS_PER_READ_MAX)
+        for root in [root for root in roots if str(root & SEQ_MAX) not in resolved]:
+            replies = index.query(thread_index.summarize, root)
+            for _, post in read_posts(tables, [root]):
+                if not post.deleted or (replies.count and selection.resolved is None):
+                    yield post, replies
+        before = roots[-1]
+
+
+def _meant_for(
+    selection: ForUser,
+    index: SearchIndex,
+    tables: apsw.Connection,
+    keys: Iterable[int],
+    legacy: LegacyMentions,
+    roots: dict[int, None],
+) -> Iterator[Post]:
+    """Yield the posts that are still meant for the user, and add the keys of their threads to ``roots``."""
+    following = {post_key(stream, root): after for stream, root, after in selection.following}
+    for key in keys:
+        for _, stored in read_posts(tables, [key]):
+            post = legacy.resolve(stored)
+            follows_after = following.get(index.query(thread_index.root_of, key)) if post.reply else None
+            if is_meant_for(selection.user, post, _replied_to(tables, key, post), follows_after):
+                if post.thread:
+                    roots[post_key(key >> SEQ_BITS, post.thread)] = None
+                yield post
+
+
+def _counts(tables: apsw.Connection, keys: dict[int, int]) -> PostCounts:
+    """Return these counts by channel and ``seq``, instead of by key."""
+    streams = {number: read_stream(tables, number) for number in {key >> SEQ_BITS for key in keys}}
+    counts = (
+        (stream.name, key & SEQ_MAX, count)
+        for key, count in keys.items()
+        if (stream := streams[key >> SEQ_BITS]) is not None
+    )
+    return PostCounts((), False, counts=tuple(counts))
+
+
+def _candidates(
+    find: Callable[[int, frozenset[int], int], list[tuple[int, int]]],
+    query: SearchQuery,
+    hidden: frozenset[int],
+) -> Iterator[int]:
+    """Yield the keys of the posts that may match a query, newest first.
+
+    :param find: returns one batch of clocks and keys, like :meth:`SearchIndex.find`.
+    """
+    before = CLOCK_MAX + 1 if query.before is None else min(query.before, CLOCK_MAX + 1)
+    while True:
+        candidates = find(before, hidden, query.limit + 1)
+        yield from (key for _, key in candidates)
+        if len(candidates) <= query.limit:
+            return
+        before = candidates[-1][0]
+
+
+def _parent_key(key: int, post: Post) -> int | None:
+    """Return the key of the post that a channel's post replies to, or None."""
+    return post_key(key >> SEQ_BITS, post.reply) if post.reply and post.kind is StreamKind.CHANNEL else None
+
+
+def _replied_to(tables: apsw.Connection, key: int, post: Post) -> str:
+    """Return the user whose post a channel's post replies to, or an empty string."""
+    parent_key = _parent_key(key, post)
+    parents = [] if parent_key is None else read_posts(tables, [parent_key])
+    return next((parent.user for _, parent in parents if not parent.by_webhook), "")

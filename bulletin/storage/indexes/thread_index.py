@@ -1,0 +1,139 @@
+"""The table of the search index that says which replies belong to which thread."""
+
+import json
+from collections.abc import Iterable, Iterator
+from contextlib import closing
+from typing import Any, Final, NamedTuple
+
+import apsw
+
+from bulletin.core.board.commands import AuthMethod
+from bulletin.core.board.model import Post
+from bulletin.core.board.reading.history import ThreadReplies
+from bulletin.core.store.records import SEQ_BITS, SEQ_MAX, post_key
+
+TABLES: Final = (
+    # `root` is the key of the thread's first post.
+    """CREATE TABLE replies (
+        key INTEGER PRIMARY KEY, root INTEGER, deleted INTEGER, clock INTEGER, author TEXT, authenticated INTEGER, badge INTEGER
+    )""",
+    "CREATE INDEX threads ON replies (root, key, deleted)",
+    # With these, deleted posts cost a query nothing.
+    "CREATE INDEX undeleted ON clocks (is_reply, key, deleted) WHERE NOT deleted",
+    "CREATE INDEX undeleted_replies ON replies (root, key, deleted) WHERE NOT deleted",
+)
+
+
+class Reply(NamedTuple):
+    """A reply in a channel.
+
+    :param ancestor: the key of its thread's root or, if the post doesn't store that, of the post that it replies to.
+    """
+
+    key: int
+    ancestor: int
+    deleted: bool
+    clock: int
+    author: str
+    authenticated: bool
+    badge: bool
+
+
+def reply_of(key: int, post: Post) -> Reply:
+    ancestor = post_key(key >> SEQ_BITS, post.thread or post.reply)
+    return Reply(
+        key,
+        ancestor,
+        post.deleted,
+        post.clock,
+        post.user,
+        post.auth is AuthMethod.TOKEN,
+        post.by_administrator,
+    )
+
+
+def put(connection: apsw.Connection, replies: Iterable[Reply]) -> None:
+    """Add or replace replies, each after its ancestors."""
+    connection.executemany(
+        """INSERT OR REPLACE INTO replies
+        VALUES (?1, coalesce((SELECT root FROM replies WHERE key = ?2), ?2), ?3, ?4, ?5, ?6, ?7)""",
+        replies,
+    )
+
+
+def remove(connection: apsw.Connection, first: int, last: int) -> None:
+    connection.execute("DELETE FROM replies WHERE key BETWEEN ? AND ?", (first, last))
+
+
+def root_of(connection: apsw.Connection, key: int) -> int:
+    """Return the key of the first post of a post's thread."""
+    root: Any = connection.execute("SELECT root FROM replies WHERE key = ?", (key,)).get
+    return int(root or key)
+
+
+def thread(
+    connection: apsw.Connection, key: int, after: int, before: int, backwards: bool, limit: int
+) -> list[int]:
+    """Return the keys in a range of the posts in a post's thread, oldest first unless ``backwards``."""
+    root = root_of(connection, key)
+    statement = "SELECT key FROM replies WHERE root = ? AND key > ? AND key < ? ORDER BY key"
+    statement += " DESC LIMIT ?" if backwards else " LIMIT ?"
+    rows: Any = connection.execute(statement, (root, after, before, limit)).fetchall()
+    return sorted([root] * (after < root < before) + [reply for (reply,) in rows], reverse=backwards)[:limit]
+
+
+def thread_sizes(
+    connection: apsw.Connection, after: int, before: int, up_to: int, limit: int
+) -> list[tuple[int, int]]:
+    """Return the root and the number of undeleted replies up to a key, for the newest threads in a range of keys."""
+    statement = """SELECT root, count(*) FROM replies INDEXED BY undeleted_replies
+        WHERE root > ? AND root < ? AND key <= ? AND NOT deleted GROUP BY root ORDER BY root DESC LIMIT ?"""
+    rows: Any = connection.execute(statement, (after, before, up_to, limit))
+    return list(rows)
+
+
+def roots(connection: apsw.Connection, after: int, before: int, with_deleted: bool, limit: int) -> list[int]:
+    """Return the keys in a range of the newest posts that are no replies; deleted ones only with replies."""
+    # One row with all keys: a row for each would take the GIL as often.
+    statement = """SELECT json_group_array(key) FROM (
+        SELECT key FROM clocks INDEXED BY undeleted WHERE key > ?1 AND key < ?2 AND NOT deleted
+            AND is_reply = 0
+        UNION SELECT root FROM replies INDEXED BY undeleted_replies
+            WHERE ?3 AND root > ?1 AND root < ?2 AND NOT deleted
+        ORDER BY 1 DESC LIMIT ?4)"""
+    keys: Any = connection.execute(statement, (after, before, with_deleted, limit)).get
+    return sorted(json.loads(keys), reverse=True)
+
+
+def roots_by_last_reply(connection: apsw.Connection, after: int, before: int, limit: int) -> list[int]:
+    """Return the roots above ``after`` of the threads whose last reply is below ``before``, latest first."""
+    statement = """SELECT root FROM clocks INDEXED BY undeleted CROSS JOIN replies AS last USING (key)
+        WHERE is_reply = 1 AND NOT clocks.deleted AND key > ?1 AND key < ?2 AND root > ?1 AND NOT EXISTS (
+            SELECT 1 FROM replies INDEXED BY undeleted_replies
+            WHERE root = last.root AND key > last.key AND NOT deleted)
+        ORDER BY key DESC LIMIT ?3"""
+    rows: Any = connection.execute(statement, (after, before, limit))
+    return [root for (root,) in rows]
+
+
+def summarize(connection: apsw.Connection, root: int) -> ThreadReplies:
+    statement = """SELECT author, count(*), max(key), max(authenticated), max(badge)
+        FROM replies INDEXED BY undeleted_replies
+        WHERE root = ? AND NOT deleted GROUP BY author ORDER BY min(key)"""
+    rows: Any = connection.execute(statement, (root,)).fetchall()
+    if not rows:
+        return ThreadReplies()
+    authors, counts, lasts, authenticated, badges = zip(*rows, strict=True)
+    proven = tuple(author for author, is_proven in zip(authors, authenticated, strict=True) if is_proven)
+    return ThreadReplies(sum(counts), max(lasts) & SEQ_MAX, authors, proven, any(badges))
+
+
+def replies_of_others(
+    connection: apsw.Connection, root: int, user: str, after: int, before_clock: int
+) -> Iterator[tuple[int, int]]:
+    """Yield the clocks and keys of a thread's undeleted replies above the key ``after``, newest first."""
+    statement = """SELECT clock, key FROM replies INDEXED BY undeleted_replies
+        WHERE root = ? AND key > ? AND clock < ? AND author != ? AND NOT deleted ORDER BY key DESC"""
+    rows: Any = connection.execute(statement, (root, after, before_clock, user))
+    with closing(rows):
+        yield from rows

@@ -1,0 +1,152 @@
+"""Finds a user's unread posts. It is the one definition of unread; clients only apply events to its result."""
+
+from bisect import bisect_right
+from collections import defaultdict
+from collections.abc import Iterator
+from itertools import islice
+from typing import Any, Final
+
+import apsw
+import attrs
+
+from bulletin.core.board.handlers.threads import THREAD_LIST
+from bulletin.core.board.model import Post, StreamKind
+from bulletin.core.board.reading.history import PageQuery, UnreadPage, UnreadPosts
+from bulletin.core.board.reading.selections import UnreadChannel, UnreadState
+from bulletin.core.board.reading.seq_ranges import gaps, range_of, union
+from bulletin.core.limits import CLOCK_MAX
+from bulletin.core.store.records import SEQ_BITS, SEQ_MAX, decode_post, post_key
+from bulletin.storage.indexes import recipient_index
+from bulletin.storage.indexes.search_index import SearchIndex
+from bulletin.storage.sql import uncounted
+from bulletin.storage.sql.history import read_page
+from bulletin.storage.sql.tables import read_posts
+
+LATEST_MAX: Final = 20
+"""The number of private conversations, and of groups, whose last post is returned."""
+
+SENDERS_MAX: Final = 1000
+MESSAGES_PER_SENDER_MAX: Final = 500
+MESSAGES_MAX: Final = 5000
+"""Beyond this many unread private messages, each further sender has only its last one counted."""
+
+_SENDERS: Final = """
+    WITH RECURSIVE senders(name) AS (
+        VALUES ('') UNION ALL
+        SELECT (SELECT min(sender) FROM conversations WHERE inbox = ?1 AND sender > name)
+        FROM senders WHERE name IS NOT NULL)
+    SELECT sender, clock, seq FROM senders CROSS JOIN conversations WHERE inbox = ?1 AND sender = name
+        AND clock = (SELECT max(clock) FROM conversations WHERE inbox = ?1 AND sender = name)
+    ORDER BY clock DESC LIMIT ?2"""
+_MESSAGES: Final = f"""
+    SELECT seq, ?1 << {SEQ_BITS} | seq IN changed FROM (
+        SELECT seq FROM conversations WHERE inbox = ?1 AND sender = ?2 AND clock < ?5
+        ORDER BY clock DESC LIMIT ?3)
+    WHERE seq > ?4"""
+_LAST_SENT: Final = "SELECT max(clock) FROM conversations WHERE inbox = ? AND sender = ?"
+
+
+def unread_state(
+    index: SearchIndex | None, tables: apsw.Connection, state: UnreadState, hidden: frozenset[int], limit: int
+) -> UnreadPage:
+    """Answer the query, with up to ``limit`` mentions. Posts that the index lacks count as ordinary ones."""
+    inbox = state.inboxes.get(state.mentions.user)
+    senders: Any = tables.execute(_SENDERS, (inbox, SENDERS_MAX)).fetchall()
+    conversations = *_private(tables, state, senders), *_channels(index, tables, state, hidden, limit)
+    latest = _latest(tables, state, {name: clock for name, clock, _ in senders})
+    return UnreadPage(tuple(latest), more=False, conversations=conversations)
+
+
+def _starting_position(tables: apsw.Connection, channel: UnreadChannel, joined: int) -> int:
+    """Search from the channel's end, so that the cost doesn't grow with the history before the user joined."""
+
+    def is_later(seq: int) -> bool:
+        key = post_key(channel.stream, seq)
+        body = tables.execute("SELECT body FROM posts WHERE key = ?", (key,)).get
+        return body is None or decode_post(StreamKind.CHANNEL, channel.name, key, body).position >= joined
+
+    low, high, step = channel.last, channel.last + 1, 1
+    while low > channel.floor and is_later(low):
+        low, high, step = max(channel.floor, low - step), low, 8 * step
+    return low + bisect_right(range(low + 1, high), False, key=is_later) - channel.backlog
+
+
+def _channels(
+    index: SearchIndex | None, tables: apsw.Connection, state: UnreadState, hidden: frozenset[int], limit: int
+) -> Iterator[UnreadPosts]:
+    read, first = {}, {}
+    for channel in state.channels:
+        seq = channel.position[1] if channel.position else _starting_position(tables, channel, state.joined)
+        read[channel.stream] = max(seq, channel.floor)
+        first[channel.stream] = min(max(seq, channel.floor, channel.listed), channel.last) + 1
+    skipped: defaultdict[int, list[int]] = defaultdict(list)
+    mentions: defaultdict[int, dict[int, int]] = defaultdict(dict)
+    if index is not None:
+        for key in _uncounted(index, state, first):
+            skipped[key >> SEQ_BITS].append(key & SEQ_MAX)
+        selection = attrs.evolve(state.mentions, positions=frozenset(read.items()))
+        for key, root in sorted(index.query(recipient_index.unread, selection, hidden, limit).items()):
+            mentions[key >> SEQ_BITS][key & SEQ_MAX] = root & SEQ_MAX
+    for channel in state.channels:
+        number, deleted = channel.stream, channel.bulk_deleted
+        # The index may not know of a bulk deletion yet.
+        for_user = {seq: root for seq, root in mentions[number].items() if not range_of(deleted, seq)}
+        runs = gaps(union(deleted, skipped[number]), first[number], channel.last)
+        ranges = union([(run[0], run[-1]) for run in runs], for_user)
+        yield UnreadPosts(channel.name, (channel.position or (0,))[0], read[number], ranges, for_user)
+
+
+def _uncounted(index: SearchIndex, state: UnreadState, first: dict[int, int]) -> list[int]:
+    # The fewer unread posts a channel has, the more each one matters.
+    ranges = [
+        (post_key(channel.stream, run[0]), post_key(channel.stream, run[-1]))
+        for channel in sorted(state.channels, key=lambda each: each.last - first[each.stream])
+        for run in gaps(channel.bulk_deleted, first[channel.stream], channel.last)
+    ]
+    threads = [
+        (post_key(number, root), post_key(number, first[number]), post_key(number, seq))
+        for number, root, seq in state.mentions.thread_positions
+        if root != THREAD_LIST and number in first and seq >= max(root, first[number])
+    ]
+    return [
+        *index.query(uncounted.own_or_deleted, state.mentions.user, ranges),
+        *index.query(uncounted.replies_in, threads),
+        *(root for root, _, _ in threads),
+    ]
+
+
+def _private(
+    tables: apsw.Connection, state: UnreadState, senders: list[tuple[str, int, int]]
+) -> Iterator[UnreadPosts]:
+    user, room = state.mentions.user, MESSAGES_MAX
+    deleted = state.bulk_deleted.get(user, ())
+    for name, last in (dict.fromkeys(state.partners, 0) | {name: seq for name, _, seq in senders}).items():
+        generation, read = state.partners.get(name, (0, 0))
+        seqs: set[int] = set()
+        if last > read and name != user:
+            inbox, limit = state.inboxes[user], min(last - read, MESSAGES_PER_SENDER_MAX, max(room, 1))
+            flood = range_of(deleted, last) or ()
+            starts = read_posts(tables, [post_key(inbox, seq) for seq in flood[:1]])
+            before = starts[0][1].clock if starts else CLOCK_MAX
+            rows: Any = tables.execute(_MESSAGES, (inbox, name, limit, read, before)).fetchall()
+            seqs = {seq for seq, _ in rows if not range_of(deleted, seq)}
+            changed = [post_key(inbox, seq) for seq, is_changed in rows if is_changed and seq in seqs]
+            seqs -= {post.seq for _, post in read_posts(tables, changed) if post.deleted}
+            room -= len(rows)
+        if seqs or name in state.partners:
+            yield UnreadPosts(name, generation, read, union((), seqs), {})
+
+
+def _latest(tables: apsw.Connection, state: UnreadState, clocks: dict[str, int]) -> Iterator[Post]:
+    """Yield the last post of recent conversations. ``clocks`` has that of each sender's last message."""
+    user = state.mentions.user
+    for name, inbox in state.inboxes.items():
+        sent: Any = tables.execute(_LAST_SENT, (inbox, user)).get
+        if sent:
+            clocks[name] = max(sent, clocks.get(name, 0))
+    for name in islice(sorted(clocks.keys() - {user}, key=clocks.__getitem__, reverse=True), LATEST_MAX):
+        query = PageQuery(StreamKind.INBOX, user, name, None, None, 1, skipped=state.bulk_deleted)
+        yield from read_page(tables, query, state.inboxes).posts
+    for group in state.groups[:LATEST_MAX]:
+        keys = [post_key(group.stream, run[-1]) for run in gaps(group.bulk_deleted, 1, group.last)[-1:]]
+        yield from (post for _, post in read_posts(tables, keys))

@@ -1,0 +1,1 @@
+"""Reads, copies and moves a server's data from another process."""

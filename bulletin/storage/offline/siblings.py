@@ -1,0 +1,23 @@
+"""Finds the board that the servers of one machine or data pool already belong to."""
+
+from collections.abc import Iterable
+from contextlib import suppress
+from pathlib import Path
+
+from bulletin.core.store.errors import StoreError
+from bulletin.i18n import UserError
+from bulletin.storage.offline.offline_errors import DAMAGED_SERVER_MESSAGE, report_damage, report_io_errors
+from bulletin.storage.offline.offline_reader import read_board_id
+
+
+def find_board_id(servers: Iterable[Path]) -> bytes | None:
+    """Return the cluster id in the first of these data directories that has one. This blocks."""
+    for server in servers:
+        # An empty server has none, and a damaged one reports that when it starts.
+        with (
+            suppress(UserError, StoreError),
+            report_io_errors(server),
+            report_damage(server, DAMAGED_SERVER_MESSAGE),
+        ):
+            return read_board_id(server)
+    return None

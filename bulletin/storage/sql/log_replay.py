@@ -1,0 +1,78 @@
+"""Loads the state machine from a server's database and applies log entries to it, for offline tools."""
+
+from collections.abc import Sequence
+
+import apsw
+import attrs
+
+from bulletin.core.board.model import StreamKind
+from bulletin.core.board.outcome import Outcome
+from bulletin.core.board.state_machine import StateMachine
+from bulletin.core.limits import DEDUP_WINDOW_OPERATIONS
+from bulletin.core.log.interface import Entry, EntryKind, decode_batch, position_of
+from bulletin.storage.sql.tables import read_applied_state, read_board, read_bootstrap_document, write_rows
+
+
+@attrs.frozen
+class PostSummary:
+    """Summarises a board's posts.
+
+    :param posts: the number of posts, including private messages.
+    :param last: when the last post was received, in seconds since the epoch, or 0 if there is none.
+    :param missing_files: describes each file that a copy of the board lacks in whole or in part.
+    :param may_be_incomplete: whether the copy is of a running server that no quorum confirmed to be current.
+    :param migrated_from: the storage format of the original, if it predates levels and the copy has another.
+    """
+
+    posts: int
+    last: float
+    missing_files: tuple[str, ...] = ()
+    may_be_incomplete: bool = False
+    migrated_from: int | None = attrs.field(default=None, eq=False)
+
+
+def summarise_posts(board: StateMachine) -> PostSummary:
+    """Return the total number of posts and private messages, and the time of the latest one."""
+    heads = [head for kind in (StreamKind.CHANNEL, StreamKind.INBOX) for head in board.heads(kind)]
+    return PostSummary(sum(head.seq for head in heads), max((head.received for head in heads), default=0.0))
+
+
+def load_state_machine(connection: apsw.Connection) -> StateMachine:
+    """Rebuild the state machine from a server's database, which must record the initial cluster members.
+
+    :raises RowDamaged: a row is damaged or missing.
+    """
+    document = read_bootstrap_document(connection)
+    assert document is not None
+    return StateMachine(
+        read_board(connection, document, read_applied_state(connection), DEDUP_WINDOW_OPERATIONS)
+    )
+
+
+def apply_entry(board: StateMachine, entry: Entry) -> list[Outcome]:
+    """Apply a log entry to the state machine.
+
+    :raises UnknownCommandError: an incompatible version wrote the entry.
+    """
+    outcomes = []
+    if entry.kind is EntryKind.OPERATIONS:
+        for offset, command in enumerate(decode_batch(entry.body), 1):
+            outcomes.append(board.apply(position_of(entry.index, offset), entry.term, command))
+    elif entry.kind is EntryKind.MEMBERSHIP:
+        board.store_membership(entry.body)
+    board.finish_entry(entry.index)
+    return outcomes
+
+
+def replay(connection: apsw.Connection, entries: Sequence[Entry]) -> StateMachine:
+    """Apply log entries to a server's database, and return the resulting state machine.
+
+    :param connection: a read-write connection to the tables.
+    :raises UnknownCommandError: an incompatible version wrote an entry.
+    :raises RowDamaged: a row is damaged or missing.
+    """
+    board = load_state_machine(connection)
+    for entry in entries:
+        applied = board.write_batch(apply_entry(board, entry))
+        write_rows(connection, [applied], entry.term, DEDUP_WINDOW_OPERATIONS)
+    return board

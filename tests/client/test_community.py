@@ -1,0 +1,87 @@
+"""Tests of the methods with which `Board` runs a group, against the real server logic."""
+
+from itertools import count
+from types import SimpleNamespace
+
+from twisted.trial.unittest import SynchronousTestCase
+
+from bulletin.client import About, Board, Code, LinkKind, MentionReport, Refusal, Refused, Unread
+from bulletin.core.board.access.links import StoredLink
+from bulletin.core.board.commands import token_id
+from bulletin.core.wire import replies, request_codec
+from tests.support.core_backed_board import BOARD_URL, CoreBoard
+
+SETUP_KEY = "s" * 22
+
+
+class DirectLink:
+    """Stands in for a `BoardConnection`: it encodes each request, and decodes the board's reply."""
+
+    def __init__(self, core):
+        self._core = core
+        self.reader = SimpleNamespace(skips_bulk_deleted=False)
+        ids = count()
+        self.caller = SimpleNamespace(token=None, next_id=lambda: f"id{next(ids)}")
+
+    async def ask(self, request, expected, id=None):  # noqa: A002 - as in BoardConnection
+        body = request_codec.write(request, clock=0, timestamp=1.0, id=id, token=self.caller.token)
+        result = replies.read(self._core.answer(body)).result
+        if isinstance(result, Refusal):
+            raise Refused(result, "")
+        assert isinstance(result, expected)
+        return result
+
+
+class GroupTests(SynchronousTestCase):
+    def test_script_sets_up_a_board_and_runs_a_class(self):
+        self.successResultOf(self.run_class(CoreBoard().with_page()))
+
+    async def run_class(self, core):
+        core.configure("link", StoredLink("setup", "", "", 1e12).pack(), token_id(SETUP_KEY))
+        ana, bia = Board(DirectLink(core), "ana"), Board(DirectLink(core), "bia")
+        await ana.set_up(SETUP_KEY, "segredo", board_name="Turma 5", policy="convite")
+        self.assertEqual(await bia.about(), About("Turma 5", "convite", has_administrator=True))
+
+        invitation = await ana.create_invitation()
+        self.assertEqual(invitation.address, f"{BOARD_URL}/#invite={invitation.key}")
+        await bia.login("esquecida", invite=invitation.key)
+        await ana.revoke_link(invitation.id)
+        reset = await ana.create_reset_link("bia")
+        self.assertEqual([link.id for link in await ana.links()], [reset.id])
+        self.assertIs((await bia.check_link(reset.key)).kind, LinkKind.RESET)
+        await bia.reset_password(reset.key, "nova")
+        await bia.set_display_name("Bia Lima")
+
+        await ana.publish("geral", "Prova, @Bia Lima")
+        await bia.publish("geral", "Quando?", reply=1)
+        await ana.pin("geral", 1)
+        self.assertEqual([post.seq for post in (await bia.pins("geral")).posts], [1])
+        self.assertEqual(await bia.reply_counts("geral"), {1: 1})
+        self.assertEqual([post.seq for post in (await bia.thread("geral", 2)).posts], [1, 2])
+        self.assertEqual([post.seq for post in (await ana.mentions()).posts], [2])
+        self.assertEqual(await bia.unread(), (Unread("geral", 2, (1,)),))
+        self.assertEqual((await bia.files("geral")).posts, ())
+        report = await bia.check_mentions("geral", "@ana @all @caio")
+        self.assertEqual(report, MentionReport(("ana",), (), ("caio",), all_denied=True))
+
+        await ana.set_announcements("geral")
+        refused = self.failureResultOf(bia.publish("geral", "oi"), Refused).value
+        self.assertIs(refused.refusal.code, Code.FORBIDDEN)
+        await ana.set_announcements("geral", enabled=False)
+        self.assertEqual((await bia.publish("geral", "oi")).seq, 3)
+
+        await ana.remove_user("bia")
+        self.assertEqual([person.is_removed for person in await ana.people()], [False, True])
+        refused = self.failureResultOf(bia.publish("geral", "oi"), Refused).value
+        self.assertIs(refused.refusal.code, Code.USER_REMOVED)
+        self.assertEqual((await ana.audit_log())[-1]["ajuste"], "banido")
+        await ana.restore_user("bia")
+        self.assertEqual([person.is_removed for person in await ana.people()], [False, False])
+
+    def test_people_are_listed_across_pages(self):
+        core = CoreBoard()
+        names = [f"{number:_<64}" for number in range(1100)]
+        calls = [core.send("login", user=name) for name in names]
+        core.until(lambda: len(core.leader.replica.board.users(None, 1 << 20)[0]) == len(calls))
+        people = self.successResultOf(Board(DirectLink(core)).people())
+        self.assertEqual(sorted(person.name for person in people), sorted(names))

@@ -1,0 +1,388 @@
+"""Checks every operation, kind of caller and channel state against docs/operating/security.md and docs/reference/protocol.md."""
+
+from collections.abc import Mapping
+from typing import Any, NamedTuple
+
+from twisted.trial.unittest import SynchronousTestCase
+
+from bulletin.core.board.commands import token_id
+from bulletin.core.board.settings import RULES
+from bulletin.core.wire.operations import OPERATIONS_BY_NAME
+from tests.core.server.case import AccountsTestCase
+from tests.core.server.push.test_push import KEYS, SERVICE, ScriptedGateway
+from tests.support.memory_cluster import MemoryCluster
+
+CHANNEL = "sala"
+TEXT, TITLE, TOPIC, FILE_NAME, LETTER = "cofre 4711", "Demissões", "Quem sai", "lista.txt", "só para você"
+FILE, KEY, OTHER_KEY = "f" * 32, "bib_" + "k" * 32, "bib_" + "o" * 32
+LINK_KEY = "l" * 22
+"""The key of a link that resets the password of a user who is not among the callers."""
+
+# The kinds of callers. Each kind is also the name of its user.
+
+STRANGER = {"stranger"}
+"""A user without a password."""
+ADMINISTRATOR = {"administrator"}
+"""An administrator who has no role in the channel."""
+OWNERS = {"owner"} | ADMINISTRATOR
+MODERATORS = {"moderator"} | OWNERS
+SILENCED = {"muted", "banned", "muted_everywhere"}
+"""Members who must not write."""
+MEMBERS = {"owner", "moderator", "member"} | SILENCED
+ACCOUNTS = MEMBERS | ADMINISTRATOR | {"outsider", "former_member"}
+PEOPLE = ACCOUNTS | STRANGER
+WEBHOOK, LEGACY = {"webhook"}, {"legacy_webhook"}
+"""Callers who use the key of the channel's webhook, or a member's token with the device ``webhook``."""
+IMPOSTORS = {"no_token", "made_up_token", "revoked_token"}
+"""Callers who claim the owner's name without a valid token."""
+REMOVED = {"removed"}
+"""A moderator and administrator who was removed from the board, and still sends their token."""
+CALLERS = REMOVED | PEOPLE | WEBHOOK | LEGACY | IMPOSTORS
+NOBODY: set[str] = set()
+
+STATES = {
+    "public": (),
+    "ownerless": ({"setting": "papel", "which": "owner", "channel": CHANNEL},),
+    "private": ({"setting": "privado", "value": True, "channel": CHANNEL},),
+    "archived": ({"setting": "arquivado", "value": True, "channel": CHANNEL},),
+    "announcements": ({"setting": "anuncios", "value": True, "channel": CHANNEL},),
+    "accounts": ({"setting": "politica", "value": "contas"},),
+    "invite": ({"setting": "politica", "value": "convite"},),
+}
+"""The settings that produce each state. "accounts" and "invite" are a public channel on a board with that policy."""
+STATES["private_archived"] = STATES["private"] + STATES["archived"]
+STATES["ownerless_archived"] = STATES["ownerless"] + STATES["archived"]
+STATES["deleted"] = (*STATES["private"], {"setting": "removido", "value": True, "channel": CHANNEL})
+
+Allowed = Mapping[str, set[str]]
+
+
+def allow(usually: set[str], **exceptions: set[str]) -> Allowed:
+    """Return the allowed callers for each state: ``usually``, unless the state has an exception."""
+    assert set(exceptions) <= set(STATES)
+    return dict.fromkeys(STATES, usually) | exceptions
+
+
+def in_channel(usually: set[str], **exceptions: set[str]) -> Allowed:
+    """Return the allowed callers for an operation that needs the channel to exist."""
+    return allow(usually, deleted=NOBODY, **exceptions)
+
+
+def writing(usually: set[str], **exceptions: set[str]) -> Allowed:
+    """Return the allowed callers for an operation that is refused in an archived channel."""
+    return in_channel(
+        usually, archived=NOBODY, private_archived=NOBODY, ownerless_archived=NOBODY, **exceptions
+    )
+
+
+def named(callers: set[str]) -> Allowed:
+    """Return the allowed callers for a write that does not involve the channel."""
+    return allow(callers, accounts=callers - STRANGER, invite=callers - STRANGER)
+
+
+ANONYMOUS = {"no_token"}
+"""A read without a token has a stranger's permissions, whatever name it claims."""
+READERS = PEOPLE | ANONYMOUS
+WRITERS = PEOPLE - SILENCED
+INSIDERS = (MEMBERS | ADMINISTRATOR) - SILENCED
+
+LIST = allow(READERS, invite=ACCOUNTS)
+READ = in_channel(READERS, private=MEMBERS, private_archived=MEMBERS, invite=ACCOUNTS)
+WRITE = writing(WRITERS, private=INSIDERS, accounts=WRITERS - STRANGER, invite=WRITERS - STRANGER)
+POST = WRITE | {"announcements": MODERATORS}
+HOOK = writing(
+    WRITERS - STRANGER | WEBHOOK | LEGACY,
+    private=INSIDERS | WEBHOOK | LEGACY,
+    announcements=MODERATORS | WEBHOOK,
+)
+PIN = writing(MODERATORS, ownerless=WRITERS)
+ANYBODY = allow(READERS)
+OWN = in_channel(OWNERS, ownerless=ADMINISTRATOR, ownerless_archived=ADMINISTRATOR)
+MODERATE = in_channel(MODERATORS, ownerless=MODERATORS - {"owner"}, ownerless_archived=MODERATORS - {"owner"})
+ADMINISTER = allow(ADMINISTRATOR)
+
+
+class Row(NamedTuple):
+    """A request, and the callers for whom it must succeed.
+
+    :param fields: the request's fields. ``...`` stands for a value that depends on the caller: see
+        `PermissionTests.own`.
+    :param shows: a text that the reply must contain to count as a success.
+    """
+
+    operation: str
+    fields: dict[str, Any]
+    allowed: Allowed
+    shows: str = ""
+
+
+def setting(name: str, value: object, allowed: Allowed, **fields: object) -> Row:
+    return Row("set", {"setting": name, "value": value, **fields}, allowed)
+
+
+HERE = {"channel": CHANNEL}
+TABLE = (
+    *(
+        row
+        for level in ({"leitura": "local"}, {"leitura": "linearizavel"})
+        for row in (
+            Row("history", HERE | level, READ, TEXT),
+            Row("history", {"user": "member"} | level, allow({"member"}), LETTER),
+            Row("history", {"user": "member", "with": "owner"} | level, allow({"member", "owner"}), LETTER),
+            Row("search", {"text": "cofre"} | HERE | level, READ, TEXT),
+            Row("search", {"text": "cofre"} | level, READ, TEXT),
+            Row("search", {"text": "lista"} | level, READ, FILE_NAME),
+            Row("search", {"text": "você"} | level, allow({"member", "owner"}), LETTER),
+            Row("download", {"file": FILE} | level, READ, FILE_NAME),
+            Row("settings", HERE | level, READ, TOPIC),
+            Row("channels", level, READ, TITLE),
+        )
+    ),
+    Row("search", {"text": f"in:{CHANNEL} from:bystander"}, READ, TEXT),
+    Row("pins", HERE, READ, TEXT),
+    Row("files", HERE, READ, FILE_NAME),
+    Row("thread", {"seq": 1} | HERE, READ, TEXT),
+    Row("reply_counts", HERE, READ),
+    Row("threads", HERE, READ, TEXT),
+    Row("check_mentions", {"text": "@owner"} | HERE, READ),
+    Row("mentions", {}, {state: callers - ANONYMOUS for state, callers in READ.items()}, TEXT),
+    Row("unread", {}, {state: callers - ANONYMOUS for state, callers in READ.items()}, CHANNEL),
+    Row("mentions", {"user": "member"}, allow({"member"})),
+    Row("unread", {"user": "member"}, allow({"member"})),
+    Row("people", {}, LIST),
+    Row("changes", {}, {state: callers - ANONYMOUS for state, callers in LIST.items()}),
+    Row("changes", {"user": "owner"}, allow({"owner"})),
+    Row("updates", {}, {state: callers - ANONYMOUS for state, callers in LIST.items()}),
+    Row("updates", {"cursor": ...}, {state: callers - ANONYMOUS for state, callers in READ.items()}, TEXT),
+    Row("updates", {"cursor": ...}, allow({"member"}), LETTER),
+    Row("add_bot", {"name": "meu_robo", "key": "bib_" + "m" * 32}, allow(ACCOUNTS - {"muted_everywhere"})),
+    Row("bots", {}, allow(OWNERS), "ajudante"),
+    Row("revoke_bot", {"name": "ajudante"}, allow(OWNERS)),
+    setting("robos_reservados", True, ADMINISTER),
+    Row("busiest", {}, ADMINISTER),
+    Row("check_webhook", {"key": KEY} | HERE, in_channel(READERS)),
+    setting("limite_ritmo", True, ADMINISTER),
+    setting("sem_limite", True, ADMINISTER, which="bystander"),
+    Row("about", {}, ANYBODY),
+    Row("check_link", {"key": LINK_KEY}, ANYBODY),
+    Row("links", {}, ADMINISTER, token_id(LINK_KEY)),
+    Row("create_link", {"kind": "invite", "key": "i" * 22}, ADMINISTER),
+    Row("create_link", {"kind": "reset", "key": "r" * 22, "which": "bystander"}, ADMINISTER),
+    Row("create_link", {"kind": "setup", "key": "s" * 22}, allow(NOBODY)),
+    Row(
+        "setup",
+        {"key": LINK_KEY, "password": "segredo", "board_name": "Meu", "policy": "aberto"},
+        allow(NOBODY),
+    ),
+    Row("reset_password", {"key": LINK_KEY, "password": "nova"}, allow(NOBODY)),
+    Row("revoke_link", {"link": token_id(LINK_KEY)}, ADMINISTER),
+    Row("import_user", {"source": "s", "verifier": "01"}, allow(NOBODY)),
+    Row("import_channel", {"channel": "antiga", "source": "s", "total": 1}, allow(NOBODY)),
+    Row("import_post", {"source": "s", "number": 1, "message": "oi"} | HERE, allow(NOBODY)),
+    *(Row(name, {"which": "member"}, allow(NOBODY)) for name in ("user_posts", "audit_export", "erase_user")),
+    Row("left_posts", {}, allow(ACCOUNTS)),
+    Row("imports", {"source": "s"}, allow(NOBODY)),
+    Row("push_key", {}, allow(CALLERS - LEGACY)),
+    Row("subscribe_push", {"subscription": {"endpoint": f"{SERVICE}/phone", "keys": KEYS}}, allow(ACCOUNTS)),
+    Row("test_push", {}, allow(ACCOUNTS)),
+    Row("pin", {"seq": 1} | HERE, PIN),
+    Row("pin", {"seq": 1, "remove": True} | HERE, PIN),
+    Row("resolve", {"seq": 1} | HERE, writing(MODERATORS, ownerless=MODERATORS - {"owner"})),
+    Row("resolve", {"seq": ...} | HERE, WRITE),
+    Row(
+        "follow",
+        {"seq": 1} | HERE,
+        {state: callers & named(PEOPLE)[state] for state, callers in READ.items()},
+    ),
+    Row(
+        "mark_thread",
+        {"thread": 1, "seq": 1} | HERE,
+        {state: callers & ACCOUNTS for state, callers in READ.items()},
+    ),
+    Row("poll", {"question": "Quando?", "options": ["hoje", "nunca"]} | HERE, POST),
+    Row("vote", {"seq": 2, "options": [1]} | HERE, WRITE),
+    Row("group", {"members": ["bystander", "legacy_webhook"]}, allow(ACCOUNTS - {"muted_everywhere"})),
+    Row("delete_recent", {"which": "nobody"}, ADMINISTER),
+    Row("users", {}, LIST),
+    Row("channels", {}, LIST),
+    Row("settings", {}, LIST),
+    Row("settings", {"log": True}, ADMINISTER),
+    Row("webhooks", HERE, in_channel(OWNERS, ownerless=READERS, ownerless_archived=READERS), token_id(KEY)),
+    Row("webhooks", {}, ADMINISTER, "legacy_webhook"),
+    Row("login", {}, named(PEOPLE)),
+    Row("present", {}, named(PEOPLE)),
+    Row("channel", {"channel": "outra"}, named(PEOPLE - {"muted_everywhere"})),
+    Row("message", {"to": "bystander", "message": "oi"}, named(PEOPLE - {"muted_everywhere"})),
+    Row("upload", {"file": "e" * 32, "size": 0, "part": 1}, named(PEOPLE - {"muted_everywhere"})),
+    Row("cancel_upload", {"file": "e" * 32}, named(PEOPLE)),
+    Row("cancel_upload", {"file": FILE}, allow(NOBODY) | {"deleted": PEOPLE}),
+    Row("publish", {"message": "oi"} | HERE, POST),
+    Row("hook", {"message": "oi"} | HERE, HOOK),
+    Row("hook", {"message": "oi", "channel": "geral"}, allow(ACCOUNTS - {"muted_everywhere"} | LEGACY)),
+    Row("react", {"seq": 1, "emoji": "👍"} | HERE, WRITE),
+    Row("edit", {"seq": ..., "message": "oi", "secret": "s"} | HERE, POST),
+    Row("edit", {"seq": 1, "message": "oi", "secret": "s"} | HERE, allow(NOBODY)),
+    Row("delete", {"seq": ..., "secret": "s"} | HERE, in_channel(PEOPLE, accounts=ACCOUNTS, invite=ACCOUNTS)),
+    Row("delete", {"seq": 1} | HERE, writing(MODERATORS, ownerless=MODERATORS - {"owner"})),
+    Row(
+        "create_webhook",
+        {"name": "novo", "key": "bib_" + "n" * 32} | HERE,
+        writing(OWNERS, ownerless=WRITERS),
+    ),
+    Row(
+        "revoke_webhook",
+        {"webhook": token_id(OTHER_KEY)} | HERE,
+        in_channel(OWNERS, ownerless=WRITERS, ownerless_archived=WRITERS),
+    ),
+    Row("revoke_webhook", {"webhook": ...}, ADMINISTER),
+    setting("topico", "outro", MODERATE | {"ownerless": WRITERS}, **HERE),
+    setting("silenciado", 1, MODERATE, which="bystander", **HERE),
+    setting("papel", "membro", OWN, which="bystander", **HERE),
+    setting("titulo", "Outro", OWN, **HERE),
+    setting("mencao_todos", True, OWN, **HERE),
+    setting("guardar_dias", 30, OWN, **HERE),
+    setting("guardar_posts", 1000, OWN, **HERE),
+    setting("lido", 1, allow(ACCOUNTS), which=CHANNEL),
+    setting("avisos", "nada", named(PEOPLE), which="geral"),
+    setting("apelido", "Outra Pessoa", named(PEOPLE - {"muted_everywhere"})),
+    setting("apelido", None, ADMINISTER, which="bystander"),
+    setting("nome", "Turma 5", ADMINISTER),
+    setting("ficha", None, allow(ACCOUNTS), which="0" * 32),
+    setting("silenciado", 1, ADMINISTER, which="bystander"),
+    setting("administrador", True, ADMINISTER, which="bystander"),
+    setting("senha", None, ADMINISTER, which="bystander"),
+    setting("pagina", "https://board.example.org", ADMINISTER),
+    setting("convite", "código", ADMINISTER),
+    *(setting(limit, 1 << 30, ADMINISTER) for limit in ("arquivo_max", "espaco_conta", "espaco_aberto")),
+    *(setting(share, 1 << 30, ADMINISTER) for share in ("cota_canais", "cota_itens", "cota_usuarios")),
+    # These change the state, so they are last.
+    setting("banido", True, ADMINISTER, which="bystander"),
+    setting("fios", True, OWN, **HERE),
+    setting("anuncios", True, OWN, **HERE),
+    setting("privado", True, OWN, **HERE),
+    setting("arquivado", True, OWN, **HERE),
+    setting("removido", True, OWN, **HERE),
+    setting("criar_canais", "todos", ADMINISTER),
+    setting("politica", "contas", ADMINISTER),
+)
+
+REFUSALS = {
+    "nao_autorizado",
+    "sem_permissao",
+    "silenciado",
+    "canal_inexistente",
+    "arquivo_inexistente",
+    "usuario_removido",
+    "link_invalido",
+}
+
+
+class TableTests(SynchronousTestCase):
+    def test_permission_table_covers_every_operation(self):
+        operations = {operation.names[1] for operation in OPERATIONS_BY_NAME.values()}
+        self.assertEqual({row.operation for row in TABLE}, operations)
+
+    def test_permission_table_covers_every_setting(self):
+        settings = {name for name, rule in RULES.items() if rule.is_settable}
+        self.assertEqual({row.fields["setting"] for row in TABLE if row.operation == "set"}, settings)
+
+
+class PermissionTests(AccountsTestCase):
+    """Checks the whole table, in one generated test for each caller and state."""
+
+    def setUp(self):
+        self.cluster = MemoryCluster(7, size=1)
+        self.cluster.push_gateway = ScriptedGateway(self.cluster)
+        self.cluster.form()
+
+    def prepare(self, caller, state):
+        """Fill the board, and return the caller's credentials."""
+        tokens = {
+            user: self.token(user)
+            for user in sorted({"owner", "member", "bystander"} | {caller} & (ACCOUNTS | REMOVED))
+        }
+        tokens["legacy_webhook"] = self.token("legacy_webhook", device="webhook")
+        self.spare_legacy_token = self.token("legacy_webhook", device="webhook")
+        owner, bystander = ({"user": user, "token": tokens[user]} for user in ("owner", "bystander"))
+        self.cursor = self.done("updates", **owner)["cursor"]
+        self.done("add_bot", name="ajudante", key="bib_" + "a" * 32, **owner)
+        self.done("channel", channel="geral")
+        self.done("channel", **HERE, **owner)
+        self.done("upload", file=FILE, size=0, part=1, **bystander)
+        attached = [{"id": FILE, "name": FILE_NAME}]
+        if caller in STRANGER:
+            self.done("login", user=caller)  # only a registered name can be mentioned
+        self.done("publish", message=f"{TEXT} @{caller}", files=attached, **HERE, **bystander)
+        self.done("poll", question="Quando?", options=["hoje", "nunca"], **HERE, **bystander)
+        self.done("pin", seq=1, **HERE, **owner)
+        self.done("login", user="forgetful")
+        self.administer("create_link", kind="reset", key=LINK_KEY, which="forgetful")
+        self.done("message", to="member", message=LETTER, **owner)
+        for key in (KEY, OTHER_KEY):
+            self.done("create_webhook", name="webhook", key=key, **HERE, **owner)
+
+        if caller in IMPOSTORS:
+            token = {"no_token": None, "made_up_token": "bib_made_up", "revoked_token": self.token("owner")}[
+                caller
+            ]
+            self.done("set", setting="ficha", which=token_id(token or ""), **owner)
+            credentials, author = {"user": "owner", "token": token}, owner
+        else:
+            credentials = author = {"user": caller, "token": (tokens | {"webhook": KEY}).get(caller)}
+        operation = "hook" if caller in WEBHOOK | LEGACY else "publish"
+        self.own_seq = self.done(operation, message="meu", secret="s", **HERE, **author)["seq"]
+        self.done("history", **HERE)  # The tables now have the posts, but will lag behind the settings.
+
+        member = {"setting": "papel", "which": caller, "value": "membro"} | HERE
+        mute = {"setting": "silenciado", "which": caller, "value": 3600}
+        own_settings = {
+            "member": [member],
+            "legacy_webhook": [member],
+            "former_member": [member, member | {"value": None}],
+            "moderator": [member | {"value": "moderador"}],
+            "muted": [member, mute | HERE],
+            "banned": [member, mute | HERE | {"value": 1e10}],
+            "muted_everywhere": [member, mute],
+            "administrator": [{"setting": "administrador", "which": caller, "value": True}],
+            "removed": [
+                member | {"value": "moderador"},
+                {"setting": "administrador", "which": caller, "value": True},
+                {"setting": "banido", "which": caller, "value": True},
+            ],
+        }
+        texts = {"setting": "titulo", "value": TITLE} | HERE, {"setting": "topico", "value": TOPIC} | HERE
+        for fields in (*texts, *own_settings.get(caller, ()), *STATES[state]):
+            self.assertEqual(self.administer("set", **fields)["status"], "sucesso")
+        return credentials
+
+    def own(self, field):
+        """Return the ``seq`` of the caller's own post, the first cursor, or the id of a spare legacy token."""
+        return {"seq": self.own_seq, "cursor": self.cursor, "webhook": token_id(self.spare_legacy_token)}[
+            field
+        ]
+
+    def check(self, caller, state):
+        credentials, wrong = self.prepare(caller, state), []
+        for row in TABLE:
+            fields = {name: self.own(name) if value is ... else value for name, value in row.fields.items()}
+            answer = self.ask(row.operation, **credentials | fields)
+            succeeded = "erro" not in answer and row.shows in str(answer)
+            is_other_error = "erro" in answer and answer["erro"] not in REFUSALS
+            if succeeded != (caller in row.allowed[state]) or is_other_error:
+                wrong.append((row.operation, row.fields, answer.get("erro", "success")))
+            if caller not in READ[state] and row.fields != {"log": True}:
+                wrong += [
+                    (row.operation, "shows", text)
+                    for text in (TEXT, TITLE, TOPIC, FILE_NAME)
+                    if text in str(answer)
+                ]
+        self.assertEqual(wrong, [])
+
+
+for _caller in sorted(CALLERS):
+    for _state in STATES:
+        setattr(
+            PermissionTests,
+            f"test_permissions_of_{_caller}_in_state_{_state}_match_the_table",
+            lambda self, caller=_caller, state=_state: self.check(caller, state),
+        )

@@ -1,0 +1,79 @@
+"""Tests of the commands that import posts, and of what makes such posts history rather than news."""
+
+from tests.core.server.push.test_push import PushCase
+
+HERE = {"channel": "turma", "source": "s"}
+
+
+class ImportTests(PushCase):
+    def setUp(self):
+        super().setUp()
+        self.administer("import_channel", total=3, **HERE)
+
+    def import_post(self, number, text="oi", **fields):
+        return self.administer(
+            "import_post", **{"user": "bia", "number": number, "message": text} | HERE | fields
+        )
+
+    def test_imported_posts_notify_nobody_and_are_never_unread(self):
+        self.done("set", setting="avisos", which="turma", value="tudo", **self.ana)
+        self.import_post(1, user="ana")
+        self.import_post(2, "@ana @all")
+        self.import_post(3, reply=1)
+        later = {"user": "caio", "token": self.token("caio")}
+        self.assertEqual(self.notifications(), [])
+        for login in (self.ana, later):
+            self.assertEqual(self.done("mentions", **login)["messages"], [])
+            self.assertEqual(self.done("unread", **login)["channels"], [])
+            self.assertEqual(self.done("settings", **login)["settings"]["importados"], {"turma": 3})
+        self.assertTrue(self.done("search", text="all")["messages"][0]["imported"])
+
+        self.post("uma resposta", channel="turma", reply=1)
+        self.assertEqual(len(self.notifications()), 1)
+        self.assertEqual([each["mentions"] for each in self.done("unread", **self.ana)["channels"]], [[4]])
+
+    def test_change_feed_reports_only_the_finished_channel(self):
+        cursor = self.done("changes", **self.ana)["cursor"]
+        for number in (1, 2, 3):
+            self.import_post(number, reactions={"👍": ["ana"]})
+        (delivery,) = self.done("changes", cursor=cursor, **self.ana)["deliveries"]
+        (event,) = delivery["events"]
+        self.assertEqual((event["event"], event["seq"], event["importado_ate"]), ("channel", 3, 3))
+
+    def test_administrators_imported_post_has_no_mark_of_authority(self):
+        self.done("login", user="caio")
+        self.administer("set", setting="administrador", which="bia", value=True)
+        self.import_post(1, "@all")
+        self.import_post(2, "@all", user="caio")
+        administrators, ordinary = self.done("history", channel="turma")["messages"]
+        self.assertEqual(administrators.keys(), ordinary.keys())
+        self.assertEqual(administrators.keys() & {"administrador", "todos"}, set())
+
+    def test_repeated_number_changes_nothing_and_a_gap_is_refused(self):
+        self.import_post(1, "um")
+        self.assertNotIn("erro", self.import_post(1, "de novo"))
+        self.assertEqual(self.import_post(3)["erro"], "mensagem_inexistente")
+        self.assertEqual(self.import_post(2, source="other")["erro"], "canal_inexistente")
+        for server in self.cluster.alive:
+            server.kill()
+        self.cluster.form()
+        self.import_post(2, "dois")
+        self.import_post(3, "três")
+        self.assertIn("erro", self.import_post(4))
+        self.assertEqual(self.texts(channel="turma"), ["um", "dois", "três"])
+
+    def test_import_takes_over_no_existing_name(self):
+        self.assertEqual(
+            self.administer("import_channel", channel="geral", source="s", total=1)["erro"], "nome_em_uso"
+        )
+        self.assertEqual(
+            self.administer("import_user", user="ana", source="s", verifier="01")["erro"], "nome_em_uso"
+        )
+        self.assertEqual(self.import_post(1, channel="geral")["erro"], "canal_inexistente")
+        self.token("ana")
+
+    def test_not_even_an_administrator_can_import_over_the_network(self):
+        self.administer("set", setting="administrador", which="bia", value=True)
+        self.refused("sem_permissao", "import_post", number=1, message="oi", **HERE, **self.bia)
+        self.post("oi", imported=True, importada=True)
+        self.assertNotIn("imported", self.done("history", channel="geral")["messages"][0])

@@ -1,0 +1,311 @@
+"""Tests of threaded channels, and of following, resolving and reading threads."""
+
+from bulletin.core.board.commands import NO_FINDINGS
+from bulletin.core.board.handlers import threads
+from bulletin.core.server import requests
+from bulletin.core.server.writing import post_inspection
+from bulletin.simulation.store import SimulatedStore
+from bulletin.storage.indexes import thread_index
+from tests.core.server.push.test_push import PushCase
+from tests.core.server.set_up_case import SetUpBoardTestCase
+
+
+class ThreadCase(SetUpBoardTestCase):
+    def setUp(self):
+        super().setUp()
+        self.dora = {"user": "dora", "token": self.token("dora")}
+
+    def threads(self, **fields):
+        return self.done("threads", **self.bia, channel="geral", **fields)
+
+    def unread(self, who):
+        return [(one["unread"], one["mentions"]) for one in self.done("unread", **who)["channels"]]
+
+    def read(self, who, root, seq, **fields):
+        self.done("mark_thread", **who, channel="geral", thread=root, seq=seq, **fields)
+
+    def settings(self, who, **fields):
+        return self.done("settings", **who, **fields)["settings"]
+
+    def restart(self):
+        for server in self.cluster.alive:
+            server.kill()
+        self.cluster.form()
+
+
+class KindTests(ThreadCase):
+    def kinds(self):
+        shown = self.settings(self.bia)
+        return shown["anuncios"], shown["fios"]
+
+    def test_channel_has_one_kind(self):
+        self.change(self.ana, "anuncios", True, channel="geral")
+        self.change(self.ana, "fios", None, channel="geral")
+        self.assertEqual(self.kinds(), (["geral"], []))
+        self.change(self.ana, "fios", True, channel="geral")
+        self.assertEqual(self.kinds(), ([], ["geral"]))
+        self.change(self.ana, "anuncios", True, channel="geral")
+        self.done("channel", **self.bia, channel="duvidas", threads=True)
+        self.assertEqual(self.kinds(), (["geral"], ["duvidas"]))
+        self.refused(
+            "campo_invalido", "channel", **self.ana, channel="ambos", threads=True, announcements=True
+        )
+
+    def test_owner_lets_everybody_mention_everyone(self):
+        self.say(self.bia, "@all antes")
+        self.change(self.ana, "mencao_todos", True, channel="geral")
+        self.say(self.bia, "@all depois")
+        self.assertEqual(self.listed("mentions", self.dora), ["@all depois"])
+
+
+class ListTests(ThreadCase):
+    def test_list_summarizes_direct_and_indirect_replies(self):
+        first, second = self.say(self.bia, "primeira"), self.say(self.dora, "segunda")
+        answer = self.say(self.caio, "resposta", reply=first)
+        last = self.say(self.ana, "réplica", reply=answer)
+        self.say(self.bia, "eu também", reply=second)
+        self.done("delete", **self.ana, channel="geral", seq=self.say(self.ana, "engano", reply=second))
+        page = self.threads()
+        self.assertEqual([post["message"] for post in page["messages"]], ["segunda", "primeira"])
+        self.assertEqual(
+            [
+                (one["seq"], one["replies"], one["last"], one["participants"], one["answered"])
+                for one in page["threads"]
+            ],
+            [(second, 1, last + 1, ["bia"], False), (first, 2, last, ["caio", "ana"], True)],
+        )
+        self.assertEqual([post.get("thread") for post in self.page()[:4]], [None, None, first, first])
+
+    def test_moderator_answers_only_with_a_login(self):
+        root = self.say(self.bia, "?")
+        self.say(self.caio, "sem senha", reply=root)
+        caio = {"user": "caio", "token": self.token("caio")}
+        self.change(self.ana, "papel", "moderador", channel="geral", which="caio")
+        self.assertFalse(self.threads()["threads"][0]["answered"])
+        self.say(caio, "com senha", reply=root)
+        self.assertTrue(self.threads()["threads"][0]["answered"])
+
+    def test_pages_of_open_threads_skip_resolved_and_deleted_ones(self):
+        roots = [self.say(self.bia, f"pergunta {number}") for number in range(6)]
+        reply = self.say(self.dora, "resposta", reply=roots[4])
+        self.say(self.dora, "fica", reply=roots[3])
+        self.refused("sem_permissao", "resolve", **self.dora, channel="geral", seq=reply)
+        self.assertEqual(self.done("resolve", **self.bia, channel="geral", seq=reply)["seq"], roots[4])
+        for seq in roots[:2]:
+            self.done("resolve", **self.ana, channel="geral", seq=seq)
+        self.done("resolve", **self.bia, channel="geral", seq=roots[0], remove=True)
+        for seq in roots[2:4]:
+            self.done("delete", **self.bia, channel="geral", seq=seq)
+        self.restart()
+        page = self.threads(open=True, limit=1)
+        rest = self.threads(open=True, before=page["messages"][-1]["seq"])
+        self.assertEqual(
+            [(one["more"], [post["seq"] for post in one["messages"]]) for one in (page, rest)],
+            [(True, [6]), (False, [1])],
+        )
+        listed = [(post["seq"], post.get("resolved")) for post in self.threads()["messages"]]
+        self.assertEqual(listed, [(6, None), (5, True), (4, None), (2, True), (1, None)])
+
+    def test_deleted_threads_are_skipped_without_reading_them(self):
+        self.say(self.dora, "pergunta")
+        for _ in range(20):
+            self.say(self.bia, "spam")
+        self.done("delete_recent", **self.ana, which="bia")
+        summarized, summarize = [], thread_index.summarize
+        self.patch(thread_index, "summarize", lambda *args: summarized.append(args) or summarize(*args))
+        self.assertEqual(([one["seq"] for one in self.threads()["threads"]], len(summarized)), ([1], 1))
+
+    def test_query_is_not_repeated_because_of_what_others_change_meanwhile(self):
+        roots = [self.say(self.bia, "pergunta") for _ in range(2)]
+        held, search = [], SimulatedStore.search
+        self.patch(SimulatedStore, "search", lambda store, query, done: held.append((store, query, done)))
+        for query, change in (
+            (("threads", {"channel": "geral", "open": True}), ("resolve", {"seq": roots[0]})),
+            (("unread", {}), ("publish", {"message": "oi", "reply": roots[1]})),
+            (("search", {"text": "pergunta"}), ("set", {"setting": "privado", "value": True})),
+        ):
+            call = self.cluster.send(query[0], **self.bia, **query[1])
+            self.cluster.until(lambda: held)
+            self.done(change[0], **self.ana, channel="geral", **change[1])
+            self.cluster.run(0.4)
+            search(*held.pop())
+            self.cluster.run(0.05)
+            self.assertEqual((call.answered_at is not None, held), (True, []))
+        self.assertEqual(call.data["messages"], [])
+
+
+class UnstoredThreadTests(ThreadCase):
+    """Tests of replies that don't store their thread, as imported and old ones."""
+
+    def chain(self, parent, *replies):
+        async def no_findings(*_):
+            return NO_FINDINGS
+
+        patch = self.patch(requests, "inspect_reply", no_findings)
+        for who, message in replies:
+            parent = self.say(who, message, reply=parent)
+        patch.restore()
+        return parent
+
+    def test_new_reply_finds_its_thread(self):
+        root = self.say(self.bia, "antiga")
+        self.say(self.ana, "nova", reply=self.chain(root, (self.caio, "primeira"), (self.dora, "segunda")))
+        self.assertEqual([post.get("thread") for post in self.page()], [None, None, None, root])
+        self.assertEqual(self.listed("mentions", self.bia), ["nova", "primeira"])
+
+    def test_long_chain_costs_no_round_trip_for_each_post(self):
+        last = self.chain(self.say(self.bia, "antiga"), *[(self.dora, "resposta")] * 20)
+        log, barriers = type(self.cluster.leader.replica.log), []
+        self.patch(log, "barrier", lambda *args, ask=log.barrier: barriers.append(args) or ask(*args))
+        self.say(self.ana, "nova", reply=last)
+        self.assertEqual((self.page()[-1]["thread"], len(barriers) <= 2), (1, True))
+
+    def test_mentions_agree_with_the_unread_count(self):
+        root = self.say(self.bia, "pergunta")
+        self.chain(self.say(self.dora, "um", reply=root), (self.ana, "dois"))
+        self.assertEqual(
+            (self.listed("mentions", self.bia), self.unread(self.bia)), (["dois", "um"], [(3, [2, 3])])
+        )
+
+    def test_reply_is_not_mistaken_for_a_first_post_that_is_out_of_reach(self):
+        self.patch(post_inspection, "ANCESTORS_MAX", 2)
+        last = self.chain(self.say(self.bia, "antiga"), *[(self.dora, "resposta")] * 4)
+        for service in ("resolve", "follow"):
+            self.refused("mensagem_inexistente", service, **self.dora, channel="geral", seq=last)
+
+
+class FollowTests(ThreadCase):
+    def test_everybody_who_wrote_hears_of_later_replies_until_they_stop(self):
+        root = self.say(self.bia, "pergunta")
+        first = self.say(self.caio, "um", reply=root)
+        second = self.say(self.dora, "dois", reply=first)
+        self.say(self.ana, "três", reply=second)
+        heard = [self.listed("mentions", who) for who in (self.bia, self.caio, self.dora, self.ana)]
+        self.assertEqual(heard, [["três", "dois", "um"], ["três", "dois"], ["três"], []])
+        self.assertEqual(
+            self.done("follow", **self.bia, channel="geral", seq=second, remove=True)["seq"], root
+        )
+        self.say(self.ana, "quatro", reply=root)
+        mention = self.say(self.ana, "@bia cinco", reply=root)
+        self.restart()
+        self.assertEqual(self.listed("mentions", self.bia), ["@bia cinco"])
+        self.assertEqual(self.unread(self.bia), [(6, [mention])])
+        self.assertEqual(self.unread(self.dora), [(6, [4, 5, 6])])
+        self.say(self.bia, "voltei", reply=root)
+        self.say(self.dora, "seis", reply=second)
+        self.assertEqual(self.listed("mentions", self.bia)[0], "seis")
+
+    def test_reader_follows_without_writing_and_only_while_they_may_read(self):
+        self.private_channel("sala", "bia", "dora")
+        root = self.say(self.dora, "pergunta", "sala")
+        self.done("follow", **self.bia, channel="sala", seq=root)
+        self.change(self.dora, "papel", None, channel="sala", which="dora")
+        self.say(self.ana, "resposta", "sala", reply=root)
+        self.assertEqual(
+            (self.listed("mentions", self.bia), self.settings(self.dora)["seguindo"]), (["resposta"], {})
+        )
+        self.change(self.ana, "papel", None, channel="sala", which="bia")
+        self.assertEqual((self.listed("mentions", self.bia), self.unread(self.bia)), ([], []))
+
+    def test_events_announce_the_thread_before_its_reply(self):
+        root = self.say(self.bia, "pergunta")
+        cursor = self.done("changes", **self.bia)["cursor"]
+        self.say(self.dora, "resposta", reply=root)
+        self.done("resolve", **self.bia, channel="geral", seq=root)
+        deliveries = self.done("changes", **self.bia, cursor=cursor)["deliveries"]
+        thread, post, edit = (event for delivery in deliveries for event in delivery["events"])
+        self.assertEqual(
+            thread, {"event": "thread", "channel": "geral", "seq": root, "following": root, "read": None}
+        )
+        self.assertEqual((post["post"]["thread"], edit["post"]["resolved"]), (root, True))
+
+    def test_events_of_a_deleted_reply_and_of_a_reopened_thread_have_the_summary(self):
+        self.change(self.ana, "fios", True, channel="geral")
+        roots = [self.say(self.bia, "pergunta") for _ in range(2)]
+        replies = [self.say(who, "resposta", reply=root) for root in roots for who in (self.ana, self.dora)]
+        self.done("resolve", **self.bia, channel="geral", seq=roots[1])
+        cursor = self.done("changes", **self.bia)["cursor"]
+        self.done("resolve", **self.bia, channel="geral", seq=roots[1], remove=True)
+        self.done("delete", **self.ana, channel="geral", seq=replies[0])
+        deliveries = self.done("changes", **self.bia, cursor=cursor)["deliveries"]
+        summaries = [event["summary"] for delivery in deliveries for event in delivery["events"]]
+        self.assertEqual(summaries, self.threads()["threads"])
+        self.assertEqual([summary["participants"] for summary in summaries], [["ana", "dora"], ["dora"]])
+
+    def test_event_lacks_only_its_summary_while_the_search_threads_are_blocked(self):
+        self.change(self.ana, "fios", True, channel="geral")
+        reply = self.say(self.ana, "resposta", reply=self.say(self.bia, "pergunta"))
+        cursor = self.done("changes", **self.bia)["cursor"]
+        self.done("delete", **self.ana, channel="geral", seq=reply)
+        self.patch(SimulatedStore, "search", lambda *_: None)
+        for _ in range(6):
+            self.cluster.send("search", text="x")
+        self.cluster.run(6)
+        deliveries = self.done("changes", **self.bia, cursor=cursor)["deliveries"]
+        self.assertEqual(["summary" in event for one in deliveries for event in one["events"]], [False])
+
+
+class PositionTests(ThreadCase):
+    def setUp(self):
+        super().setUp()
+        self.change(self.ana, "fios", True, channel="geral")
+
+    def test_position_in_the_list_ends_when_the_channel_becomes_a_discussion(self):
+        reply = self.say(self.ana, "resposta", reply=self.say(self.dora, "pergunta"))
+        self.read(self.bia, 0, reply)
+        self.assertEqual(self.unread(self.bia), [])
+        self.change(self.ana, "fios", None, channel="geral")
+        self.assertEqual(self.unread(self.bia), [(reply, [])])
+
+    def test_reading_the_list_leaves_the_mentions_unread(self):
+        root = self.say(self.dora, "@bia pergunta")
+        replies = [
+            self.say(self.dora, "@bia detalhe", reply=root),
+            self.say(self.ana, "@bia outro", reply=root),
+        ]
+        self.read(self.bia, 0, replies[1])
+        self.assertEqual(self.unread(self.bia), [(3, [root, *replies])])
+        self.read(self.bia, root, replies[0])
+        self.read(self.bia, root, root, only_higher=True)
+        self.assertEqual(self.unread(self.bia), [(1, replies[1:])])
+        self.read(self.bia, root, 1000)
+        self.assertEqual(
+            (self.unread(self.bia), self.settings(self.bia)["lido_fios"]), ([], {"geral 0": 3, "geral 1": 3})
+        )
+
+    def test_positions_and_followed_threads_are_bounded_and_nothing_becomes_unread(self):
+        self.patch(threads, "THREADS_PER_USER_MAX", 3)
+        for _ in range(5):
+            root = self.say(self.bia, "pergunta")
+            self.read(self.bia, root, self.say(self.dora, "resposta", reply=root))
+        shown = self.settings(self.bia)
+        self.assertEqual(
+            [sorted(shown[name]) for name in ("seguindo", "lido_fios")],
+            [["geral 5", "geral 7", "geral 9"]] * 2,
+        )
+        self.assertEqual((shown["lido"], self.unread(self.bia)), ({"geral": 4}, [(6, [])]))
+
+
+class PushTests(PushCase):
+    def test_list_stops_the_push_of_a_first_post_unless_that_mentions_the_user(self):
+        self.done("channel", **self.ana, channel="duvidas", threads=True)
+        self.done("set", **self.ana, setting="avisos", which="duvidas", value="tudo")
+        self.post("@ana oi", channel="duvidas")
+        for is_threaded, pushed in ((True, ["@ana oi"]), (False, ["@ana oi", "outra"])):
+            self.done("set", **self.ana, channel="duvidas", setting="fios", value=is_threaded)
+            seq = self.post("outra", channel="duvidas")
+            self.done("mark_thread", **self.ana, channel="duvidas", thread=0, seq=seq)
+            self.assertEqual(self.bodies(), pushed)
+
+    def test_reply_is_pushed_to_followers_who_have_not_read_it_in_its_thread(self):
+        root = self.post("pergunta")
+        self.post("palpite", reply=root, **self.ana)
+        last = self.post("primeira", reply=root)
+        self.done("mark_thread", **self.ana, channel="geral", thread=0, seq=last)
+        self.assertEqual(self.bodies(), ["primeira"])
+        self.done("mark_thread", **self.ana, channel="geral", thread=root, seq=self.post("lida", reply=root))
+        self.assertEqual(self.bodies(), ["primeira"])
+        self.done("follow", **self.ana, channel="geral", seq=root, remove=True)
+        self.done("set", **self.ana, setting="avisos", which="geral", value="tudo")
+        self.post("direta", reply=root + 1)
+        self.assertEqual(self.bodies(), ["primeira"])

@@ -1,0 +1,212 @@
+"""Tests incremental backups."""
+
+import os
+import shutil
+from itertools import count
+from pathlib import Path
+
+from twisted.trial.unittest import SynchronousTestCase
+
+from bulletin.core.board.content.attachments import blob_hash
+from bulletin.core.limits import MIB, PIECE_BYTES, UPLOAD_FREE_BYTES_MIN
+from bulletin.i18n import UserError
+from bulletin.storage.blobs.blob_directory import BlobDirectory, prevent_removal
+from bulletin.storage.disk.directory_lock import lock_file
+from bulletin.storage.disk.filesystem import SystemFiles
+from bulletin.storage.offline.offline_reader import rank_servers
+from bulletin.storage.recovery import backup_blobs
+from bulletin.storage.recovery.backup import Freshness, back_up
+from bulletin.storage.recovery.backup_directory import (
+    MARKER_FILE,
+    back_up_to,
+    compare_renamed,
+    list_backups,
+    most_complete,
+)
+from bulletin.storage.sql.snapshots import STAGED_FILE
+from tests.storage.board_with_files import BoardWithFiles, contents_of
+from tests.storage.recovery.test_backup import ignore_progress
+
+
+def first_blob(directory, name):
+    return BlobDirectory(directory / "files").path_of(blob_hash(contents_of(name)[:PIECE_BYTES]))
+
+
+class IncrementalBackupTests(SynchronousTestCase):
+    def setUp(self):
+        self.patch(os, "fsync", lambda _: None)
+        self.board = BoardWithFiles.new(self, "a.pdf")
+        self.target = Path(self.mktemp()).absolute()
+        self.first = self.back_up().file
+
+    def back_up(self, keep=None, target=None):
+        return back_up_to(
+            self.board.directory,
+            target or self.target,
+            ignore_progress,
+            keep=keep,
+            freshness=Freshness.CURRENT,
+        )
+
+    def blobs(self):
+        return {path: path.stat().st_ino for path in self.target.glob("files/*/*")}
+
+    def replace_file(self):
+        self.board.delete(1)
+        self.board.attach("b.pdf")
+
+    def assert_restores(self, file, *names):
+        restored = BoardWithFiles.restored(self, file)
+        self.assertEqual(restored.missing, ())
+        self.assertEqual([name for name in ("a.pdf", "b.pdf") if restored.has(name)], list(names))
+
+    def test_later_backup_writes_only_new_blobs_and_each_restores_its_own_state(self):
+        before = self.blobs()
+        self.board.attach("b.pdf")
+        second = self.back_up().file
+        self.assertEqual(len(self.blobs().items() - before.items()), 2)
+        self.assertEqual(list_backups(self.target), [self.first, second])
+        self.assert_restores(self.first, "a.pdf")
+        self.assert_restores(second, "a.pdf", "b.pdf")
+
+    def test_keep_deletes_old_backups_and_the_blobs_that_only_they_had(self):
+        self.replace_file()
+        second = self.back_up(keep=2)
+        self.assertEqual((second.dropped, len(self.blobs())), ([], 4))
+        self.assertEqual((self.back_up(keep=2).dropped, len(self.blobs())), ([self.first], 2))
+        self.assert_restores(second.file, "b.pdf")
+
+    def test_keep_spares_renamed_backups_and_those_of_other_boards(self):
+        renamed = self.first.rename(self.target / "before the upgrade")
+        other = BoardWithFiles.restored(self, renamed)
+        others = back_up_to(other.directory, self.target, ignore_progress).file
+        self.replace_file()
+        self.assertEqual(self.back_up(keep=1).dropped, [])
+        self.assert_restores(others, "a.pdf")
+        others.unlink()
+        self.back_up(keep=1)
+        self.assert_restores(renamed, "a.pdf")
+
+    def test_nothing_is_deleted_while_a_backup_is_unreadable_or_a_restore_runs(self):
+        self.replace_file()
+        with prevent_removal(self.target):
+            self.assertIsNotNone(self.back_up(keep=1).cleanup_error)
+        self.first.write_bytes(self.first.read_bytes()[:5000])
+        result = self.back_up(keep=1)
+        self.assertEqual((result.cleanup_error.values["file"], result.dropped), (self.first, ()))
+        self.assertEqual(len(self.blobs()), 4)
+
+    def test_damaged_blob_is_named_by_a_restore_and_repaired_by_the_next_backup(self):
+        first_blob(self.target, "a.pdf").write_bytes(b"rotten")
+        self.assertEqual(BoardWithFiles.restored(self, self.first).missing, ("geral #1 a.pdf",))
+        self.back_up()
+        self.assert_restores(self.first, "a.pdf")
+
+    def test_backup_that_lacks_a_file_names_it_and_deletes_no_older_backup(self):
+        self.board.attach("b.pdf")
+        self.board.stop()
+        first_blob(self.board.directory, "b.pdf").unlink()
+        result = self.back_up(keep=1)
+        self.assertEqual((result.contents.missing_files, result.dropped), (("geral #2 b.pdf",), ()))
+
+    def test_full_disk_leaves_the_earlier_backups_restorable(self):
+        self.replace_file()
+        before = self.blobs()
+        self.patch(backup_blobs, "BATCH_BLOBS", 1)
+        # Another program fills the disk after the first blob.
+        patch = self.patch(SystemFiles, "free", lambda *_: (1000 if self.blobs() == before else 500) * MIB)
+        self.assertRaises(UserError, self.back_up, keep=1)
+        patch.restore()
+        self.assertEqual(self.blobs(), before)
+        self.assertEqual(
+            {path.name for path in self.target.iterdir()}, {MARKER_FILE, "files", self.first.name}
+        )
+        self.assert_restores(self.first, "a.pdf")
+
+    def test_backup_on_the_disk_of_the_board_leaves_it_room_for_posts_and_uploads(self):
+        self.replace_file()
+        before = sorted(self.target.rglob("*"))
+        for free in (90 * MIB, UPLOAD_FREE_BYTES_MIN + 1):
+            self.patch(SystemFiles, "free", lambda *_, free=free: free)
+            self.assertRaises(UserError, self.back_up)
+            self.assertRaises(UserError, back_up, self.board.directory, self.target / "file", ignore_progress)
+            self.assertEqual(sorted(self.target.rglob("*")), before)
+
+    def test_every_backup_is_restorable_after_a_kill_at_any_sync_rename_or_deletion(self):
+        """A copy of the directory before each such call is what kill -9 would leave at that moment."""
+        self.replace_file()
+        crashes, numbers = Path(self.mktemp()).absolute(), count()
+
+        def copying_first(function):
+            def call(*arguments, **options):
+                shutil.copytree(self.target, crashes / str(next(numbers)))
+                return function(*arguments, **options)
+
+            return call
+
+        patches = [
+            self.patch(os, name, copying_first(getattr(os, name))) for name in ("fsync", "rename", "unlink")
+        ]
+        self.back_up(keep=1)
+        for patch in patches:
+            patch.restore()
+        states = {tuple(sorted(path.name for path in crash.rglob("*"))): crash for crash in crashes.iterdir()}
+        self.assertGreater(len(states), 5)
+        for crash in states.values():
+            self.assertTrue(list_backups(crash))
+            for file in list_backups(crash):
+                self.assert_restores(file, "a.pdf" if file.name == self.first.name else "b.pdf")
+            self.back_up(keep=1, target=crash)
+            self.assertEqual(sum(path.is_file() for path in crash.rglob("*")), 4, "marker, tables, two blobs")
+
+    def test_incomplete_backup_is_chosen_only_if_it_has_more_of_the_same_board(self):
+        def unconfirmed(board):
+            return back_up_to(
+                board.directory, self.target, ignore_progress, freshness=Freshness.UNCONFIRMED
+            ).file
+
+        other = BoardWithFiles.restored(self, self.first)
+        for board in (self.board, other):
+            unconfirmed(board)
+            self.assertEqual(most_complete(list_backups(self.target)), self.first)
+        self.board.attach("b.pdf")
+        fuller = unconfirmed(self.board)
+        self.assertEqual(most_complete(list_backups(self.target)), fuller)
+
+    def test_backup_that_is_behind_an_earlier_one_is_incomplete_and_displaces_none(self):
+        frozen = shutil.copytree(self.board.directory, Path(self.mktemp()))
+        self.board.attach("b.pdf")
+        good = self.back_up().file
+        stale = back_up_to(frozen, self.target, ignore_progress, keep=1)
+        self.assertEqual((stale.contents.may_be_incomplete, stale.behind, stale.dropped), (True, good, ()))
+        self.assertEqual(most_complete(list_backups(self.target)), good)
+        self.assertEqual(self.back_up(keep=2).dropped, [self.first])
+        self.assertEqual(self.back_up(keep=2).dropped, [good, stale.file])
+
+    def test_renamed_backup_is_chosen_if_it_is_the_newest_and_listed_if_it_is_of_another_board(self):
+        other = BoardWithFiles.restored(self, self.first)
+        foreign = back_up_to(other.directory, self.target, ignore_progress).file.rename(self.target / "other")
+        self.board.attach("b.pdf")
+        kept = self.back_up().file.rename(self.target / "before the upgrade")
+        self.assertEqual(compare_renamed(self.first), (kept, [foreign]))
+        newest = self.back_up().file
+        self.assertEqual(compare_renamed(newest), (newest, [foreign]))
+
+    def test_directory_with_other_contents_or_a_running_backup_is_refused(self):
+        self.assertRaises(UserError, self.back_up, keep=1, target=self.board.directory)
+        self.addCleanup(os.close, lock_file(self.target / MARKER_FILE))
+        self.assertRaises(UserError, self.back_up)
+        self.assertEqual(list_backups(self.target), [self.first])
+
+
+class InterruptedInstallationTests(SynchronousTestCase):
+    def test_backup_reads_the_snapshot_that_a_crash_has_left_in_place_of_the_database(self):
+        board, file = BoardWithFiles.new(self, "a.pdf"), Path(self.mktemp()).absolute()
+        board.stop()
+        (board.directory / "board.sqlite").rename(board.directory / STAGED_FILE)
+        for journal in board.directory.glob("board.sqlite-*"):
+            journal.unlink()
+        before = sorted(board.directory.iterdir())
+        back_up(rank_servers(board.directory)[0][0], file, ignore_progress)
+        self.assertEqual(sorted(board.directory.iterdir()), before)
+        self.assertTrue(BoardWithFiles.restored(self, file).has("a.pdf"))
