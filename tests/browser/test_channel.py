@@ -9,7 +9,6 @@ from selenium.webdriver.common.keys import Keys
 from tests.browser.base import BrowserCase
 from tests.browser.driver import WAIT_TIMEOUT_SECONDS
 from tests.browser.overload import REFUSE
-from tests.support.optional import AXE_CORE
 
 RECORD_CLIPBOARD = (
     "addEventListener('copy', (event) => (window.copied = event.clipboardData.getData('text/plain')))"
@@ -63,10 +62,6 @@ class ChannelTests(BrowserCase):
 
     def publish(self, user, message, **fields):
         return self.page.write("publish", user=user, channel="sala 3", message=message, **fields)["seq"]
-
-    def check_screen(self, person, name):
-        if self.can_use(AXE_CORE):
-            self.assertEqual(person.accessibility_violations(), {}, name)
 
     def check_link_opens_its_post_after_a_login(self):
         self.publish("jp", "Is the *exam* on Friday?")

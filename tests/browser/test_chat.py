@@ -386,6 +386,7 @@ class WalkthroughTests(BrowserCase):
         ana.find("#nothing h2")
         bia.find("#settings-private").click()
         bia.find("#settings-form button:not([type])").click()
+        bia.confirm()
         ana.wait_for_posts(["Bem-vindas", "Posso?", "Qual lemos?"])
         ana.wait_until_gone(f"{clube} svg")
 
@@ -419,13 +420,13 @@ class WalkthroughTests(BrowserCase):
         self.assertEqual(phone.find("#channels [href='#novidades'] .count").text, "1")
         phone.driver.switch_to.active_element.send_keys(Keys.ESCAPE)
 
-        bia.menu_entry("#password").click()  # revoke the phone's login
-        bia.find("#question li button")
+        bia.menu_entry("#devices-open").click()  # revoke the phone's login
+        bia.find("#devices li button")
         self.assert_accessible(bia, "devices")
-        before = len(bia.find_all("#question li"))
-        bia.find("#question li button").click()
-        bia.wait_until(lambda: len(bia.find_all("#question li")) == before - 1, "one device less")
-        bia.find("#question footer button").click()
+        before = len(bia.find_all("#devices li"))
+        bia.find("#devices li button").click()
+        bia.wait_until(lambda: len(bia.find_all("#devices li")) == before - 1, "one device less")
+        bia.find("#devices header button").click()
         phone.find("#login-password")  # its event stream is closed
         bia.menu_entry("#leave").click()
         bia.find("#login-name").send_keys("caio", Keys.ENTER)

@@ -123,9 +123,7 @@ class ConversationTests(BrowserCase):
         self.board.broker.kill()
         self.choose_files(ana, **{"aula.bin": content})
         ana.send_posts("A aula")
-        ana.wait_until(
-            lambda: ana.find_all("#attached-state:not(:empty)"), "told that the post waits for the file"
-        )
+        ana.find(".waiting .upload")
         ana.find("#text").send_keys("e depois")
         self.board.broker.start()
         ana.wait_for_posts(["A aula"])
@@ -157,7 +155,7 @@ class ConversationTests(BrowserCase):
         """A click adds or removes a reaction. Reactions do not count as unread."""
         ana.press_action(ana.find_all(".post")[-1], "react")
         self.assert_accessible(ana)
-        ana.find(".emojis button").click()
+        ana.find(".emojis .grid button").click()
         seq = self.newest_post()["seq"]
         ana.find("#channels [href='#outro']").click()
         self.page.write("react", user="bia", channel="geral", seq=seq, emoji="🎉", token=self.bia_token)

@@ -114,6 +114,7 @@ class RefreshTests(BrowserCase):
         ana.find("#settings-private").click()
         ana.run(HOLD_WRITES)
         ana.find("#settings-form footer button").click()
+        ana.confirm()
         ana.driver.back()
         self.wait_for_texts("#title", ["#grades"])
         ana.run("releaseWrites()")

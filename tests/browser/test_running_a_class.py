@@ -181,6 +181,7 @@ class ClassTests(PartialCase):
         self.assertFalse(pupil.find_all("#open-people")[0].is_displayed())
 
         teacher.find("#invitations button").click()
+        teacher.confirm()
         teacher.wait_until_gone(".share, #invitations")
         self.close_dialog()
 

@@ -183,6 +183,7 @@ class TypedInputTests(PartialCase):
         fill(person, "#channel-name", "a" * 70, Keys.ENTER)
         wait_for_text(person, "#question .error", "64")
         self.check_screen("long-name")
+        person.press(Keys.ESCAPE)
         person.set_viewport(390, 640)
         person.find("#settings-open").click()
         person.find("#settings-edit").click()

@@ -24,9 +24,7 @@ class UnreadTests(BrowserCase):
         self.publish("avisos", range(1, 9))
         self.ana = self.person("ana")
         self.ana.log_in("/#geral")
-
-    def tearDown(self):
-        self.assertEqual(self.ana.console_errors(), [])
+        self.addCleanup(lambda: self.assertEqual(self.ana.console_errors(), []))
 
     def publish(self, channel, numbers):
         for number in numbers:

@@ -36,20 +36,20 @@ from bulletin.core.board.command_rules import (
 )
 from bulletin.core.board.commands import NO_FINDINGS, AuthMethod, Command, Findings, decode
 from bulletin.core.board.gates import Gate
-from bulletin.core.board.handlers import (
+from bulletin.core.board.handlers import (  # noqa: F401 - importing a module declares its commands
     accounts,
-    bots,  # noqa: F401 - importing a module declares its commands
-    bulk_deletion,  # noqa: F401 - importing a module declares its commands
-    erasure,  # noqa: F401 - importing a module declares its commands
-    group_conversations,  # noqa: F401 - importing a module declares its commands
-    imports,  # noqa: F401 - importing a module declares its commands
-    level_changes,  # noqa: F401 - importing a module declares its commands
-    marks,  # noqa: F401 - importing a module declares its commands
+    bots,
+    bulk_deletion,
+    erasure,
+    group_conversations,
+    imports,
+    level_changes,
+    marks,
     posts,
-    setting_changes,  # noqa: F401 - importing a module declares its commands
-    threads,  # noqa: F401 - importing a module declares its commands
-    uploads,  # noqa: F401 - importing a module declares its commands
-    webhooks,  # noqa: F401 - importing a module declares its commands
+    setting_changes,
+    threads,
+    uploads,
+    webhooks,
 )
 from bulletin.core.board.legacy_mentions import freeze_names
 from bulletin.core.board.model import Post, StreamKind

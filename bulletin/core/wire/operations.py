@@ -47,7 +47,7 @@ class ReadLevel(StrEnum):
     LOCAL = "local"
 
 
-_LEVEL: Final = Field("leitura", OneOf(ReadLevel), ReadLevel.LINEARIZABLE)
+READ_LEVEL: Final = Field("leitura", OneOf(ReadLevel), ReadLevel.LINEARIZABLE)
 
 
 _RESULT_OF_ANSWER: Final[dict[type[Reply], Callable[[Answer], Reply]]] = {
@@ -87,7 +87,7 @@ class Query:
 
     operation: ClassVar["Operation"]
 
-    level: Annotated[ReadLevel, _LEVEL]
+    level: Annotated[ReadLevel, READ_LEVEL]
 
 
 @attrs.frozen(eq=False)

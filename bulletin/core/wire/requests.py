@@ -46,7 +46,7 @@ from bulletin.core.wire.fields import (
     to_fields,
 )
 from bulletin.core.wire.operations import (
-    _LEVEL,
+    READ_LEVEL,
     Query,
     ReadLevel,
     Write,
@@ -457,7 +457,7 @@ def _read_history(fields: Fields) -> "History":
     query = PageQuery(
         kind, stream, partner, since, before, limit, with_quotes=with_quotes, skips_bulk_deleted=skips
     )
-    return History(_LEVEL.read(fields), query, VOTER.read(fields), SUMMARY_FOR.read(fields))
+    return History(READ_LEVEL.read(fields), query, VOTER.read(fields), SUMMARY_FOR.read(fields))
 
 
 @operation(
