@@ -40,6 +40,7 @@ export class Uploads {
     const job = { content, share: 0, delay: null, done: this.#queue.then(() => this.#run(key, job)) };
     this.#queue = Promise.allSettled([job.done]); // a failure is its caller's
     this.all.set(key, job);
+    queueMicrotask(() => this.#update(job, {})); // a restored post can now show its picture
     return job;
   };
 
