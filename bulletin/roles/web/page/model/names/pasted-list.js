@@ -6,8 +6,9 @@ import { wordsOf } from '../../basics/text.js';
 
 export const SEPARATOR = /[,;\t\r\n]/;
 
-const HEADING = /^(?:(?:full|first|student|user) )?(?:name|username|user|student|nome|nombre|alun[oa]|estudante|usuario)s?(?: completo| d[oa] \w+| a)?$/;
-const SURNAME_HEADING = /^(?:surname|(?:last|family) name|sobrenome|apellidos?)$/;
+const HEADING = /^(?:(?:full|first|student|user|primeiro) )?(?:name|username|user|student|nome|nombre|alun[oa]|estudante|usuario)s?(?: completo)?(?: d[aeo](?: a)? (?:alun[oa]|estudante|usuario))?(?: a)?$/;
+const SURNAME_HEADING = /^(?:surname|(?:last|middle|family) name|sobrenome|apell?ido|ultimo nome|nome d[eo] (?:familia|meio))s?\b/;
+const USER_HEADING = /user|usuario/;
 const NAME_CELLS_MAX = 3;
 
 /**
@@ -21,6 +22,12 @@ export const bare = (entry) => entry.replace(/\p{Cf}/gu, '').trim().replace(/^(?
 
 /** @param {string[]} users */
 const unique = (users) => [...new Set(users)];
+
+/** @param {string} name */
+const isOneWord = (name) => wordsOf(name).length === 1;
+
+/** @type {(row: Row, heading: RegExp) => number[]} */
+const columnsWith = ({ cells }, heading) => cells.flatMap((cell, column) => (heading.test(wordsOf(cell).join(' ')) ? [column] : []));
 
 /**
  * @param {string} line
@@ -65,28 +72,52 @@ function ofWholeRow({ names }, called) {
  */
 function isList(rows, called) {
   if (rows.some((row) => row.names.length > 1 && ofWholeRow(row, called).length)) return false;
+  const isGrid = rows.length > 1 && rows.every(({ cells }) => cells.length === rows[0].cells.length);
+  if (isGrid || rows.some((row) => row.line.trim().includes('\t') || row.cells.filter(bare).length > row.names.length)) return false;
   const names = rows.flatMap((row) => row.names);
-  const known = names.filter((name) => together([name], called).length);
-  const isTable = rows.some((row) => row.line.trim().includes('\t') || row.cells.filter(bare).length > row.names.length);
-  if (known.length === names.length) return rows.length === 1 || !isTable;
-  const mayBeOneName = names.length < 3 && names.some((name) => wordsOf(name).length === 1); // "Vieira, Beatriz"
-  return rows.length === 1 && !isTable && !mayBeOneName;
+  if (names.every((name) => together([name], called).length)) return true;
+  return rows.length === 1 && (names.length > 2 || !names.some(isOneWord)); // "Vieira, Beatriz" is one name
 }
 
 /**
- * Returns the first and the end of the leftmost columns in which some row has a full name.
- * @param {Row[]} rows
+ * Returns the entries of a list. An unknown one may be the rest of its neighbour's name: "Vieira, Beatriz, Turma B".
+ * @param {string[]} names
  * @param {Lookup} called
- * @param {number} narrowest
+ * @returns {Entry[]}
  */
-function nameColumns(rows, called, narrowest) {
-  for (let first = 0; rows.some(({ cells }) => cells.length > first); first++) {
-    for (let width = NAME_CELLS_MAX; width >= narrowest; width--) {
-      const spans = rows.map(({ cells }) => cells.slice(first, first + width).filter(bare)).filter((span) => span.length === width);
-      if (spans.some((span) => wordsOf(span.join(' ')).length > 1 && !/^\d+$/.test(span[0]) && together(span, called).length)) return [first, first + width];
-    }
-  }
-  return [0, 0];
+function listEntries(names, called) {
+  const entries = names.map((name) => ({ entry: bare(name), users: together([name], called) }));
+  return entries.map(({ entry, users }, index) => {
+    const mayBePart = [entries[index - 1], entries[index + 1]].some((other) => other && !other.users.length && [entry, other.entry].some(isOneWord));
+    return { entry, users: mayBePart && users.length === 1 ? [] : users };
+  });
+}
+
+/**
+ * Returns the entry of a row that chooses nobody. If it begins with somebody's full name, the picker can suggest them.
+ * @param {Row} row
+ * @param {Lookup} called
+ * @returns {Entry}
+ */
+function undecided({ names }, called) {
+  const beginnings = names.slice(0, NAME_CELLS_MAX).map((_, last) => names.slice(0, last + 1)).reverse();
+  const fullName = beginnings.find((cells) => !isOneWord(cells.join(' ')) && together(cells, called).length);
+  return { entry: (fullName ?? names).map(bare).join(', '), users: [] };
+}
+
+/**
+ * Returns the users whom a row names under the header's only heading for a name, and under those for surnames.
+ * @param {Row} row
+ * @param {Row} header
+ * @param {Lookup} called
+ */
+function underHeading(row, header, called) {
+  const [column, ...rivals] = columnsWith(header, HEADING);
+  if (rivals.length) return [];
+  const cells = [column, ...columnsWith(header, SURNAME_HEADING)].map((index) => row.cells[index] ?? '');
+  // The surname may be under a heading that isn't known here.
+  const mayBeFirstName = row.names.length > 1 && isOneWord(cells.join(' ')) && !columnsWith(header, USER_HEADING).includes(column);
+  return mayBeFirstName ? [] : together(cells, called);
 }
 
 /**
@@ -98,22 +129,21 @@ function nameColumns(rows, called, narrowest) {
 export function readList(text, called) {
   const delimiters = /[;\t]/.test(text) ? ';\t' : ','; // beside those, a comma is part of a name
   const all = text.split(/[\r\n]/).map((line) => readRow(line, delimiters, called)).filter(({ names }) => names.length);
-  /** @type {(row: Row, pattern: RegExp) => number} */
-  const headingIn = ({ cells }, pattern) => cells.findIndex((cell) => pattern.test(wordsOf(cell).join(' ')));
-  const header = all.slice(0, -1).find((row) => headingIn(row, HEADING) >= 0 || ofWholeRow(row, called).length);
-  const column = header && (header.names.length > 1 || !called(header.line).length) ? headingIn(header, HEADING) : -1;
-  const rows = all.filter((row) => column < 0 || row !== header);
-  if (column < 0 && isList(rows, called)) return rows.flatMap(({ names }) => names.map((name) => ({ entry: bare(name), users: together([name], called) })));
-  const hasSurnames = header && headingIn(header, SURNAME_HEADING) >= 0;
-  // In "Silva, Ana Maria", the comma doesn't begin another column.
-  const isTabular = (/** @type {Row} */ { line }) => !/, /.test(line.replace(/"[^"]*"/g, '')) || /[;\t]/.test(line);
-  const found = nameColumns(rows.filter(isTabular), called, hasSurnames ? 2 : 1);
-  const columns = column >= 0 && !hasSurnames && (found[0] !== column || !found[1]) ? [column, column + 1] : found;
+  const first = all.slice(0, -1).find((row) => columnsWith(row, HEADING).length || ofWholeRow(row, called).length);
+  const header = first && columnsWith(first, HEADING).length && (first.names.length > 1 || !called(first.line).length) ? first : null;
+  const rows = all.filter((row) => row !== header);
+  if (!header && isList(rows, called)) return listEntries(rows.flatMap(({ names }) => names), called);
+  const nameColumns = new Set(rows.flatMap(({ cells, names }) => (names.length > 1 ? names.map((name) => cells.indexOf(name)) : [])));
+  /** @param {Row} row */
+  const usersOf = (row) => {
+    // A row is longer than the header if its name has a comma.
+    if (header && !row.cells.slice(header.cells.length).some(bare)) return underHeading(row, header, called);
+    // Where the student's cell is empty, only the guardian's is left.
+    const lacksName = row.names.length === 1 && row.cells.some((cell, column) => !cell && nameColumns.has(column));
+    return lacksName ? [] : ofWholeRow(row, called);
+  };
   return rows.map((row) => {
-    const whole = ofWholeRow(row, called);
-    const inColumns = isTabular(row) ? together(row.cells.slice(...columns), called) : [];
-    // Without a header, nobody knows whether the student's or the guardian's column is meant.
-    const rivals = column < 0 && inColumns.length ? row.cells.filter((cell, index) => (index < columns[0] || index >= columns[1]) && row.names.includes(cell)).flatMap(called) : [];
-    return { entry: row.names.map(bare).join(', '), users: whole.length ? whole : unique([...inColumns, ...rivals]) };
+    const users = usersOf(row);
+    return users.length ? { entry: row.names.map(bare).join(', '), users } : undecided(row, called);
   });
 }
