@@ -156,7 +156,7 @@ class Retries:
         board = self._board
         row, evicted = self.window.add(key, record)
         board.rows.append(row)
-        if evicted is None or (evicted.user and not board.has_user(evicted.user)):
+        if evicted is None or (evicted.user and not board.has_inbox(evicted.user)):
             return
         # Anybody can start open sessions under a name, and they would push out its protected ones.
         if not (

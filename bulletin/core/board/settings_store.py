@@ -199,8 +199,9 @@ class SettingsStore:
         elif row.setting == ROLE:
             channels = self._channels_by_user[row.which]
             (channels.add if row.value else channels.discard)(row.subject)
-        elif row.setting == BANNED:
-            (self._names.removed.add if row.value else self._names.removed.discard)(row.which)
+        elif row.setting in (BANNED, ERASED):
+            users = self._names.removed if row.setting == BANNED else self._names.erased
+            (users.add if row.value else users.discard)(row.which)
         elif row.setting == WEBHOOK:
             self._count_webhook(values.get(row.which), -1)
             self._count_webhook(row.value, 1)

@@ -43,6 +43,11 @@ class BoardState:
     # Queries
 
     def has_user(self, name: str) -> bool:
+        """Return whether a user exists. An erased one doesn't."""
+        return self.head(_INBOX, name) is not None and not self.settings.is_erased(name)
+
+    def has_inbox(self, name: str) -> bool:
+        """Return whether a name is or was a user's. An erased user's inbox keeps others' messages."""
         return self.head(_INBOX, name) is not None
 
     def has_channel(self, name: str) -> bool:

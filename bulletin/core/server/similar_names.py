@@ -57,7 +57,7 @@ def check_new_names(board: StateMachine, request: Write) -> Refusal | None:
 
 def check_shown_name(board: StateMachine, user: str) -> Refusal | None:
     """Check the user of a request that registers nobody, but shows that name to others."""
-    if not user or board.has_user(user):
+    if not user or board.has_inbox(user):
         return None
     return _check_new_name(board, StreamKind.INBOX, user, "user", careful=False, asks=False)
 
@@ -88,10 +88,10 @@ def _check_setting(board: StateMachine, request: SetSetting, text: str) -> Refus
 def _check_stream_names(board: StateMachine, request: Write) -> Refusal | None:
     """Check the names of the users and channels that a write creates or addresses."""
     careful = getattr(request, "careful", isinstance(request, SetSetting | AddBot))
-    if not careful and not isinstance(request, _CREATIONS) and board.has_user(request.user):
+    if not careful and not isinstance(request, _CREATIONS) and board.has_inbox(request.user):
         return None  # This is the common case: the write creates no name.
     for kind, name, field, creates in _names_in(request):
-        if board.has_channel(name) if kind is StreamKind.CHANNEL else board.has_user(name):
+        if board.has_channel(name) if kind is StreamKind.CHANNEL else board.has_inbox(name):
             continue
         if field in ("qual", "nome") and board.settings.is_webhook_name(name):
             continue  # A webhook is no user, but it can be muted, and other webhooks can share its name.

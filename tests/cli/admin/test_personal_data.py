@@ -137,3 +137,27 @@ class PersonalDataTests(ImportCase, SetUpBoardTestCase):
         self.assertEqual(self.run_command("users", NAME, "erase"), 1)
         self.assertEqual(self.run_command("users", NAME.lower(), "erase", "--yes"), 1)
         self.assertFalse(self.person(NAME)["removed"])
+
+    def test_erased_name_is_answered_like_one_that_never_existed(self):
+        def answers(name):
+            replies = [
+                *(self.ask("search", text=f"from:{typed}") for typed in (name, name.lower(), name[:-1])),
+                self.ask("check_mentions", **self.bia, channel="geral", text=f"@{name.lower()}"),
+                self.ask("mentions", user=name),
+                self.ask("unread", user=name, final=True),
+                self.ask("people", which=name),
+                self.ask("message", **self.bia, dst=name, message="oi"),
+                self.ask("group", **self.bia, members=["ana", name]),
+            ]
+            varying = dict.fromkeys(("timestamp", "clock", "id", "index"))
+            return [str(reply | varying).replace(name[1:-1], "…") for reply in replies]
+
+        self.erase()
+        self.assertEqual(answers(NAME), answers("Zenobia"))
+
+    def test_erased_name_makes_no_other_ambiguous_and_cannot_be_imitated(self):
+        self.say({"user": "Zulmira"}, "oi")
+        self.erase()
+        self.assertEqual(self.listed("search", self.bia, text="from:Zul"), ["oi"])
+        self.assertIn("erro", self.ask("login", user="ZuIeica"))
+        self.assertIn("erro", self.ask("set", **self.bia, setting="apelido", value=NAME.lower()))

@@ -47,7 +47,7 @@ _KEPT: Final = frozenset({ERASED, BANNED, FROZEN_REMOVAL, BOT})
 
 def _check_user(board: BoardState, actor: Actor, command: Command, _payload: object) -> None:
     # Others are refused next, and must not learn which names are erased.
-    if actor.auth is AuthMethod.ADMINISTRATOR and not board.has_user(command.target):
+    if actor.auth is AuthMethod.ADMINISTRATOR and not board.has_inbox(command.target):
         raise Refusal(Code.NO_SUCH_USER, "qual")
 
 

@@ -78,7 +78,7 @@ def _is_administrator_in_person(settings: SettingsStore, actor: Actor) -> bool:
 def _check_post(board: BoardState, actor: Actor, command: Command, extras: PostExtras | None) -> None:
     stream = board.streams.by_name[command.target]
     if stream.kind is _INBOX and board.settings.is_banned(stream.name):
-        raise Refusal(Code.USER_REMOVED, "receptor")
+        raise Refusal(Code.USER_REMOVED if board.has_user(stream.name) else Code.NO_SUCH_USER, "receptor")
     if extras is not None and actor.auth is not _WEBHOOK:
         check_extras(board, actor, stream, extras)
         if extras.poll_options:

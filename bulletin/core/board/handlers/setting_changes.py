@@ -106,7 +106,7 @@ def _check_names(board: BoardState, _actor: Actor, _command: Command, change: Se
     rule, subject, which = RULES[change.setting], change.subject, change.which
     if subject and rule.of_channel and not board.has_channel(subject):
         raise Refusal(Code.NO_SUCH_CHANNEL, "canal")
-    if rule.of_user and (not board.has_user(subject) or board.settings.is_erased(subject)):
+    if rule.of_user and not board.has_user(subject):
         raise Refusal(Code.NO_SUCH_USER, "user")
     if rule.key is Key.CHANNEL and change.value is not None and not board.has_channel(which):
         raise Refusal(Code.NO_SUCH_CHANNEL, "qual")
@@ -114,11 +114,7 @@ def _check_names(board: BoardState, _actor: Actor, _command: Command, change: Se
     mutes_webhook = change.setting == MUTED and (
         board.settings.is_webhook_name(which) or which in board.settings.get_all(MUTED, subject)
     )
-    if (
-        rule.key is Key.USER
-        and not mutes_webhook
-        and (not board.has_user(which) or board.settings.is_erased(which))
-    ):
+    if rule.key is Key.USER and not mutes_webhook and not board.has_user(which):
         raise Refusal(Code.NO_SUCH_USER, "qual")
 
 
@@ -343,7 +339,7 @@ def _change_display_name(board: BoardState, actor: Actor, change: SettingChange)
     if is_own and settings.is_muted(user, "", actor.time):
         raise Refusal(Code.MUTED, "user")
     if isinstance(name, str) and (
-        settings.user_by_display_name(name) not in (None, user) or (name != user and board.has_user(name))
+        settings.user_by_display_name(name) not in (None, user) or (name != user and board.has_inbox(name))
     ):
         raise Refusal(Code.NAME_IN_USE, "valor")
     _store_value(board, actor, change)

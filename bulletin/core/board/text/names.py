@@ -4,7 +4,7 @@ The index depends on Python's Unicode tables, so it must not influence how the l
 """
 
 import re
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from typing import Final, Self
 
 from bulletin.core.board.text.lookalikes import LookalikeIndex
@@ -29,6 +29,8 @@ class NameIndex:
         self.webhooks: Final = LookalikeIndex()
         self.removed: Final[set[str]] = set()
         """The users who were removed from the board."""
+        self.erased: Final[set[str]] = set()
+        """No method finds these users. They stay in `users`, so that nobody can imitate their names."""
 
     @classmethod
     def of(cls, people: Mapping[str, str]) -> Self:
@@ -71,7 +73,8 @@ class NameIndex:
         return [
             length
             for length in range(len(text), 0, -1)
-            if (beginning := text[:length].lower()) in names or beginning in EVERYONE_NAMES
+            if ((beginning := text[:length].lower()) in names and self._unerased(names.get(beginning, ())))
+            or beginning in EVERYONE_NAMES
         ]
 
     def called(self, name: str) -> tuple[str, ...]:
@@ -80,7 +83,7 @@ class NameIndex:
         A removed user's name doesn't capture ``@all``, so that an administrator can get it back.
         """
         lowercase = name.lower()
-        users = self._by_lowercase.get(lowercase, ())
+        users = self._unerased(self._by_lowercase.get(lowercase, ()))
         if users and _LIKE_EVERYONE.fullmatch(lowercase):
             return tuple(user for user in users if user not in self.removed)
         return users
@@ -88,14 +91,18 @@ class NameIndex:
     def resembling(self, name: str) -> tuple[str, ...]:
         """Return the users who have this name or display name, ignoring case, accents and punctuation."""
         entries = (*self.users.matching(name), *self.display_names.matching(name))
-        return tuple(dict.fromkeys(entry.owner for entry in entries))
+        return self._unerased(dict.fromkeys(entry.owner for entry in entries))
 
     def beginning_with(self, beginning: str) -> set[str]:
         """Return the users whose name or display name begins like this.
 
         Only the thread that changes the index may call this.
         """
-        return self.users.beginning_with(beginning) | self.display_names.beginning_with(beginning)
+        users = self.users.beginning_with(beginning) | self.display_names.beginning_with(beginning)
+        return users - self.erased
+
+    def _unerased(self, users: Iterable[str]) -> tuple[str, ...]:
+        return tuple(user for user in users if user not in self.erased)
 
 
 def _can_be_mentioned(display_name: str) -> bool:

@@ -174,7 +174,7 @@ class _ChangedPosts:
 
     def _rank(self, stream: str, listeners: Listeners) -> int:
         """Rank public channels highest, then private ones by their audience, then inboxes."""
-        if self._board.has_user(stream):
+        if self._board.has_inbox(stream):
             return 0
         audience = listeners.of_channel(stream)
         return len(listeners.users) + 1 if audience is None else len(audience)
@@ -190,7 +190,7 @@ class _ChangedPosts:
         name = change.name
         found = await self._read_range(name, change.seq - 1, 1)
         (self.new if change.kind is Kind.MESSAGE else self.edited).extend(found)
-        if not found and self._board.has_user(name):
+        if not found and self._board.has_inbox(name):
             # An unknown sender may be any listener. A page that asks for itself is told, but not a whole crowd.
             sender = change.detail or (listeners.users[0] if len(listeners.users) == 1 else None)
             self.stale_users.update(filter(None, (name, sender)))

@@ -35,7 +35,7 @@ def select_changes(
         elif is_wanted := is_readable(name):
             counts[name] += 1
         else:
-            is_wanted = board.has_user(name) and (name in listeners or sender in listeners or not sender)
+            is_wanted = board.has_inbox(name) and (name in listeners or sender in listeners or not sender)
         if is_wanted:
             selected.append(change)
     stale: dict[str, None] = {}

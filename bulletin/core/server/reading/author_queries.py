@@ -20,7 +20,7 @@ from bulletin.core.wire.erasure_requests import ListUserPosts, UserPosts
 
 @resolves(ListUserPosts, Askers.OPERATOR)
 def _list_user_posts(board: StateMachine, _request: Request, query: ListUserPosts) -> SearchQuery:
-    if not board.has_user(query.author):
+    if not board.has_inbox(query.author):
         raise unknown_name_refusal(board, StreamKind.INBOX, query.author, "qual")
     selection = ByAuthors(board.settings.with_bots(query.author), query.cursor)
     return SearchQuery("", None, frozenset(), "", None, BATCH_POSTS, selection=selection)

@@ -21,7 +21,7 @@ def _list_bots(board: StateMachine, request: Request, query: ListBots) -> BotLis
         raise forbidden(request)
     visible = settings.by_subject(BOT) if sees_all else settings.bots_of(request.user)
     names = nsmallest(
-        BOTS_PER_PAGE + 1, (name for name in visible if name > query.after and not settings.is_erased(name))
+        BOTS_PER_PAGE + 1, (name for name in visible if name > query.after and board.has_user(name))
     )
     bots = [Bot(name, settings.owner_of(name), not settings.get_all(TOKEN, name)) for name in names]
     return BotList(tuple(bots[:BOTS_PER_PAGE]), len(bots) > BOTS_PER_PAGE)

@@ -62,7 +62,7 @@ def _list_people(board: StateMachine, request: Request, query: ListPeople) -> Pe
     else:
         raise unknown_name_refusal(board, StreamKind.INBOX, query.which, "qual")
     # A name that was registered before a webhook took it can no longer be used by a person.
-    people = [name for name in names if not (settings.is_webhook_name(name) or settings.is_erased(name))]
+    people = [name for name in names if not settings.is_webhook_name(name)]
     listed = tuple(describe_person(board, name, request.time) for name in people[:PEOPLE_PER_PAGE])
     return People(listed, more or len(people) > PEOPLE_PER_PAGE)
 

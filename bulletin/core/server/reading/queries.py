@@ -122,7 +122,7 @@ def _history_query(board: StateMachine, query: PageQuery) -> PageQuery:
         gone = board.settings.purged_seq(query.stream)
         return attrs.evolve(query, gone=gone) if gone else query
     for name, field in ((query.stream, "user"), (query.partner, "com")):
-        if name is not None and not board.has_user(name):
+        if name is not None and not board.has_inbox(name):
             raise unknown_name_refusal(board, query.kind, name, field)
     return query
 
@@ -307,8 +307,7 @@ def _channel_settings(board: StateMachine, request: Request, named_user: str, ch
 
 def _user_settings(board: StateMachine, request: Request, named_user: str) -> SettingsShown:
     settings, user = board.settings, named_user or request.user
-    is_unknown = not board.has_user(user) or settings.is_erased(user)
-    if request.auth_method is AuthMethod.ADMINISTRATOR and user and is_unknown:
+    if request.auth_method is AuthMethod.ADMINISTRATOR and user and not board.has_user(user):
         raise unknown_name_refusal(board, StreamKind.INBOX, user, "user")
     if settings.is_banned(user) and request.auth_method is not AuthMethod.ADMINISTRATOR:
         raise Refusal(Code.USER_REMOVED, "user")

@@ -126,11 +126,7 @@ def _unread_state(
         for head in board.heads()
         if head.seq and (name := head.name) not in hidden and not settings.is_deleted(name)
     ]
-    partners = {
-        name: position
-        for name, position in positions.items()
-        if board.has_user(name) and not settings.is_erased(name)
-    }
+    partners = {name: position for name, position in positions.items() if board.has_user(name)}
     inboxes = {
         name: streams[name].number
         for name in (user, *partners)
