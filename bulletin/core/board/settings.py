@@ -228,6 +228,10 @@ PRIVATE: Final = declare("privado", Scope.CHANNEL, Key.NONE, TRUE,
 ROLE: Final = declare("papel", Scope.CHANNEL, Key.USER, one_of(OWNER, MODERATOR, MEMBER),
     Writer.OWNER, Reader.MEMBERS, Audit.VALUE, Ends.WITH_CHANNEL | Ends.WITH_ACCESS, restricts=True)
 
+OWNER_ERASED: Final = declare("dono_eliminado", Scope.CHANNEL, Key.NONE, INTERNAL,
+    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_CHANNEL, restricts=False, first_level=19)
+"""The channel's last owner was erased. That gives its members no further permissions."""
+
 CREATED: Final = declare("criado", Scope.CHANNEL, Key.NONE, INTERNAL,
     Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_CHANNEL, restricts=False, first_level=19)
 """A channel's creator and creation time. They are removed once another account posts there."""

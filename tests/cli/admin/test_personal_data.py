@@ -161,3 +161,16 @@ class PersonalDataTests(ImportCase, SetUpBoardTestCase):
         self.assertEqual(self.listed("search", self.bia, text="from:Zul"), ["oi"])
         self.assertIn("erro", self.ask("login", user="ZuIeica"))
         self.assertIn("erro", self.ask("set", **self.bia, setting="apelido", value=NAME.lower()))
+
+    def test_erased_owners_channel_is_managed_only_by_administrators_and_a_new_owner(self):
+        def permissions(who):
+            shown = self.done("settings", **who, channel="aula")["settings"]
+            sets_topic = "erro" not in self.ask("set", **who, channel="aula", setting="topico", value="x")
+            return {sets_topic, shown["pode_fixar"], shown["pode_todos"], shown["pode_ganchos"]}
+
+        self.done("channel", **self.she, channel="aula")
+        self.erase()
+        self.say(self.bia, "oi", "aula")
+        self.assertEqual((permissions(self.bia), permissions(self.ana)), ({False}, {True}))
+        self.change(self.ana, "papel", "dono", channel="aula", which="bia")
+        self.assertEqual(permissions(self.bia), {True})

@@ -23,6 +23,7 @@ from bulletin.core.board.settings import (
     NO_PUBLIC_CHANNELS,
     OPEN,
     OWNER,
+    OWNER_ERASED,
     PRIVATE,
     ROLE,
 )
@@ -124,7 +125,7 @@ def may_mention_all(settings: SettingsStore, user: str, auth: AuthMethod, channe
     """Return whether a user's ``@all`` notifies the readers of a channel."""
     if auth is _WEBHOOK or settings.get(ALL_MAY_MENTION_ALL, channel):
         return True
-    return is_moderator(settings, user, auth, channel) or not has_owner(settings, channel)
+    return is_moderator(settings, user, auth, channel) or not is_claimed(settings, channel)
 
 
 def may_edit(
@@ -160,12 +161,17 @@ def may_manage_webhooks(settings: SettingsStore, user: str, auth: AuthMethod, ch
 
 def _is_managed_by_everybody(settings: SettingsStore, channel: str) -> bool:
     return not (
-        has_owner(settings, channel) or is_private(settings, channel) or settings.restricts_posting(channel)
+        is_claimed(settings, channel) or is_private(settings, channel) or settings.restricts_posting(channel)
     )
 
 
 def has_owner(settings: SettingsStore, channel: str) -> bool:
     return OWNER in settings.get_all(ROLE, channel).values()
+
+
+def is_claimed(settings: SettingsStore, channel: str) -> bool:
+    """Return whether a channel has an owner, or had one until an erasure."""
+    return has_owner(settings, channel) or channel in settings.by_subject(OWNER_ERASED)
 
 
 def is_private(settings: SettingsStore, channel: str) -> bool:

@@ -11,6 +11,7 @@ from heapq import nsmallest
 from typing import Any, Final
 
 from bulletin.core.board.access.audit_log import anonymize_entries, audit
+from bulletin.core.board.access.permissions import has_owner
 from bulletin.core.board.actor import Actor
 from bulletin.core.board.command_rules import Access, CommandRule, Effect, Target, operator_only
 from bulletin.core.board.commands import AuthMethod, Command, Payload
@@ -28,6 +29,7 @@ from bulletin.core.board.settings import (
     EXPORTED,
     FROZEN_REMOVAL,
     ITEM_SHARE,
+    OWNER_ERASED,
     PASSWORD,
     READ_GENERATION,
     READ_POSITION,
@@ -69,11 +71,7 @@ def _erase(board: BoardState, actor: Actor, command: Command, batch: ErasedPosts
         if stream is None or stream.kind is StreamKind.FILE or seq > stream.seq:
             raise Refusal(Code.NO_SUCH_POST, "posts")
     if not settings.is_erased(command.target):
-        for name in sorted(names):
-            settings.set(ERASED, "", name, True)
-            settings.set(BANNED, "", name, True)
-            end_membership(board, name)
-            revoke_webhooks_of(settings, name)
+        _lock_out(board, names)
         audit(settings, actor, ERASED, "", ERASED_NAME, True)
     if batch.posts:
         delete_posts(board, actor, batch.posts)
@@ -83,6 +81,19 @@ def _erase(board: BoardState, actor: Actor, command: Command, batch: ErasedPosts
         _remove_settings(settings, names) or remove_reactions(settings, names) or _drop_uploads(board, names)
     )
     return Effect(existing=is_unfinished or _remove_accounts(settings, names))
+
+
+def _lock_out(board: BoardState, names: AbstractSet[str]) -> None:
+    settings = board.settings
+    owned = {each for name in names for each in settings.channels_of(name) if has_owner(settings, each)}
+    for name in sorted(names):
+        settings.set(ERASED, "", name, True)
+        settings.set(BANNED, "", name, True)
+        end_membership(board, name)
+        revoke_webhooks_of(settings, name)
+    for channel in sorted(owned):
+        if not has_owner(settings, channel):
+            settings.set(OWNER_ERASED, channel, "", True)
 
 
 def _settings_naming(settings: SettingsStore, names: AbstractSet[str]) -> Iterator[tuple[str, str, str]]:

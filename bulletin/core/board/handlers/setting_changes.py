@@ -8,7 +8,7 @@ from bulletin.core.board.access.links import LinkKind, drop_links, drop_unused_l
 from bulletin.core.board.access.permissions import (
     check_channel_kind,
     has_admin_rights,
-    has_owner,
+    is_claimed,
     is_moderator,
     is_private,
     role_of,
@@ -136,7 +136,7 @@ def _may_change(settings: SettingsStore, actor: Actor, _command: Command, change
         return False  # an owner could otherwise keep administrators from moderating the channel
     if _is_leaving(actor, change):
         return auth is not AuthMethod.UNAUTHENTICATED  # everybody may leave
-    if change.setting == TOPIC and not (has_owner(settings, subject) or settings.restricts_posting(subject)):
+    if change.setting == TOPIC and not (is_claimed(settings, subject) or settings.restricts_posting(subject)):
         return not is_private(settings, subject)
     role = role_of(settings, user, auth, subject)
     if writer is Writer.MODERATOR and role == MODERATOR:
