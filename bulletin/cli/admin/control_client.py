@@ -21,6 +21,8 @@ from bulletin.core.limits import FRAME_BYTES_MAX, REQUEST_BYTES_MAX
 from bulletin.core.server.reading.table_barriers import BARRIER_TIMEOUT_SECONDS
 from bulletin.core.wire.envelope import Encoding
 from bulletin.core.wire.operations import Query, ReadLevel, Write
+from bulletin.core.wire.people_replies import People, Person
+from bulletin.core.wire.people_requests import ListPeople
 from bulletin.core.wire.replies import Result, SettingsShown, UserNames, read
 from bulletin.core.wire.request_codec import write
 from bulletin.core.wire.requests import ListUsers, ShowSettings
@@ -228,6 +230,18 @@ async def _send_bodies(admin: Admin, bodies: list[bytes]) -> list[Result | Refus
         if admin.now().monotonic >= deadline:
             raise UnavailableError(N_("{why} Afterwards, run the same command again to continue."), why=why)
         await deferLater(admin.reactor, RETRY_SECONDS)
+
+
+async def fetch_people(admin: Admin) -> list[Person]:
+    """Return all users, in order of registration."""
+    people: list[Person] = []
+    while True:
+        after = people[-1].name if people else None
+        page = await send_request(admin, ListPeople(ReadLevel.LINEARIZABLE, "", after=after))
+        assert isinstance(page, People)
+        people += page.people
+        if not (page.more and page.people):
+            return people
 
 
 async def fetch_settings(admin: Admin, user: str = "", *, acts: bool = False) -> Mapping[str, Any]:

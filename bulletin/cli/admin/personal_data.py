@@ -5,7 +5,7 @@ from collections.abc import AsyncIterator
 from pathlib import Path, PurePosixPath
 
 from bulletin.cli.admin.command_runner import Admin
-from bulletin.cli.admin.control_client import send_request
+from bulletin.cli.admin.control_client import fetch_people, send_request
 from bulletin.cli.export.directory import INDEX, Conversation, ExportDirectory, portable_name
 from bulletin.cli.export.exporter import json_line
 from bulletin.cli.export.pages import ConversationPage, render_index
@@ -46,6 +46,9 @@ async def erase_user(admin: Admin, name: str, *, yes: bool) -> None:
         return reply
 
     await _fetch_page(admin, name)  # An unknown name is refused before the question.
+    if [person.name for person in await fetch_people(admin) if person.is_administrator] == [name]:
+        warning = N_("{name} is the last administrator. Appoint another with: {command}")
+        admin.show.notice(warning, name=name, command=admin.command("users", "NAME", "admin"))
     if not yes:
         question = N_(
             "This permanently deletes the account {name} with all its posts, sent messages, attachments, "

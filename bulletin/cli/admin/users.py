@@ -6,7 +6,7 @@ from secrets import token_bytes
 from typing import Any, Final
 
 from bulletin.cli.admin.command_runner import Admin, command
-from bulletin.cli.admin.control_client import fetch_settings, send_request
+from bulletin.cli.admin.control_client import fetch_people, fetch_settings, send_request
 from bulletin.cli.admin.links import issue_link
 from bulletin.cli.admin.personal_data import erase_user, export_user
 from bulletin.cli.moderation import DELETE_RECENT, parse_duration, report_deleted
@@ -232,16 +232,11 @@ def _user_row(admin: Admin, person: Person) -> UserRow:
     }
 
 
-async def _fetch_people(admin: Admin, *, which: str = "", after: str | None = None) -> People:
-    page = await send_request(admin, ListPeople(ReadLevel.LINEARIZABLE, "", which=which, after=after))
-    assert isinstance(page, People)
-    return page
-
-
 async def _fetch_user(admin: Admin, name: str) -> UserRow:
     await fetch_settings(admin, name)  # suggests a similar name if this one is unknown
-    people = (await _fetch_people(admin, which=name)).people
-    return _user_row(admin, people[0]) if people else await _webhook_row(admin, name)
+    page = await send_request(admin, ListPeople(ReadLevel.LINEARIZABLE, "", which=name))
+    assert isinstance(page, People)
+    return _user_row(admin, page.people[0]) if page.people else await _webhook_row(admin, name)
 
 
 async def _webhook_row(admin: Admin, name: str) -> UserRow:
@@ -251,15 +246,8 @@ async def _webhook_row(admin: Admin, name: str) -> UserRow:
 
 
 async def _list_users(admin: Admin) -> None:
-    users: list[UserRow] = []
-    after = None
-    while True:
-        page = await _fetch_people(admin, after=after)
-        rows = (_user_row(admin, person) for person in page.people)
-        users += [user for user in rows if user["password"] or user["muted_until"] or user["removed"]]
-        if not (page.more and page.people):
-            break
-        after = page.people[-1].name
+    rows = (_user_row(admin, person) for person in await fetch_people(admin))
+    users = [user for user in rows if user["password"] or user["muted_until"] or user["removed"]]
     if users:
         _print_users(admin, users)
     else:

@@ -174,3 +174,10 @@ class PersonalDataTests(ImportCase, SetUpBoardTestCase):
         self.assertEqual((permissions(self.bia), permissions(self.ana)), ({False}, {True}))
         self.change(self.ana, "papel", "dono", channel="aula", which="bia")
         self.assertEqual(permissions(self.bia), {True})
+
+    def test_last_administrator_is_pointed_out_before_the_question(self):
+        self.patch(foreground_job, "can_prompt", lambda: False)
+        self.erase()
+        self.assertNotIn("last administrator", self.err)
+        self.assertEqual(self.run_command("users", "ana", "erase"), 1)
+        self.assertIn("last administrator", self.err)

@@ -6,7 +6,7 @@ from typing import Any, Final
 import attrs
 
 from bulletin.cli.admin.command_runner import Admin
-from bulletin.cli.admin.control_client import fetch_settings, send_request
+from bulletin.cli.admin.control_client import fetch_people, fetch_settings, send_request
 from bulletin.cli.admin.importer.plan import Author, Plan, PlannedChannel
 from bulletin.client.attachments import format_size
 from bulletin.core.board.settings import USER_QUOTA, VALUES_PER_SETTING_MAX
@@ -15,8 +15,7 @@ from bulletin.core.board.text.lookalikes import search_form
 from bulletin.core.errors import N_
 from bulletin.core.wire.import_requests import ImportProgress, ListImports
 from bulletin.core.wire.operations import ReadLevel
-from bulletin.core.wire.people_replies import People, Person
-from bulletin.core.wire.people_requests import ListPeople
+from bulletin.core.wire.people_replies import Person
 from bulletin.core.wire.replies import ChannelNames, WebhookList
 from bulletin.core.wire.requests import ListChannels, ListWebhooks
 from bulletin.i18n import UserError
@@ -121,14 +120,7 @@ class Target:
 
 
 async def fetch_target(admin: Admin) -> Target:
-    people: dict[str, Person] = {}
-    page = People((), more=True)
-    while page.more:
-        after = page.people[-1].name if page.people else None
-        reply = await send_request(admin, ListPeople(_LEVEL, "", after=after))
-        assert isinstance(reply, People)
-        people |= {person.name: person for person in reply.people}
-        page = attrs.evolve(reply, more=reply.more and bool(reply.people))
+    people = {person.name: person for person in await fetch_people(admin)}
     channels = await send_request(admin, ListChannels(_LEVEL))
     webhooks = await send_request(admin, ListWebhooks(_LEVEL, "", ""))
     assert isinstance(channels, ChannelNames)
