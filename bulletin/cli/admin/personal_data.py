@@ -75,6 +75,7 @@ async def export_user(admin: Admin, name: str, to: Path) -> None:
     try:
         directory = ExportDirectory(to, str(admin.options["data"].resolve()), name)
         await send_request(admin, AuditExport("", name))
+        directory.clear()
         written = []
         with Progress(admin.show.console) as progress:
             posts = (post async for batch in _batches(admin, name, progress) for post in batch)

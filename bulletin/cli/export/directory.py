@@ -11,6 +11,7 @@
 
 import json
 import re
+import shutil
 from collections.abc import Iterator
 from contextlib import contextmanager
 from hashlib import sha256
@@ -124,6 +125,17 @@ class ExportDirectory:
 
     def add(self, conversation: Conversation) -> None:
         self._conversations[conversation.private, conversation.name] = conversation
+
+    def clear(self) -> None:
+        """Remove the conversations of earlier exports, including those that an interruption left unlisted."""
+        (self.root / INDEX).unlink(missing_ok=True)
+        for path in [*self.root.glob(f"{CHANNELS}/*"), *self.root.glob(f"{PRIVATE}/*")]:
+            if path.suffix == ".files":
+                shutil.rmtree(path)
+            elif path.suffix in {".html", ".jsonl", ".part"}:
+                path.unlink()
+        self._conversations.clear()
+        self.save_manifest()
 
     def save_manifest(self) -> None:
         # Earlier versions refuse a manifest with a field that they don't know.

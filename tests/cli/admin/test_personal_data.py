@@ -181,3 +181,14 @@ class PersonalDataTests(ImportCase, SetUpBoardTestCase):
         self.assertNotIn("last administrator", self.err)
         self.assertEqual(self.run_command("users", "ana", "erase"), 1)
         self.assertIn("last administrator", self.err)
+
+    def test_repeated_export_keeps_nothing_that_was_deleted_meanwhile(self):
+        to = self.folder / "out"
+        self.assertEqual(self.run_command("users", NAME, "export", to), 0, self.err)
+        self.write("out/channels/notes.txt", "my notes")
+        for channel, seq in ((self.group, 1), ("geral", 2)):
+            self.done("delete", **self.she, channel=channel, seq=seq)
+        self.assertEqual(self.run_command("users", NAME, "export", to), 0, self.err)
+        written = b"".join(path.read_bytes() for path in to.rglob("*") if path.is_file())
+        contents = b"zzz privada", b"my notes", b"zzz grupo", self.group.encode(), BYTES
+        self.assertEqual([each in written for each in contents], [True, True, False, False, False])
