@@ -29,7 +29,8 @@ _UNNAMED_AUTHORS: Final = N_(
     "account or name on the right:"
 )
 _ERASED_AUTHORS: Final = N_(
-    "These authors were erased from the board. To leave them out, put these lines into a file for --names:"
+    "These authors' names were erased from the board, or look like names that were. To leave them out, put "
+    "these lines into a file for --names. If one is another person, write a new name on the right:"
 )
 
 
@@ -42,8 +43,10 @@ def show_conflicts(admin: Admin, plan: Plan, target: Target) -> bool:
         lines.setdefault(kind, []).append(("#" + channel.original, new))
     accounts = _suggested_accounts(plan, target)
     pending = {name for each in plan.channels if not target.is_finished(each) for name in each.authors}
+    pending.update(author.name for author in target.new_authors(plan))
+    erased = pending & target.erased_authors(plan)
     for name, author in plan.authors.items():
-        if name in pending and name in progress.erased:
+        if name in erased:
             kind, new = _ERASED_AUTHORS, SKIP
         elif author.people[0].is_unnamed and name not in plan.namer.mapped and name not in progress.users:
             kind, new = _UNNAMED_AUTHORS, ""

@@ -84,7 +84,7 @@ def _allowed_form(name: str, allows: Callable[[str], bool]) -> str:
     return name if allows(name) else f"{shorten(name, NAME_BYTES_MAX - 2)}-2"
 
 
-def _forms(name: str) -> set[str]:
+def lookalike_forms(name: str) -> set[str]:
     """Return the forms of which a name shares at least one with each of its look-alikes."""
     return {search_form(name), skeleton(name)}
 
@@ -297,8 +297,8 @@ class Namer:
     def _unique(self, name: str, avoided: AbstractSet[str] = frozenset()) -> str:
         """Return a name, with a number if it looks like an earlier one, or if its `search_form` is to be avoided."""
         unique, number = name, 1
-        while _forms(unique) & self._taken or search_form(unique) in avoided:
+        while lookalike_forms(unique) & self._taken or search_form(unique) in avoided:
             number += 1
             unique = f"{shorten(name, NAME_BYTES_MAX - 8)}-{number}"
-        self._taken.update(_forms(unique))
+        self._taken.update(lookalike_forms(unique))
         return unique

@@ -94,12 +94,12 @@ def _show_channels(admin: Admin, plan: Plan, target: Target) -> None:
 
 def _show_authors(admin: Admin, plan: Plan, target: Target) -> None:
     taken, imported = {author.name for author, _ in target.taken_authors(plan)}, set(target.progress.users)
-    inactive, rows = target.inactive_names(plan), []
+    inactive, erased, rows = target.inactive_names(plan), target.erased_authors(plan), []
     for author in sorted(plan.authors.values(), key=lambda author: (-author.posts, author.name)):
         person = target.people.get(author.name)
         if author.name in taken:
             account = "taken"
-        elif author.name in target.progress.erased:
+        elif author.name in erased:
             account = "erased"
         elif person is None and author.name in inactive:
             account = "inactive"

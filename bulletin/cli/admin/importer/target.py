@@ -7,6 +7,7 @@ import attrs
 
 from bulletin.cli.admin.command_runner import Admin
 from bulletin.cli.admin.control_client import fetch_people, fetch_settings, send_request
+from bulletin.cli.admin.importer.names import lookalike_forms
 from bulletin.cli.admin.importer.plan import Author, Plan, PlannedChannel
 from bulletin.client.attachments import format_size
 from bulletin.core.board.settings import USER_QUOTA, VALUES_PER_SETTING_MAX
@@ -51,6 +52,19 @@ class Target:
     def new_authors(self, plan: Plan) -> list[Author]:
         known = {*self.people, *self.progress.erased}
         return [author for author in plan.authors.values() if author.name not in known]
+
+    def erased_authors(self, plan: Plan) -> set[str]:
+        """Return the authors without an account who have an erased user's name, in any spelling."""
+        erased = {form for name in self.progress.erased for form in lookalike_forms(name)}
+
+        def forms(author: Author) -> set[str]:
+            # The second of two spellings in one export has got a number.
+            unnumbered = author.name if author.name in plan.namer.mapped else author.original
+            return lookalike_forms(author.name) | lookalike_forms(unnumbered)
+
+        return {
+            name for name, each in plan.authors.items() if name not in self.people and forms(each) & erased
+        }
 
     def unclaimed_authors(self, plan: Plan) -> list[Author]:
         """Return the new authors, and those of any import who have neither chosen a password nor been removed."""

@@ -221,6 +221,17 @@ class NameTests(ImportCase):
         )
         self.assertEqual(self.suggestions(self.slack(("ana", ""), ("ana", ""))), ["U0 = NEW-NAME"])
 
+    def test_erased_person_does_not_return_under_another_spelling(self):
+        names = "Léo", "+55 11 90000-0002"
+        self.imports(self.chat(*names), "--channel", "antiga")
+        for name in names:
+            self.assertEqual(self.run_command("users", name, "erase", "--yes"), 0)
+        export = self.chat("Leo", "LÉO", "+55\xa011\xa090000\u20110002", "Nina")
+        lines = self.suggestions(export)
+        self.assertEqual([line.split(" = ")[1] for line in lines], ["-"] * 3)
+        self.imports(export, "--names", self.write("n.txt", "\n".join(["Leo = Leo Reis", *lines[1:]])))
+        self.assertEqual([post["user"] for post in self.posts()], ["Leo Reis", "Nina"])
+
     def test_skipped_author_leaves_no_post_reaction_or_name(self):
         reply = {"thread_ts": ts(0), "reactions": [{"name": "+1", "users": ["U2"]}]}
         export = self.zip(workspace(said(0, "a", "U2"), said(1, "<@U2> b", **reply), said(2, "c", **reply)))
