@@ -12,9 +12,13 @@ from bulletin.core.errors import N_
 from bulletin.runtime.escape import escape_controls
 
 _IMPORTED_CHANNELS: Final = N_(
-    "These channels hold an earlier import that differs from this one: it had another export or other options, "
-    "or an earlier version converted it differently. Delete them to import them again, or give them new names. "
-    "To keep them as they are, put these lines into a file for --names:"
+    "These channels hold an earlier import that differs from this one. Choose new names, with these lines in "
+    "a file for --names. If it is the same history, exported or converted differently, write - on the right "
+    "to keep a finished channel, or delete the channel to import it again:"
+)
+_UNFINISHED_CHANNELS: Final = N_(
+    "An interrupted import can't continue without its erased authors. Also delete these unfinished channels, so "
+    "that they start over: {channels}"
 )
 _TAKEN_CHANNELS: Final = N_(
     "These channel names are taken, and an import writes only into new channels. Choose a name with --channel, "
@@ -39,10 +43,11 @@ def show_conflicts(admin: Admin, plan: Plan, target: Target) -> bool:
     placeholder, progress = admin.show.translate(PLACEHOLDER), target.progress
     lines: dict[str, list[tuple[str, str]]] = {}
     for channel in target.taken_channels(plan):
-        kind, new = (_IMPORTED_CHANNELS, SKIP) if channel.name in progress.sources else (_TAKEN_CHANNELS, "")
-        lines.setdefault(kind, []).append(("#" + channel.original, new))
+        kind = _IMPORTED_CHANNELS if channel.name in progress.sources else _TAKEN_CHANNELS
+        lines.setdefault(kind, []).append(("#" + channel.original, ""))
     accounts = _suggested_accounts(plan, target)
-    pending = {name for each in plan.channels if not target.is_finished(each) for name in each.authors}
+    unfinished = [each for each in plan.channels if not target.is_finished(each)]
+    pending = {name for each in unfinished for name in each.authors}
     pending.update(author.name for author in target.new_authors(plan))
     erased = pending & target.erased_authors(plan)
     for name, author in plan.authors.items():
@@ -59,6 +64,11 @@ def show_conflicts(admin: Admin, plan: Plan, target: Target) -> bool:
         admin.show.notice(kind)
         for old, new in pairs:
             admin.show.console.print_error(escape_controls(f"    {old} = {new or placeholder}"))
+    stuck = [
+        each.name for each in unfinished if target.posts_done(each) is not None and each.authors & erased
+    ]
+    if stuck:
+        admin.show.notice(_UNFINISHED_CHANNELS, channels=", ".join(stuck))
     return bool(lines)
 
 

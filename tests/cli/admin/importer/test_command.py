@@ -232,6 +232,26 @@ class NameTests(ImportCase):
         self.imports(export, "--names", self.write("n.txt", "\n".join(["Leo = Leo Reis", *lines[1:]])))
         self.assertEqual([post["user"] for post in self.posts()], ["Leo Reis", "Nina"])
 
+    def test_channel_of_a_second_workspace_is_to_be_renamed(self):
+        self.imports(self.slack(("dora", "")))
+        self.assertEqual(self.suggestions(self.slack(("edu", ""))), ["#turma = NEW-NAME"])
+
+    def test_advice_finishes_an_interrupted_import_after_an_erasure(self):
+        def interrupt(body):
+            if b"segunda" in body:
+                raise UserError("interrupted")
+
+        export = self.zip(workspace(said(0, "primeira", "U2"), said(1, "segunda")))
+        self.before_request = interrupt
+        self.assertEqual(self.run_import(export, "--yes"), 1)
+        self.before_request = lambda _body: None
+        self.assertEqual(self.run_command("users", "edu", "erase", "--yes"), 0)
+        names = self.write("n.txt", "\n".join(self.suggestions(export)))
+        self.assertRegex(self.err, "delete these unfinished channels.*: turma")
+        self.administer("set", setting="removido", channel="turma", value=True)
+        self.imports(export, "--names", names)
+        self.assertEqual(self.lines(), ["dora.lima: segunda"])
+
     def test_skipped_author_leaves_no_post_reaction_or_name(self):
         reply = {"thread_ts": ts(0), "reactions": [{"name": "+1", "users": ["U2"]}]}
         export = self.zip(workspace(said(0, "a", "U2"), said(1, "<@U2> b", **reply), said(2, "c", **reply)))
