@@ -98,6 +98,11 @@ class TextTests(SynchronousTestCase):
             with self.subTest(text):
                 self.assertEqual(message_to_text(message), text)
 
+    def test_link_that_is_labelled_with_its_address_stays_a_link(self):
+        for url in ("https://example.com", "http://example.com/a/b", "http://ci:8080", "http://a.org?b"):
+            label = url.partition("//")[2]
+            self.assertEqual(message_to_text({"text": f"<{url}|{label}>"}), f"{label} ({url})")
+
     def test_code_stays_as_it_was_typed(self):
         for text, expected in {
             "`git clone <mailto:git@example.com|git@example.com>:a/b.git`": "`git clone git@example.com:a/b.git`",

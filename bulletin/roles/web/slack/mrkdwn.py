@@ -34,6 +34,9 @@ _CODE_OR_CONTROL_SEQUENCE: Final = re.compile(
 """Matches whichever begins first, since code can contain a link, and a link's label can contain code."""
 
 _ADDED_SCHEME: Final = re.compile(r"\A(?:https?://|mailto:)")
+_NEEDLESS_URL: Final = re.compile(r"http://[^/:?#]++/?|(?:mailto:|https?://www\.).*")
+"""Matches what Slack makes of a word with a dot, and addresses that work without their scheme."""
+
 _FENCE_BEFORE_WORD: Final = re.compile(r"\A```(?=[\w+#.-]++ *+[\r\n])")
 
 _SHORT_CODES: Final = re.compile(r"://[^\s|>]++|(?<![^\W_]|:)((?::[a-z\d_+-]{1,60}+:){1,50})(?![^\W_])")
@@ -98,9 +101,8 @@ def _is_autolink(text: str, url: str) -> bool:
     """Return whether Slack has made this link from the text, as it does with ``setup.py`` or a phone number."""
     if url.startswith("tel:"):
         return re.sub(r"\D", "", url) == re.sub(r"\D", "", text)
-    # A sender has chosen an HTTPS link to a page, which would no longer be clickable without its scheme.
-    is_chosen = url.startswith("https://") and "/" in text.rstrip("/")
-    return text == url or (text.rstrip("/") == _ADDED_SCHEME.sub("", url).rstrip("/") and not is_chosen)
+    is_repeated = text.rstrip("/") == _ADDED_SCHEME.sub("", url).rstrip("/")
+    return text == url or (is_repeated and _NEEDLESS_URL.fullmatch(url) is not None)
 
 
 def link(label: str, url: str) -> str:
