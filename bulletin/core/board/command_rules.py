@@ -25,13 +25,14 @@ P = TypeVar("P", bound=Payload | None)
 class Effect:
     """The result of a handler that added no post.
 
-    :param existing: whether the user or channel to register already existed. For a batch of a bulk deletion,
-        whether another should follow.
+    :param existing: whether the user or channel to register already existed.
     :param seq: the number to reply with.
+    :param more: whether another batch of a bulk deletion or an erasure should follow.
     """
 
     existing: bool = False
     seq: int = 0
+    more: bool = False
 
 
 class Access(Enum):

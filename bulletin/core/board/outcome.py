@@ -29,6 +29,11 @@ class Answer:
     chain: bytes
     clock: int
 
+    @property
+    def more(self) -> bool:
+        """Whether another batch should follow. A stored answer has one flag, and no command needs both."""
+        return self.existing
+
 
 @value
 class Outcome:

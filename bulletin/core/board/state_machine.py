@@ -271,7 +271,8 @@ class StateMachine(BoardState):
             ), effect
         if any(isinstance(row, EditRow | PurgeRow) for row in self.rows):
             self._erased = index
-        return Answer("", "", command.id, effect.existing, effect.seq, index, term, b"", actor.clock), None
+        flag = effect.existing or effect.more
+        return Answer("", "", command.id, flag, effect.seq, index, term, b"", actor.clock), None
 
     def _execute(self, command: Command, payload: Any, actor: Actor) -> Post | Effect:
         """Check a command and call its handler, or raise `Refusal` without changing anything."""

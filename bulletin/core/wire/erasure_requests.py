@@ -69,4 +69,4 @@ class EraseUser(Write):
         return erasure.ERASE_USER.draft(self.author, erasure.ErasedPosts(self.posts))
 
     def result(self, answer: Answer) -> Reply:
-        return PostsDeleted(answer.seq, answer.existing)
+        return PostsDeleted(answer.seq, answer.more)

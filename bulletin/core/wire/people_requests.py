@@ -109,7 +109,7 @@ class DeleteRecent(Write):
         return bulk_deletion.DELETE_RECENT.draft("", bulk_deletion.RecentPosts(self.author, self.everything))
 
     def result(self, answer: Answer) -> Reply:
-        return PostsDeleted(answer.seq, answer.existing)
+        return PostsDeleted(answer.seq, answer.more)
 
 
 # Links.

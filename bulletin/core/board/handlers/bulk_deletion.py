@@ -108,7 +108,7 @@ def _delete_recent(board: BoardState, actor: Actor, _command: Command, recent: R
             recent.author,
             count,
         )
-    return Effect(existing=is_cleanup and bool(findings.posts or had_others), seq=count)
+    return Effect(more=is_cleanup and bool(findings.posts or had_others), seq=count)
 
 
 def _delete_others(board: BoardState, actor: Actor, recent: RecentPosts) -> bool:

@@ -75,12 +75,12 @@ def _erase(board: BoardState, actor: Actor, command: Command, batch: ErasedPosts
         audit(settings, actor, ERASED, "", ERASED_NAME, True)
     if batch.posts:
         delete_posts(board, actor, batch.posts)
-        return Effect(existing=True, seq=len(batch.posts))
+        return Effect(more=True, seq=len(batch.posts))
     anonymize_entries(settings, names)
     is_unfinished = (
         _remove_settings(settings, names) or remove_reactions(settings, names) or _drop_uploads(board, names)
     )
-    return Effect(existing=is_unfinished or _remove_accounts(settings, names))
+    return Effect(more=is_unfinished or _remove_accounts(settings, names))
 
 
 def _lock_out(board: BoardState, names: AbstractSet[str]) -> None:
