@@ -70,6 +70,7 @@ class CommandRunner(Job):
             self, connection_settings(options, options["timeout"]), random_bytes=random_bytes
         )
         self.link.reader.skips_bulk_deleted = not show.json  # programs get every number
+        self.link.on_warning = show.notice
         self.board = Board(self.link, options["user"] or "", careful=not options["exact"])
         self.board.secret = options.secret
         self._posting = False

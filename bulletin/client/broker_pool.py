@@ -6,7 +6,8 @@ A client that reaches the board through a tunnel learns no addresses, which woul
 
 Configured brokers may belong to different boards, as after a rescue. The client stays with one board. It
 switches only when a configured address names another board than it did before, so it never alternates, and only
-when no other broker still serves its own, so it doesn't follow a machine that was reinstalled or rolled back.
+when no other broker still serves its own. It follows a machine that may have been reinstalled or rolled back
+only when none of them even answers.
 """
 
 import socket
@@ -19,7 +20,7 @@ import attrs
 
 from bulletin.client.known_machines import KnownMachines, KnownMachinesFile
 from bulletin.core.client.caller import Caller
-from bulletin.core.errors import Refusal
+from bulletin.core.errors import N_, Refusal
 from bulletin.core.wire.machines import MACHINES_REQUEST, MachineList, read_machines
 from bulletin.transport.bounds import QueueFull
 from bulletin.transport.curve import ENCRYPTED_PORT_OFFSET, encrypted_endpoint
@@ -47,6 +48,11 @@ HEAD_START_SECONDS: Final = 0.25
 SWITCH_DELAY_SECONDS: Final = 2.0
 """How long a client waits for the silent brokers of its board, before it switches to another board."""
 
+SWITCH_WARNING: Final = N_(
+    "The broker at {endpoint} no longer names the same board, and this client follows it. Unless "
+    "the board was rescued or restored, set --broker to another of its machines: {brokers}"
+)
+
 
 @attrs.define
 class _Link:
@@ -71,6 +77,7 @@ class BrokerPool:
     :param linked: called with a broker's number when it becomes usable or unusable.
     :param proxies_changed: called with the endpoints of the other machines' proxies, and with those of the
         configured brokers that belong to another board.
+    :param switched: called with the values of `SWITCH_WARNING` when the client leaves the machines it knew.
     :param label: names the sockets in the metrics.
     """
 
@@ -82,6 +89,7 @@ class BrokerPool:
         memory: KnownMachinesFile | None,
         linked: Callable[[int, bool], object],
         proxies_changed: Callable[[tuple[str, ...], tuple[str, ...]], object],
+        switched: Callable[[str, str], object],
         label: str = "broker",
     ) -> None:
         self._label = label
@@ -90,6 +98,7 @@ class BrokerPool:
         self._configured = range(len(configured))
         self._memory = memory
         self._linked = linked
+        self._switched = switched
         self._proxies_changed = proxies_changed
         self._links: dict[int, _Link] = {}
         self._learned: dict[str, int] = {}
@@ -130,9 +139,12 @@ class BrokerPool:
 
     @property
     def machine_count(self) -> int:
-        """The number of the board's machines, or 0 if no broker serves the board."""
-        lists = (link.announced for link in self._links.values() if self._is_own(link.announced))
-        return max((len(each.brokers) or 1 for each in lists if each and not each.is_leaderless), default=0)
+        """The number of the board's machines, or 0 if none of its brokers answers."""
+        return max((len(each.brokers) or 1 for each in self._own_lists()), default=0)
+
+    def _own_lists(self) -> list[MachineList]:
+        lists = (link.announced for link in self._links.values())
+        return [each for each in lists if each and self._is_own(each)]
 
     def send(self, broker: int, body: bytes) -> None:
         if broker not in self._links:
@@ -248,9 +260,19 @@ class BrokerPool:
             or before not in {"", announced.board}
         )
 
+    def _may_switch_to(self, number: int) -> bool:
+        announced = self._links[number].announced
+        if announced is None or not self._offers_switch(number):
+            return False
+        # A machine that is rescued or restored in place still announces its address. One that was reinstalled
+        # or rolled back doesn't, and without its vote a mere reboot leaves the real board leaderless.
+        if self._machines.brokers and not announced.own:
+            return not self._own_lists()
+        return all(each.is_leaderless for each in self._own_lists())
+
     def _switch_if_unserved(self) -> None:
-        number, now = next(filter(self._offers_switch, self._configured), None), self._role.now().monotonic
-        if number is None or self.machine_count:
+        number, now = next(filter(self._may_switch_to, self._configured), None), self._role.now().monotonic
+        if number is None:
             self._unserved_since = None
             return
         if self._unserved_since is None:
@@ -258,13 +280,7 @@ class BrokerPool:
         has_heard_all = all(link.announced for link in self._links.values())
         if has_heard_all or now - self._unserved_since >= SWITCH_DELAY_SECONDS:
             if self._machines.brokers:
-                self._role.rate_limited_log.warn(
-                    "board changed",
-                    "The broker at {endpoint} no longer names the same board, and this client follows it. Unless "
-                    "the board was rescued or restored, set --broker to another of its machines: {brokers}",
-                    endpoint=self._endpoints[number],
-                    brokers=", ".join(self._machines.brokers),
-                )
+                self._switched(self._endpoints[number], ", ".join(self._machines.brokers))
             self._unserved_since = None
             self._adopt(number)
 

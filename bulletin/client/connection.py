@@ -11,7 +11,7 @@ from twisted.internet.defer import Deferred, DeferredList, TimeoutError as WaitT
 from twisted.internet.task import LoopingCall, deferLater
 
 from bulletin.client.activity import Activity
-from bulletin.client.broker_pool import BrokerPool, is_loopback
+from bulletin.client.broker_pool import SWITCH_WARNING, BrokerPool, is_loopback
 from bulletin.client.config import state_folder
 from bulletin.client.known_machines import KnownMachinesFile
 from bulletin.client.request_window import RequestWindow, UploadWindow
@@ -158,6 +158,8 @@ class BoardConnection:
         self.proxies = settings.proxies
         """The configured proxies, except those next to a configured broker of another board, or else the learned ones."""
         self.on_proxies_change: Callable[[], object] | None = None
+        self.on_warning: Callable[..., object] | None = None
+        """Shows the user a warning, given its template and values."""
         self.wait: Callable[[Deferred[Any]], Awaitable[Any]] = lambda deferred: deferred
         """The function that makes a Deferred awaitable by the application, e.g. as an asyncio future."""
         self.check_usable: Callable[[], object] = lambda: None
@@ -200,9 +202,21 @@ class BoardConnection:
         else:
             memory = None if state is None else KnownMachinesFile(state, brokers)
             self._pool = BrokerPool(
-                role, self.caller, brokers, memory, self._on_link_changed, self._use_proxies, self._label
+                role,
+                self.caller,
+                brokers,
+                memory,
+                self._on_link_changed,
+                self._use_proxies,
+                self._warn_of_switch,
+                self._label,
             )
         self._timer = role.every(IDLE_TICK_SECONDS, self._tick)
+
+    def _warn_of_switch(self, endpoint: str, brokers: str) -> None:
+        self._role.rate_limited_log.warn("board changed", SWITCH_WARNING, endpoint=endpoint, brokers=brokers)
+        if self.on_warning is not None:
+            self.on_warning(SWITCH_WARNING, endpoint=endpoint, brokers=brokers)
 
     def open_beside(self, main: "BoardConnection", label: str) -> None:
         """Connect as a second connection of the process, with the Lamport clock of its main one.
@@ -241,7 +255,7 @@ class BoardConnection:
 
     @property
     def machine_count(self) -> int:
-        """The number of the board's machines, or 0 if no broker serves the board."""
+        """The number of the board's machines, or 0 if none of its brokers answers."""
         return self._pool.machine_count if isinstance(self._pool, BrokerPool) else 0
 
     @property

@@ -6,6 +6,9 @@ from twisted.internet.task import Clock
 from twisted.trial.unittest import SynchronousTestCase
 from twisted.web.test.requesthelper import DummyRequest
 
+from bulletin.cli.command_runner import CommandRunner
+from bulletin.cli.commands import Options
+from bulletin.cli.output import Printer
 from bulletin.client.broker_pool import HEAD_START_SECONDS, REFRESH_INTERVAL_SECONDS, SWITCH_DELAY_SECONDS
 from bulletin.client.connection import BoardConnection, ConnectionSettings
 from bulletin.core.client.caller import RESEND_TIMEOUT_SECONDS, TICK_SECONDS
@@ -16,6 +19,7 @@ from bulletin.core.wire.requests import ListChannels
 from bulletin.roles.web.health import serve_health
 from bulletin.runtime.service import Role
 from bulletin.transport.endpoints import default_proxy_endpoints
+from tests.support.fake_board import CapturedConsole
 from tests.support.memory_sockets import Socket, Sockets
 
 ONE, TWO, THREE = BROKERS = tuple(f"tcp://10.0.0.{number}:5555" for number in (1, 2, 3))
@@ -173,6 +177,32 @@ class BrokerPoolTests(SynchronousTestCase):
         self.connect(NAMED)  # it has joined again
         self.assertIn(NAMED, self.asked_within(20))
 
+    def test_client_waits_out_a_lost_leader_instead_of_following_a_stray_machine(self):
+        self.connect(NAMED)
+        for stray in (MachineList("empty"), MachineList("board")):
+            self.start_client()
+            self.call()
+            self.connect(NAMED, stray)
+            self.connect(TWO, MachineList("board", TWO, BROKERS, is_leaderless=True))
+            self.assertEqual(self.asked_within(20), [TWO])
+
+    def test_command_warns_when_it_follows_its_address_because_all_known_machines_are_silent(self):
+        options, screen = Options({"BULLETIN_BROKER": NAMED}), CapturedConsole()
+        options.parseOptions(["channels"])
+        command = CommandRunner(
+            options,
+            Printer(screen.console, options.language, False),
+            sockets=self.sockets,
+            reactor=self.clock,
+            instant=lambda: Instant(*[self.clock.seconds()] * 2),
+        )
+        command.link.settings = self.link.settings
+        self.connect(NAMED)
+        command.startService()
+        self.connect(NAMED, MachineList("restored"))
+        self.assertEqual(self.asked_within(2 * SWITCH_DELAY_SECONDS), [NAMED])
+        self.assertIn(", ".join(BROKERS), "".join(screen.errors))
+
     def test_client_stays_with_the_last_machine_of_its_board(self):
         self.connect(NAMED)
         self.connect(TWO)
@@ -181,13 +211,13 @@ class BrokerPoolTests(SynchronousTestCase):
         self.call()
         self.assertEqual((self.asked_within(10), self.link.proxies), ([TWO], default_proxy_endpoints([TWO])))
 
-    def test_health_url_needs_a_leader_and_enough_machines(self):
+    def test_health_url_needs_enough_machines_but_no_leader(self):
         request = DummyRequest([])
         request.args = {b"min_machines": [b"2"]}
         for machines, status in (
             (MachineList("board"), 503),
             (MachineList("board", ONE, BROKERS), 204),
-            (MachineList("board", ONE, BROKERS, is_leaderless=True), 503),
+            (MachineList("board", ONE, BROKERS, is_leaderless=True), 204),
         ):
             self.connect(NAMED, machines)
             self.assertEqual(self.successResultOf(serve_health(self.link, request)).status, status)

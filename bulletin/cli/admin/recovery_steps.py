@@ -67,6 +67,12 @@ def _print_board_steps(admin: Admin, data: Path, files: S3Address | None) -> Non
             )
         )
         show.line("  " + admin.command("add-machine"))
+        show.say(
+            N_(
+                "A load balancer that checks /api/health?min_machines=2 skips this machine until a second one "
+                "has joined. Until then, list only this machine there, with min_machines=1."
+            )
+        )
 
 
 def _print_server_steps(admin: Admin, server: Path, name: str) -> None:

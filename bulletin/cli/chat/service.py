@@ -84,6 +84,7 @@ async def run_interactive(client: CommandRunner) -> int:
     outage_hint = N_("Your messages will be sent when the board answers again.")
     outage_monitor = OutageMonitor(client.link, client.now, renderer.notice, language, outage_hint)
     client.link.on_link_change = outage_monitor.on_link_change
+    client.link.on_warning = renderer.notice
     client.every(1.0, outage_monitor.tick)
     ask_name = partial(screen.ask, language.translate(N_("Your name: ")), partial(_name_error, client))
     exact, refused_name = client.options["exact"], None

@@ -10,14 +10,15 @@ from bulletin.roles.web.http_channel import StreamingRequest
 _TOO_FEW_MACHINES: Final = HttpError(
     503,
     Code.NO_SERVERS,
-    N_("This machine serves no board that has a leader and enough machines. Run 'doctor' on another one."),
+    N_("This machine serves no board that has enough machines. Run 'doctor' on another one."),
 )
 
 
 async def serve_health(link: BoardConnection, request: StreamingRequest) -> HttpResponse:
-    """Succeed if the board has a leader and at least ``min_machines`` machines, running or not.
+    """Succeed if the board has at least ``min_machines`` machines, running or not.
 
     A machine that was reinstalled or rolled back runs a working board of its own, and can't know that it shouldn't.
+    No leader is required: all machines would fail at once, and take the page that explains the outage with them.
     """
     text = (request.args or {}).get(b"min_machines", [b"1"])[0]
     if not (text.isdigit() and len(text) <= 2 and int(text)):
