@@ -35,6 +35,8 @@ from bulletin.storage.offline.offline_reader import (
     rank_servers,
     read_membership,
 )
+from bulletin.storage.offline.server_lineage import have_forked
+from bulletin.storage.offline.siblings import find_board_id
 from bulletin.storage.recovery.backup import Freshness, back_up
 from bulletin.storage.recovery.backup_directory import back_up_to
 from bulletin.storage.sql.log_replay import PostSummary
@@ -102,7 +104,9 @@ async def _back_up_best_server(
         usable = [server for server in servers if server not in unreadable]
         server, freshness = await _choose_server(admin, usable)
         try:
-            if freshness is Freshness.STOPPED and (unreadable or _may_be_superseded(admin, server)):
+            if freshness is Freshness.STOPPED and (
+                unreadable or _may_have_forked(admin, server, usable) or _may_be_superseded(admin, server)
+            ):
                 freshness = Freshness.UNCONFIRMED
             if is_incremental:
                 return await _back_up_incrementally(admin, server, servers, freshness, path, keep)
@@ -139,6 +143,22 @@ def skip_template(error: UserError) -> str:
     if isinstance(error, DataDamaged):
         return N_("The data in {place} is damaged ({why}), so it is not used.")
     return error.template
+
+
+def _may_have_forked(admin: Admin, server: Path, others: Sequence[Path]) -> bool:
+    """Return whether another stopped server may have posts that the newest lacks, and if so, tell the user."""
+    try:
+        fork = next((each for each in others if find_board_id([each]) and have_forked(server, each)), None)
+    except UserError as error:
+        admin.show.notice(skip_template(error), **error.values)
+        return True
+    if fork is not None:
+        template = N_(
+            "{one} and {other} have conflicting histories, and this backup has only the first. To back up the "
+            "other, specify it as --data. To choose between them, use 'rescue'."
+        )
+        admin.show.notice(template, one=server, other=fork)
+    return fork is not None
 
 
 def _may_be_superseded(admin: Admin, server: Path) -> bool:

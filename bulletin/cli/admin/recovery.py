@@ -56,6 +56,7 @@ from bulletin.storage.recovery.replacement import (
 from bulletin.storage.recovery.rescue import (
     ForkedData,
     SurvivingData,
+    drop_forks,
     inspect_server,
     most_up_to_date,
     rescue as rescue_disk,
@@ -224,7 +225,7 @@ def _bucket(files: S3Address | None) -> Bucket | None:
     options=(
         _SERVER_NAME,
         _FILES,
-        Option("prefer", DIRECTORY, N_("if histories conflict: use the data in this directory")),
+        Option("prefer", DIRECTORY, N_("if histories conflict: keep the one that this directory belongs to")),
         YES,
     ),
 )
@@ -255,11 +256,10 @@ async def rescue(
             admin.print_item(skip_template(error), **error.values)
     names = {disk.directory: disk.name for disk in disks}
     local = {server: names.get(server) for server in servers if server in find_server_directories(data)}
-    if prefer is not None:
-        preferred = {server.resolve() for server in find_server_directories(prefer)}
-        disks = [disk for disk in disks if disk.directory.resolve() in preferred]
     while disks:
         try:
+            if prefer is not None and not (disks := await deferToThread(drop_forks, disks, prefer)):
+                break
             best = await _choose_disk(admin, disks, yes=yes)
             target, server_name = _prepare_target(data, name, best, local)
             aside, report = await admin.run_in_thread(

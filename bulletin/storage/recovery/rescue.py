@@ -1,14 +1,12 @@
 """Recovers a board that has lost its quorum, by making a new single-server board from the surviving data."""
 
-from collections.abc import Iterator, Sequence
-from contextlib import contextmanager
+from collections.abc import Sequence
 from pathlib import Path
 from typing import Final
 
 import attrs
 
 from bulletin.core.errors import N_
-from bulletin.core.log.lineage import History, Relation, compare
 from bulletin.core.log.membership import BootstrapDocument, Membership
 from bulletin.i18n import UserError
 from bulletin.storage.blobs.blob_directory import BlobDirectory
@@ -18,9 +16,11 @@ from bulletin.storage.offline.blob_sources import hold_blob_sources
 from bulletin.storage.offline.offline_copy import ProgressCallback
 from bulletin.storage.offline.offline_errors import DAMAGED_SERVER_MESSAGE, report_damage, report_io_errors
 from bulletin.storage.offline.offline_reader import (
+    find_server_directories,
     open_offline_data,
     require_one_board,
 )
+from bulletin.storage.offline.server_lineage import have_forked
 from bulletin.storage.recovery.backup_blobs import copy_blobs
 from bulletin.storage.recovery.replacement import (
     RecoveryReport,
@@ -31,7 +31,6 @@ from bulletin.storage.recovery.replacement import (
 from bulletin.storage.recovery.restore import bootstrap_from
 from bulletin.storage.sql.log_replay import PostSummary, apply_entry, load_state_machine, summarise_posts
 from bulletin.storage.sql.migrations import read_member_of_any_version
-from bulletin.storage.sql.stored_history import read_server_history
 
 _FORKED: Final = N_(
     "{one} and {other} have conflicting histories, probably because one was started from an old copy. Nothing "
@@ -108,21 +107,27 @@ def most_up_to_date(disks: Sequence[SurvivingData]) -> SurvivingData:
     :raises UserError: the servers belong to different boards.
     """
     require_one_board({disk.directory: disk.document.cluster for disk in disks})
-    best = max(disks, key=lambda disk: disk.end)
-    with _open_history(best.directory) as newest:
-        for disk in (each for each in disks if each is not best):
-            with _open_history(disk.directory) as history:
-                if compare(history, newest) is Relation.FORKED:
-                    raise ForkedData(_FORKED, one=disk.directory, other=best.directory)
+    best, *others = sorted(disks, key=lambda disk: disk.end, reverse=True)
+    for disk in others:
+        if have_forked(disk.directory, best.directory):
+            raise ForkedData(_FORKED, one=disk.directory, other=best.directory)
     return best
 
 
-@contextmanager
-def _open_history(directory: Path) -> Iterator[History]:
-    naming_damage = report_damage(directory, DAMAGED_SERVER_MESSAGE)
-    with open_offline_data(directory) as offline_data, report_io_errors(directory):
-        history = naming_damage(read_server_history)(offline_data.connection, offline_data.entries)
-        yield attrs.evolve(history, chain_at=naming_damage(history.chain_at))
+def drop_forks(disks: Sequence[SurvivingData], preferred: Path) -> list[SurvivingData]:
+    """Return the disks that share the history in a directory, or none if no disk is from there.
+
+    :raises UserError: as `most_up_to_date` does.
+    """
+    servers = {server.resolve() for server in find_server_directories(preferred)}
+    if not (chosen := [disk for disk in disks if disk.directory.resolve() in servers]):
+        return []
+    best = most_up_to_date(chosen)
+    return [
+        disk
+        for disk in disks
+        if disk.document.cluster == best.document.cluster and not have_forked(disk.directory, best.directory)
+    ]
 
 
 def rescue(

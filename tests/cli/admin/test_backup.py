@@ -210,6 +210,31 @@ class BackupCommandTests(TestCase):
         )
         self.assertEqual((status, disk["posts"], len(result["aside"])), (0, 4, 2))
 
+    async def test_rescue_names_and_takes_the_newest_disk_of_a_fork(self):
+        data = Path(self.mktemp())
+        lagging = write_server(self, data / "behind", "ab")
+        current = write_server(self, data / "current", "abcd")
+        write_server(self, data / "fork", "a", "x")
+        common = write_server(self, data / "common", "a")
+        words = ("--data", data, "rescue", "--yes")
+        for undecided in ((), ("--prefer", common)):
+            self.assertEqual((await self.run_command(*words, *undecided))[0], 1)
+            self.assertIn(bytes(current), self.err.getvalue())
+        status, (*disks, _) = await self.run_command(*words, "--prefer", lagging)
+        self.assertEqual((status, [disk["posts"] for disk in disks if disk["best"]]), (0, [4]))
+
+    async def test_backup_of_stopped_servers_is_incomplete_only_if_they_have_forked(self):
+        data = Path(self.mktemp())
+        empty = SqliteHarness.unsynced(self, data / "empty")
+        empty.start()
+        empty.stop()
+        current = write_server(self, data / "current", "abcd")
+        for name, terms, expected in (("behind", ["ab"], (0, False)), ("fork", ["a", "x"], (1, True))):
+            write_server(self, data / name, *terms)
+            status, (result,) = await self.run_command("--data", data, "backup", self.data / name)
+            self.assertEqual((status, result["may_be_incomplete"]), expected)
+        self.assertIn(bytes(current), self.err.getvalue())
+
     def findings_after(self, hours):
         return [each.code for each in check_backups(read_status(self.data), time.time() + hours * 3600)]
 
