@@ -74,10 +74,15 @@ async def backup(
     if scheduled and read_status(admin.options["data"]).due is None:
         update_status(admin, due=admin.now().wall)  # so that doctor also notices if the first run fails
     next_run = {"due": admin.now().wall + INTERVAL_SECONDS} if scheduled else {}
-    path = parse_path(str(to) if file is None else file)
-    path, status = await _back_up_best_server(admin, path, keep, is_incremental=to is not None)
-    if status == EXIT_OK:
-        update_status(admin, succeeded=admin.now().wall, file=str(path), **next_run)
+    status = EXIT_REFUSED
+    try:
+        path = parse_path(str(to) if file is None else file)
+        path, status = await _back_up_best_server(admin, path, keep, is_incremental=to is not None)
+    finally:
+        if status == EXIT_OK:
+            update_status(admin, succeeded=admin.now().wall, file=str(path), failed=None, **next_run)
+        elif scheduled:  # nobody watches its output
+            update_status(admin, failed=admin.now().wall)
     return status
 
 
@@ -87,7 +92,7 @@ def _unschedule(admin: Admin, *, has_other_arguments: bool) -> int:
         return EXIT_USAGE
     if not find_server_directories(admin.options["data"]):
         raise no_data_error(admin.options["data"])
-    if not update_status(admin, due=None):
+    if not update_status(admin, due=None, failed=None):
         return EXIT_REFUSED
     admin.show.say(N_("'doctor' no longer expects scheduled backups."))
     return EXIT_OK
@@ -243,6 +248,8 @@ def _report_backup(
         "backup, if possible of another server."
     )
     status = report_missing_files(admin, template, contents.missing_files)
+    if contents.missing_files:  # the servers may not have noticed yet
+        update_status(admin, failed=admin.now().wall)
     return EXIT_REFUSED if contents.may_be_incomplete else status
 
 

@@ -33,12 +33,14 @@ class BackupStatus:
     :param succeeded: when the last complete backup was finished, scheduled or not.
     :param file: where that backup was saved.
     :param due: when the next scheduled backup should start, or None if there is no schedule.
+    :param failed: when a scheduled backup failed or any lacked attachments, unless one has succeeded since.
     """
 
     revision: int = attrs.field(default=0, converter=int)
     succeeded: float | None = attrs.field(default=None, converter=attrs.converters.optional(float))
     file: str = attrs.field(default="", converter=str)
     due: float | None = attrs.field(default=None, converter=attrs.converters.optional(float))
+    failed: float | None = attrs.field(default=None, converter=attrs.converters.optional(float))
 
 
 def read_status(data: Path) -> BackupStatus:
@@ -58,7 +60,9 @@ def update_status(admin: Admin, **changes: Any) -> bool:
     """Change fields of the record, and return whether it was saved. A failure is reported to the user."""
     data = admin.options["data"]
     before = read_status(data)
-    text = json.dumps(attrs.asdict(attrs.evolve(before, revision=before.revision + 1, **changes)))
+    after = attrs.evolve(before, revision=before.revision + 1, **changes)
+    # The previous release takes a record with an unknown field for damaged.
+    text = json.dumps(attrs.asdict(after, filter=lambda _, value: value is not None))
     is_saved = True
     for server in find_server_directories(data):
         try:

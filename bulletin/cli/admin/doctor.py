@@ -124,6 +124,9 @@ def _say_unchecked(admin: Admin, evidence: Evidence, unchecked: Sequence[Uncheck
     )
     what = "; ".join(show.translate(template) for template, applies in out_of_reach if applies)
     show.say(N_("Not covered: {what}."), what=what)
+    if (age := evidence.probe.get("files_scan_age")) is not None:
+        template = N_("{server} last looked for missing attachments {seconds} s ago.")
+        show.say(template, server=cluster.local_servers[0]["name"], seconds=round(age))
     if cluster.clocks is not None:  # clocks that agree may all be wrong
         show.say(N_("The board's time is {time}."), time=format_time(cluster.clocks.time))
 
@@ -144,3 +147,9 @@ def check_backups(status: BackupStatus, now: float) -> Iterator[Finding]:
         )
         values = {"time": format_time(status.due)}
         yield Finding("backup_overdue", "board", template, values, ("backup", "--unschedule"))
+    elif status.failed is not None:
+        template = N_(
+            "The backup on {time} failed or was incomplete. Its output, or the log of the backup service, says "
+            "why. Fix that, and make another backup."
+        )
+        yield Finding("backup_failed", "board", template, {"time": format_time(status.failed)})

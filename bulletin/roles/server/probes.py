@@ -19,7 +19,8 @@ async def probe(server: ServerRole) -> dict[str, Any]:
     """Return the response body of ``POST /probe``, which is empty while the server has no data.
 
     ``limits`` is the result of `measure_limits`. ``etcd`` maps each member in ``--log`` to the reason why it serves
-    no linearizable read, or to None. ``files_failure`` is as in ``GET /state``.
+    no linearizable read, or to None. ``files_failure`` is as in ``GET /state``. ``files_scan_age`` is
+    `Inventory.scan_age`.
     """
     core = server.core
     if core is None or core.replica is None or (document := core.bootstrap.document) is None:
@@ -30,7 +31,12 @@ async def probe(server: ServerRole) -> dict[str, Any]:
     failure = None
     if server.bucket is not None:
         failure = await deferToThread(_use_bucket, server.bucket, document.cluster)
-    return {"limits": limits, "etcd": dict(zip(members, await reads, strict=True)), "files_failure": failure}
+    return {
+        "limits": limits,
+        "etcd": dict(zip(members, await reads, strict=True)),
+        "files_failure": failure,
+        "files_scan_age": core.blobs.inventory.scan_age,
+    }
 
 
 async def _read_etcd(server: ServerRole, member: int) -> str | None:

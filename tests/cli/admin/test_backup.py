@@ -250,6 +250,26 @@ class BackupCommandTests(TestCase):
         self.assertEqual(await self.run_command("--data", self.data, "backup", "--unschedule"), (0, []))
         self.assertEqual((self.findings_after(1000), read_status(self.data).file), ([], result["file"]))
 
+    async def test_failed_scheduled_backup_is_reported_at_once_until_one_succeeds(self):
+        good, bad = ("--to", self.data / "backups"), ("--to", self.data / "unmounted" / "backups")
+        for words, expected in (
+            (bad, []),
+            ((*bad, "--scheduled"), ["backup_failed"]),
+            (good, []),
+            ((*bad, "--scheduled"), ["backup_failed"]),
+            (("--unschedule",), []),
+        ):
+            await self.run_command("--data", self.data, "backup", *words)
+            self.assertEqual(self.findings_after(0), expected, words)
+
+    async def test_manual_backup_that_lacks_attachments_is_reported(self):
+        board = BoardWithFiles.new(self, "plan.pdf")
+        board.stop()
+        self.data = board.directory
+        shutil.rmtree(self.data / "files")
+        await self.run_command("--data", self.data, "backup", self.file)
+        self.assertEqual(self.findings_after(0), ["backup_failed"])
+
     async def test_schedule_that_never_works_is_overdue_despite_manual_backups(self):
         status, _ = await self.run_command("--data", self.data, "backup", "--to", self.data, "--scheduled")
         self.assertEqual((status, read_status(self.data).succeeded), (1, None))

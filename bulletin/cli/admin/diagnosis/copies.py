@@ -18,6 +18,9 @@ def check_copies(evidence: Evidence) -> Iterator[Verdict]:
         yield from _check_log(evidence, server)
         if server.files_missing is None:
             yield Unchecked(N_("the attachments on {server}"), server.name)
+    if evidence.probe.get("files_scan_age", 0) is None:
+        template = N_("the attachments, because {server} is still looking for missing ones")
+        yield Unchecked(template, cluster.local_servers[0]["name"], is_transient=False)
     yield from (Finding(*problem) for problem in copy_problems(cluster))
     yield from _check_bucket(evidence)
     if cluster.uses_etcd:

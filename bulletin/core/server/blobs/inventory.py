@@ -82,7 +82,8 @@ class Inventory:
         now = context.clock().monotonic
         self._scan: Final = _Sweep(now, SHARED_PAUSE_SECONDS_MIN if local.is_shared else PAUSE_SECONDS_MIN)
         self._scrub: Final = _Sweep(now + PAUSE_SECONDS_MIN, PAUSE_SECONDS_MIN)
-        self._has_scanned = False
+        self._scan_began_at = now
+        self._scanned_as_of: float | None = None
         self._is_fetching = False
         self._fetch_at = now
         self._peers: Sequence[bytes] = ()
@@ -166,6 +167,8 @@ class Inventory:
 
     def _compare(self, users: BlobUsers, last: bytes) -> None:
         after = self._scan.after
+        if after == FIRST_HASH:
+            self._scan_began_at = self._context.clock().monotonic
 
         def compare(blobs: Blobs) -> tuple[set[bytes], set[bytes]]:
             stored = blobs.between(after, last)
@@ -182,7 +185,8 @@ class Inventory:
                 self._add_missing(hash_, users[hash_])
             self._on_surplus(sorted(surplus))
             self._scan.advance(last, now)
-            self._has_scanned |= last == LAST_HASH
+            if last == LAST_HASH:
+                self._scanned_as_of = self._scan_began_at
 
         self._local.run(compare, on_compared)
 
@@ -242,6 +246,11 @@ class Inventory:
         """The number of blobs that are known to be missing or damaged."""
         return len(self._missing)
 
+    @property
+    def scan_age(self) -> float | None:
+        """The seconds since the last complete scan began, or None if there was none."""
+        return None if self._scanned_as_of is None else self._context.clock().monotonic - self._scanned_as_of
+
     def report(self) -> BlobReport:
         """Return what the leader needs to know about this server's blobs.
 
@@ -250,7 +259,7 @@ class Inventory:
         known, self._written_at_last_report = self._written_at_last_report, self._written
         overdue = (files for hash_, files in self._missing.items() if self._unsettled.get(hash_, 0) < known)
         files = sorted({file for files in overdue for file in files})
-        settled = min(self._unsettled.values(), default=self._written) if self._has_scanned else 0
+        settled = 0 if self._scanned_as_of is None else min(self._unsettled.values(), default=self._written)
         lost = sha256(b"".join(sorted(self._lost))).digest() if self._lost else b""
         location = self._context.settings.blob_location.encode()
         return BlobReport(settled, lost, len(files), location, files[:REPORTED_FILES_MAX])

@@ -74,6 +74,15 @@ class BlobTestCase(AttachmentTestCase):
         return outcome
 
 
+class ScanAgeTests(BlobTestCase):
+    def test_age_grows_until_the_next_scan(self):
+        scanner = self.cluster.leader.core.blobs.inventory
+        self.cluster.run(inventory.PAUSE_SECONDS_MIN - 10)
+        self.assertGreater(scanner.scan_age, inventory.PAUSE_SECONDS_MIN - 11)
+        self.cluster.run(11)
+        self.assertLess(scanner.scan_age, 11)
+
+
 class UploadTests(BlobTestCase):
     def test_log_and_tables_hold_only_hashes(self):
         self.attach(PHOTO)
