@@ -26,6 +26,7 @@ from bulletin.core.errors import N_
 from bulletin.core.limits import MEMBERS_MAX
 from bulletin.runtime.escape import escape_controls
 from bulletin.runtime.option_types import HostPort, Option, OptionType, integer
+from bulletin.storage.offline.offline_moves import find_moved_aside
 from bulletin.transport.endpoints import parse_host_port
 
 EVIDENCE_TIMEOUT_SECONDS: Final = 4.0
@@ -88,11 +89,23 @@ async def doctor(
     say_last_backup(admin, backups)
     if cluster.leader is not None:
         await say_busiest(admin)
-    if any(map(is_nearly_full, cluster.servers)):
-        suggest_cleanup(admin)
+    _suggest_room(admin, cluster, findings)
     if next_step(cluster)[0] not in (Step.NONE, Step.WAIT):  # the findings cover a server that is not ready
         show.line(describe_step(admin, cluster))
     return EXIT_REFUSED if findings else EXIT_OK
+
+
+def _suggest_room(admin: Admin, cluster: ClusterView, findings: Sequence[Finding]) -> None:
+    is_urgent = any(map(is_nearly_full, cluster.servers))
+    is_short = is_urgent or any(finding.code == "disk_space" for finding in findings)
+    if is_short and (aside := find_moved_aside(admin.options["data"])):
+        template = N_(
+            "Old data takes up room on this machine. Move it to another disk, or delete it if the board has all "
+            "that you need: {directories}"
+        )
+        admin.show.say(template, directories=", ".join(map(str, aside)))
+    if is_urgent:
+        suggest_cleanup(admin)
 
 
 async def _await_heartbeats(admin: Admin, evidence: Evidence) -> Evidence:

@@ -7,12 +7,15 @@ from typing import Final
 from bulletin import invocation
 from bulletin.cli.admin.command_runner import Admin
 from bulletin.core.errors import N_
+from bulletin.core.limits import MIB
+from bulletin.core.server.cluster.placement import FAULT_TOLERANT_VOTERS
 from bulletin.core.server.settings import JOIN_ONLY_WORD
 from bulletin.roles.machine.roster import server_name
 from bulletin.roles.machine.roster_file import ROSTER_FILE
 from bulletin.roles.supervisor.layout import LAYOUT_FILE
 from bulletin.storage.blobs.s3_address import S3Address
 from bulletin.storage.data_pool import DIRECTORY_PREFIX
+from bulletin.storage.recovery.backup_room import space_lacking_for_copies
 from bulletin.storage.recovery.replacement import REFERENCE_DIRECTORY
 
 SYSTEMD_BOARD_DIRECTORY: Final = Path("/var/lib/bulletin/board")
@@ -47,6 +50,12 @@ def print_next_steps(
         else:
             _print_server_steps(admin, server, name)
     show.say(_NEW_ETCD_NAME if uses_etcd else N_("Once three servers run, they become voters by themselves."))
+    if lacking := space_lacking_for_copies(server, FAULT_TOLERANT_VOTERS - 1):
+        template = N_(
+            "This disk has too little room for three servers. If they are all to run here, free {size} MiB first, "
+            "for example by moving old data to another disk."
+        )
+        show.notice(template, size=lacking // MIB + 1)
 
 
 def _print_board_steps(admin: Admin, data: Path, files: S3Address | None) -> None:

@@ -52,6 +52,13 @@ def unused_retired_path(path: Path) -> Path:
     return target
 
 
+def find_moved_aside(data: Path) -> list[Path]:
+    """Return the directories that were moved aside in a data directory, or next to that of a single server."""
+    beside = data.parent / (data.name + RETIRED_SUFFIX)
+    paths = (beside, *data.glob(f"*{RETIRED_SUFFIX}"), *data.glob(f"*/*{RETIRED_SUFFIX}"))
+    return sorted(filter(Path.is_dir, paths))
+
+
 def move_aside(path: Path) -> Path | None:
     """Move a directory's data away, and return where to, or None if there is none. This can be repeated."""
     if not path.exists():

@@ -1,4 +1,4 @@
-"""Keeps a backup from taking the disk space that its board needs."""
+"""Works out the disk space that a board needs next to a backup, and after a recovery."""
 
 from collections.abc import Iterable
 from pathlib import Path
@@ -6,12 +6,14 @@ from typing import Final
 
 from bulletin.core.limits import MIB
 from bulletin.core.server.blobs.room import SUCCESSOR_FREE_BYTES_MIN
+from bulletin.storage.blobs.blob_directory import BlobDirectory
 from bulletin.storage.blobs.s3_address import recorded_address
 from bulletin.storage.disk.filesystem import SYSTEM_FILES
+from bulletin.storage.disk.server_directory import BLOBS_DIRECTORY
 from bulletin.storage.offline.offline_errors import FREE_BYTES_MIN
 
-ROOM_WITH_BUCKET_BYTES: Final = 192 * MIB
-"""A server whose attachments are in S3 needs room for posts only."""
+ROOM_FOR_POSTS_BYTES: Final = 192 * MIB
+"""With less, any server will soon refuse posts. One whose attachments are in S3 needs no more."""
 
 _POOL_TOLERANCE_BYTES: Final = MIB
 
@@ -19,11 +21,18 @@ _POOL_TOLERANCE_BYTES: Final = MIB
 def space_to_leave(target: Path, servers: Iterable[Path]) -> int:
     """Return how many bytes a backup of these servers must leave free in the directory ``target``."""
     rooms = (
-        SUCCESSOR_FREE_BYTES_MIN if recorded_address(server) is None else ROOM_WITH_BUCKET_BYTES
+        SUCCESSOR_FREE_BYTES_MIN if recorded_address(server) is None else ROOM_FOR_POSTS_BYTES
         for server in servers
         if _share_space(target, server)
     )
     return max(rooms, default=FREE_BYTES_MIN)
+
+
+def space_lacking_for_copies(server: Path, copies: int) -> int:
+    """Return how many bytes must be freed before more servers like a stopped one can work on its disk."""
+    size = sum(path.stat().st_size for path in server.glob("*") if path.is_file())
+    size += BlobDirectory(server / BLOBS_DIRECTORY).size()
+    return max(0, copies * size + space_to_leave(server, [server]) - SYSTEM_FILES.free(server))
 
 
 def _share_space(one: Path, other: Path) -> bool:

@@ -19,6 +19,7 @@ from bulletin.cli.admin.backup_status import STATUS_FILE, read_status
 from bulletin.cli.admin.command_runner import Admin
 from bulletin.cli.admin.doctor import check_backups
 from bulletin.cli.output import Console, Printer
+from bulletin.core.limits import MIB
 from bulletin.core.log.membership import Member, Membership
 from bulletin.i18n import Language
 from bulletin.monitoring.control_socket import CONTROL_SOCKET_NAME
@@ -26,6 +27,8 @@ from bulletin.roles.machine.roster import Machine, Roster
 from bulletin.roles.machine.roster_file import save_roster
 from bulletin.roles.supervisor.layout import save_layout
 from bulletin.storage.disk.directory_lock import DirectoryLock
+from bulletin.storage.disk.filesystem import SystemFiles
+from bulletin.storage.offline.offline_moves import find_moved_aside
 from bulletin.storage.offline.offline_reader import find_server_directories
 from tests.storage.board_with_files import BoardWithFiles
 from tests.storage.harness import SqliteHarness
@@ -189,6 +192,16 @@ class BackupCommandTests(TestCase):
         ):
             _, (result,) = await self.run_command("--data", data, "restore", option, self.file)
             self.assertEqual((result["name"], Path(result["directory"]).name), (name, name))
+
+    async def test_restore_warns_if_three_servers_do_not_fit(self):
+        await self.run_command("--data", self.data, "backup", self.file)
+        for free, warns in ((1000 * MIB, False), (200 * MIB, True)):
+            with mock.patch.object(SystemFiles, "free", return_value=free):
+                status, _ = await self.run_command("--data", self.data, "restore", "--yes", self.file)
+            self.assertEqual((status, b"too little room" in self.err.getvalue()), (0, warns))
+        self.assertEqual(
+            [each.name for each in find_moved_aside(self.data)], ["server2.old", "server2.old.old"]
+        )
 
     async def test_damaged_backup_leaves_the_old_board_in_place(self):
         await self.run_command("--data", self.data, "backup", self.file)

@@ -123,6 +123,10 @@ class FindingTests(SynchronousTestCase):
         self.assertEqual(self.findings(servers), [("no_vote", "b"), ("no_vote", "c")])
         self.assertEqual(self.findings(SERVERS[:1]), [])
 
+    def test_lack_of_space_comes_before_the_missing_vote_that_it_causes(self):
+        servers = servers_with("b", votes=False, free=100 * MIB)
+        self.assertEqual(self.findings(servers), [("disk_space", "b"), ("no_vote", "b")])
+
     def test_dead_server_gets_a_server_silent_finding_until_its_replacement_becomes_a_voter(self):
         new = attrs.evolve(SERVERS[1], member="new", votes=False)
         self.assertEqual(self.findings([*servers_with("b", answers=False), new]), [("server_silent", "b")])

@@ -26,6 +26,7 @@ _CODES_BY_SEVERITY: Final = (
     "files_unavailable",
     "files_lost",
     "files_at_risk",
+    "disk_space",
     "no_vote",
 )
 """The sort order of the doctor's findings, most severe first. Findings with other codes follow these."""

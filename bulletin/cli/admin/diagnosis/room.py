@@ -13,7 +13,7 @@ from bulletin.cli.admin.diagnosis.verdicts import Finding, Unchecked, Verdict
 from bulletin.core.errors import N_
 from bulletin.core.limits import MIB, UPLOAD_FREE_BYTES_MIN
 from bulletin.core.server.blobs.room import SUCCESSOR_FREE_BYTES_MIN
-from bulletin.storage.recovery.backup_room import ROOM_WITH_BUCKET_BYTES
+from bulletin.storage.recovery.backup_room import ROOM_FOR_POSTS_BYTES
 
 LIMIT_WARNING_FRACTION: Final = 0.9
 
@@ -59,7 +59,7 @@ def check_room(evidence: Evidence) -> Iterator[Verdict]:
 
 def is_nearly_full(server: ServerRow) -> bool:
     """Return whether a server's disk is about to refuse posts, or does so already."""
-    return server.free is not None and server.free < ROOM_WITH_BUCKET_BYTES
+    return server.free is not None and server.free < ROOM_FOR_POSTS_BYTES
 
 
 def _check_disk(cluster: ClusterView, server: ServerRow) -> Iterator[Verdict]:
