@@ -54,7 +54,7 @@ def copy_and_verify(
         connection.pragma("secure_delete", True)
         upgrade(connection)
         set_committed(connection, None)  # it describes only the backup that is being restored
-        contents = summarise_posts(replay(connection, offline_data.entries))
+        contents = summarise_posts(replay(connection, offline_data.entries), connection)
         progress(CHECKING_STEP, 0, contents.posts)
         verify_tables(
             connection, DEDUP_WINDOW_OPERATIONS, lambda posts: progress(CHECKING_STEP, posts, contents.posts)

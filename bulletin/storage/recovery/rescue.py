@@ -79,8 +79,7 @@ def inspect_server(directory: Path) -> SurvivingData:
         if offline_data.is_running:
             raise in_use_error(directory)
         board = load_state_machine(offline_data.connection)
-        for entry in offline_data.entries:
-            apply_entry(board, entry)
+        outcomes = [outcome for entry in offline_data.entries for outcome in apply_entry(board, entry)]
         index, term = offline_data.last
         if offline_data.entries:
             index, term = offline_data.entries[-1].index, offline_data.entries[-1].term
@@ -90,7 +89,7 @@ def inspect_server(directory: Path) -> SurvivingData:
             str(name),
             offline_data.document,
             (term, index),
-            summarise_posts(board),
+            summarise_posts(board, offline_data.connection, outcomes),
             offline_data.unreadable_entries,
             read_member_of_any_version(offline_data.connection),
             Membership.from_stored(offline_data.document, board.applied_state().membership),

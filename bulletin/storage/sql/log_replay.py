@@ -1,16 +1,25 @@
 """Loads the state machine from a server's database and applies log entries to it, for offline tools."""
 
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
+from contextlib import suppress
 
 import apsw
 import attrs
 
 from bulletin.core.board.model import StreamKind
 from bulletin.core.board.outcome import Outcome
+from bulletin.core.board.rows import PostRow
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.limits import DEDUP_WINDOW_OPERATIONS
 from bulletin.core.log.interface import Entry, EntryKind, decode_batch, position_of
-from bulletin.storage.sql.tables import read_applied_state, read_board, read_bootstrap_document, write_rows
+from bulletin.core.store.records import RowDamaged, post_key
+from bulletin.storage.sql.tables import (
+    read_applied_state,
+    read_board,
+    read_bootstrap_document,
+    read_posts,
+    write_rows,
+)
 
 
 @attrs.frozen
@@ -31,10 +40,23 @@ class PostSummary:
     migrated_from: int | None = attrs.field(default=None, eq=False)
 
 
-def summarise_posts(board: StateMachine) -> PostSummary:
-    """Return the total number of posts and private messages, and the time of the latest one."""
-    heads = [head for kind in (StreamKind.CHANNEL, StreamKind.INBOX) for head in board.heads(kind)]
-    return PostSummary(sum(head.seq for head in heads), max((head.received for head in heads), default=0.0))
+def summarise_posts(
+    board: StateMachine, tables: apsw.Connection, unwritten: Iterable[Outcome] = ()
+) -> PostSummary:
+    """Return the total number of posts and private messages, and the time of the latest one.
+
+    :param unwritten: the outcomes of the commands that the board has applied, but that the tables lack.
+    """
+    kinds = StreamKind.CHANNEL, StreamKind.INBOX
+    heads = [head for kind in kinds for head in board.heads(kind) if head.seq]
+    rows = (row for outcome in unwritten for row in outcome.rows)
+    posts = [row.post for row in rows if isinstance(row, PostRow) and row.post.kind in kinds]
+    with suppress(RowDamaged):  # verifying a copy reports it
+        posts += (post for _, post in read_posts(tables, (post_key(head.number, head.seq) for head in heads)))
+    # After a post under a wrong date, the highest time is not that of the latest post.
+    latest = max(posts, key=lambda post: post.position, default=None)
+    time = max((head.received for head in heads), default=0.0) if latest is None else latest.time
+    return PostSummary(sum(head.seq for head in heads), time)
 
 
 def load_state_machine(connection: apsw.Connection) -> StateMachine:

@@ -11,6 +11,7 @@ from pathlib import Path
 from unittest import mock
 
 import apsw
+import attrs
 from twisted.internet.defer import Deferred, succeed
 from twisted.trial.unittest import TestCase
 
@@ -247,6 +248,21 @@ class BackupCommandTests(TestCase):
             status, (result,) = await self.run_command("--data", data, "backup", self.data / name)
             self.assertEqual((status, result["may_be_incomplete"]), expected)
         self.assertIn(bytes(current), self.err.getvalue())
+
+    async def test_summary_has_the_real_time_of_the_last_post_after_posts_under_a_wrong_date(self):
+        now, future = 1.8e9, 1.9e9
+        for is_applied in (True, False):
+            disk = SqliteHarness.unsynced(self, Path(self.mktemp()))
+            core = disk.begin()
+            for name in ("geral", "quiet"):
+                commands = [core.channel(name), attrs.evolve(core.post(name, "wrong"), time=future)]
+                disk.write(core.persist(commands), core.apply())
+            record = core.persist([attrs.evolve(core.post("geral", "right"), time=now)])
+            disk.write(record, core.apply() if is_applied else None)
+            disk.stop()
+            for words in (("backup", self.mktemp()), ("rescue",)):
+                _, (result,) = await self.run_command("--data", disk.directory, *words)
+                self.assertEqual(result["last_received"], now)
 
     def findings_after(self, hours):
         return [each.code for each in check_backups(read_status(self.data), time.time() + hours * 3600)]
