@@ -151,18 +151,21 @@ def _restore_target(
     home = old[0].parent if old and old[0] != data else data
     if (home / LAYOUT_FILE).exists():
         roster = load_roster(home)
-        name = FIRST_SERVER_NAME if roster is None else roster.own.server_names[0]
+        expected = FIRST_SERVER_NAME if roster is None else roster.own.server_names[0]
     elif into_pool or any(home.glob(f"{DIRECTORY_PREFIX}*.lock")):
-        name = f"{DIRECTORY_PREFIX}1"
+        expected = f"{DIRECTORY_PREFIX}1"
     elif not old:
         return _first_server(data, name)
     elif old[0] != data:
-        name = name or old[0].name
+        expected = name or old[0].name
     elif name is None:
         raise UserError(N_("{directory} is the directory of one server. Add its --name."), directory=data)
     else:
         return data, name
-    return home / name, name
+    if name not in {None, expected}:
+        template = N_("The restored server in {directory} must be named {name}. Omit --name.")
+        raise UserError(template, directory=home, name=expected)
+    return home / expected, expected
 
 
 def _restore_in_place(

@@ -191,6 +191,8 @@ class BackupCommandTests(TestCase):
             (self.data, "--yes", "server2"),
             (self.mktemp(), "--into-pool", "servidor-1"),
         ):
+            refused = await self.run_command("--data", data, "restore", option, "--name", "other", self.file)
+            self.assertEqual(refused, (1, []))
             _, (result,) = await self.run_command("--data", data, "restore", option, self.file)
             self.assertEqual((result["name"], Path(result["directory"]).name), (name, name))
 

@@ -267,3 +267,12 @@ class EvidenceTests(SynchronousTestCase):
             "tcp://one:5556"  # its broker works, but the leader has dropped its learner
         )
         self.assertEqual(self.verdict(view=view | {"local_servers": [local]}), (["server_silent"], 0))
+
+    def test_board_on_a_stray_machine_is_reported_once(self):
+        roster = Roster(
+            "board", "4", (Machine("1", 1, "one", 5555, (1,)), Machine("4", 4, "two", 5555, (4,)))
+        )
+        for host, codes in (("one", ["stray_machine"]), ("third", ["stray_machine", "other_board"])):
+            met = {"board": "ab01", "address": f"tcp://{host}:5556", "server": ""}
+            view = {"roster": roster, "local_servers": [state() | {"ready": True, "other_boards": [met]}]}
+            self.assertEqual(self.verdict(view=view, brokers={"one": MachineList("other")}), (codes, 0))

@@ -60,7 +60,9 @@ def _require_rivals_named(site, board):
     rivals = [host for host in notes.rivals if host.address in notes.to_remove and host.is_running]
     for host in (*rivals, *site.members(board)[:1]) if rivals else ():
         wait_for(
-            lambda host=host: any(each["code"] == OTHER_BOARD for each in findings_of(host)),
+            lambda host=host: any(
+                each["code"] in {OTHER_BOARD, "stray_machine"} for each in findings_of(host)
+            ),
             f"the doctor on {host} to name the other board",
         )
     notes.rivals.clear()

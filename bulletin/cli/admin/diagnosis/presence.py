@@ -33,10 +33,11 @@ _NO_CONNECTION: Final = {
 def check_presence(evidence: Evidence) -> Iterator[Verdict]:
     cluster, reports = evidence.cluster, evidence.reports
     yield from _check_address(cluster)
-    yield from _check_other_boards(cluster)
+    machines = [*_check_machines(evidence)]
+    yield from _check_other_boards(cluster, {each.about for each in machines if each.code == "stray_machine"})
     yield from _check_leader(cluster)
     yield from _check_links(cluster)
-    yield from _check_machines(evidence)
+    yield from machines
     yield from _check_roles(cluster, reports)
     yield from _check_local_servers(cluster)
     for server in cluster.servers:
@@ -100,9 +101,13 @@ def _check_address(cluster: ClusterView) -> Iterator[Finding]:
         yield Finding("address_changed", roster.own.host, template)
 
 
-def _check_other_boards(cluster: ClusterView) -> Iterator[Finding]:
-    for state in cluster.local_servers:
-        for other in state.get("other_boards", ()):
+def _check_other_boards(cluster: ClusterView, strays: set[str]) -> Iterator[Finding]:
+    """Report the boards that the servers have met, except those on stray machines, which have a finding."""
+    others = [other for state in cluster.local_servers for other in state.get("other_boards", ())]
+    brokers = {each.endpoint(Port.SERVERS) for each in silent_machines(cluster) if each.address in strays}
+    reported = {other["board"] for other in others if other["address"] in brokers}
+    for other in others:
+        if other["board"] not in reported:
             template = N_(
                 "The broker at {address} belongs to another board, {board}, perhaps a rescued or restored copy. "
                 "The two boards are kept apart, and both may accept posts. Stop the one that you don't want."
