@@ -19,4 +19,21 @@ less reliable than real ones.
     shrinker                   reduces a failing run to a smaller one
     mutants                    planted bugs, which show that the checks work
     clocks                     a separate simulation of clock synchronization
+
+To add:
+
+- *A simulated fault.* Add a method ``_NAME`` to ``LogFaults`` (``simulation/log_tier/faults.py``) or
+  ``BoardFaults`` (``simulation/board_tier/faults.py``), and ``NAME`` to ``KINDS`` in that tier's
+  ``options.py``. Faults for both tiers are in ``simulation/machine_faults.py`` and
+  ``simulation/network_faults.py``, and are listed in ``MachineFaults.KINDS``. Draw random numbers only from
+  the run's generators, or runs are no longer reproducible.
+- *An invariant.* Add an assertion whose message starts with the invariant's name, and a mutant that violates
+  it.
+- *A rare event.* Call ``Run.count_event`` where it occurs, and add its name to ``REQUIRED_EVENTS`` in the
+  tier's ``options.py``.
+- *A regression seed.* Fix the cause, then add the seed to ``tests/simulation/regressions.txt``. Any change to
+  the faults or the load turns the seed into a different run, so also write a test for the scenario.
+- *A mutant.* Write the buggy function in ``bulletin/simulation/mutants.py``, and add a ``Bug`` to
+  ``LOG_BUGS`` or ``BOARD_BUGS`` that names the function it replaces. If it survives, improve the checks, the
+  faults or the load, not the mutant.
 """

@@ -4,6 +4,9 @@ python -m bulletin.torture.files --seconds 60
 
 Clients upload, post, download and delete files, many of which have equal pieces. Meanwhile servers are killed and
 blobs are damaged, and then all servers are replaced one after another. Exits with status 1 on a violation.
+
+The race between a deletion and an upload is too narrow for real processes. The simulation's mutants F2 and F3
+cover it.
 """
 
 import hashlib

@@ -2,6 +2,17 @@
 
 A declaration stands next to its payload and its handler. The state machine checks a command against it in this order: the user
 (``when_muted``, ``needs``), the target (``applies_to``), and ``who``. Only then does it call the handler.
+
+Pitfalls:
+
+- `anybody` includes names without a password, which anybody can claim and which need not be registered.
+- ``needs`` doesn't protect private messages, so ``who`` must, like ``_may_react``. It can recognise only the
+  recipient.
+- A deletion can overtake a command about a post, whose value then outlives ``WITH_POST``. So readers must
+  skip deleted posts. Such values, and those of posts that the user may no longer read, still count towards
+  ``values_max``: give the removing command a form that clears them all.
+- The checks apply to undoing, too. If users must always be able to remove a value of their own, declare a
+  second command with `BOARD`, ``Access.NONE`` and `authenticated`.
 """
 
 from collections.abc import Callable

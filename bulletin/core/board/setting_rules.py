@@ -1,4 +1,10 @@
-"""The terms in which :mod:`bulletin.core.board.settings` declares a setting."""
+"""The terms in which :mod:`bulletin.core.board.settings` declares a setting.
+
+Values are numbers, strings, bytes, True, or lists of those. Give a list a class with named fields and an
+accessor, like ``StoredWebhook`` and ``SettingsStore.webhooks``.
+
+A restriction that is no `Closure` needs ``restricts=True`` and a check in ``access.permissions``.
+"""
 
 import re
 from collections.abc import Callable
@@ -60,7 +66,13 @@ class Writer(Enum):
 
 
 class Reader(Enum):
-    """The permission that ``settings`` requires to return a setting's stored values."""
+    """The permission that ``settings`` requires to return a setting's stored values.
+
+    The reply has the value, or a map from key to value, but nothing with ``Scope.POST`` or ``Scope.FILE``. On
+    an open board, ``MEMBERS`` shows a user's setting to any visitor who asks under that name. A setting with
+    ``Key.POST`` needs ``NOBODY`` and a query or field of its own, since its user may have lost access to the
+    post.
+    """
 
     MEMBERS = auto()
     """The readers of its channel or, for a setting without a channel, all users of the board."""
@@ -82,7 +94,10 @@ class Audit(Enum):
 
 
 class Ends(Flag):
-    """The events that remove a setting's values. Each concerns the values whose subject or key it names."""
+    """The events that remove a setting's values. Each concerns the values whose subject or key it names.
+
+    Leaving a private channel ends nothing. An event that names the key visits every subject of the setting.
+    """
 
     NEVER = 0
     WITH_CHANNEL = auto()
@@ -99,6 +114,9 @@ class Ends(Flag):
 @attrs.frozen(kw_only=True)
 class Closure:
     """Says who may still write in a channel while a setting of that channel has a value.
+
+    It doesn't affect ``set``. Edits and webhooks get no ``reason``, and of several closures the first
+    declared gives it.
 
     :param roles: the roles that may. Administrators count as owners.
     :param webhooks: whether the channel's webhooks may.

@@ -1,4 +1,9 @@
-"""The steps of the requests that upload and download files."""
+"""The steps of the requests that upload and download files.
+
+If the user may not write, the leader proposes an upload first, and stores the blobs only if it is a retry of
+an accepted one. That command never adds a piece: if the permission has arrived meanwhile, it gets
+``tempo_esgotado``, and the retry takes the usual steps.
+"""
 
 from base64 import b64encode
 from collections.abc import Callable

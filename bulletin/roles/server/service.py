@@ -69,6 +69,9 @@ _log = Logger()
 def derive_key(password: bytes, salt: bytes) -> bytes:
     """Derive a key from a password with scrypt, which takes about 0.1 s and 32 MiB.
 
+    OWASP recommends p=3, which would make guessing three times slower, but every login too. With p=1, a class
+    of forty can log in at once within a few seconds on two cores.
+
     Changing the parameters would invalidate all stored passwords.
     """
     return hashlib.scrypt(password, salt=salt, n=2**15, r=8, p=1, maxmem=64 * MIB, dklen=64)

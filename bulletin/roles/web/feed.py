@@ -2,6 +2,9 @@
 
 The web role has no credentials. Each poll carries those of its listeners, and the servers address the events. A publication
 only makes the next poll come sooner, so a lost one delays an event and loses nothing.
+
+The more listeners there are, the further apart are the polls. Checking a token costs about a tenth of writing
+to its stream.
 """
 
 from collections.abc import Callable

@@ -2,6 +2,9 @@
 
 Such *inline* pieces come from old databases, old backups and old log entries. They have no hash in the table ``pieces``.
 Each batch is stored durably as blobs before its rows change, so the work can be interrupted at any point.
+
+The results and digests of old entries must not change, so their rows are converted after they are applied. As
+for an edit, the hash of the old text replaces the salt, so the hash chain still verifies.
 """
 
 from collections.abc import Iterator

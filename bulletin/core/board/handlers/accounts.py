@@ -1,4 +1,9 @@
-"""The commands that register users and channels, log users in, and create and revoke links."""
+"""The commands that register users and channels, log users in, and create and revoke links.
+
+A setup or a reset is a password login that carries a link's id. One command checks the link, uses it up and
+makes all changes, so two racing requests can't both succeed. Logins bypass deduplication, so a used link
+remembers its request, whose retry is treated as a plain login.
+"""
 
 from collections import Counter
 from typing import Final

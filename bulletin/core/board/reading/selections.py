@@ -4,6 +4,9 @@
 
 A query is run again if it compares unequal once its page has been read, since permissions may have changed. Fields that change
 all the time and grant nothing are left out of that comparison, or a busy user could keep others' queries from ever finishing.
+
+A page ends at its limit or at 512 KiB, so a query needs a cursor that a client can take from the last post.
+Unreadable posts are dropped only after the page was cut. A new selection needs a ``case`` in ``run_query``.
 """
 
 from collections.abc import Container, Mapping

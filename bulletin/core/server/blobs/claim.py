@@ -7,6 +7,8 @@ its servers. A leader removes blobs only while the claim is a token from its log
 
 A server that has just started leaves an existing claim alone for longer than a renewal takes. If it belongs to a
 copy, the original replaces the token meanwhile, and the copy never learns the new one.
+
+The board keeps its latest tokens, not just one, in case a deposed leader's write arrives late.
 """
 
 from collections.abc import Callable, Sequence

@@ -2,6 +2,8 @@
 // The service worker: it shows pushes, and opens the post when one is clicked.
 // It also serves the page and its pictures without a connection, from the caches of state/offline/caches.js.
 // Every push must show a notification. Otherwise Firefox and Safari end the subscription, and Chrome shows a message of its own.
+// Firefox allows 16 pushes without one, and 8 a day after the last visit. Safari allows 3 that are not
+// declarative.
 
 /**
  * @typedef {object} PushedPost
