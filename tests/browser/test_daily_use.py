@@ -165,6 +165,25 @@ class DailyUseTests(BrowserCase):
         marta.find("#threads-replies .dot").click()
         marta.find("#threads .news")
         self.check_screen(marta, "replies")
+        marta.find("#search-open").click()
+        marta.find("#search-here").click()
+        marta.press("grades")
+        self.assertEqual(marta.find("#search-text").get_attribute("value"), "grades")
+        self.check_questions_stay_unread_until_seen()
+
+    def check_questions_stay_unread_until_seen(self):
+        marta, badge = self.marta, "[href='#duvidas'] .count:not(.calls)"
+        marta.find("[href='#geral']").click()
+        marta.find(".poll")
+        for number in range(15):
+            self.write("sam", "publish", channel="duvidas", message=f"Question {number}")
+        marta.wait_until(lambda: marta.find(badge).text == "15", "15 unread questions")
+        marta.find(badge).click()
+        marta.wait_until(lambda: len(marta.find_all("#threads .previews a")) == 16, "the list")
+        self.check_screen(marta, "questions")
+        self.assertEqual(marta.find(badge).text, "15")
+        marta.run("arguments[0].scrollIntoView()", marta.find_all("#threads .previews a")[-1])
+        marta.wait_until_gone(badge)
 
     def test_phone(self):
         self.fill()
@@ -174,8 +193,9 @@ class DailyUseTests(BrowserCase):
         self.check_screen(marta, "drawer")
         marta.find("[href='#avisos']").click()
         marta.find("#only-reads")
-        marta.driver.back()
-        marta.find(".poll")
+        for move, shown in (("back", ".poll"), ("forward", "#only-reads"), ("back", ".poll")):
+            marta.run(f"history.{move}()")
+            marta.find(shown)
         marta.set_viewport(360, 360)
         for *buttons, overlay in (
             ("#level-open", "#levels"),

@@ -105,8 +105,13 @@ class OfflineTests(BrowserCase):
         ana.wait_until(lambda: ana.run(IS_DOWNLOADED, image), "the photo")
         address = image.get_attribute("src")
         self.wait_for_storage(has=["second in geral", address])
+        ana.find("#for-me-open").click()
         self.relay.cut()
         ana.menu_entry("#leave").click()
+        ana.find("#left")
+        self.assertIsNone(ana.first_visible("dialog"))
+        self.assertNotIn("geral", ana.driver.title)
+        self.check_screen(ana, "left")
         self.wait_for_storage(lacks=["geral", "api/file"])
         self.assertFalse(ana.run(IS_IN_HTTP_CACHE, address))
 

@@ -6,7 +6,8 @@ import { setImmediate as settled } from 'node:timers/promises';
 
 import { load, message, newStore, post } from './page.js';
 
-const { AGE_MAX_MS, Conversation, PLACES_MAX } = await load('features/conversation/conversation', 'state/offline/recent-posts');
+const { AGE_MAX_MS, Conversation, PLACES_MAX, refill } = await load(
+  'features/conversation/conversation', 'state/offline/recent-posts', 'state/offline/refill');
 
 const ROWS = 10;
 
@@ -91,11 +92,13 @@ test('replying while catching up skips nothing', async (t) => {
   assert.deepEqual(counts(), [85, 1]);
 });
 
-test('skipping to the end stops at an unseen mention, unless it is repeated', async (t) => {
+test('skipping to the end stops at an unseen mention, unless the user had marked it as unread', async (t) => {
   const { open, counts } = setUp(t, 95, [40]);
   const conversation = await open();
   await conversation.toNewest();
+  await conversation.toNewest();
   assert.deepEqual(counts(), [56, 1]);
+  conversation.reading.hold();
   await conversation.toNewest();
   assert.deepEqual(counts(), [0, 0]);
 });
@@ -149,7 +152,7 @@ test('the offline copy loses deleted and expired posts, and channels that may ha
     const store = newStore(3);
     store.recent.keep('#geral', { items: [post(1), post(2), post(3)], atEnd: true });
     store.apply(event);
-    assert.deepEqual(store.recent.places.get('#geral')?.items.filter(({ deleted }) => !deleted).map(({ seq }) => seq), expected);
+    assert.deepEqual(store.recent.find('#geral')?.items.filter(({ deleted }) => !deleted).map(({ seq }) => seq), expected);
   }
 });
 
@@ -161,4 +164,22 @@ test('the offline copy is bounded in size and age', (t) => {
   t.mock.timers.tick(AGE_MAX_MS + 1);
   recent.trim();
   assert.equal(recent.places.size, 0);
+});
+
+test('the offline copy is read again after lost events, and an old post does not replace it', async (t) => {
+  const { store: { recent }, open, wait } = setUp(t, 200);
+  await open();
+  recent.invalidate();
+  const done = refill(recent, { inTurn: (job) => job() });
+  await wait();
+  await done;
+  recent.keep('#geral', { items: [post(5)] });
+  assert.equal(recent.find('#geral').items.at(-1).seq, 200);
+});
+
+test('a conversation that was never opened shows its last message offline, and stays unread', async (t) => {
+  const { store, network, open, counts } = setUp(t, 3, [], message);
+  network.isUp = false;
+  store.isOffline = true;
+  assert.deepEqual([(await open()).log.keys.length, counts()[0]], [1, 3]);
 });

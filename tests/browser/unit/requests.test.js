@@ -117,3 +117,16 @@ test('quotes come with their page, also when it is read again', async (t) => {
   await settled();
   assert.deepEqual(shown(), [true, 'edited', 3]);
 });
+
+test('without a password, a new browser starts at the end of each channel except announcements', async (t) => {
+  const channels = ['geral', 'avisos'];
+  mockBoard(t, {
+    settings: () => ({ settings: { anuncios: ['avisos'] } }),
+    channels: () => ({ channels, seqs: [3, 3] }),
+    people: () => ({ people: [] }),
+    unread: () => ({ conversations: channels.map((name) => ({ name, read: 0, ranges: [1, 3] })) }),
+  });
+  const store = new Store(t.name);
+  await new Loader(store, assert.fail).follower.receive({ since: 'a:1', cursor: 'a:1', events: [] });
+  assert.deepEqual(channels.map((channel) => store.unread.count(`#${channel}`)), [0, 3]);
+});

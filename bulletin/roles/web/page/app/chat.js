@@ -465,11 +465,18 @@ export class Chat {
     };
   }
 
+  /** After the logout, the tab's title must name no conversation. */
+  stop() {
+    this.isStopped = true;
+    document.title = boardName();
+  }
+
   /** Brings everything around the posts up to date. */
   show() {
     if (this.due) return;
     this.due = true;
     setTimeout(() => {
+      if (this.isStopped) return;
       this.due = false;
       this.sidebar.show();
       this.search.show();

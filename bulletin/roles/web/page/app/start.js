@@ -18,7 +18,7 @@ import { offerSound } from '../features/inbox/chime.js';
 import { offerPush } from '../features/push/menu.js';
 import { unsubscribe } from '../features/push/subscription.js';
 import { startWelcome } from '../features/welcome/welcome.js';
-import { isKnown, welcome } from '../state/known-users.js';
+import { isKnown, markKnown } from '../state/known-users.js';
 import { wipeCopy } from '../state/offline/copy.js';
 import { savePositions } from '../state/unread/requests.js';
 import { closeNotifications, closeOutdatedNotifications, offerNotifications } from '../widgets/attention.js';
@@ -58,8 +58,10 @@ async function leave(user) {
   showBadges(0, false);
   history.replaceState(null, '', location.pathname);
   find('chat').hidden = true;
-  document.body.append(say('left')); // this is seen for as long as the page's server is away
-  await Promise.all([chat.copy.wipe(), database.close()]);
+  for (const dialog of document.querySelectorAll('dialog')) dialog.close();
+  chat.stop();
+  find('left').hidden = false; // this is seen for as long as the page's server is away
+  await Promise.all([chat.copy.wipe(), database.wipe()]);
   await unsubscribe(user).catch(console.warn); // if that fails, the subscription still ends with the login
   while (!(await fetch(location.pathname).catch(() => null))?.ok) await pause(1);
   reloadWithEmptyForms();
@@ -87,7 +89,7 @@ async function start() {
   session.remove(AGAIN);
   session.set(NAME, user);
   local.set(NAME, user);
-  welcome(user);
+  markKnown(user);
   if (isChecked) {
     dropLink();
     logOutOthers(user);

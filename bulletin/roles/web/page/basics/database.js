@@ -49,7 +49,7 @@ export const database = {
   /** @type {(key: string) => Promise<unknown>} */
   remove: (key) => transact('readwrite', (table) => table.delete(key)),
   /** Removes everything, and ignores later writes of this page. */
-  close() {
+  wipe() {
     const cleared = transact('readwrite', (table) => table.clear());
     isClosed = true;
     return cleared;

@@ -7,6 +7,9 @@ const isNew = (post, readTo, me) => readTo !== null && !post.imported && !post.e
 /** Where a post is in its conversation. Private ones come from two inboxes, so only `clock` orders them. */
 export const place = (post) => (post.type === 'user' ? post.clock : post.seq);
 
+/** The time to show, in seconds: when the board received the post, or an imported one's original time. */
+export const writtenAt = (post) => (post.imported ? post.timestamp : (post.hora_corrigida ?? post.recebido));
+
 /** Whether unread posts may precede `first`, the first loaded post. Private ones have gaps in their numbers, so that is a guess. */
 export const followsNews = (first, readTo, me) => (first.type === 'user' ? isNew(first, readTo, me) : first.seq > readTo + 1);
 
@@ -164,7 +167,7 @@ export function rows(posts, { me, readTo, waiting, isChain, hasReplies = () => f
   const standsAlone = (post) => hasReplies(post) || (isChain && !post.responde);
   for (const run of runs(posts.items.filter((post) => !post.em_massa || standsAlone(post)), standsAlone)) {
     const post = run.at(-1);
-    add('post', `post ${place(post)}`, post.src ?? post.user, post.imported ? post.timestamp : (post.hora_corrigida ?? post.recebido), { post });
+    add('post', `post ${place(post)}`, post.src ?? post.user, writtenAt(post), { post });
     if (run.length === 1) continue;
     result.at(-1).collapsed = run.map((each) => `post ${place(each)}`);
     previous.author = null; // the row shows none

@@ -7,7 +7,7 @@ import { local, session } from '../basics/storage.js';
 export const isKnown = (user) => local.get(`read/${user}`) !== null;
 
 /** @param {string} user Is known from now on, until they log out. */
-export const welcome = (user) => isKnown(user) || local.set(`read/${user}`, 'null');
+export const markKnown = (user) => isKnown(user) || local.set(`read/${user}`, 'null');
 
 /** @type {(user: string) => string} The id of the board that their stored data belongs to, or ''. */
 export const knownBoard = (user) =>

@@ -56,7 +56,7 @@ export class Loader {
     expectBoard(board);
     this.store.signal({ event: 'loading' });
     await Promise.all([this.#loadLists(), this.#loadPeople()]);
-    this.store.recent.places.clear(); // their events are lost
+    this.store.recent.invalidate(); // their events are lost
     this.store.isLoaded = true;
     this.store.signal({ event: 'loaded' });
   }
@@ -71,8 +71,10 @@ export class Loader {
   async #loadLists() {
     const [{ settings }, list] = await Promise.all([ask('settings'), this.#channels()]);
     this.store.setSettings(settings);
+    const isNewBrowser = !this.store.proven && !this.store.unread.positions.all.size;
     // Not in parallel: if the settings were newer than the count, the events in between would seem to change nothing.
     await this.recount();
+    if (isNewBrowser) this.store.unread.skipBacklog();
     this.store.setChannels(list);
   }
 

@@ -48,9 +48,10 @@ export function startKeyboard(composer) {
     moveInList(event);
     const presses = [' ', 'Enter'].includes(event.key) && target === clicked && !dialog;
     if (target.matches(TAKES_TEXT) || !(presses || isTyping(event))) return;
-    const list = target !== clicked && target.closest(LISTS);
+    // After a click on a list's item, the user writes in what it opened. A form's controls stay with their field.
+    const list = (target !== clicked || target.closest('form')) && target.closest(LISTS);
     const field = (list && visible(list, 'input[type=search]')[0]) || composer;
     field.focus(); // it does nothing while the composer is hidden, or behind a modal dialog
-    if (presses && document.activeElement === field) event.preventDefault();
+    if (presses && (document.activeElement === field || target.matches('a, button'))) event.preventDefault();
   });
 }

@@ -17,6 +17,6 @@ const say = sentenceTable(
 export async function orOfferReload(loading) {
   const module = await loading.catch(console.warn);
   const send = () => location.reload();
-  if (!module) question({ title: say('notLoaded'), help: say('notLoadedHelp'), user: '', button: say('reload'), send });
+  if (!module) question({ title: say('notLoaded'), help: say('notLoadedHelp'), button: say('reload'), send });
   return module;
 }

@@ -2,7 +2,7 @@
 // Dialogs, menus and the drawer on a phone: Back closes the topmost, and all of them stay above the keyboard.
 //
 // Opening one adds an entry to the history. Closing it otherwise leaves that entry, because going back would
-// race with a navigation. Back skips such an entry later.
+// race with a navigation. Back and Forward skip such an entry later.
 
 const OVERLAYS = 'dialog[open], #curtain:not([hidden]), #me[aria-expanded=true]';
 
@@ -10,21 +10,22 @@ function closeOnBack() {
   const isPhone = matchMedia('(max-width: 48rem), (pointer: coarse)');
   /** @type {HTMLElement[]} The topmost comes last. */
   let open = [];
-  let wasAbove = history.state === 'above';
+  /** @type {{below?: number, above?: number} | null} The two entries of a pair have the same number. */
+  let state = history.state;
   const update = () => {
     const now = /** @type {NodeListOf<HTMLElement>} */ (document.querySelectorAll(OVERLAYS));
     open = [...new Set([...open, ...now])].filter((each) => each.isConnected && each.matches(OVERLAYS));
-    if (!open.length || !isPhone.matches || history.state === 'above') return;
-    history.replaceState('below', '');
-    history.pushState('above', '');
-    wasAbove = true;
+    if (!open.length || !isPhone.matches || history.state?.above) return;
+    state = { above: Date.now() };
+    history.replaceState({ below: state.above }, '');
+    history.pushState(state, '');
   };
   new MutationObserver(update).observe(document.body, { subtree: true, attributeFilter: ['open', 'aria-expanded'] });
   addEventListener('popstate', () => {
-    const isBack = wasAbove && history.state === 'below';
-    const top = open.at(-1);
-    wasAbove = history.state === 'above';
-    if (!isBack) return;
+    const [before, top] = [state, open.at(-1)];
+    state = history.state;
+    if (before?.below && before.below === state?.above) history.forward();
+    if (!before?.above || before.above !== state?.below) return;
     if (top instanceof HTMLDialogElement) top.close();
     else if (top) top.click();
     else history.back();

@@ -15,7 +15,7 @@ export function reason(error) {
  * `fields` are properties of inputs, each with a label. send(...values) is called for the answer. If it throws because the board refuses,
  * the dialog stays and says why. `user` is for password managers. `details` come after the help.
  */
-export function question({ title, help = '', user, details = /** @type {HTMLElement[]} */ ([]), fields = [], button, send }) {
+export function question({ title, help = '', user = '', details = /** @type {HTMLElement[]} */ ([]), fields = [], button, send }) {
   const dialog = find('question');
   const problem = element('p', { className: 'error', role: 'alert' });
   const inputs = fields.map(({ label, ...properties }) => element('input', { required: true, dir: 'auto', ...properties }));
@@ -48,5 +48,5 @@ export function question({ title, help = '', user, details = /** @type {HTMLElem
   dialog.replaceChildren(form);
   dialog.onclose = () => dialog.open || dialog.replaceChildren(); // passwords don't stay in the page
   dialog.showModal();
-  (inputs[0] ?? answer).focus();
+  (form.querySelector('input[required]') ?? inputs[0] ?? answer).focus();
 }

@@ -7,9 +7,9 @@ import { sentenceTable } from '../../basics/sentence-table.js';
 import { say as sayCommon, wanted } from '../../basics/sentences.js';
 import { beginning } from '../../basics/text.js';
 import { captionOf } from '../../model/caption.js';
+import { writtenAt } from '../../model/posts.js';
 import { addToMenu } from '../../widgets/menu.js';
 import { panel } from '../../widgets/panel.js';
-import { writtenAt } from '../../widgets/posts/imported.js';
 import { question, reason } from '../../widgets/question.js';
 
 const EXCERPT_LENGTH = 200;
@@ -46,7 +46,7 @@ function postRow(user, post, deleted) {
     item.remove();
     deleted();
   };
-  const onclick = () => question({ title: sayCommon('deleteQuestion'), help: text, user: '', button: label, send });
+  const onclick = () => question({ title: sayCommon('deleteQuestion'), help: text, button: label, send });
   const day = new Date(writtenAt(post) * 1000).toLocaleDateString(wanted, { dateStyle: 'medium' });
   const item = row(text, `${GROUP_NAME.test(channel) ? say('group') : `#${channel}`} · ${day}`,
     element('button', { type: 'button', className: 'plain', 'aria-label': `${label}: ${text}`, onclick }, label));

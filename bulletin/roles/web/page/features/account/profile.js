@@ -29,7 +29,7 @@ export function askForDisplayName(user, whose, help, changed) {
     }
     changed();
   };
-  question({ title: say('changeName'), help, user: '', fields, button: say('save'), send });
+  question({ title: say('changeName'), help, fields, button: say('save'), send });
 }
 
 /**

@@ -57,7 +57,7 @@ function invitations(admin) {
     });
     const onclick = () => {
       create.focus(); // the question returns the focus there, since this row may be gone
-      question({ title: say('revokeQuestion'), help: say('revokeHelp'), user: '', button: say('revoke'), send });
+      question({ title: say('revokeQuestion'), help: say('revokeHelp'), button: say('revoke'), send });
     };
     const until = element('span', { id: `invitation-${id}` }, say('validUntil', { time: time(expires) }));
     return element('li', {},

@@ -49,7 +49,7 @@ export function personView(admin, person, back) {
   const confirmAndSet = (/** @type {'appoint' | 'resign'} */ act, /** @type {string} */ setting, /** @type {true | null} */ value) => {
     const values = { name: shownName(person) };
     const send = () => admin.set(setting, value, name).then(() => admin.reload());
-    question({ title: say(`${act}Question`, values), help: say(`${act}Consequence`, values), user: '', button: say(act), send });
+    question({ title: say(`${act}Question`, values), help: say(`${act}Consequence`, values), button: say(act), send });
   };
 
   const resetLink = element('div', { className: 'wide' });
@@ -80,7 +80,7 @@ export function personView(admin, person, back) {
   mute.row.append(deletion.label);
 
   const posts = actionRow('delete-recent', say('recentPosts'), () =>
-    question({ title: say('deleteRecentQuestion', { name: shownName(person) }), help: say(everything.checked ? 'deleteEverythingHelp' : 'deleteRecentHelp'), user: '', button: sayCommon('delete'), send: deletePosts }));
+    question({ title: say('deleteRecentQuestion', { name: shownName(person) }), help: say(everything.checked ? 'deleteEverythingHelp' : 'deleteRecentHelp'), button: sayCommon('delete'), send: deletePosts }));
   posts.button.classList.add('danger');
   posts.row.append(element('label', { className: 'tick wide' }, everything, element('span', {}, say('deleteEverything'))));
 

@@ -27,7 +27,6 @@ export async function askForRemoval(admin, person, deletePosts) {
   question({
     title: say('removeQuestion', values),
     help: say('removeConsequence', values),
-    user: '',
     details: [...(created.length ? [details] : []), deletion.label],
     button: say('remove'),
     async send() {

@@ -100,7 +100,7 @@ export class BotsDialog {
     const label = say(revoked ? 'renew' : 'revoke');
     const onclick = revoked
       ? () => this.#change(() => this.#add(name))
-      : () => question({ title: say('revokeQuestion', { name }), help: say('revokeHelp'), user: '', button: label, send });
+      : () => question({ title: say('revokeQuestion', { name }), help: say('revokeHelp'), button: label, send });
     const hidden = revoked && !(mayAdd && owner === this.user);
     const button = element('button', { type: 'button', className: 'plain', 'aria-label': `${label}: ${name}`, hidden, onclick }, label);
     return row(name, say(revoked ? 'revoked' : 'ownedBy', { name: displayName(owner) }), button);

@@ -7,7 +7,7 @@ import { wanted } from '../../basics/sentences.js';
 import { path, size } from '../../model/files.js';
 import { displayName } from '../../model/names/directory.js';
 import { readable } from '../../model/names/readable.js';
-import { writtenAt } from '../../widgets/posts/imported.js';
+import { writtenAt } from '../../model/posts.js';
 import { thumbnail } from '../../widgets/posts/preview.js';
 import { reason } from '../../widgets/question.js';
 import { say } from './sentences.js';

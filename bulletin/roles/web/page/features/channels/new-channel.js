@@ -56,6 +56,5 @@ export function askForChannel({ board, proven, channelPolicy }, open) {
     field.closest('dialog')?.close(); // first, so that the composer can take the focus
     open(`#${name}`);
   };
-  question({ title: say('newChannel'), user: '', details, button: say('create'), send });
-  field.focus();
+  question({ title: say('newChannel'), details, button: say('create'), send });
 }

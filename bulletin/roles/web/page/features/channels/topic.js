@@ -81,7 +81,9 @@ export class Topic {
 
   /** Whether this is an announcement channel in which this person can only read and react. */
   get onlyReads() {
-    return Boolean(this.settings.anuncios) && !this.moderates;
+    return this.settings.papel
+      ? Boolean(this.settings.anuncios) && !this.moderates
+      : this.board.isOffline && this.board.announcements.has(this.channel) && !this.moderates;
   }
 
   get hasOwner() {

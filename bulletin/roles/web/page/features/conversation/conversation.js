@@ -2,7 +2,7 @@
 
 import { ignoreRefusal, insist, read } from '../../api/ask.js';
 import { postAddress } from '../../basics/address.js';
-import { parsePlace, placeKey, placeOf } from '../../model/places.js';
+import { placeKey, placeOf } from '../../model/places.js';
 import { PAGE, Posts, followsNews, place, rows } from '../../model/posts.js';
 import { withReactions } from '../../model/reactions.js';
 import { withVotes } from '../../model/votes.js';
@@ -291,15 +291,15 @@ export class Conversation {
     this.sent.push(entry);
   }
 
-  /** `skips`: the reader chooses to skip what is unread. Unseen mentions stay, unless they choose that again at the end. */
+  /** `skips`: the reader chooses to skip what is unread. Unseen mentions stay, unless they had marked them as unread. */
   async toNewest(skips = true) {
-    const wasAtEnd = this.posts.atEnd && this.log.isAtEnd();
+    const { isHeld } = this.reading;
     if (!this.posts.atEnd) await this.#open({ limit: PAGE });
     if (!this.open) return;
     this.log.toEnd();
     this.reading.release();
     this.reading.isInOrder = skips;
-    if (skips && wasAtEnd) this.reading.see({ dismissesMentions: true });
+    if (skips && isHeld) this.reading.see({ dismissesMentions: true });
     this.moved();
   }
 
@@ -339,9 +339,9 @@ export class Conversation {
   /** Shows the offline copy of the posts, unless the board has answered. */
   showCopy() {
     const { board, chain, posts, reading } = this;
-    const holdsChain = ([key, { items }]) => parsePlace(key).name === this.name && parsePlace(key).root && items.some(({ seq }) => seq === chain.seq);
-    const copy = chain ? [...board.recent.places].find(holdsChain)?.[1] : board.recent.places.get(this.name);
-    if (!copy?.items.length || !this.open || this.isCopy || posts.items.length || posts.atEnd) return;
+    const single = board.isOffline ? (chain ? chain.root : board.latest.get(this.name)) : undefined;
+    const copy = board.recent.find(this.name, chain?.seq, single);
+    if (!copy || !this.open || this.isCopy || posts.items.length || posts.atEnd) return;
     Object.assign(posts, { items: [...copy.items], atStart: copy.atStart, atEnd: copy.atEnd });
     if (chain) chain.root ??= copy.items[0];
     this.isCopy = this.isOutdated = true;

@@ -46,7 +46,7 @@ export function moderationButtons(person, board, { channel, settings, owns, mode
   /** @type {(setting: string, value: () => unknown, ...details: HTMLElement[]) => (title: string) => void} */
   const ask = (setting, value, ...details) => (title) => {
     const send = () => write('set', { user: board.user, channel, setting, which: name, value: value() }).then(() => toast(say('saved')));
-    question({ title, help: displayName(name), user: '', details, button: say('confirm'), send });
+    question({ title, help: displayName(name), details, button: say('confirm'), send });
   };
   return name === board.user ? [] : [
     mayMute && !isMuted && button('mute', ask('silenciado', () => Number(duration.value), duration)),

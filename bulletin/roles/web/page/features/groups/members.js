@@ -54,6 +54,6 @@ export class GroupMembers {
       await write('set', { user, channel, setting: 'papel', which: user, value: null });
       await this.reload();
     };
-    question({ title: say('leaveQuestion'), help: say('leaveHelp'), user: '', button: say('leave'), send });
+    question({ title: say('leaveQuestion'), help: say('leaveHelp'), button: say('leave'), send });
   }
 }

@@ -32,7 +32,7 @@ export class Search {
 
   /** here() is the conversation on the screen; open(post) shows a post in its own. */
   constructor(board, here, open) {
-    Object.assign(this, { board, user: board.user, open });
+    Object.assign(this, { board, user: board.user, here, open });
     this.asked = 0;
     this.busy = false; // the person waits for an answer
     this.query = null; // what the results answer
@@ -42,12 +42,9 @@ export class Search {
     const only = find('search-here');
     only.onchange = () => this.#ask();
     find('search-open').onclick = () => {
-      const name = here() ?? '';
-      only.parentElement.hidden = name[0] !== '#';
-      only.nextElementSibling.textContent = say('onlyIn', { name: name && board.shown(name) });
       const isOutdated = only.checked || this.busy; // closing the dialog abandons a search
       only.checked = false; // it was meant for another channel
-      this.channel = name.slice(1);
+      this.#offerScope();
       showBeside(find('search'));
       field.select();
       if (isOutdated) this.#ask();
@@ -62,6 +59,15 @@ export class Search {
       this.due = setTimeout(() => this.#ask(), PAUSE);
     };
     find('search-more').onclick = () => this.#ask(this.results.at(-1));
+  }
+
+  /** Offers to search only the open channel. Once that is chosen, the choice stays with its results. */
+  #offerScope() {
+    const [only, name = ''] = [find('search-here'), this.here()];
+    if (only.checked) return;
+    only.parentElement.hidden = name[0] !== '#';
+    only.nextElementSibling.textContent = say('onlyIn', { name: name && this.board.shown(name) });
+    this.channel = name.slice(1);
   }
 
   /** The query goes in the body, because a pasted text may be too long for a URL. The result is null if nobody waits for it any more. */
@@ -127,6 +133,7 @@ export class Search {
 
   /** Leaves out deleted posts, and those of channels that this person can't read any more. */
   show() {
+    if (find('search').open) this.#offerScope();
     const readable = this.results.filter((post) => !post.deleted && (post.type === 'user' || this.board.channels.has(post.channel)));
     const terms = searchTerms(this.query?.text ?? '', this.filters);
     const rows = readable.map((post) => ({ post, place: this.board.shown(placeOf(post, this.user)) }));

@@ -46,6 +46,6 @@ export function createPoll(fields, newId, posted) {
     posted();
   };
   const details = [element('label', {}, say('question'), text), list, element('label', { className: 'tick' }, multiple, say('multiple'))];
-  question({ title: say('create'), help: say('isPublic'), user: '', details, button: say('send'), send });
+  question({ title: say('create'), help: say('isPublic'), details, button: say('send'), send });
   text.focus();
 }

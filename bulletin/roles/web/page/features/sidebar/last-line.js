@@ -5,7 +5,7 @@ import { element, icon } from '../../basics/dom.js';
 import { say as sayCommon, wanted } from '../../basics/sentences.js';
 import { excerpt } from '../../model/formatting/plain.js';
 import { displayName } from '../../model/names/directory.js';
-import { writtenAt } from '../../widgets/posts/imported.js';
+import { writtenAt } from '../../model/posts.js';
 import { DRAWINGS } from '../conversation/actions.js';
 import { say } from './sentences.js';
 

@@ -26,6 +26,10 @@ export class ThreadPane {
   #sent = [];
   /** @type {number | undefined} The list's read position when it was opened. Later threads are marked as new during this visit. */
   #listedBefore;
+  /** The channel's last post when the top of the list was last in view. */
+  #listedTo = 0;
+  /** @type {Map<number, {post: Post, wasInView: boolean}>} The unread first posts of this visit. */
+  #newRoots = new Map();
   /** @type {number | undefined} The root of the open thread. */
   #current;
   /** Shows that the channel had unread replies, which may be in threads far down the list. */
@@ -73,6 +77,8 @@ export class ThreadPane {
     this.#sent = [];
     this.#listedBefore = this.#current = undefined;
     this.#dot.hidden = true;
+    this.#listedTo = 0;
+    this.#newRoots.clear();
     this.#replaceList(channel, 'all');
   }
 
@@ -182,15 +188,39 @@ export class ThreadPane {
     return { key: `thread ${seq}`, thread, href, calls, news: isNew ? 'newThread' : thread.last > readTo ? 'newReplies' : '' };
   }
 
-  /** The position is the channel's last post, so that replies up to there are no longer counted beside the channel's name. */
+  /**
+   * Marks the list as read up to the channel's last post, replies included. For those whom new threads notify,
+   * that waits until each new thread was in view, and the new replies were read or listed.
+   */
   #see() {
-    const { list, board } = this;
-    if (!list?.isLoaded || this.#listedBefore === undefined || this.#scroller.scrollTop > TOP) return;
+    const { list, board: { unread, channels } } = this;
+    if (!list?.isLoaded || this.#listedBefore === undefined) return;
     if (isCovered() || getComputedStyle(this.#section).visibility === 'hidden') return;
-    if (list.view === 'replies') return; // it doesn't show new threads
     const name = `#${list.channel}`;
-    if (board.unread.count(name) > list.threads.filter(({ post }) => board.unread.has(post)).length) this.#dot.hidden = false;
-    board.unread.see(name, board.channels.get(list.channel) ?? 0, LIST);
+    const isProminent = unread.isProminent(name);
+    if (list.view !== 'replies') {
+      const mentions = unread.mentions(name);
+      const roots = list.threads.map(({ post }) => post).filter((post) => unread.has(post) && !mentions.has(post.seq));
+      const hasReplies = unread.count(name) - mentions.size > roots.length;
+      if (hasReplies || isProminent) this.#dot.hidden = !hasReplies;
+      if (isProminent) this.#noteInView(roots, list.hasOlder);
+      if (this.#scroller.scrollTop <= TOP) this.#listedTo = channels.get(list.channel) ?? 0;
+    }
+    const hasUnseen = [...this.#newRoots.values()].some(({ post, wasInView }) => !wasInView && unread.has(post));
+    if (!isProminent || (!hasUnseen && this.#dot.hidden)) unread.see(name, this.#listedTo, LIST);
+  }
+
+  /**
+   * @param {Post[]} roots
+   * @param {boolean} hasOlder If so, the last card stands for the unread threads that may follow it.
+   */
+  #noteInView(roots, hasOlder) {
+    const { bottom } = this.#scroller.getBoundingClientRect();
+    for (const post of roots.filter(({ seq }) => !this.#newRoots.get(seq)?.wasInView)) {
+      const card = this.#items.querySelector(`[data-key='thread ${post.seq}']`);
+      const wasInView = card?.getBoundingClientRect().top < bottom && !(hasOlder && !card.nextSibling);
+      this.#newRoots.set(post.seq, { post, wasInView });
+    }
   }
 
   /** @returns {HTMLAnchorElement[]} */

@@ -21,7 +21,6 @@ const say = sentenceTable({
 });
 
 const STEPS_DISMISSED = 'steps-dismissed';
-const OFFERED = 'notifications-offered';
 
 /**
  * @param {'invite' | 'channel' | 'post'} name
@@ -41,6 +40,7 @@ function notificationSwitch() {
 
 /** @param {import('../../state/store.js').Store} board */
 export function startWelcome(board) {
+  const offered = `notifications-offered/${board.user}`;
   /** @type {(key: string, then?: () => void) => () => void} */
   const dismiss = (key, then) => () => {
     then?.();
@@ -58,8 +58,8 @@ export function startWelcome(board) {
     element('div', {}, ...steps));
   const offer = element('section', { id: 'notification-offer', hidden: true },
     element('p', {}, say('offer')),
-    element('button', { type: 'button', className: 'plain', onclick: dismiss(OFFERED) }, say('decline')),
-    element('button', { type: 'button', onclick: dismiss(OFFERED, () => notificationSwitch()?.click()) }, say('accept')));
+    element('button', { type: 'button', className: 'plain', onclick: dismiss(offered) }, say('decline')),
+    element('button', { type: 'button', onclick: dismiss(offered, () => notificationSwitch()?.click()) }, say('accept')));
   find('chain')?.before(list, offer);
 
   function show() {
@@ -67,7 +67,7 @@ export function startWelcome(board) {
     const [hasPosts, hasPeople] = [[...board.channels.values()].some(Boolean), board.people.size > 1];
     [board.channels.size > 1, hasPosts, hasPeople].forEach((isDone, index) => (steps[index].firstChild.hidden = !isDone));
     list.hidden = !board.settings.administrador || (hasPosts && hasPeople) || local.get(STEPS_DISMISSED) !== null;
-    offer.hidden = !list.hidden || local.get(OFFERED) !== null || !notificationSwitch();
+    offer.hidden = !list.hidden || local.get(offered) !== null || !notificationSwitch();
   }
   board.onChange(({ event }) => (event === 'loaded' || !list.hidden || !offer.hidden) && show());
 }

@@ -5,10 +5,11 @@ import { ignoreRefusal, insist, read } from '../../api/ask.js';
 import { database } from '../../basics/database.js';
 import { cachePage, clearPrivateCaches, keepOnlyPictures } from './caches.js';
 import { AGE_MAX_MS, RecentPosts } from './recent-posts.js';
+import { refill } from './refill.js';
 
 const KEY = 'copy';
 const FORMAT = 1; // raise it when `Store.snapshot` changes
-const SAVE_DELAY_MS = 3000;
+const SAVE_DELAY_MS = 10_000; // a page that goes into the background saves at once
 const CHARACTERS_MAX = 4_000_000; // of the posts, as JSON
 
 /**
@@ -42,7 +43,7 @@ export class OfflineCopy {
     // Without HTTPS, the page could not open from a copy.
     this.#stored = isSecureContext ? this.#read() : Promise.resolve(null);
     store.onChange(({ event }) => {
-      if (event === 'loaded' && isSecureContext && !this.#maySave) follower.inTurn(() => this.#adopt());
+      if (event === 'loaded' && isSecureContext) this.#update();
       if (event !== 'present') this.saveSoon();
     });
     document.addEventListener('visibilitychange', () => document.hidden && this.#timer && this.#save());
@@ -65,17 +66,25 @@ export class OfflineCopy {
     this.store.restore(copy.state);
   }
 
+  async #update() {
+    if (!this.#maySave) await this.follower.inTurn(() => this.#adopt());
+    await refill(this.store.recent, this.follower);
+    this.saveSoon();
+  }
+
   /** Applies what has changed since the last visit to its posts, and adds them to those of this one. */
   async #adopt() {
     const { store } = this;
     const copy = await this.#stored;
     /** @type {{complete: boolean, deliveries: {events: BoardEvent[]}[]} | undefined} */
     const changes = copy?.places.size && (await insist(() => read('changes', { cursor: copy.cursor, reaction_counts: true })).catch(ignoreRefusal));
-    if (copy && changes?.complete) {
+    if (copy?.places.size) {
       const old = Object.assign(new RecentPosts(store.user), { places: copy.places });
-      for (const event of changes.deliveries.flatMap(({ events }) => events)) old.apply(event);
+      if (!changes?.complete) old.invalidate();
+      else for (const event of changes.deliveries.flatMap(({ events }) => events)) old.apply(event);
       old.drop((name) => !store.exists(name));
-      store.recent.places = new Map([...old.places, ...store.recent.places]);
+      for (const [key, excerpt] of store.recent.places) if (excerpt.items.length) old.keep(key, excerpt);
+      store.recent.places = old.places;
     }
     this.#stored = Promise.resolve(null);
     this.#maySave = true;

@@ -25,11 +25,30 @@ export class RecentPosts {
 
   /** @type {(key: string, excerpt: Excerpt) => void} */
   keep = (key, { items, atStart, atEnd }) => {
+    const [newer, last] = [this.places.get(key)?.items[0], items.at(-1)];
+    // A link to an old post must not replace the recent ones.
+    if (newer && last && place(last) < place(newer) && parsePlace(key).root !== LIST) return;
     this.places.delete(key);
     const kept = items.slice(-POSTS_MAX);
     this.places.set(key, { items: kept, atStart: atStart && kept.length === items.length, atEnd, openedAt: Date.now() });
     this.trim();
   };
+
+  /**
+   * Returns the saved posts of a conversation, or of one of its threads.
+   * @param {string} name
+   * @param {number} [inThread] Any post of the thread.
+   * @param {Post} [single] Stands in for a place that was never opened: the post that its list shows.
+   * @returns {Excerpt | undefined}
+   */
+  find(name, inThread, single) {
+    for (const [key, excerpt] of this.places) {
+      const { name: saved, root } = parsePlace(key);
+      const matches = inThread ? root && excerpt.items.some(({ seq }) => seq === inThread) : root === undefined;
+      if (saved === name && matches && excerpt.items.length) return excerpt;
+    }
+    return single && { items: [single], atStart: Boolean(inThread), atEnd: true };
+  }
 
   trim() {
     for (const [key, { openedAt }] of this.places) {
@@ -42,9 +61,16 @@ export class RecentPosts {
     for (const key of this.places.keys()) if (selects(parsePlace(key).name)) this.places.delete(key);
   }
 
+  /** @param {(name: string) => boolean} selects These places have missed events. They stay listed for `refill`. */
+  invalidate(selects = () => true) {
+    for (const [key, excerpt] of this.places) {
+      if (selects(parsePlace(key).name)) Object.assign(excerpt, { items: [], atEnd: false });
+    }
+  }
+
   /** @param {BoardEvent} event */
   apply(event) {
-    if (event.event === 'stale') this.drop((name) => (event.channel ? name === `#${event.channel}` : name[0] === '@'));
+    if (event.event === 'stale') this.invalidate((name) => (event.channel ? name === `#${event.channel}` : name[0] === '@'));
     const changed = 'post' in event ? placeOf(event.post, this.user) : 'channel' in event && `#${event.channel}`;
     for (const [key, excerpt] of this.places) {
       const { name, root } = parsePlace(key);

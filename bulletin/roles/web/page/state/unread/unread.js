@@ -196,6 +196,17 @@ export class Unread {
     }
   }
 
+  /**
+   * Starts at the end of ordinary channels. A user without a password loses their positions at logout, and would
+   * otherwise find everything unread that was posted since they joined.
+   */
+  skipBacklog() {
+    for (const [name, { newest }] of this.posts) {
+      const isKept = this.isProminent(name) || this.store.settings.novos?.includes(name.slice(1));
+      if (!isKept && newest > this.readTo(name)) this.positions.advance(name, newest);
+    }
+  }
+
   /** Marks every conversation as read. */
   seeAll() {
     for (const [channel, seq] of this.store.channels) this.see(`#${channel}`, seq);

@@ -14,6 +14,19 @@ const pending = new WeakMap();
 const active = new Map();
 /** @type {ReturnType<typeof watch>[]} Visible anchors come first, then those within a screen of the list of posts. */
 const zones = [];
+/**
+ * Attachments stay out of the browser's cache, which would outlast the logout. It reuses a picture in memory
+ * for as long as an element has it, so the last ones are kept here.
+ * @type {Map<string, HTMLImageElement>}
+ */
+const retained = new Map();
+const RETAINED_MAX = 40;
+
+/** @param {string} url */
+function retain(url) {
+  if (!retained.has(url)) retained.set(url, Object.assign(new Image(), { src: url }));
+  for (const old of [...retained.keys()].slice(0, -RETAINED_MAX)) retained.delete(old);
+}
 
 /**
  * Shows an empty picture of the given size until it is this one's turn.
@@ -79,6 +92,9 @@ async function startLoad(anchor) {
   }
   active.set(anchor, load);
   await run(load);
+  const { media } = load;
+  const isLoaded = media instanceof HTMLImageElement && media.complete && media.naturalWidth > 0;
+  if (isLoaded && media.src.startsWith('http')) retain(media.src);
   if (active.get(anchor) === load) active.delete(anchor);
   fillSlots();
 }

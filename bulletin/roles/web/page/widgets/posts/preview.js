@@ -10,9 +10,10 @@ import { fromFirstHit, highlighted } from '../../model/formatting/highlight.js';
 import { withoutMarks } from '../../model/formatting/plain.js';
 import { displayName } from '../../model/names/directory.js';
 import { readable } from '../../model/names/readable.js';
+import { writtenAt } from '../../model/posts.js';
 import { avatar, botTag } from '../people/avatar.js';
 import { badgeOf } from '../people/badge.js';
-import { importedTag, writtenAt } from './imported.js';
+import { importedTag } from './imported.js';
 import { queuePicture } from './load-queue.js';
 import { kindOf } from './pictures.js';
 

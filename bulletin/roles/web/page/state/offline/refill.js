@@ -1,0 +1,42 @@
+// @ts-check
+// Reads the recent conversations again whose saved posts were dropped, such as after a day away.
+
+import { Refused, Unavailable, read } from '../../api/ask.js';
+import { backOff } from '../../api/backoff.js';
+import { LIST, parsePlace } from '../../model/places.js';
+
+const PLACES_MAX = 10;
+const POSTS = 30;
+const PAUSE_SECONDS = 3; // after a restart of the board, every page does this
+
+/** @type {(key: string) => Promise<import('./recent-posts.js').Excerpt>} */
+const readNewest = async (key) => {
+  const { name, root } = parsePlace(key);
+  const fields = { [name[0] === '#' ? 'channel' : 'with']: name.slice(1), limit: POSTS };
+  if (root !== LIST) {
+    const { messages, more } = await read('history', { ...fields, skip_bulk_deleted: true });
+    return { items: messages, atStart: !more, atEnd: true };
+  }
+  /** @type {PostPage & {threads: object[]}} */
+  const { messages, threads } = await read('threads', fields);
+  const items = messages.map((post, index) => ({ ...post, summary: threads[index] }));
+  return { items, atStart: false, atEnd: false };
+};
+
+/**
+ * @param {import('./recent-posts.js').RecentPosts} recent
+ * @param {Pick<import('../follower.js').Follower, 'inTurn'>} follower
+ */
+export async function refill(recent, follower) {
+  const empty = [...recent.places].filter(([key, { items }]) => !items.length && !parsePlace(key).root);
+  for (const [key, excerpt] of empty.slice(-PLACES_MAX).reverse()) {
+    await backOff(PAUSE_SECONDS, 0);
+    if (recent.places.get(key) !== excerpt || excerpt.items.length) continue;
+    try {
+      await follower.inTurn(async () => Object.assign(excerpt, await readNewest(key)));
+    } catch (error) {
+      if (error instanceof Unavailable) return; // the next load tries again
+      if (!(error instanceof Refused)) throw error;
+    }
+  }
+}
