@@ -246,7 +246,8 @@ command(
     "search",
     N_("find posts that contain all these words"),
     N_(
-        "Finds posts that contain all these words, newest last. from:USER and in:CHANNEL narrow the search. "
+        "Finds posts that contain all these words, newest last. These filters narrow the search: from:USER, "
+        "from:me, in:CHANNEL, in:@USER, has:link, has:file, before:2026-03-31 and after:yesterday. "
         "If you are logged in with a password, your private messages are searched too."
     ),
     Argument(N_("WORD"), "words", many=True),
@@ -352,7 +353,8 @@ command(
     N_(
         "Shows or sets your notification level for a channel, on all your devices. all: every post. mentions: "
         "mentions and replies to you. none: the channel is muted. The default is mentions, or all in an "
-        "announcement channel and a group conversation."
+        "announcement channel and a group conversation. By default, the owners and moderators of a threaded "
+        "channel are also notified of new threads."
     ),
     CHANNEL,
     LEVEL,
