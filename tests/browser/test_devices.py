@@ -59,7 +59,7 @@ class DeviceTests(BrowserCase):
 
     def check_posts_behind_a_dialog_stay_unread(self):
         ana = self.ana
-        ana.find("#for-me-open").click()
+        ana.find("#new-message-open").click()
         self.post(50)
         ana.wait_until(lambda: self.unread() == "50", "fifty unread posts")
         ana.driver.switch_to.active_element.send_keys(Keys.ESCAPE)

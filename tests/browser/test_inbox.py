@@ -170,6 +170,12 @@ class InboxTests(BrowserCase):
         self.assertEqual(self.ana.find(".post.found mark").text, "@todos")
         self.assertNotIn("@all", [each.text for each in self.ana.find_all(".post mark")])
         self.ana.find("#text").send_keys(Keys.ESCAPE)
+        self.ana.wait_until_gone("#for-me")
+        self.ana.run("document.getElementById('scroller').scrollTop = 0")
+        self.ana.wait_until_gone("#newest.up")
+        self.ana.wait_until(
+            lambda: self.ana.press(Keys.PAGE_DOWN) or not self.ana.first_visible(f"{BUSY} .count"), "all read"
+        )
         self.wait_for_total(0)
 
     def check_muted_channel_never_counts(self):

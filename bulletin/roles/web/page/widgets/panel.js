@@ -27,7 +27,11 @@ export function showBeside(dialog) {
   dialog.classList.toggle('beside', hasRoom.matches);
   if (!hasRoom.matches) return dialog.showModal();
   dialog.show();
-  hasRoom.addEventListener('change', () => dialog.matches('.beside') && dialog.close(), { once: true });
+  hasRoom.addEventListener('change', () => {
+    if (!dialog.matches('.beside[open]')) return;
+    dialog.open = false; // unlike `close`, this sends no event, so what was typed outlasts turning a tablet
+    showBeside(dialog);
+  }, { once: true });
 }
 
 /** @param {HTMLDialogElement} dialog Closes it, unless the conversation is visible beside it. */
