@@ -201,7 +201,7 @@ class BrokerPoolTests(SynchronousTestCase):
         command.startService()
         self.connect(NAMED, MachineList("restored"))
         self.assertEqual(self.asked_within(2 * SWITCH_DELAY_SECONDS), [NAMED])
-        self.assertIn(", ".join(BROKERS), "".join(screen.errors))
+        self.assertIn(", ".join(BROKERS), "".join(screen.stderr_lines))
 
     def test_client_stays_with_the_last_machine_of_its_board(self):
         self.connect(NAMED)

@@ -20,6 +20,7 @@ from bulletin.cli.admin.backup_status import STATUS_FILE, read_status
 from bulletin.cli.admin.command_runner import Admin
 from bulletin.cli.admin.doctor import check_backups
 from bulletin.cli.output import Console, Printer
+from bulletin.core.board.gates import REVISION
 from bulletin.core.limits import MIB
 from bulletin.core.log.membership import Member, Membership
 from bulletin.i18n import Language
@@ -259,7 +260,7 @@ class BackupCommandTests(TestCase):
             for name in ("geral", "quiet"):
                 commands = [core.channel(name), attrs.evolve(core.post(name, "wrong"), time=future)]
                 disk.write(core.persist(commands), core.apply())
-            record = core.persist([attrs.evolve(core.post("geral", "right"), time=now)])
+            record = core.persist([attrs.evolve(core.post("geral", "right"), time=now, revision=REVISION)])
             disk.write(record, core.apply() if is_applied else None)
             disk.stop()
             for words in (("backup", self.mktemp()), ("rescue",)):

@@ -121,15 +121,16 @@ class PersonalDataTests(ImportCase, SetUpBoardTestCase):
                 raise UserError("interrupted")
 
         self.before_request = interrupt
-        for requests in range(2, 30):
+        for requests in range(3, 30):
             left = requests
             if self.run_command("users", NAME, "erase", "--yes") == 0:
                 break
-            if requests == 2:
+            if requests == 3:
+                self.refused("usuario_removido", "login", user=NAME)  # the erasure has begun
                 for server in self.cluster.servers:
                     server.kill()
                 self.cluster.form()
-        self.assertGreater(requests, 5)
+        self.assertGreater(requests, 6)
         self.assert_nothing_is_left()
 
     def test_nothing_is_erased_without_a_confirmation_or_under_a_similar_name(self):
@@ -168,6 +169,7 @@ class PersonalDataTests(ImportCase, SetUpBoardTestCase):
             sets_topic = "erro" not in self.ask("set", **who, channel="aula", setting="topico", value="x")
             return {sets_topic, shown["pode_fixar"], shown["pode_todos"], shown["pode_ganchos"]}
 
+        self.change(self.ana, "silenciado", None, which=NAME)
         self.done("channel", **self.she, channel="aula")
         self.erase()
         self.say(self.bia, "oi", "aula")
