@@ -83,3 +83,7 @@ test('suggestions ignore punctuation and decoration', () => {
   }
   assert.deepEqual(chosen("Julia D'Avila"), ['jd']);
 });
+
+test('a guardian is not suggested in the place of an unknown student', () => {
+  assert.deepEqual(school.resolve('Responsável\tNome\nMarcos Vieira\tZeca Reis'), [{ entry: 'Marcos Vieira, Zeca Reis', users: [], isPartial: false }]);
+});

@@ -144,6 +144,7 @@ export function readList(text, called) {
   };
   return rows.map((row) => {
     const users = usersOf(row);
-    return users.length ? { entry: row.names.map(bare).join(', '), users } : undecided(row, called);
+    const mayBeginWithName = !header || columnsWith(header, HEADING).some((column) => row.cells[column] === row.names[0]);
+    return users.length || !mayBeginWithName ? { entry: row.names.map(bare).join(', '), users } : undecided(row, called);
   });
 }
