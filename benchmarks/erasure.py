@@ -1,9 +1,9 @@
-"""Erase a person who has used every feature, while another client posts, and search the disks for their words.
+"""Erase a user of every feature, while another client posts, and search the disks for their words.
 
     python -m benchmarks.erasure --posts 100000
 
-The person's posts alternate with somebody else's. ``gone_after_s`` is the time from the command's end until no
-file in a data directory has the person's words. The run fails if some remain, there or in a new backup.
+The person's posts alternate with somebody else's. ``gone_after_s`` is the time from the command's end until
+no file in a data directory has the person's words. The run fails if some remain, there or in a new backup.
 """
 
 import argparse

@@ -53,7 +53,7 @@ class MentionFiller(TextFiller):
 
 
 def fill(directory, posts, *, legacy):
-    """Fill a database, and return the read positions of a user who is behind, and of one who has read everything."""
+    """Fill a database, and return the read positions of a user who is behind and of one who is not."""
     filler = MentionFiller(directory, tuning=StoreTuning(search=False))
     filler.revision = 2 if legacy else REVISION
     filler.register_namesakes()

@@ -63,7 +63,7 @@ async def cpu_per_request(pids, port, path, token, connections, times):
 
 
 class Site:
-    """A board, with a generator for each benchmark that prepares it, and then yields one measurement per turn."""
+    """A board, with a generator per benchmark that prepares it and yields one measurement per turn."""
 
     async def start(self, stack, checkout):
         self.board = board = ProcessCluster(Path(stack.enter_context(tempfile.TemporaryDirectory())))
@@ -108,7 +108,10 @@ class Site:
             for task in greedy:
                 task.cancel()
             await asyncio.sleep(3)
-            yield f"median {1000 * statistics.median(loaded):.0f} ms, usually {1000 * statistics.median(usual):.0f} ms"
+            yield (
+                f"median {1000 * statistics.median(loaded):.0f} ms, "
+                f"usually {1000 * statistics.median(usual):.0f} ms"
+            )
 
     async def threads(self):
         async def ask(number):

@@ -16,7 +16,8 @@ TEMPLATE = """\
 
 Required fields are **bold**. With a token, `user` is needed only to log in, for `hook`, and to name an inbox.
 Every write also takes [`id`](protocol.md#retries-and-idempotency), and every read
-[`leitura`](protocol.md#read-consistency). The [protocol](protocol.md) has the rules of each operation, and a board's `/api/openapi.json` the types.
+[`leitura`](protocol.md#read-consistency). The [protocol](protocol.md) has the rules of each operation, and \
+a board's `/api/openapi.json` the types.
 
 ## Over HTTP
 
@@ -26,8 +27,10 @@ Every write also takes [`id`](protocol.md#retries-and-idempotency), and every re
 
 ## Over ZeroMQ
 
-The first name of an operation is that of the native envelope, and the second that of the service envelope. Every name works in both, and over HTTP.
-A request may use any name of a field, and a reply has them all. The operations for imports are [internal](protocol.md#imported-posts).
+The first name of an operation is that of the native envelope, and the second that of the service envelope. \
+Every name works in both, and over HTTP.
+A request may use any name of a field, and a reply has them all. The operations for imports are \
+[internal](protocol.md#imported-posts).
 
 | operation | fields | reply |
 |---|---|---|

@@ -1,4 +1,4 @@
-"""Writes the emoji picker's table from the npm package emojibase-data: ``python -m tools.emoji PACKAGE_FOLDER``."""
+"""Writes the picker's table from the npm package emojibase-data: ``python -m tools.emoji PACKAGE_FOLDER``."""
 
 import json
 import sys

@@ -1,4 +1,4 @@
-"""The coroutines of `Board` for bots: their accounts, the stream of new posts, and replies that happen once."""
+"""`Board`'s coroutines for bots: their accounts, the stream of new posts, and replies that happen once."""
 
 from abc import abstractmethod
 from collections.abc import AsyncIterator, Awaitable, Callable, Sequence
@@ -39,7 +39,7 @@ _UNANSWERABLE: Final = frozenset(
         Code.USER_REMOVED,
     }
 )
-"""Other people can cause these refusals. An exception would stop a bot at the same post after each restart."""
+"""Others can cause these refusals. An exception would stop a bot at the same post after each restart."""
 
 
 class BotOperations(ConversationOperations):
@@ -122,7 +122,7 @@ class BotOperations(ConversationOperations):
     async def reply(
         self, post: Published, text: str = "", *, files: Sequence[str | Path] = ()
     ) -> Posted | None:
-        """Reply to a post in its channel, or privately to a private message. This waits for the end of an outage.
+        """Reply to a post in its channel, or privately to a private message. This waits out an outage.
 
         The request's id is derived from the post and from the number of earlier replies to it. So a program
         that handles the post again after a restart does not reply twice, even with another text.

@@ -5,9 +5,9 @@ A learned address may belong to another board by now, so it gets no request unti
 A client that reaches the board through a tunnel learns no addresses, which would take it around the tunnel.
 
 Configured brokers may belong to different boards, as after a rescue. The client stays with one board. It
-switches only when a configured address names another board than it did before, so it never alternates, and only
-when no other broker still serves its own. It follows a machine that may have been reinstalled or rolled back
-only when none of them even answers.
+switches only when a configured address names another board than it did before, so it never alternates, and
+only when no other broker still serves its own. It follows a machine that may have been reinstalled or rolled
+back only when none of them even answers.
 """
 
 import socket
@@ -224,7 +224,8 @@ class BrokerPool:
     def _is_own(self, announced: MachineList | None) -> bool:
         """Return whether a broker is of this client's board.
 
-        A snapshot of the first machine from before ``add-machine`` has the board's id, but no address of its own.
+        A snapshot of the first machine from before ``add-machine`` has the board's id, but no address of its
+        own.
         """
         return (
             announced is not None
@@ -338,8 +339,8 @@ class BrokerPool:
         for endpoint in set(foreign).difference(was_foreign):
             self._role.rate_limited_log.warn(
                 "other board",
-                "The broker at {endpoint} belongs to another board, so it is not used. Ask the operator to run "
-                "'doctor', and to stop one of the two boards.",
+                "The broker at {endpoint} belongs to another board, so it is not used. Ask the operator to "
+                "run 'doctor', and to stop one of the two boards.",
                 endpoint=endpoint,
             )
         self._choose_brokers()

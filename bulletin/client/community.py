@@ -136,8 +136,8 @@ class CommunityOperations(ABC):
 
         :param password: the user's password. A name without one gets this password.
         :param policy: who may join: ``open``, ``accounts`` or ``invite``.
-        :param channel_policy: the public channels that members may create: ``all``, ``no_announcements`` or ``none``.
-            By default, that stays as it is.
+        :param channel_policy: the public channels that members may create: ``all``, ``no_announcements`` or
+            ``none``. By default, that stays as it is.
         """
         policy, channel_policy = wire_value(POLICY, policy), wire_value(CHANNEL_POLICY, channel_policy)
         return await self._log_in(
@@ -213,7 +213,7 @@ class CommunityOperations(ABC):
     async def left_posts(
         self, *, before: int | None = None, limit: int = PAGE_POSTS_DEFAULT
     ) -> PublishedPage:
-        """Return the user's posts in conversations that they have left, newest first. They can still `delete` them."""
+        """Return the user's posts in conversations they left, newest first. They can still `delete` them."""
         return await self.ask(channel_requests.ListLeftPosts(_LEVEL, self.user, before, limit), PublishedPage)
 
     async def unread(self) -> tuple[channel_replies.Unread, ...]:
@@ -229,5 +229,5 @@ class CommunityOperations(ABC):
         )
 
     async def set_notifications(self, channel: str, level: str | None) -> None:
-        """Choose what notifies the user in a channel: ``all``, ``mentions``, ``none``, or None for the default."""
+        """Set what notifies in a channel: ``all``, ``mentions``, ``none``, or None for the default."""
         await self.set(NOTIFY, level, which=channel)

@@ -156,7 +156,7 @@ class BoardConnection:
         self.on_change_notice: Callable[[publications.ChangeNotice], object] | None = None
         """Called with each change notice, while a stream is followed. Notices may be lost."""
         self.proxies = settings.proxies
-        """The configured proxies, except those next to a configured broker of another board, or else the learned ones."""
+        """Configured proxies, except those beside another board's configured broker, else learned ones."""
         self.on_proxies_change: Callable[[], object] | None = None
         self.on_warning: Callable[..., object] | None = None
         """Shows the user a warning, given its template and values."""
@@ -517,6 +517,6 @@ def _unreachable_message(link: BoardConnection) -> str:
         )
     return N_(
         "The board does not answer at {brokers}. Check that it is running (for other machines, with --open), and that "
-        "this is its address (--broker). If the board is encrypted, add --board-key. For a board on the internet, use "
-        "its https:// address."
+        "this is its address (--broker). If the board is encrypted, add --board-key. For a board on the "
+        "internet, use its https:// address."
     )

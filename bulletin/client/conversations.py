@@ -224,7 +224,8 @@ class ConversationOperations(CommunityOperations):
     async def delete_recent(self, user: str, *, everything: bool = False) -> int:
         """Delete what a user or webhook has posted in the channels in the last 24 hours. Only administrators may.
 
-        :param everything: whether to delete their private messages too, and their new channels that are then empty.
+        :param everything: whether to delete their private messages too, and their new channels that are then
+            empty.
         :returns: the number of deleted posts.
         """
         name, total = self.spelled(user), 0

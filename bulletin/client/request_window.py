@@ -28,7 +28,7 @@ DISTANT_CHUNK_SECONDS_MAX: Final = 2.0
 """A slower chunk is close to timing out, however distant the store is."""
 
 HOGGED_PLACES: Final = 8
-"""If clients hold this many places each, as when the rate limit delays them, another client gets an extra one."""
+"""If clients hold this many places each, as when the rate limit delays them, another gets an extra one."""
 
 SLOWDOWN_MAX: Final = 1.25
 """A full link exceeds this factor with one more chunk than `CHUNKS_MIN`."""

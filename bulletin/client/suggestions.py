@@ -105,7 +105,7 @@ class NameCache:
         self._mention_index = None
 
     def user_shown_as(self, typed: str) -> str | None:
-        """Return the user with this display name, ignoring case, or None if there is none or it is ambiguous."""
+        """Return the user with this display name, ignoring case, or None if it is unknown or ambiguous."""
         name = normalize_name(typed)
         wanted = _folded(name)
         similar = [user for user, shown in self.display_names.items() if _folded(shown) == wanted]
@@ -117,7 +117,7 @@ class NameCache:
         return self.users.resolve(typed) or self.user_shown_as(typed)
 
     def users_matching(self, prefix: str, most: int) -> list[str]:
-        """Return up to ``most`` users with a word in either name that starts with a prefix, ignoring accents."""
+        """Return up to ``most`` users with a word in either name starting with a prefix, ignoring accents."""
         wanted = " ".join(["", *split_words(prefix)])
         by_word = (
             user

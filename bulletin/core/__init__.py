@@ -12,7 +12,7 @@ replayed exactly. Each layer imports only the layers below it::
     clocks                                 instants, the Lamport clock and the corrected clock
     codec                                  MessagePack and JSON, within size limits
     errors                                 error codes and refusals
-    levels  limits  value_class            the board's levels; size limits; the decorator for plain data classes
+    levels  limits  value_class            the board's levels; size limits; a decorator for plain data classes
 
 Each role is driven by calls for incoming messages and timer ticks. The server and the broker send their output
 through callbacks, and batch it until the end of the reactor's turn. The reference's coordinator instead returns

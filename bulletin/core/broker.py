@@ -205,7 +205,7 @@ class Dispatcher:
         self._new: Final = FairQueue[PendingRequest]()
         """The requests that wait for their first turn, by connection."""
         self._waiting: list[PendingRequest] = []
-        """Requests that have had their turn, and wait for a server. Some may have been answered in the meantime."""
+        """Requests that have had their turn, and wait for a server. Some may have been answered since."""
         self._declined: list[PendingRequest] = []
         """Requests to which every server has replied ``RETRY_ELSEWHERE``, to retry at the next tick."""
         self._drain_until: float | None = None

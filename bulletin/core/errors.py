@@ -382,7 +382,10 @@ class Reason(Enum):
     )
     INVALID_TOKEN = (
         "ficha_invalida",
-        "O token está errado, expirou, foi revogado ou é de outro usuário. Entre de novo, ou obtenha um novo.",
+        (
+            "O token está errado, expirou, foi revogado ou é de outro usuário. Entre de novo, "
+            "ou obtenha um novo."
+        ),
         "The token is wrong, has expired, was revoked, or is another user's. Log in again, or get a new one.",
     )
     NOT_FOR_BOTS = (

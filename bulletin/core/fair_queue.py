@@ -8,13 +8,13 @@ T = TypeVar("T")
 
 
 class FairQueue(Generic[T]):
-    """A queue in which keys take turns. With several keys for each item, the later ones share the first's turns."""
+    """A queue in which keys take turns. With several keys per item, later ones share the first's turns."""
 
     __slots__ = ("_lanes", "_length")
 
     def __init__(self) -> None:
         self._lanes: Final[OrderedDict[object, Any]] = OrderedDict()
-        """A deque for each last key, and a `FairQueue` for any other. None is empty, and the first is next."""
+        """A deque for each last key and a `FairQueue` for any other. None is empty, and the first is next."""
         self._length = 0
 
     def __len__(self) -> int:

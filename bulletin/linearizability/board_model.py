@@ -139,7 +139,7 @@ class BoardModel:
     threads: Threads = attrs.field(init=False, factory=Threads)
     _posts: dict[str, list[ModelPost]] = attrs.field(init=False, factory=dict)
     _reactions: set[tuple[str, int, str, str]] = attrs.field(init=False, factory=set)
-    """The stream, ``seq``, emoji and user of each reaction. A run is shorter than a day, so all are recent."""
+    """The stream, ``seq``, emoji and user of each reaction. A run lasts under a day, so all are recent."""
     _secrets: dict[tuple[str, int], bytes] = attrs.field(init=False, factory=dict)
     _webhook_posts: set[tuple[str, int]] = attrs.field(init=False, factory=set)
     """The channel and sequence number of each post made by a webhook."""
@@ -220,7 +220,7 @@ class BoardModel:
         return self._run_naming(requester, command, refused)
 
     def _deletes_own_post(self, requester: Requester, command: Command) -> bool:
-        """Return whether the server took a deletion for the author's. `_edit_or_delete` checks the real author."""
+        """Return whether the server took a deletion for the author's. `_edit_or_delete` checks who wrote."""
         found = findings_of(command)
         is_deletion = command.kind == CommandKind.EDIT and not command.message
         is_author = found.author == requester.user and (

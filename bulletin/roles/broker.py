@@ -59,7 +59,10 @@ _WARNINGS: Final = {
     Code.MALFORMED.value.code: "Requests without a body frame, or with several: {count} so far. Find the program that sends them.",
     Code.TOO_LARGE.value.code: "Requests of more than 1 MiB, which were refused: {count} so far. Find the client that sends them.",
     Code.OVERLOADED.value.code: "Requests refused because the board was overloaded: {count} so far. Find the client that causes the load, and check the servers' processors and disks.",
-    Code.NO_SERVERS.value.code: "Requests refused because no server was ready: {count} so far. If the servers are running, their logs say what they are waiting for.",
+    Code.NO_SERVERS.value.code: (
+        "Requests refused because no server was ready: {count} so far. "
+        "If the servers are running, their logs say what they are waiting for."
+    ),
     Code.NO_LEADER.value.code: "Requests refused because there is no quorum: {count} so far. Start the missing servers, or check the network.",
     Code.DISK_FULL.value.code: "Requests refused because the disks of most servers are full: {count} so far. Free some space on them.",
     Code.TIMED_OUT.value.code: "Requests that no server answered in time: {count} so far. Check the servers, their disks and the network.",

@@ -41,10 +41,10 @@ class Spool:
         self._database.execute("INSERT INTO posts VALUES(?,?,?,?,?,0)", row)
 
     def join_orphans(self, channel: str) -> int:
-        """Make the oldest reply begin each thread whose first post is missing. Return how many now reply to one."""
+        """Make the oldest reply begin each thread that lacks its first post. Count the replies to those."""
         self._database.execute(
-            "UPDATE posts SET parent=oldest.key FROM (SELECT parent, min(key) AS key FROM posts WHERE channel=?1"
-            " AND parent NOT IN (SELECT key FROM posts WHERE channel=?1) GROUP BY parent) AS oldest"
+            "UPDATE posts SET parent=oldest.key FROM (SELECT parent, min(key) AS key FROM posts WHERE "
+            "channel=?1 AND parent NOT IN (SELECT key FROM posts WHERE channel=?1) GROUP BY parent) AS oldest"
             " WHERE channel=?1 AND posts.parent=oldest.parent AND posts.key>oldest.key",
             (channel,),
         )

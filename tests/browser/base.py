@@ -40,7 +40,7 @@ class BrowserCase(PartialCase):
         return person
 
     def check_screen(self, person, name):
-        """Run axe-core. If the variable ``SCREENSHOTS`` names a folder, save the screen there, light and dark."""
+        """Run axe-core. If ``$SCREENSHOTS`` names a folder, save the screen there, light and dark."""
         if folder := os.environ.get("SCREENSHOTS"):
             size = person.run("return [innerWidth, innerHeight]")
             for scheme in ("dark", "light"):

@@ -141,7 +141,7 @@ class Person:
         return LocatedElement(lambda: self.wait_until(lambda: self.first_visible(selector), selector))
 
     def first_visible(self, selector):
-        """Return the first visible match, or None. Selenium would send its large script again for each match."""
+        """Return the first visible match, or None. Selenium would resend its large script for each match."""
         found = self.run(FIRST_DISPLAYED, selector)
         if found is False:
             return self.run(f"window.isDisplayed = ({IS_DISPLAYED});{FIRST_DISPLAYED}", selector)

@@ -5,7 +5,10 @@ import re
 from tests.browser.base import BrowserCase
 from tests.recorded.sample_data import RUN_SHORT, command
 
-HISTORY_REQUESTS = "return performance.getEntriesByType('resource').filter(({ name }) => name.includes('api/history')).length"
+HISTORY_REQUESTS = (
+    "return performance.getEntriesByType('resource')"
+    ".filter(({ name }) => name.includes('api/history')).length"
+)
 
 
 class FloodTests(BrowserCase):

@@ -20,7 +20,10 @@ STORED = """
     for (const name of await caches.keys()) found.push((await (await caches.open(name)).keys()).map(({ url }) => url));
     return JSON.stringify(found, (_, value) => (value instanceof Map ? [...value] : value instanceof Blob ? 'a blob' : value));
 """
-IS_IN_HTTP_CACHE = "return fetch(arguments[0], { cache: 'only-if-cached', mode: 'same-origin' }).then(({ ok }) => ok, () => false)"
+IS_IN_HTTP_CACHE = (
+    "return fetch(arguments[0], { cache: 'only-if-cached', mode: 'same-origin' })"
+    ".then(({ ok }) => ok, () => false)"
+)
 
 
 class OfflineTests(BrowserCase):

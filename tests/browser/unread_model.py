@@ -1,4 +1,4 @@
-"""What is unread, decided post by post from the history and the settings, for a user who was there from the start."""
+"""What is unread, decided post by post from the history and settings, for a user present from the start."""
 
 
 def unread_model(ask, user):

@@ -1,4 +1,4 @@
-"""Uses the library in each kind of program. The argument is a board's address; the channel "geral" must exist."""
+"""Uses the library in each kind of program. The argument is a board's address; channel "geral" must exist."""
 
 import asyncio
 import os

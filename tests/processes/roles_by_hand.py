@@ -1,4 +1,4 @@
-"""Scenarios that start roles without options. They use the default ports, so they run in a network namespace."""
+"""Scenarios that start roles without options. They use default ports, so they need a network namespace."""
 
 import os
 import re

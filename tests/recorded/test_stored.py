@@ -55,7 +55,8 @@ def _add_test(name, version, *dependencies):
 
 
 for _version in VERSIONS:
-    # Killed servers: one had replaced another, the last posts were only in the logs, and messages were unsent.
+    # Killed servers: one had replaced another, the last posts were only in the logs, and messages were
+    # unsent.
     _add_test("board", _version, TMUX)
     _add_test("backup", _version)
 for _version in ("2834dba", "deec4b4c", "format-15", "format-16", "format-17", "format-18", "format-19"):

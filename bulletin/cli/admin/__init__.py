@@ -4,7 +4,8 @@ There is no password: anyone who can read the server's directory is an administr
 
 ``command_runner`` runs a command, ``control_client`` reaches the servers, and ``cluster_view`` and
 ``health_check`` collect their state. ``tolerance`` and ``attachment_copies`` describe which failures the board
-would survive, ``upgrade_steps`` finds the next step of an upgrade, and ``votes`` changes the membership. The other modules define the commands.
+would survive, ``upgrade_steps`` finds the next step of an upgrade, and ``votes`` changes the membership. The
+other modules define the commands.
 """
 
 # Importing a module registers its commands, so this order is the order of the help.

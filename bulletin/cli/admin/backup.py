@@ -151,7 +151,7 @@ def skip_template(error: UserError) -> str:
 
 
 def _may_have_forked(admin: Admin, server: Path, others: Sequence[Path]) -> bool:
-    """Return whether another stopped server may have posts that the newest lacks, and if so, tell the user."""
+    """Return whether another stopped server may have posts that the newest lacks, and if so, say so."""
     try:
         fork = next((each for each in others if find_board_id([each]) and have_forked(server, each)), None)
     except UserError as error:
@@ -159,8 +159,8 @@ def _may_have_forked(admin: Admin, server: Path, others: Sequence[Path]) -> bool
         return True
     if fork is not None:
         template = N_(
-            "{one} and {other} have conflicting histories, and this backup has only the first. To back up the "
-            "other, specify it as --data. To choose between them, use 'rescue'."
+            "{one} and {other} have conflicting histories, and this backup has only the first. To back up "
+            "the other, specify it as --data. To choose between them, use 'rescue'."
         )
         admin.show.notice(template, one=server, other=fork)
     return fork is not None

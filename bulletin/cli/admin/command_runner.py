@@ -59,7 +59,7 @@ class Options(CommandParser):
     )
 
     def store_values(self, values: Mapping[str, str], table: Sequence[Option]) -> None:
-        """Parse the options. ``--data`` defaults to the pool of unnamed servers, if that is the board here."""
+        """Parse options. ``--data`` defaults to the pool of unnamed servers, if that is the board here."""
         assert self.command is not None, "the command line has been parsed"
         if self.command.name != "restore" and _is_pool_the_board():
             table = [
@@ -69,7 +69,7 @@ class Options(CommandParser):
 
 
 def _is_pool_the_board() -> bool:
-    """Return whether the default pool is the only board in this directory, or the only one that is running."""
+    """Return whether the default pool is the only board in this directory, or the only one running."""
     pool, data = Path(DEFAULT_POOL), Path(DEFAULT_DATA)
     return pool.is_dir() and (not data.exists() or (has_running_server(pool) and not is_in_use(data)))
 

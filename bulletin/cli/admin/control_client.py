@@ -35,7 +35,7 @@ from bulletin.storage.offline.offline_reader import require_one_board
 from bulletin.storage.offline.siblings import find_board_id
 
 ServerState = Mapping[str, Any]
-"""The reply of a local server to ``GET /state`` (:mod:`bulletin.roles.server.control`), and its ``directory``."""
+"""A local server's reply to ``GET /state`` (:mod:`bulletin.roles.server.control`), and its ``directory``."""
 
 Timed = tuple[Write, float]
 """A request with the timestamp to send it with."""
@@ -160,7 +160,7 @@ async def has_current_tables(admin: Admin, server: Path) -> bool:
 
 
 async def request_probe(admin: Admin, server: Path) -> Mapping[str, Any]:
-    """Return a server's reply to ``POST /probe``. It is empty if there is none, as from a server of level 18."""
+    """Return a server's reply to ``POST /probe``: empty if there is none, as from a server of level 18."""
     try:
         answer = await http_client.send_request(
             admin.reactor, server, "POST /probe", PROBE_TIMEOUT_SECONDS, bytes_max=FRAME_BYTES_MAX

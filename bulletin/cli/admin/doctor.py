@@ -100,8 +100,8 @@ def _suggest_room(admin: Admin, cluster: ClusterView, findings: Sequence[Finding
     is_short = is_urgent or any(finding.code == "disk_space" for finding in findings)
     if is_short and (aside := find_moved_aside(admin.options["data"])):
         template = N_(
-            "Old data takes up room on this machine. Move it to another disk, or delete it if the board has all "
-            "that you need: {directories}"
+            "Old data takes up room on this machine. Move it to another disk, or delete it if the board has "
+            "all that you need: {directories}"
         )
         admin.show.say(template, directories=", ".join(map(str, aside)))
     if is_urgent:
@@ -109,7 +109,7 @@ def _suggest_room(admin: Admin, cluster: ClusterView, findings: Sequence[Finding
 
 
 async def _await_heartbeats(admin: Admin, evidence: Evidence) -> Evidence:
-    """Refresh the evidence while it may only be late. On a busy board, heartbeats never show the same index."""
+    """Refresh evidence while it may only be late. On a busy board, heartbeats never show the same index."""
     deadline = admin.now().monotonic + EVIDENCE_TIMEOUT_SECONDS
     while admin.now().monotonic < deadline:
         findings, unchecked = diagnose(evidence)
@@ -162,7 +162,7 @@ def check_backups(status: BackupStatus, now: float) -> Iterator[Finding]:
         yield Finding("backup_overdue", "board", template, values, ("backup", "--unschedule"))
     elif status.failed is not None:
         template = N_(
-            "The backup on {time} failed or was incomplete. Its output, or the log of the backup service, says "
-            "why. Fix that, and make another backup."
+            "The backup on {time} failed or was incomplete. Its output, or the log of the backup service, "
+            "says why. Fix that, and make another backup."
         )
         yield Finding("backup_failed", "board", template, {"time": format_time(status.failed)})

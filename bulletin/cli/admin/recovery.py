@@ -92,9 +92,9 @@ _FILES: Final = Option(
     "restore",
     N_("create a new board from a backup"),
     N_(
-        "Creates a board in --data from the backup FILE, and prints how to start it. If FILE is a directory of "
-        "incremental backups, the newest complete one is used. If --data holds a board, stop that first: after "
-        "confirmation, its data is moved aside."
+        "Creates a board in --data from the backup FILE, and prints how to start it. If FILE is a directory "
+        "of incremental backups, the newest complete one is used. If --data holds a board, stop that first: "
+        "after confirmation, its data is moved aside."
     ),
     Argument(N_("FILE"), "file"),
     options=(

@@ -52,8 +52,8 @@ def print_next_steps(
     show.say(_NEW_ETCD_NAME if uses_etcd else N_("Once three servers run, they become voters by themselves."))
     if lacking := space_lacking_for_copies(server, FAULT_TOLERANT_VOTERS - 1):
         template = N_(
-            "This disk has too little room for three servers. If they are all to run here, free {size} MiB first, "
-            "for example by moving old data to another disk."
+            "This disk has too little room for three servers. If they are all to run here, free {size} MiB "
+            "first, for example by moving old data to another disk."
         )
         show.notice(template, size=lacking // MIB + 1)
 
@@ -71,15 +71,15 @@ def _print_board_steps(admin: Admin, data: Path, files: S3Address | None) -> Non
     if not was_alone:
         show.say(
             N_(
-                "For several machines, start it with --open instead. On each other machine, stop the old board "
-                "and move its directory away. Then join that machine with:"
+                "For several machines, start it with --open instead. On each other machine, stop the old "
+                "board and move its directory away. Then join that machine with:"
             )
         )
         show.line("  " + admin.command("add-machine"))
         show.say(
             N_(
-                "A load balancer that checks /api/health?min_machines=2 skips this machine until a second one "
-                "has joined. Until then, list only this machine there, with min_machines=1."
+                "A load balancer that checks /api/health?min_machines=2 skips this machine until a second "
+                "one has joined. Until then, list only this machine there, with min_machines=1."
             )
         )
 

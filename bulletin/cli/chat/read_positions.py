@@ -50,7 +50,7 @@ class ReadPositions:
             each.clear()
 
     async def load(self) -> tuple[ConversationState, ...]:
-        """Merge the board's positions into this session's, and return the board's counts. A script has none."""
+        """Merge the board's positions into this session's and return the board's counts. Scripts get none."""
         if not self._board.is_interactive:
             return ()
         try:

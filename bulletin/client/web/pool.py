@@ -67,7 +67,7 @@ class WebPool:
         return self._has_sent or any(self._in_flight)
 
     def tick(self) -> None:
-        """During an outage, keep one request going, because there is no connection that could report its end."""
+        """During an outage, keep one request going, because there is no connection to report its end."""
         if self._answers and not self.is_connected and not self._caller:
             self._caller.call(ShowAbout(ReadLevel.LOCAL), lambda _: None)
 

@@ -23,6 +23,7 @@ Pitfalls:
 - **A new rule also applies to old entries.** During an upgrade, one server may have applied an entry that another has not applied yet.
   So a command must have the same result in both versions. New behaviour needs a new command kind, payload or setting, or a
   new gate (``gates``), and must wait for its level (:mod:`bulletin.core.levels`).
-- The digest covers the changed settings and all *outcomes*, including duplicates, which write no rows. Equal logs give equal digests, but equal tables may not.
+- The digest covers the changed settings and all *outcomes*, including duplicates, which write no rows. Equal
+  logs give equal digests, but equal tables may not.
 - The size of the deduplication window decides which duplicates are detected, so it must be the same on all servers.
 """

@@ -37,11 +37,11 @@ class Gate:
     MENTIONS_STORED: Final = 3
     ADMINISTRATOR_BADGE: Final = 3
     AUTHENTICATED_RETRIES: Final = 3
-    """A command is authenticated before an earlier attempt is looked up (:mod:`bulletin.core.board.retries`)."""
+    """Authentication precedes the lookup of an earlier attempt (:mod:`bulletin.core.board.retries`)."""
     EDIT_FINDINGS: Final = 3
     """The author of the post to edit is in the command's findings instead of its payload."""
     SHARES: Final = 3
-    """Limits are divided among users (:mod:`bulletin.core.board.access.shares`), and so are a post's emojis."""
+    """Limits are divided among users (:mod:`bulletin.core.board.access.shares`), as are a post's emojis."""
     DELETED_CHANNELS_UNCOUNTED: Final = 3
     """Deleted channels don't count towards the board's limit."""
     UNDELETE_IGNORED: Final = 3
@@ -75,4 +75,4 @@ class Gate:
     CORRECTED_TIME: Final = 8
     READ_GENERATIONS: Final = 8
     BUSIEST_DEVICE_EVICTED: Final = 8
-    """A script that logs in again and again evicts its own tokens, and not those of the user's other devices."""
+    """A script that logs in again and again evicts its own tokens, not those of the user's other devices."""

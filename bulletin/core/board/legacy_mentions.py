@@ -2,7 +2,8 @@
 
 They are resolved whenever they are read, always against the same names. The first command of revision 3 freezes those
 names in the settings. That happens at one position of the log, so all servers agree, whenever each was upgraded. Until
-then, the current names count. A migration couldn't do this, because servers stop for an upgrade at different positions.
+then, the current names count. A migration couldn't do this, because servers stop for an upgrade at different
+positions.
 """
 
 from collections.abc import Iterable

@@ -1,4 +1,4 @@
-"""The declarations of all settings: passwords, tokens, the access policy, topics, roles, mutes and read positions.
+"""Declares all settings: passwords, tokens, the access policy, topics, roles, mutes and read positions.
 
 All settings share one table of the replicated state (:mod:`bulletin.core.board.settings_store`). A value is addressed by the setting's
 name, its ``subject`` and a key (``which``). :mod:`bulletin.core.board.setting_rules` explains the terms of a declaration.
@@ -336,14 +336,14 @@ READ_POSITION: Final = declare("lido", Scope.OWN, Key.OTHER, count(minimum=0),
 
 READ_GENERATION: Final = declare("lido_geracao", Scope.OWN, Key.OTHER, INTERNAL,
     Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_PASSWORD, restricts=False, first_level=19)
-"""The generation of a read position, unless it is 0; see :mod:`bulletin.core.board.handlers.read_positions`."""
+"""The generation of a read position, unless 0; see :mod:`bulletin.core.board.handlers.read_positions`."""
 
 NOTIFY: Final = declare("avisos", Scope.OWN, Key.CHANNEL, one_of(NOTIFY_ALL, NOTIFY_MENTIONS, NOTIFY_NONE),
     Writer.NAME, Reader.SELF, Audit.NOTHING, Ends.WITH_CHANNEL | Ends.WITH_PASSWORD, restricts=False)
 
 FOLLOWING: Final = declare("seguindo", Scope.OWN, Key.POST, INTERNAL,
     Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_PASSWORD, restricts=False)
-"""The post after which a thread's replies notify the user; see :mod:`bulletin.core.board.handlers.threads`."""
+"""The post after which a thread's replies notify; see :mod:`bulletin.core.board.handlers.threads`."""
 
 THREAD_READ: Final = declare("lido_fios", Scope.OWN, Key.POST, INTERNAL,
     Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_PASSWORD, restricts=False)

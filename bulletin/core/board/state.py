@@ -105,7 +105,8 @@ class BoardState:
     def check_user_name(self, name: str) -> None:
         """Check that a user exists or can be registered. Users and channels share one namespace.
 
-        :raises Refusal: the name is a channel's, a display name or erased, or the board has the maximum number of users.
+        :raises Refusal: the name is a channel's, a display name or erased, or the board has the maximum
+            number of users.
         """
         stream = self.streams.by_name.get(name)
         if self.settings.user_by_display_name(name) if stream is None else stream.kind is not _INBOX:

@@ -337,7 +337,7 @@ class Caller:
 
 
 def _is_unknown_to_old_server(request: Write | Query, outcome: replies.Result | Refusal) -> bool:
-    """Return whether a server of an earlier level has refused a new operation or setting, or an omitted user."""
+    """Return whether an earlier level's server refused a new operation or setting, or an omitted user."""
     if isinstance(outcome, Refusal) and (outcome.field, outcome.reason) == ("user", Reason.EMPTY):
         return getattr(request, "user", None) == ""  # it passed this version's validation, so it has a token
     return (

@@ -1,8 +1,8 @@
-"""Decides how two copies of a board are related. Raft, snapshots, backup, restore and rescue all use `compare`.
+"""Decides how two copies of a board are related. Raft, snapshots, backup, restore and rescue use `compare`.
 
-Raft guarantees that the more up-to-date of two logs has every entry that the other has committed. A quorum that is
-started from an old copy breaks that guarantee. It keeps the cluster id and reuses terms and indexes, so often only
-the posts' hash chains show the fork.
+Raft guarantees that the more up-to-date of two logs has every entry that the other has committed. A quorum
+that is started from an old copy breaks that guarantee. It keeps the cluster id and reuses terms and indexes,
+so often only the posts' hash chains show the fork.
 """
 
 from collections.abc import Callable, Mapping

@@ -75,7 +75,7 @@ SALTS_PER_BATCH: Final = 64
 """The number of random salts generated at once, to save system calls."""
 
 UNCHECKED_TEXT_MAX: Final = 200
-"""A longer text is left out of the log if its command will be refused. A shorter one is not worth the check."""
+"""A longer text is left out of the log if its command will be refused. Shorter ones aren't worth a check."""
 
 _OMITTED_TEXT: Final = "-"
 """It is not empty, because an edit without a text is a deletion."""

@@ -134,7 +134,7 @@ class RequestRouter:
             )
 
     def _hand_over_traffic(self, replica: Replica) -> None:
-        """Pass the counts on after losing the leadership, which a flood causes by filling the leader's disk."""
+        """Pass the counts on after losing leadership, which a flood causes by filling the leader's disk."""
         leader = replica.log.leader
         if leader == self._context.member:
             self._has_write_counts = True

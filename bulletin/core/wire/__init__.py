@@ -20,8 +20,8 @@
 * :mod:`~bulletin.core.wire.pacing`: the size of the chunks in which files travel.
 
 For any input, a decoder either returns a value or raises a :class:`~bulletin.core.errors.Refusal`, and it checks sizes
-before it allocates (:mod:`bulletin.core.codec`). ``request_codec.read`` never raises: it returns the refusal, together with
-the header that the reply needs.
+before it allocates (:mod:`bulletin.core.codec`). ``request_codec.read`` never raises: it returns the refusal,
+together with the header that the reply needs.
 
 Pitfalls:
 

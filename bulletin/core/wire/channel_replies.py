@@ -52,7 +52,8 @@ class Unread:
     :param uncounted: on request, the ``seq`` of recent posts that are the user's own or deleted.
     :param purged: on the same request, the ``seq`` up to which the posts have expired, if any of them was unread.
     :param roots: on the same request, for each of ``mentions``, the ``seq`` of the first post of its thread.
-    :param bulk_deleted: on the same request, the first and the last ``seq`` of each unread range of such posts.
+    :param bulk_deleted: on the same request, the first and the last ``seq`` of each unread range of such
+        posts.
     """
 
     channel: Annotated[str, Field("canal channel", validation.name)]
@@ -91,7 +92,8 @@ class UnreadChannels(Reply):
     """The channels with unread posts, except those that the user has muted.
 
     :param conversations: for a request with ``final``, the user's conversations, in place of ``channels``.
-    :param latest: for the same request, an excerpt of the last post of recent private and group conversations.
+    :param latest: for the same request, an excerpt of the last post of recent private and group
+        conversations.
     :param has_generations: whether the board's level lets it store the generations of read positions.
     """
 

@@ -25,14 +25,16 @@ FIELDS: Final = {
     "indice": "index", "termo": "term", "apagado_ate": "purged_up_to", "importado_ate": "imported_up_to",
     "filtros": "filters", "filtro": "filter", "problema": "problem", "politica": "access",
     # posts
-    "enviado": "sent", "recebido": "received", "incerteza": "uncertainty", "responde": "reply", "dono": "owner",
+    "enviado": "sent", "recebido": "received", "incerteza": "uncertainty",
+    "responde": "reply", "dono": "owner",
     "arquivos": "files", "reacoes": "reactions", "todos": "may_mention_all", "mencoes": "mentions",
     "contagens_reacoes": "reaction_counts", "nome": "name", "tipo": "type", "tamanho": "size",
     "largura": "width", "altura": "height", "enquete": "poll", "pergunta": "question", "opcoes": "options",
     "varias": "multiple", "contagens": "counts", "votantes": "voters", "votos": "votes",
     "em_massa": "bulk_deleted", "hora_corrigida": "corrected_time",
     # errors
-    "erro": "error", "definitivo": "definite", "tente_em": "retry_after", "campo": "field", "motivo": "reason",
+    "erro": "error", "definitivo": "definite", "tente_em": "retry_after",
+    "campo": "field", "motivo": "reason",
     "sobre": "subject", "cabem": "fits", "parecido": "similar",
 }  # fmt: skip
 """The fields that have no English alias on the wire. ``politica`` has one, but with Portuguese values."""
@@ -57,7 +59,8 @@ SETTINGS: Final = {
     # only in the audit log
     "apagar_tudo_recente": "delete_all_recent", "eliminado": "erased", "exportar": "export",
     "apagar": "delete", "editar": "edit", "apagar_recentes": "delete_recent", "configurar": "setup",
-    "redefinir": "reset_password", "gancho": "webhook", "fixado": "pin", "robo": "bot", "resolvido": "resolve",
+    "redefinir": "reset_password", "gancho": "webhook", "fixado": "pin",
+    "robo": "bot", "resolvido": "resolve",
 }  # fmt: skip
 
 _TOKEN_FIELDS: Final = {"aparelho": "device", "desde": "issued", "ate": "expires", "este": "current"}

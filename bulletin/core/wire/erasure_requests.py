@@ -1,4 +1,4 @@
-"""The requests of ``bulletin user NAME export`` and ``erase``, which only a server's control socket accepts."""
+"""Requests of ``bulletin user NAME export`` and ``erase``, which only a server's control socket accepts."""
 
 from typing import Annotated, Final
 

@@ -299,8 +299,8 @@ TIMESTAMP: Final = Field("timestamp", Real(-1e12, 1e12))
 class MessageCodec(Generic[Message]):
     """A codec for the messages in one direction between two roles.
 
-    Each message is sent as an array: its name, then its fields in order. The previous release drops an array of
-    another length. So a new field goes last, as an *extension*, and is omitted while it has its default.
+    Each message is sent as an array: its name, then its fields in order. The previous release drops an array
+    of another length. So a new field goes last, as an *extension*, and is omitted while it has its default.
 
     :param messages: the classes by their names on the wire.
     """

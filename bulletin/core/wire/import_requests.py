@@ -1,4 +1,4 @@
-"""The requests of ``bulletin import``, which only a server's control socket accepts (see :mod:`bulletin.core.board.handlers.imports`).
+"""Requests of ``bulletin import``, for control sockets only (:mod:`bulletin.core.board.handlers.imports`).
 
 Importing this module adds them to the table of operations in :mod:`bulletin.core.wire.requests`.
 """

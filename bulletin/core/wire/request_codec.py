@@ -165,7 +165,7 @@ def read_envelope(envelope: Envelope) -> DecodedRequest:
 
 
 def starts_like_write(body: bytes) -> bool:
-    """Return whether a body begins with the name of a write, which a follower can forward without decoding it.
+    """Return whether a body begins with a write's name, which a follower can forward without decoding it.
 
     This only saves time: any other body is decoded, and is then forwarded too if it is a write.
     """

@@ -117,7 +117,7 @@ class JoinRequest:
 
 
 def version_with_levels() -> str:
-    """Describe this program for a join. Level 18 can't decode a field for the levels, but refuses this clearly."""
+    """Describe this program for a join. Level 18 can't decode a levels field, but refuses this clearly."""
     return f"{version()}{_LEVELS}{', '.join(map(str, SUPPORTED_LEVELS))})"
 
 

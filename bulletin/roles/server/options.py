@@ -326,7 +326,8 @@ class Options(ProgramOptions):
             )
         if Path(DEFAULT_DATA_DIRECTORY).exists() and not Path(DEFAULT_POOL).exists():
             raise UsageError(
-                f"there is a named server's data in {DEFAULT_DATA_DIRECTORY}. Give its --name, or use another "
+                f"there is a named server's data in {DEFAULT_DATA_DIRECTORY}. Give its --name, "
+                "or use another "
                 "directory for a new board"
             )
         place = self._claim_slot(DIRECTORY.parse(DEFAULT_POOL))

@@ -1,4 +1,4 @@
-"""Tries out what a server depends on, for ``doctor``. An idle server would not notice that any of it has failed."""
+"""Tries out what a server depends on, for ``doctor``. An idle server would not notice a failure."""
 
 from typing import Any, Final
 
@@ -18,8 +18,8 @@ ETCD_TIMEOUT_SECONDS: Final = 3.0
 async def probe(server: ServerRole) -> dict[str, Any]:
     """Return the response body of ``POST /probe``, which is empty while the server has no data.
 
-    ``limits`` is the result of `measure_limits`. ``etcd`` maps each member in ``--log`` to the reason why it serves
-    no linearizable read, or to None. ``files_failure`` is as in ``GET /state``. ``files_scan_age`` is
+    ``limits`` is the result of `measure_limits`. ``etcd`` maps each member in ``--log`` to the reason why it
+    serves no linearizable read, or to None. ``files_failure`` is as in ``GET /state``. ``files_scan_age`` is
     `Inventory.scan_age`.
     """
     core = server.core

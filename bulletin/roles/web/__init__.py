@@ -9,9 +9,9 @@ what they missed from the history.
 - ``http_channel.py`` parses requests, and ``body.py`` streams their bodies. ``twisted_check.py`` tests both at startup.
 - ``uploads.py`` and ``downloads.py`` transfer attachments, and ``file_cache.py`` keeps recent ones.
 - ``webhooks.py`` accepts incoming webhooks, and ``slack`` converts their messages.
-- ``stream_routes.py`` opens event streams, and ``streams.py`` limits them. ``feed.py`` feeds those of the page, and through
-  ``member_events.py`` and ``update_stream.py`` those of bots. ``events.py`` feeds scripts without a token, and
-  ``presence.py`` says who is online.
+- ``stream_routes.py`` opens event streams, and ``streams.py`` limits them. ``feed.py`` feeds those of the
+  page, and through ``member_events.py`` and ``update_stream.py`` those of bots. ``events.py`` feeds scripts
+  without a token, and ``presence.py`` says who is online.
 - ``push.py`` is the HTTP side of Web Push, and ``qr_codes.py`` draws QR codes.
 - ``origins.py`` checks ``Host`` and ``Origin`` (CORS), and ``cookies.py`` handles tokens and cookies.
 - ``errors.py`` turns errors into HTTP responses.

@@ -166,7 +166,7 @@ def preferred_language(request: Request) -> str:
 
 
 def json_body(request: Request, fields: dict[str, Any], ignored: list[str]) -> bytes:
-    """Encode a reply, with English names and the request's ignored fields unless the client declines those."""
+    """Encode a reply, with English names and the request's ignored fields unless the client declines them."""
     if header(request, NAMES_HEADER) != WIRE_NAMES:
         fields = with_english_names(fields) | ({"ignored": ignored} if ignored else {})
     return pack_json(fields) + b"\n"

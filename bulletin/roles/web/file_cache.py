@@ -35,7 +35,7 @@ class FileCache:
         self._size = 0
 
     async def get(self, key: Hashable, read: Callable[[], Awaitable[list[bytes]]]) -> list[bytes]:
-        """Return a chunk's pieces. Another download's failure is not shared, since it may be about its user."""
+        """Return a chunk's pieces. Another download's failure is not shared: it may be about its user."""
         self.evict()
         if key in self._waiting:
             finished: Deferred[None] = Deferred()

@@ -17,8 +17,9 @@ _TOO_FEW_MACHINES: Final = HttpError(
 async def serve_health(link: BoardConnection, request: StreamingRequest) -> HttpResponse:
     """Succeed if the board has at least ``min_machines`` machines, running or not.
 
-    A machine that was reinstalled or rolled back runs a working board of its own, and can't know that it shouldn't.
-    No leader is required: all machines would fail at once, and take the page that explains the outage with them.
+    A machine that was reinstalled or rolled back runs a working board of its own, and can't know that it
+    shouldn't. No leader is required: all machines would fail at once, and take the page that explains the
+    outage with them.
     """
     text = (request.args or {}).get(b"min_machines", [b"1"])[0]
     if not (text.isdigit() and len(text) <= 2 and int(text)):

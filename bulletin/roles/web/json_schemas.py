@@ -57,7 +57,7 @@ def text_constraints(field: Field) -> Json:
 
 
 def documentation(cls: type, fields: Schema) -> tuple[str, dict[str, str]]:
-    """Return a class's first paragraph and its attributes' descriptions, in Markdown and with English names."""
+    """Return a class's first paragraph and its attributes' descriptions, in Markdown with English names."""
     names = {attribute: english_name(field) for attribute, field in fields}
 
     def convert(text: str) -> str:

@@ -90,7 +90,7 @@ class MemberEvents:
             self._stream.write(self._online())
 
     async def _read_heads(self) -> dict[str, int]:
-        """Return the heads of the readable channels, and forget the others, so that a return replays nothing."""
+        """Return the heads of the readable channels, and forget the others, so a return replays nothing."""
         listed = await self._ask(ListChannels(_LEVEL), ChannelNames)
         heads = {
             name: seq

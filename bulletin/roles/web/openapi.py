@@ -52,7 +52,7 @@ _ERROR: Final = object_schema(
 
 
 def public_operations() -> list[Operation]:
-    """Return the operations of the HTTP API. Imports and erasure are internal, and webhooks post at their own path."""
+    """Return the HTTP API's operations. Imports and erasure are internal; webhooks post at their own path."""
     return [
         operation
         for operation in sorted(set(OPERATIONS_BY_NAME.values()), key=lambda each: each.names[1])

@@ -1,8 +1,8 @@
 """Decides whether an open page must reload because the web role serves another *build* of it.
 
 A page learns the web role's build from its event stream, and asks here if its own differs. During a rolling
-upgrade, a load balancer may move it between old and new machines. So of two releases, all web roles prefer the
-same: the newer one, unless no server runs it.
+upgrade, a load balancer may move it between old and new machines. So of two releases, all web roles prefer
+the same: the newer one, unless no server runs it.
 """
 
 from collections.abc import Callable

@@ -39,7 +39,7 @@ class StreamRoutes:
     """The subscriber socket, which delivers publications to :meth:`publication_received`."""
 
     build_event: bytes
-    """The event that names the build of the page. It is repeated, since a page may have to postpone its reload."""
+    """The event that names the page's build. It is repeated, since a page may have to postpone its reload."""
 
     def __init__(
         self,

@@ -40,7 +40,7 @@ class OpenFile(Protocol):
 
 
 class Lock(Protocol):
-    """Reserves a directory for one process; see :class:`bulletin.storage.disk.directory_lock.DirectoryLock`."""
+    """Locks a directory for one process (:class:`bulletin.storage.disk.directory_lock.DirectoryLock`)."""
 
     def acquire(self) -> None:
         """Acquire the lock, creating the directory if necessary.

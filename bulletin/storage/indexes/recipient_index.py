@@ -125,7 +125,7 @@ def _union(descending: Iterable[Iterator[tuple[int, int]]]) -> Iterator[tuple[in
 def unread(
     connection: apsw.Connection, selection: ForUser, hidden: frozenset[int], limit: int
 ) -> dict[int, int]:
-    """Map the keys of up to ``limit`` posts for a user above the user's read positions to their threads' roots.
+    """Map the keys of up to ``limit`` posts for a user above their read positions to their threads' roots.
 
     The channels take turns, each with its newest post, so a flood in one of them displaces nothing in the others.
     """

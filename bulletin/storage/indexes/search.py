@@ -62,7 +62,7 @@ Unless the machine is busy, the refusal then reaches the broker before that rese
 PURGE_DELAY_SECONDS: Final = 30.0
 PURGE_DELAY_SECONDS_MAX: Final = 1800.0
 PURGE_DELAY_FACTOR: Final = 100
-"""Purging deleted words rewrites the index. So it waits this many times as long as it took last, within those bounds."""
+"""Purging deleted words rewrites the index, so it waits this multiple of its last duration, within bounds."""
 
 REBUILD_DELAY_SECONDS: Final = 600.0
 """If a rebuilt index fails too, the next rebuild is delayed by this long."""

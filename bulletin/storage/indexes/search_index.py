@@ -91,7 +91,7 @@ class SearchIndex:
     def __init__(self, connection: apsw.Connection) -> None:
         self._connection = connection
         self.has_deleted_words = True
-        """Whether a post was replaced or removed since the last purge began. That is unknown after a restart."""
+        """Whether a post was replaced or removed since the last purge began. Unknown after a restart."""
 
     @classmethod
     def open(cls, path: Path, board: bytes, files: Files) -> Self:

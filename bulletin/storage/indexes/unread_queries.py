@@ -1,4 +1,4 @@
-"""Finds a user's unread posts. It is the one definition of unread; clients only apply events to its result."""
+"""Finds a user's unread posts. The one definition of unread; clients only apply events to its result."""
 
 from bisect import bisect_right
 from collections import defaultdict
@@ -58,7 +58,7 @@ def unread_state(
 
 
 def _starting_position(tables: apsw.Connection, channel: UnreadChannel, joined: int) -> int:
-    """Search from the channel's end, so that the cost doesn't grow with the history before the user joined."""
+    """Search from the channel's end, so the cost doesn't grow with the history before the user joined."""
 
     def is_later(seq: int) -> bool:
         key = post_key(channel.stream, seq)

@@ -55,8 +55,8 @@ def require_free_space(place: Path, size: int, reserve: int) -> None:
     missing_bytes = size + reserve - SYSTEM_FILES.free(place.parent)
     if missing_bytes > 0 and reserve > FREE_BYTES_MIN:
         message = N_(
-            "The backup does not fit into {directory}, because the board needs the last {reserve} MiB of that "
-            "disk. Free at least {number} MiB there, or use another disk."
+            "The backup does not fit into {directory}, because the board needs the last {reserve} MiB of "
+            "that disk. Free at least {number} MiB there, or use another disk."
         )
         number = -(-missing_bytes // MIB)
         raise UserError(message, directory=place.parent, reserve=reserve // MIB, number=number)

@@ -53,7 +53,7 @@ def unused_retired_path(path: Path) -> Path:
 
 
 def find_moved_aside(data: Path) -> list[Path]:
-    """Return the directories that were moved aside in a data directory, or next to that of a single server."""
+    """Return the directories moved aside in a data directory, or next to that of a single server."""
     beside = data.parent / (data.name + RETIRED_SUFFIX)
     paths = (beside, *data.glob(f"*{RETIRED_SUFFIX}"), *data.glob(f"*/*{RETIRED_SUFFIX}"))
     return sorted(filter(Path.is_dir, paths))

@@ -54,7 +54,7 @@ class Freshness(Enum):
     CURRENT = auto()
     """The server has passed a read barrier, so it has every acknowledged write."""
     UNCONFIRMED = auto()
-    """The server may be behind: no quorum confirms it, other machines may have gone on, or a peer is unreadable."""
+    """The server may be behind: no quorum confirms it, others may have gone on, or a peer is unreadable."""
 
 
 def back_up(

@@ -1,7 +1,7 @@
 """Puts a rescued or restored board in the place of a stopped one, whose directories are moved aside.
 
-The new server's directory is written under a temporary name, and one rename commits to it. Every step after that
-can be repeated, so an interrupted replacement leaves either the old board or the new one.
+The new server's directory is written under a temporary name, and one rename commits to it. Every step after
+that can be repeated, so an interrupted replacement leaves either the old board or the new one.
 """
 
 import json
@@ -83,7 +83,8 @@ def replace_board(
 def resume_replacement(data: Path) -> tuple[Path, list[Path], RecoveryReport] | None:
     """Finish a replacement that was interrupted after it had committed, or discard one that had not.
 
-    :returns: the new server's directory and the results of `replace_board`, or None if there is nothing to finish.
+    :returns: the new server's directory and the results of `replace_board`, or None if there is nothing to
+        finish.
     """
     with report_io_errors(data):
         for draft in _leftovers(data, RESCUING_SUFFIX):

@@ -33,8 +33,8 @@ from bulletin.storage.sql.log_replay import PostSummary, apply_entry, load_state
 from bulletin.storage.sql.migrations import read_member_of_any_version
 
 _FORKED: Final = N_(
-    "{one} and {other} have conflicting histories, probably because one was started from an old copy. Nothing "
-    "was changed. They can't be merged, so choose the one to keep with --prefer DIRECTORY."
+    "{one} and {other} have conflicting histories, probably because one was started from an old copy. "
+    "Nothing was changed. They can't be merged, so choose the one to keep with --prefer DIRECTORY."
 )
 
 

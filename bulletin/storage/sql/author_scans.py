@@ -1,4 +1,4 @@
-"""Finds posts by their authors without the search index, which may lag, be rebuilt, or have no room to grow."""
+"""Finds posts by author without the search index, which may lag, be rebuilt, or have no room to grow."""
 
 from bisect import bisect_left
 from collections.abc import Generator
@@ -24,7 +24,7 @@ _KEY_MAX: Final = 2**63 - 1
 
 
 def _candidates(tables: apsw.Connection, authors: frozenset[str], first: int, last: int, order: str) -> Any:
-    """Return a cursor over the rows that contain an author's encoded name. That saves decoding most others."""
+    """Return a cursor over rows that contain an author's encoded name. That saves decoding most others."""
     statement = f"""
         SELECT key, body FROM posts WHERE key BETWEEN ? AND ?
         AND ({" OR ".join(["instr(body, ?)"] * len(authors))}) ORDER BY key {order}"""

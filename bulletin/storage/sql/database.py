@@ -230,7 +230,8 @@ def check_version(connection: apsw.Connection, path: Path) -> int:
         )
     if compatible > NEWEST_LEVEL:
         raise StoreError(
-            f"{path} was written by a newer version of the server (format {version}; this version reads up to {NEWEST_LEVEL}). Start"
+            f"{path} was written by a newer version of the server (format {version}; "
+            f"this version reads up to {NEWEST_LEVEL}). Start"
             " the newer version."
         )
     return version

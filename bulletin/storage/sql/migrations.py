@@ -12,10 +12,11 @@ From there on, the format follows the board's level; see :func:`bulletin.storage
 
 Version 10 adds the ``attachments`` table, and webhooks, which earlier versions cannot read in posts or in the
 log. Version 11 keeps the contents of files outside the database: the step here lists their pieces, and
-:mod:`bulletin.storage.sql.inline_pieces` moves them out. Version 12 needs no step: memberships may have pins and a
-reserved server number, and the settings a claim on the bucket, which earlier versions cannot read. Nor does version 13,
-whose log has commands of revision 3, and whose posts may have mentions, a badge, or be imported; nor version 14,
-which adds threads, polls and group conversations; nor versions 15 to 18, whose logs have commands of revisions 4 to 7.
+:mod:`bulletin.storage.sql.inline_pieces` moves them out. Version 12 needs no step: memberships may have pins
+and a reserved server number, and the settings a claim on the bucket, which earlier versions cannot read. Nor
+does version 13, whose log has commands of revision 3, and whose posts may have mentions, a badge, or be
+imported; nor version 14, which adds threads, polls and group conversations; nor versions 15 to 18, whose logs
+have commands of revisions 4 to 7.
 
 A migration first copies the log to the new files and syncs them, then changes the tables in one transaction,
 and finally removes the old files. If it is interrupted, the next start repeats it.

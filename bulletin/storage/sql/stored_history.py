@@ -33,7 +33,7 @@ def read_history(tables: apsw.Connection, committed: int | None) -> History:
 
 
 def read_server_history(tables: apsw.Connection, unapplied: Sequence[Entry] = ()) -> History:
-    """Return the history of a server's tables, which hold only committed entries, and of the log after them."""
+    """Return the history of a server's tables, which hold only committed entries, and the log after them."""
     applied = read_history(tables, last_entry(tables)[0])
     if not unapplied:
         return applied

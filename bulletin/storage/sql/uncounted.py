@@ -1,4 +1,4 @@
-"""Finds the posts above a read position that are not unread: own and deleted ones, and those read in threads."""
+"""Finds posts above a read position that are not unread: own and deleted ones, and those read in threads."""
 
 import json
 from collections.abc import Iterable

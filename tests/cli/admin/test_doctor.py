@@ -223,7 +223,7 @@ class EvidenceTests(SynchronousTestCase):
     """What is hard to bring about on the real boards of ``tests.processes.doctor_table``."""
 
     def verdict(self, rows=None, view=None, **changes):
-        """Return the codes of the findings, and the number of unchecked promises, for a changed healthy board."""
+        """Return the findings' codes and the number of unchecked promises for a changed healthy board."""
         servers = [attrs.evolve(each, **{"files_missing": 0} | (rows or {})) for each in SERVERS]
         clocks = attrs.evolve(CLOCKS, clocks=tuple(attrs.evolve(each, machine=0.0) for each in CLOCKS.clocks))
         local = [state(broker=True) | {"ready": True}]

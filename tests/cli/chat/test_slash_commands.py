@@ -1,4 +1,4 @@
-"""Tests of the slash commands for passwords, edits, replies and moderation, and of read positions and presence."""
+"""Tests slash commands for passwords, edits, replies and moderation, and read positions and presence."""
 
 import re
 import unicodedata

@@ -52,7 +52,7 @@ class Host(Machine):
         self.is_retired = False
         """Whether it was removed from its board, or has moved to another machine. It must then stop by itself."""
         self.early_snapshot = None
-        """A copy of its data from before its first ``add-machine``, if it was the first machine of its board."""
+        """A copy of its data from before its first ``add-machine``, if it was its board's first machine."""
         self.start_options = ("--open",)
         """The options of the next start. They are kept until a start succeeds."""
 

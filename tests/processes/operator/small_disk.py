@@ -12,7 +12,7 @@ ATTACHMENT_MIB = 30
 
 
 def back_up_without_room(site, _host, rng):
-    """Back up a board with attachments onto its own disk. It runs on the bench, which gets a small disk for that."""
+    """Back up a board with attachments onto its own disk. The bench gets a small disk for that."""
     bench, file = site.bench, site.directory / "attachment"
     file.write_bytes(rng.randbytes(ATTACHMENT_MIB * MIB))
     subprocess.run(["mount", "-t", "tmpfs", "-o", "size=1g", "tmpfs", bench.home], check=True)

@@ -21,11 +21,11 @@ time.time = lambda: real_time() + {YEAR_SECONDS} * os.path.exists(flag)
 from bulletin.cli.main import main
 main()
 """
-"""The ``bulletin`` command on a machine whose date is wrong while a file exists. Its forked roles share that."""
+"""``bulletin`` on a machine whose date is wrong while a file exists. Its forked roles share that."""
 
 
 def post_under_wrong_date(site, board, _rng):
-    """Boot with a wrong date, post, and correct it as the manual says. Later posts must show their real time."""
+    """Boot with a wrong date, post, and correct it as the manual says. Later posts must show real times."""
     members, flag = site.members(board), site.directory / "wrong-date"
     flag.touch()
     for host in members:

@@ -39,7 +39,7 @@ def write_server(case, directory, *terms, uncommitted=""):
 
 class ComparisonTests(SynchronousTestCase):
     def histories(self, text):
-        """Return a server's history and its backup's. Spaces separate terms, and uncommitted posts follow a plus."""
+        """Return a server's history and its backup's. Spaces separate terms; uncommitted posts follow +."""
         terms, _, uncommitted = text.partition("+")
         server = write_server(self, Path(self.mktemp()), *terms.split(" "), uncommitted=uncommitted)
         data = self.enterContext(open_offline_data(server))

@@ -1,7 +1,7 @@
 """Decides what ``doctor`` says about a board.
 
-The absence of known faults proves nothing, so each promise needs evidence. Its check yields a `Finding` if the
-evidence is against it, and an `Unchecked` if there is none. Only a board with neither is well.
+The absence of known faults proves nothing, so each promise needs evidence. Its check yields a `Finding` if
+the evidence is against it, and an `Unchecked` if there is none. Only a board with neither is well.
 
 ::
 

@@ -55,8 +55,8 @@ def _check_etcd(evidence: Evidence) -> Iterator[Verdict]:
     if not evidence.probe:
         yield Unchecked(N_("the members of etcd"), is_transient=False)
     template = N_(
-        "The etcd member {server} serves no requests ({reason}). Start it, or read its log. If it was removed, "
-        "take it out of --log."
+        "The etcd member {server} serves no requests ({reason}). Start it, or read its log. If it was "
+        "removed, take it out of --log."
     )
     for member, reason in evidence.probe.get("etcd", {}).items():
         if reason is not None:

@@ -49,7 +49,7 @@ def check_presence(evidence: Evidence) -> Iterator[Verdict]:
 
 
 def _check_unlisted_servers(evidence: Evidence) -> Iterator[Verdict]:
-    """Look for the servers that the membership has dropped: a silent learner, or with etcd any stopped server."""
+    """Find servers that the membership has dropped: a silent learner, or with etcd any stopped server."""
     cluster = evidence.cluster
     known = {each.name for each in cluster.servers} | {each.name for each in evidence.reports}
     if cluster.roster is not None:
@@ -75,7 +75,8 @@ def _check_expected_numbers(evidence: Evidence) -> Iterator[Finding]:
     machines = len({*map(cluster.machine_name, cluster.servers)})
     if machines < (evidence.expected_machines or 0):
         template = N_(
-            "This board has only {number} of the {expected} expected machines. If this machine was reinstalled or "
+            "This board has only {number} of the {expected} expected machines. "
+            "If this machine was reinstalled or "
             "rolled back, it runs a board of its own: stop it, and run 'doctor' on another one."
         )
         values = {"number": machines, "expected": evidence.expected_machines}
@@ -161,15 +162,15 @@ def _check_machines(evidence: Evidence) -> Iterator[Finding]:
         elif answer.board not in {roster.board, roster.cluster.hex()}:
             template = N_(
                 "The machine {server} runs another board, {board}, as after a reinstallation, a rescue or a "
-                "restore. Posts to it never arrive here. If that is the board you want, stop this one. Otherwise "
-                "stop it there, move its data directory away, and join it again with: {command}"
+                "restore. Posts to it never arrive here. If that is the board you want, stop this one. "
+                "Otherwise stop it there, move its data directory away, and join it again with: {command}"
             )
             yield Finding("stray_machine", address, template, {"board": answer.board}, ("add-machine",))
         elif not answer.own:
             template = N_(
                 "The machine {server} runs an old copy of this board, from before the other machines joined. "
-                "Posts to it never arrive here. Stop it, move its data directory away, and join it again with: "
-                "{command}"
+                "Posts to it never arrive here. Stop it, move its data directory away, and join it again "
+                "with: {command}"
             )
             yield Finding("stray_machine", address, template, command=("add-machine",))
         else:

@@ -30,12 +30,12 @@ _LIMITS: Final = {
         "The board has had {used} of at most {limit} uploads, including deleted ones. Plan a new board."
     ),
     "items": N_(
-        "The board has {used} of at most {limit} reactions, votes, memberships and other settings. Delete old "
-        "channels, or limit how long they keep posts."
+        "The board has {used} of at most {limit} reactions, votes, memberships and other settings. Delete "
+        "old channels, or limit how long they keep posts."
     ),
     "shared_quota": N_(
-        "Users without a password have used {used} of the {limit} bytes that they share for attachments. Raise "
-        "that quota with 'limits --open-space', or delete attachments."
+        "Users without a password have used {used} of the {limit} bytes that they share for attachments. "
+        "Raise that quota with 'limits --open-space', or delete attachments."
     ),
 }
 

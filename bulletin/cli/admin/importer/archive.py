@@ -28,7 +28,7 @@ _READ_ERRORS: Final = (OSError, EOFError, zipfile.BadZipFile, zlib.error, Unicod
 
 
 class _BoundedZip(io.FileIO):
-    """A ZIP whose directory is checked before ``zipfile`` parses it, since the declared number of files may be wrong."""
+    """A ZIP whose directory is checked before ``zipfile`` parses it: its declared file count may be wrong."""
 
     is_listed = False
 

@@ -17,12 +17,12 @@ _IMPORTED_CHANNELS: Final = N_(
     "to keep a finished channel, or delete the channel to import it again:"
 )
 _UNFINISHED_CHANNELS: Final = N_(
-    "An interrupted import can't continue without its erased authors. Also delete these unfinished channels, so "
-    "that they start over: {channels}"
+    "An interrupted import can't continue without its erased authors. Also delete these unfinished channels, "
+    "so that they start over: {channels}"
 )
 _TAKEN_CHANNELS: Final = N_(
-    "These channel names are taken, and an import writes only into new channels. Choose a name with --channel, "
-    "or with these lines in a file for --names:"
+    "These channel names are taken, and an import writes only into new channels. Choose a name with "
+    "--channel, or with these lines in a file for --names:"
 )
 _TAKEN_AUTHORS: Final = N_(
     "These authors' names are taken, or look like names that are. Put these lines into a file for "
@@ -77,7 +77,7 @@ def _form(author: Author) -> str:
 
 
 def _suggested_accounts(plan: Plan, target: Target) -> dict[str, str]:
-    """Map each author whose name is taken to an account, or to an empty string if that could be somebody else's."""
+    """Map each author whose name is taken to an account, or to ``""`` if that could be somebody else's."""
     taken = target.taken_authors(plan)
     claims = Counter(owner for _, owners in taken for owner in owners)
     namesakes = Counter(map(_form, plan.authors.values()))

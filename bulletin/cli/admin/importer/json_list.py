@@ -1,4 +1,4 @@
-"""Reads a JSON list of objects one at a time. Parsed at once, a file can take thirty times its size in memory."""
+"""Reads a JSON list of objects one by one. Parsed at once, a file can take 30 times its size in memory."""
 
 import io
 import json

@@ -105,7 +105,7 @@ class PeopleIndex:
                 self._by_key[key].append(person)
 
     def called(self, text: str) -> list[Person]:
-        """Return those with exactly this id, or else name, or else full name, or else any of them in another spelling."""
+        """Return those with exactly this id, else name, else full name, else any of them respelled."""
         similar = self._by_key.get(_lookup_key(text), [])
         return (
             [person for person in similar if person.key == text]
@@ -266,7 +266,7 @@ class Namer:
         return self._channels[name]
 
     def identify(self, people: Collection[Person]) -> None:
-        """Decide whom each line of the file of names means. That takes all people, so call it before `user`."""
+        """Decide whom each line of the names file means. That takes all people, so call it before `user`."""
         self.people = PeopleIndex(people)
         self._assigned = dict.fromkeys(person.key for person in people) | self.renames.assign(self.people)
 
@@ -281,7 +281,7 @@ class Namer:
         return self._renamed(person) == SKIP
 
     def user(self, person: Person) -> str:
-        """Return a person's name, or `SKIP`. Two people get the same one only if the file of names says so."""
+        """Return a person's name, or `SKIP`. Two people share one only if the file of names says so."""
         if person.key not in self._users:
             name = self._renamed(person)
             if name is None:

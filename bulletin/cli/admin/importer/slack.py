@@ -278,7 +278,7 @@ class SlackExport:
         )
 
     def _absent_file(self, file: Node, name: str, body: str) -> str:
-        """Return the name of a file that the export lacks, with its link if it has one. Omit what the body has."""
+        """Return the name of a file that the export lacks, with any link. Omit what the body has."""
         url = _external_url(file)
         self._omissions[Omission.MISSING_FILES] += not url
         if url and url not in body:

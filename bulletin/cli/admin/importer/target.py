@@ -67,7 +67,7 @@ class Target:
         }
 
     def unclaimed_authors(self, plan: Plan) -> list[Author]:
-        """Return the new authors, and those of any import who have neither chosen a password nor been removed."""
+        """Return the new authors, and those of any import who have no password yet and weren't removed."""
         names = {
             name for name in self.people.keys() & self.progress.locked if not self.people[name].is_removed
         }
@@ -75,7 +75,7 @@ class Target:
         return [author for name, author in plan.authors.items() if name in names]
 
     def inactive_names(self, plan: Plan) -> set[str]:
-        """Return this import's unclaimed accounts for bots and deactivated users. They are removed from the board."""
+        """Return this import's unclaimed accounts for bots and deactivated users. They are removed."""
         others = self.people.keys() - self.progress.users
         authors = self.unclaimed_authors(plan)
         return {each.name for each in authors if all(person.is_inactive for person in each.people)} - others

@@ -169,7 +169,7 @@ class WhatsAppChat:
         omissions: Omissions,
         progress: Callable[[int, int], object],
     ) -> Iterator[Message]:
-        """Yield the messages in the file's order, although their times may step back. Call `date_orders` first.
+        """Yield the messages in the file's order, though their times may step back. Call `date_orders` first.
 
         :param zone: the phone's time zone, or None for this machine's.
         """
@@ -298,7 +298,7 @@ def _trimmed(entry: _Entry) -> _Entry:
 
 
 def _without_markers(line: str) -> tuple[str, bool]:
-    """Remove the markers with which a computer begins a message. Return the rest, and whether one stood for a file."""
+    """Remove a computer's leading markers. Return the rest, and whether one stood for a file."""
     position, is_omitted = 0, False
     while marker := _MARKER.match(line, position):
         if phrases.OMITTED.fullmatch(marker[1]):

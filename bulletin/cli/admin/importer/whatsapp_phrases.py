@@ -21,7 +21,8 @@ DELETED: Final = re.compile(
 )
 
 STATUS: Final = re.compile(
-    r"(?:Missed\s(?:group\s)?(?:voice|video)\scall|(?:Chamada|Ligação)\sde\s(?:voz|vídeo)\s(?:em\sgrupo\s)?perdida"
+    r"(?:Missed\s(?:group\s)?(?:voice|video)\scall|(?:Chamada"
+    r"|Ligação)\sde\s(?:voz|vídeo)\s(?:em\sgrupo\s)?perdida"
     r"|(?:Llamada|Llamada\sde\svoz|Videollamada)\sperdida"
     r"|Waiting\sfor\sthis\smessage|Aguardando\s(?:esta\s)?mensagem|Esperando\s(?:este|el)\smensaje)\.?"
 )
@@ -30,10 +31,11 @@ STATUS: Final = re.compile(
 GROUP_EVENT: Final = re.compile(
     r"(?=.*\b(?:added|removed|changed|created|joined|left|linked|Welcome\sto"
     r"|adicionou|adicionad[oa]|removeu|removid[oa]|mudou|alterou|criou|entrou|saiu|Boas-vindas"
-    r"|añadió|añadid[oa]|añadiste|agregó|eliminó|quitó|cambió|cambiaste|creó|creaste|unió|uniste|bienvenida)\b)"
+    r"|añadió|añadid[oa]|añadiste|agregó|eliminó|quitó|cambió|cambiaste|creó"
+    r"|creaste|unió|uniste|bienvenida)\b)"
     r".*\b(?:group|community|subject|description|grupo|comunidade?|assunto|asunto|descrição|descripción)\b"
 )
-"""Matches the part of a notice before a colon. It takes a verb and a noun, since a contact's name may have either."""
+"""Matches a notice up to a colon. It takes a verb and a noun: a contact's name may have either."""
 
 FORWARDED: Final = re.compile(
     r"\[(?:Forwarded|Encaminhad[ao]|Reenviado)(?:\smany\stimes|\scom\sfrequência|\smuchas\sveces)?\]"
@@ -55,7 +57,7 @@ OMITTED: Final = re.compile(
     r")[^<>]+>",
     re.IGNORECASE,
 )
-"""Matches a placeholder for a file: a word for media, and one for omitted, since either alone is ordinary text."""
+"""Matches a file's placeholder: a word for media, and one for omitted: either alone is ordinary text."""
 EDITED: Final = re.compile(
     r"\s(?:\u200e<[^<>:]{5,60}>|<(?=[^<>]*\s(?:was\sedited|editad|editó|bearbeitet|modifi|bewerkt))[^<>:]{5,60}>)$"
 )

@@ -1,7 +1,7 @@
 """Each user's share of the board's limits, so that nobody can use them up for everybody else.
 
-Usage is counted per *holder*: an account with its bots, an invitation, or all names without a password together. Nothing is counted
-for administrators, or on a board without accounts.
+Usage is counted per *holder*: an account with its bots, an invitation, or all names without a password
+together. Nothing is counted for administrators, or on a board without accounts.
 """
 
 from collections import Counter

@@ -1,4 +1,4 @@
-"""Indexes reactions by user, and those to popular posts by emoji, so that no request has to visit them all."""
+"""Indexes reactions by user, and those to popular posts by emoji, so that no request visits them all."""
 
 from bisect import bisect_left, bisect_right
 from collections import Counter

@@ -1,4 +1,4 @@
-"""The commands that add and revoke *bots*: accounts that belong to a member, and have a token but no password.
+"""Commands that add and revoke *bots*: accounts that belong to a member, and have a token but no password.
 
 A revoked bot keeps its name, its owner and its roles, so adding it again replaces a leaked token.
 """

@@ -1,7 +1,7 @@
-"""The commands that erase a user, and that audit an export of their posts. Only a control socket may send them.
+"""Commands that erase a user, and that audit an export of their posts. Only a control socket may send them.
 
-An erasure is a series of idempotent commands. The first one locks the user out, so that a scan for their posts
-misses none. Each further one deletes a batch of posts or, if it names none, a batch of settings.
+An erasure is a series of idempotent commands. The first one locks the user out, so that a scan for their
+posts misses none. Each further one deletes a batch of posts or, if it names none, a batch of settings.
 
 The user's name stays stored: it is part of the hash chain, and nobody else may inherit the inbox.
 """
@@ -124,7 +124,7 @@ def _drop_uploads(board: BoardState, names: AbstractSet[str]) -> bool:
 
 
 def _remove_accounts(settings: SettingsStore, names: AbstractSet[str]) -> bool:
-    """Remove passwords and usage. Any earlier, the removed values would be refunded to the anonymous share."""
+    """Remove passwords and usage. Any earlier, removed values would be refunded to the anonymous share."""
     shares = CHANNEL_SHARE, ITEM_SHARE, USER_SHARE
     addresses = [(PASSWORD, name, "") for name in names]
     addresses += [(USAGE, "", f"{share} {name}") for name in names for share in shares]

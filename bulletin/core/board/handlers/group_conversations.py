@@ -1,4 +1,4 @@
-"""The command that opens a group conversation: a private channel with a random name, no owner, and fixed members.
+"""Opens a group conversation: a private channel with a random name, no owner, and fixed members.
 
 A setup link can't make its founder the owner of one, and a deleted one's name stays taken.
 """

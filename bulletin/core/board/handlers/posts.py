@@ -42,7 +42,8 @@ class PostExtras(Payload):
     :param secret: the hash of the secret that lets the sender edit the post for a while; empty if there is
         none.
     :param files: the id, name, media type, width and height of each attachment.
-    :param poll_options: if the post is a poll, the number of its options (see :mod:`bulletin.core.board.content.polls`).
+    :param poll_options: if the post is a poll, the number of its options (see
+        :mod:`bulletin.core.board.content.polls`).
     """
 
     reply: int = 0

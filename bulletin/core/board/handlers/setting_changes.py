@@ -305,7 +305,7 @@ def delete_channel(board: BoardState, channel: str) -> None:
 
 
 def _revoke_access(board: BoardState, event: Ends, user: str) -> None:
-    """End a user's logins, roles and bots, and revoke the links that they issued or that reset their password."""
+    """End a user's logins, roles and bots, and revoke the links they issued or that reset their password."""
     settings = board.settings
     groups = settings.groups_of(user)
     settings.remove_with(event, user)

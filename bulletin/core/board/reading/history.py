@@ -51,8 +51,8 @@ class PageQuery:
         conversation; or empty.
     :param gone: the ``seq`` of the last post that was purged from the channel, or 0.
     :param with_quotes: whether to fill in :attr:`HistoryPage.quoted`.
-    :param skips_bulk_deleted: whether to leave out bulk-deleted posts. Outside conversations, one that ends the
-        selected range is returned in addition to ``limit``.
+    :param skips_bulk_deleted: whether to leave out bulk-deleted posts. Outside conversations, one that ends
+        the selected range is returned in addition to ``limit``.
     :param skipped: those ranges by stream, which the server fills in.
     """
 

@@ -71,7 +71,7 @@ class TypedFilter:
 
 @value
 class Filters:
-    """The filters of a search. A post must be by any of the authors and in any of the places, if there are some.
+    """A search's filters. A post must be by any of the authors and in any of the places, if there are some.
 
     :param partners: the users whose private conversation with the caller is among the places.
     :param contents: the index terms that a post must have: `FILES_TERM` and `LINK_TERM`.

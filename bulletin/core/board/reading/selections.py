@@ -80,7 +80,8 @@ class ThreadRoots:
 class ReceivedSince:
     """Selects the posts by some authors that the board has received since a time, except imported ones.
 
-    :param streams: each stream's number, its last purged ``seq``, and its bulk-deleted ranges, which are skipped.
+    :param streams: each stream's number, its last purged ``seq``, and its bulk-deleted ranges, which are
+        skipped.
     :param with_deleted: whether posts that were deleted singly are included.
     """
 
@@ -99,7 +100,7 @@ class ByAuthors:
 
 
 ThreadValues = frozenset[tuple[int, int, int]]
-"""Triples of a channel's number, a thread's root, and a ``seq``; see :mod:`bulletin.core.board.handlers.threads`."""
+"""Each is a channel's number, a root and a ``seq``; see :mod:`bulletin.core.board.handlers.threads`."""
 
 
 @value
@@ -107,8 +108,8 @@ class ForUser:
     """Selects the channel posts that mention a user, reply to them, or are in a thread that they follow.
 
     :param joined: the log position after which mentions of everyone include the user.
-    :param positions: pairs of a channel's number and the user's read position in it. If given, the posts above the
-        positions are counted instead of returned.
+    :param positions: pairs of a channel's number and the user's read position in it. If given, the posts
+        above the positions are counted instead of returned.
     :param thread_positions: the read positions in threads, which count like ``positions``.
     :param uncounted_after: pairs of a channel's number and a ``seq``. The user's own posts and the deleted ones
         above it are added to the counts, each with 0.
@@ -125,7 +126,7 @@ class ForUser:
 
 @value
 class UnreadMessages:
-    """Counts the last few messages from each sender in an inbox that are above that sender's read position."""
+    """Counts the last few messages from each sender in an inbox that are above their read position."""
 
     inbox: int
     positions: dict[str, int] = attrs.field(eq=False)
@@ -173,7 +174,7 @@ class UnreadState:
 
 @value
 class ClockRange:
-    """Selects the posts of some streams whose Lamport clock is above ``after`` and at most ``last``, oldest first."""
+    """Selects posts of some streams with a Lamport clock above ``after`` and up to ``last``, oldest first."""
 
     streams: frozenset[int]
     after: int

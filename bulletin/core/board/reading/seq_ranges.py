@@ -1,4 +1,4 @@
-"""Sorted, disjoint ranges of post numbers. They record bulk deletions, so that readers can jump over a flood."""
+"""Sorted, disjoint ranges of post numbers. They record bulk deletions, so that readers can skip a flood."""
 
 from bisect import bisect_left
 from collections.abc import Iterable, Sequence

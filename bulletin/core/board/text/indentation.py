@@ -1,4 +1,4 @@
-"""Tells the indentation of a list from that of pasted code. The page has the same rules in ``model/formatting/indentation.js``."""
+"""Tells a list's indentation from pasted code's, like the page's ``model/formatting/indentation.js``."""
 
 import re
 from typing import Final

@@ -1,7 +1,8 @@
 """Decides whether a name imitates another, and finds the names that one may imitate.
 
-An imitation looks like the original (:mod:`bulletin.core.board.text.confusables`), possibly after a change of case, or with
-accents only dropped or only added. A name with other accents is another name, like Thủy and Thúy.
+An imitation looks like the original (:mod:`bulletin.core.board.text.confusables`), possibly after a change of
+case, or with accents only dropped or only added. A name with other accents is another name, like Thủy and
+Thúy.
 """
 
 import re

@@ -1,4 +1,4 @@
-"""Decides which writes may use the reserve of a full disk: those with which staff stop a flood and delete it."""
+"""Decides which writes may use a full disk's reserve: those that let staff stop a flood and delete it."""
 
 from typing import Final
 
@@ -20,7 +20,7 @@ _SETTINGS: Final = frozenset({MUTED, BANNED, REMOVED, KEEP_DAYS, KEEP_POSTS, RAT
 
 
 def full_disk_refusal(request: Request, settings: SettingsStore, time: float) -> Refusal:
-    """Refuse a write that may not use the reserve. The page asks for a password only after `NOT_AUTHORIZED`."""
+    """Refuse a write barred from the reserve. The page asks for a password only after `NOT_AUTHORIZED`."""
     login = request.operation
     if isinstance(login, Login) and request.incoming.token is None:
         code = check_permission(settings, LOGIN, login.user, request.auth_method, "", time)

@@ -28,7 +28,8 @@ class DiskSpace:
     def update(self, free: int, used: int, reusable: int = 0) -> None:
         """Record a measurement, and tell the operator if the disk has become full or has room again.
 
-        :param reusable: the free bytes inside the database. The log can't use those, so they count only above a floor.
+        :param reusable: the free bytes inside the database. The log can't use those, so they count only above
+            a floor.
         """
         self.free, self.used = free, used
         room = free + (reusable if free >= self._free_min * 3 // 4 else 0)
@@ -41,7 +42,7 @@ class DiskSpace:
                 self._notices.add("The disk has enough free space again.")
 
     def has_reserve(self, share: float) -> bool:
-        """Return whether a write fits that may use this share of the reserve. The last quarter is for a restart."""
+        """Return whether a write fits within this share of the reserve. The last quarter is for a restart."""
         return share > 0 and (self.free or 0) >= self._free_min * (1 - share * 3 / 4)
 
     def room_for_snapshot(self) -> float:

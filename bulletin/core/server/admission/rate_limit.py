@@ -1,8 +1,8 @@
 """Limits each account's requests and bytes at one server, with a token bucket.
 
-A request that finds its bucket empty waits for a moment before it is refused. That slows a loop down instead of
-letting it spin on refusals, and lets those who share a bucket take turns: an owner and their bots, or everybody
-without a login.
+A request that finds its bucket empty waits for a moment before it is refused. That slows a loop down instead
+of letting it spin on refusals, and lets those who share a bucket take turns: an owner and their bots, or
+everybody without a login.
 """
 
 from math import inf

@@ -68,7 +68,7 @@ class Traffic:
             self._previous, self._current, self._started_at = self._current, {}, now
 
     def hand_over(self) -> bytes:
-        """Remove the counts of writes, which only a leader sees, and return the highest ones for `take_over`."""
+        """Remove the counts of writes, which only a leader sees, and return the highest for `take_over`."""
         writers = tuple(each for each in self.busiest(servers=0).accounts if each.writes)
         for counts in (*self._previous.values(), *self._current.values()):
             counts[0] = counts[2] = counts[3] = 0

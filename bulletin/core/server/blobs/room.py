@@ -1,7 +1,8 @@
 """Moves the leadership away from a server that has no room for uploads, if another one has.
 
-A server that is unfit to lead gives way to any other (:mod:`bulletin.core.server.cluster.peers`). One that merely lacks room
-gives way only to a server that is fit and has room, so the leadership stays put when all servers are low.
+A server that is unfit to lead gives way to any other (:mod:`bulletin.core.server.cluster.peers`). One that
+merely lacks room gives way only to a server that is fit and has room, so the leadership stays put when all
+servers are low.
 """
 
 from math import inf

@@ -2,8 +2,8 @@
 
 The leader adds new servers as learners, and removes learners that stay unresponsive. Voters change at an
 administrator's request, which any server forwards to the leader, or by the rule of
-:mod:`bulletin.core.server.cluster.placement`. They change one at a time, and only if the responsive servers remain a
-quorum. A change also waits until the new voters have the files.
+:mod:`bulletin.core.server.cluster.placement`. They change one at a time, and only if the responsive servers
+remain a quorum. A change also waits until the new voters have the files.
 """
 
 import shlex

@@ -1,8 +1,8 @@
-"""The leader's rules for votes: three machines have one each, and a recovered board gets back to three voters.
+"""The leader's voting rules: three machines have a vote each, and a recovered board returns to three voters.
 
-The rules keep no state, so any leader can continue at any step. A leader promotes before it demotes, so the board
-never has fewer voters than it began with, or than three. It never changes the vote of a *pinned* server, which
-is one whose vote an administrator has set.
+The rules keep no state, so any leader can continue at any step. A leader promotes before it demotes, so the
+board never has fewer voters than it began with, or than three. It never changes the vote of a *pinned*
+server, which is one whose vote an administrator has set.
 """
 
 from collections.abc import Collection
@@ -68,7 +68,8 @@ def next_vote_change(
 def next_recovery_vote(membership: Membership, responsive: Collection[bytes]) -> tuple[Member, bool] | None:
     """Return the next vote change of a rescued or restored board, which begins with one voter.
 
-    Two voters tolerate no more losses than one, so promotions begin only when there are enough learners for three.
+    Two voters tolerate no more losses than one, so promotions begin only when there are enough learners for
+    three.
     """
     excluded = {*membership.pinned, *(each.name for each in membership.voters)}
     spares = [each for each in membership.learners if each.id in responsive and each.name not in excluded]

@@ -185,7 +185,7 @@ class Journal:
         }
 
     def streams_posted_after(self, clock: int) -> list[str] | None:
-        """Return the streams that have a post above a Lamport clock, or None if that is before the journal began."""
+        """Return the streams with a post above a Lamport clock, or None if that predates the journal."""
         if clock < self._first_clock:
             return None
         return list(takewhile(lambda name: self._last_clocks[name] > clock, reversed(self._last_clocks)))

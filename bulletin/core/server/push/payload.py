@@ -23,7 +23,7 @@ BODY_LENGTH_MAX: Final = 200
 GROUP_NAMES_MAX: Final = 3
 
 BADGE: Final = f"{SHIELD}\ufe0f Admin"
-"""Begins the title of an administrator's post, in English and in Portuguese. ``model/names/push-title.js`` has it too."""
+"""Begins an administrator's post's title, in both languages. ``model/names/push-title.js`` has it too."""
 
 _TEST_BODY_ENGLISH: Final = "Notifications work on this device."
 _TEST_BODY_PORTUGUESE: Final = "As notificações funcionam neste aparelho."

@@ -1,8 +1,8 @@
 """Decides which devices are notified of which post, and when.
 
 Acknowledging a post only notes its number. A few seconds later, a *round* reads the post again, so that edits,
-deletions, read positions and lost permissions count. It queues one push per device and conversation, for the newest
-post that concerns the device's user.
+deletions, read positions and lost permissions count. It queues one push per device and conversation, for the
+newest post that concerns the device's user.
 """
 
 from collections import deque

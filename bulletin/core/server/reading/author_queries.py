@@ -36,7 +36,7 @@ def _list_left_posts(board: StateMachine, request: Request, query: ListLeftPosts
 
 
 def authors_page(board: StateMachine, page: HistoryPage) -> HistoryPage | UserPosts:
-    """Add the attachments to an author's posts, but not what others have added, such as reactions and votes."""
+    """Add the attachments to an author's posts, but not what others added, such as reactions and votes."""
     completed = (attrs.evolve(post, files=board.settings.files_of(post)) for post in page.posts)
     posts, is_cut = take_within_size(completed, post_bytes, PAGE_BYTES_MAX)
     if not isinstance(page, ScanPage):

@@ -76,7 +76,7 @@ READS_MAX: Final = 4096
 
 PAGES_HUNG_SECONDS: Final = 0.5
 SEARCHES_HUNG_SECONDS: Final = 2.0
-"""A thread that finishes no read for this long probably waits for a hung disk. A search may take 0.75 s of CPU."""
+"""A thread finishing no read for this long probably awaits a hung disk. A search may take 0.75 s of CPU."""
 
 READ_BATCH_MAX: Final = 16
 """The maximum number of reads that one worker thread has, and of replies from memory per reactor turn.
@@ -313,7 +313,7 @@ class Reads:
         self._searches.tick()
 
     def blocked(self) -> set[bytes]:
-        """Return the ids of the requests that wait for the log or a hung disk. Another server may be quicker."""
+        """Return the ids of requests that wait for the log or a hung disk. Another server may be quicker."""
         return {each.request.id for each in (*self._waiting, *self._pages.stuck(), *self._searches.stuck())}
 
     def abandon(self) -> None:

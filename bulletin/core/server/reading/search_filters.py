@@ -1,4 +1,4 @@
-"""Extracts filters such as ``from:ana``, ``in:geral``, ``has:link`` and ``before:2026-03-01`` from the text of a search."""
+"""Extracts filters like ``from:ana``, ``in:geral``, ``has:link`` and ``before:2026-03-01`` from a search."""
 
 import re
 from collections.abc import Collection, Iterator

@@ -98,7 +98,7 @@ def _unescape(text: str) -> str:
 
 
 def _is_autolink(text: str, url: str) -> bool:
-    """Return whether Slack has made this link from the text, as it does with ``setup.py`` or a phone number."""
+    """Return whether Slack made this link from the text, as it does with ``setup.py`` or a phone number."""
     if url.startswith("tel:"):
         return re.sub(r"\D", "", url) == re.sub(r"\D", "", text)
     is_repeated = text.rstrip("/") == _ADDED_SCHEME.sub("", url).rstrip("/")

@@ -199,7 +199,9 @@ class SlackTests(ImportCase):
     def test_markup_reads_as_slack_showed_it(self):
         shown = {
             "<http://setup.py|setup.py> <http://a.org/|a.org>": "setup.py a.org",
-            "<mailto:a@b.org|a@b.org> <mailto:a@b.org> <tel:1155550100|11 5555-0100>": "a@b.org a@b.org 11 5555-0100",
+            "<mailto:a@b.org|a@b.org> <mailto:a@b.org> <tel:1155550100|11 5555-0100>": (
+                "a@b.org a@b.org 11 5555-0100"
+            ),
             "<https://a.org|a.org> <http://www.a.org/b|www.a.org/b>": "a.org (https://a.org) www.a.org/b",
             "<http://evil.example|bank.example>": "bank.example (http://evil.example)",
             "<@USLACKBOT> <#C1|> <!subteam^S1|@profs> <!here|here>": "@Slackbot #turma @profs @here",

@@ -356,7 +356,7 @@ class PermissionTests(AccountsTestCase):
         return credentials
 
     def own(self, field):
-        """Return the ``seq`` of the caller's own post, the first cursor, or the id of a spare legacy token."""
+        """Return the ``seq`` of the caller's own post, the first cursor, or a spare legacy token's id."""
         return {"seq": self.own_seq, "cursor": self.cursor, "webhook": token_id(self.spare_legacy_token)}[
             field
         ]

@@ -124,7 +124,7 @@ class BudgetTests(SetUpBoardTestCase):
         self.cluster.run(2)
 
     def count_steps(self):
-        """Count SQLite's instructions in queries and writes, but not where the simulation builds its index."""
+        """Count SQLite's instructions in queries and writes, not where the simulation builds its index."""
 
         def step():
             self.steps += 1
