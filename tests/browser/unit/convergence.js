@@ -27,7 +27,9 @@ Object.assign(globalThis, {
 });
 
 const { Conversation, Loader, Store, ThreadList, askAs, savePositions } = await load(
-  'api/ask', 'features/conversation/conversation', 'state/loader', 'state/store', 'state/thread-list', 'state/unread/requests');
+  'api/ask', 'features/conversation/conversation', 'state/loader', 'state/store', 'state/thread-list',
+  'state/unread/requests',
+);
 askAs('bia', () => {});
 
 /** Runs requests and timers until nothing is left. */
@@ -45,7 +47,17 @@ class Page {
     this.storage = storage;
     this.store = new Store('bia', storage);
     this.loader = new Loader(this.store, () => process.exit(2));
-    const log = { following: true, inView: () => new Set(), height: () => 0, above: () => 0, below: () => 0, show() {}, start() {}, toEnd() {}, isAtEnd() {} };
+    const log = {
+      following: true,
+      inView: () => new Set(),
+      height: () => 0,
+      above: () => 0,
+      below: () => 0,
+      show() {},
+      start() {},
+      toEnd() {},
+      isAtEnd() {},
+    };
     const parts = { board: this.store, log, sender: { outbox: { entries: () => [] } }, changed() {} };
     this.conversations = ['#geral', '@ana'].map((name) => new Conversation(name, parts));
     this.conversations.push(new Conversation('#geral', { ...parts, chain: 1, isThreaded: true }));
@@ -53,11 +65,15 @@ class Page {
       this.store.onChange((change) => conversation.follow(change));
       conversation.start();
     }
-    this.lists = ['all', 'open', 'replies'].map((view) => new ThreadList(this.store, 'geral', view, () => {}));
+    this.lists = ['all', 'open', 'replies'].map(
+      (view) => new ThreadList(this.store, 'geral', view, () => {}),
+    );
     for (const list of this.lists) this.store.onChange((change) => list.follow(change));
   }
 
-  /** Does what the test has chosen, and returns the position that the board must have, at least, in the end. */
+  /**
+   * Does what the test has chosen, and returns the position that the board must have, at least, in the end.
+   */
   async act({ action, name, seq, root, outage }) {
     const { unread, isLoaded } = this.store;
     if (!isLoaded) return null;
@@ -76,13 +92,22 @@ class Page {
     const post = ({ id, message, resolved = false, reacoes = {} }) => [id, message, resolved, sorted(Object.entries(reacoes).map(([emoji, users]) => [emoji, sorted(users)]))];
     const thread = ({ post: { seq, message, resolved = false }, replies, last, participants, answered }) => [seq, message, resolved, replies, last, participants, answered];
     return {
-      ...Object.fromEntries(['channels', 'secret', 'titles', 'archived', 'announcements', 'threaded', 'levels', 'people', 'removed', 'profiles']
+      ...Object.fromEntries(['channels', 'secret', 'titles', 'archived', 'announcements', 'threaded',
+        'levels', 'people', 'removed', 'profiles']
         .map((name) => [name, sorted(store[name])])),
       groups: sorted([...store.groups].map(([channel, members]) => [channel, sorted(members)])),
       name: store.settings.nome,
       following: sorted(unread.following),
-      positions: sorted([...unread.positions.all].filter(([key, [, seq]]) => /#geral|@/.test(key) && seq > (/^\d/.test(key) ? unread.readTo('#geral') : 0))),
-      unread: Object.fromEntries([...unread.posts.keys()].filter(unread.count).map((name) => [name, [unread.count(name), unread.mentions(name).size]])),
+      positions: sorted(
+        [...unread.positions.all].filter(
+          ([key, [, seq]]) => /#geral|@/.test(key) && seq > (/^\d/.test(key) ? unread.readTo('#geral') : 0),
+        ),
+      ),
+      unread: Object.fromEntries(
+        [...unread.posts.keys()]
+          .filter(unread.count)
+          .map((name) => [name, [unread.count(name), unread.mentions(name).size]]),
+      ),
       threads: this.lists.map(({ threads }) => threads.slice(0, 40).map(thread)),
       isResolved: Boolean(this.conversations[2].chain.root.resolved),
       posts: this.conversations.map(({ posts }) => posts.items.slice(-60).map(post)),
@@ -94,7 +119,9 @@ const devices = [new Page(), new Page()];
 
 /** Each device loses other batches. */
 async function deliver(calm, pages = devices) {
-  for (const { batch, lost } of await call({ calm })) pages.forEach((page, index) => lost[index] || page.loader.follower.receive(batch));
+  for (const { batch, lost } of await call({ calm })) {
+    pages.forEach((page, index) => lost[index] || page.loader.follower.receive(batch));
+  }
 }
 
 for (let round = 0; round < Number(process.argv[2]); round += 1) {

@@ -6,7 +6,10 @@ import './navigator.js';
 Object.assign(globalThis, { window: {}, location: new URL('http://board/'), document: { cookie: '' } });
 const page = '../../../bulletin/roles/web/page/';
 const [{ Outbox }, { write }, { local }, { Store }, { Loader }] = await Promise.all(
-  ['state/writing/outbox.js', 'api/ask.js', 'basics/storage.js', 'state/store.js', 'state/loader.js'].map((name) => import(page + name)));
+  ['state/writing/outbox.js', 'api/ask.js', 'basics/storage.js', 'state/store.js', 'state/loader.js'].map(
+    (name) => import(page + name),
+  ),
+);
 
 /** Returns an outbox on a board that answers some operations with 401, and the texts that it has sent and given up. */
 function open(t, user, ...unauthorized) {

@@ -14,7 +14,10 @@ Object.assign(globalThis, {
 
 /** Returns the exports of all these modules. */
 export const load = async (...names) =>
-  Object.assign({}, ...(await Promise.all(names.map((name) => import(`../../../bulletin/roles/web/page/${name}.js`)))));
+  Object.assign(
+    {},
+    ...(await Promise.all(names.map((name) => import(`../../../bulletin/roles/web/page/${name}.js`)))),
+  );
 
 const { Store } = await load('state/store');
 
@@ -36,6 +39,9 @@ export function newStore(last, { settings, state, storage = newStorage() } = {})
   return store;
 }
 
-export const post = (seq, more = {}) => ({ type: 'channel', channel: 'geral', user: 'bia', seq, clock: seq, message: 'text', recebido: 1, ...more });
+export const post = (seq, more = {}) => ({
+  type: 'channel', channel: 'geral', user: 'bia', seq, clock: seq, message: 'text', recebido: 1, ...more,
+});
 export const reply = (seq, thread, more = {}) => post(seq, { responde: thread, thread, ...more });
-export const message = (seq, src = 'bia') => post(seq, { type: 'user', channel: undefined, user: src, src, dst: 'ana' });
+export const message = (seq, src = 'bia') =>
+  post(seq, { type: 'user', channel: undefined, user: src, src, dst: 'ana' });

@@ -14,7 +14,12 @@ test('the beginning of any word completes, whatever its case and accents, and th
 });
 
 test('a list may come from a spreadsheet, a mail or a document', () => {
-  const lists = ['ana,vr', '\ufeff"Ana Lima";"VITORIA\u00a0 RAMOS"\r\n', '@ana\t\nvitória ramos\t\n\n', '1. ana\n- Vito\u0301ria Ramos'];
+  const lists = [
+    'ana,vr',
+    '\ufeff"Ana Lima";"VITORIA\u00a0 RAMOS"\r\n',
+    '@ana\t\nvitória ramos\t\n\n',
+    '1. ana\n- Vito\u0301ria Ramos',
+  ];
   for (const list of lists) assert.deepEqual(resolved(list), ['ana', 'vr'], list);
   assert.deepEqual(resolved('Silva, João\nana'), ['js', 'ana']);
 });
@@ -30,8 +35,17 @@ test('a name that is a list of other people does not take their place', () => {
   for (const list of ['Bia, Caio', 'Bia Souza;Caio Lima']) assert.ok(among.resolve(list)[0].users.includes('cl'), list);
 });
 
-const CLASS = { pa: 'Pedro Alves', beatriz: 'Beatriz Lima', mv: 'Marcos Vieira', am: 'Ana Maria', jd: '🌸Júlia D’Ávila🌸', 2: '' };
-const school = new PeopleFinder(Object.entries(CLASS).map(([name, shown]) => ({ name, display_name: shown })));
+const CLASS = {
+  pa: 'Pedro Alves',
+  beatriz: 'Beatriz Lima',
+  mv: 'Marcos Vieira',
+  am: 'Ana Maria',
+  jd: '🌸Júlia D’Ávila🌸',
+  2: '',
+};
+const school = new PeopleFinder(
+  Object.entries(CLASS).map(([name, shown]) => ({ name, display_name: shown })),
+);
 const chosen = (list) => school.resolve(list).map(({ users }) => (users.length === 1 ? users[0] : null));
 
 test('a row is one person, whatever its columns and their order', () => {
@@ -47,7 +61,8 @@ test('a row is one person, whatever its columns and their order', () => {
     'Nome do responsável\tNome do aluno\nMarcos Vieira\tPedro Alves\nAna Maria\t',
     '1 Pedro Alves\n2 Beatriz Vieira',
     '1\tAlves, Pedro\t3B\n2\tVieira, Beatriz\t3B',
-    '\ufeffNº;Nome;E-mail;Situação\r\n1;PEDRO ALVES;p@example.org;ativo\r\n;;;\r\n2;Beatriz Vieira;b@example.org;ativa',
+    '\ufeffNº;Nome;E-mail;Situação\r\n1;PEDRO ALVES;p@example.org;ativo\r\n' +
+      ';;;\r\n2;Beatriz Vieira;b@example.org;ativa',
     'id,name,class\n1,"Alves, Pedro",A\n2,"Vieira, Beatriz",A',
     'Sobrenome\tNome\nAlves\tPedro\nVieira\tBeatriz',
     'Responsável\tAluno\nMarcos Vieira\tPedro Alves\nAna Maria\tZeca Reis',
@@ -57,18 +72,34 @@ test('a row is one person, whatever its columns and their order', () => {
 
 test('nobody is chosen by a part of a name, or from a row with two people', () => {
   for (const list of [
-    'Vieira', 'Vieira, Beatriz', 'Beatriz\tVieira', 'Beatriz\tVieira\tmanhã', 'Maria Ana', 'Nome\tSobrenome\nAna Maria\tSilva',
-    'Pedro Alves\tMarcos Vieira\nZeca Reis\tAna Maria', 'Pedro Alves\tMarcos Vieira', 'Pedro Alves,Marcos Vieira\nBeatriz Lima,Ana Maria',
-    'Joana Reis\tMarcos Vieira\nCaio Reis\tRita Reis\n\tAna Maria', 'Nome\tAluno\nMarcos Vieira\tPedro Alves',
-    'Nome do responsável\tCriança\nMarcos Vieira\tZeca Reis', 'Nome\tResto\nBeatriz\tVieira', 'Ana Maria\tSouza\nCaio\tReis',
-    'Vieira, Beatriz, Turma B', 'beatriz,vieira,manhã', 'Silva, Ana Maria, Turma B',
-  ]) assert.deepEqual(chosen(list).filter(Boolean), [], list);
+    'Vieira',
+    'Vieira, Beatriz',
+    'Beatriz\tVieira',
+    'Beatriz\tVieira\tmanhã',
+    'Maria Ana',
+    'Nome\tSobrenome\nAna Maria\tSilva',
+    'Pedro Alves\tMarcos Vieira\nZeca Reis\tAna Maria',
+    'Pedro Alves\tMarcos Vieira',
+    'Pedro Alves,Marcos Vieira\nBeatriz Lima,Ana Maria',
+    'Joana Reis\tMarcos Vieira\nCaio Reis\tRita Reis\n\tAna Maria',
+    'Nome\tAluno\nMarcos Vieira\tPedro Alves',
+    'Nome do responsável\tCriança\nMarcos Vieira\tZeca Reis',
+    'Nome\tResto\nBeatriz\tVieira',
+    'Ana Maria\tSouza\nCaio\tReis',
+    'Vieira, Beatriz, Turma B',
+    'beatriz,vieira,manhã',
+    'Silva, Ana Maria, Turma B',
+  ]) {
+    assert.deepEqual(chosen(list).filter(Boolean), [], list);
+  }
   assert.deepEqual(school.resolve('Vieira\nZeca').map(({ isPartial }) => isPartial), [true, false]);
 });
 
 test('without a header, a full name before other words is only suggested', () => {
-  assert.deepEqual(school.resolve('Pedro\tAlves\tmanhã\nBeatriz\tVieira\ttarde'),
-    [{ entry: 'Pedro, Alves', users: [], isPartial: true }, { entry: 'Beatriz, Vieira, tarde', users: [], isPartial: false }]);
+  assert.deepEqual(school.resolve('Pedro\tAlves\tmanhã\nBeatriz\tVieira\ttarde'), [
+    { entry: 'Pedro, Alves', users: [], isPartial: true },
+    { entry: 'Beatriz, Vieira, tarde', users: [], isPartial: false },
+  ]);
 });
 
 test('a list may have several people in each line', () => {

@@ -44,9 +44,20 @@ function setUp(t, count, mentions = [], create = post) {
   t.mock.timers.enable({ apis: ['setTimeout', 'Date'] });
   t.mock.method(globalThis, 'fetch', async (url) => {
     if (!network.isUp) throw new TypeError('offline');
-    const { since, before = Infinity, limit } = Object.fromEntries(new URL(url, 'http://board/').searchParams);
+    const {
+      since,
+      before = Infinity,
+      limit,
+    } = Object.fromEntries(new URL(url, 'http://board/').searchParams);
     const found = posts.filter(({ seq }) => seq > (since ?? 0) && seq < before);
-    return { ok: true, json: async () => ({ messages: since ? found.slice(0, limit) : found.slice(-limit), more: found.length > limit, replies: {} }) };
+    return {
+      ok: true,
+      json: async () => ({
+        messages: since ? found.slice(0, limit) : found.slice(-limit),
+        more: found.length > limit,
+        replies: {},
+      }),
+    };
   });
   const wait = async () => {
     await settled();
@@ -64,13 +75,26 @@ function setUp(t, count, mentions = [], create = post) {
   store.onChange((change) => conversation?.follow(change));
   const open = async (number) => {
     if (conversation) conversation.open = false;
-    conversation = new Conversation(name, { board: store, log: new Screen(), sender: { outbox: { entries: () => [] } }, changed() {} });
+    conversation = new Conversation(name, {
+      board: store,
+      log: new Screen(),
+      sender: { outbox: { entries: () => [] } },
+      changed() {},
+    });
     conversation.start(number);
     await wait();
     return conversation;
   };
   publish(count);
-  return { store, posts, network, open, publish, wait, counts: () => [store.unread.count(name), store.unread.calls(name)] };
+  return {
+    store,
+    posts,
+    network,
+    open,
+    publish,
+    wait,
+    counts: () => [store.unread.count(name), store.unread.calls(name)],
+  };
 }
 
 for (const create of [post, message]) {
@@ -136,7 +160,10 @@ test('what was read stays readable without a connection, and is corrected when i
   network.isUp = true;
   await wait();
   await wait();
-  assert.deepEqual([conversation.posts, store.recent.places.get('#geral')].map(texts), ['text,edited,text', 'text,edited,text']);
+  assert.deepEqual([conversation.posts, store.recent.places.get('#geral')].map(texts), [
+    'text,edited,text',
+    'text,edited,text',
+  ]);
 });
 
 test('the offline copy loses deleted and expired posts, and channels that may have lost any', () => {
@@ -152,7 +179,13 @@ test('the offline copy loses deleted and expired posts, and channels that may ha
     const store = newStore(3);
     store.recent.keep('#geral', { items: [post(1), post(2), post(3)], atEnd: true });
     store.apply(event);
-    assert.deepEqual(store.recent.find('#geral')?.items.filter(({ deleted }) => !deleted).map(({ seq }) => seq), expected);
+    assert.deepEqual(
+      store.recent
+        .find('#geral')
+        ?.items.filter(({ deleted }) => !deleted)
+        .map(({ seq }) => seq),
+      expected,
+    );
   }
 });
 

@@ -9,7 +9,10 @@ import './navigator.js';
 Object.assign(globalThis, { window: {}, isSecureContext: false, location: new URL('http://board/'), document: { cookie: '', hidden: true }, addEventListener() {} });
 const page = '../../../bulletin/roles/web/page/';
 const [{ Store }, { Loader }, { Conversation }] = await Promise.all(
-  ['state/store.js', 'state/loader.js', 'features/conversation/conversation.js'].map((name) => import(page + name)));
+  ['state/store.js', 'state/loader.js', 'features/conversation/conversation.js'].map(
+    (name) => import(page + name),
+  ),
+);
 
 const post = (seq, thread) => ({ type: 'channel', channel: 'geral', user: 'bia', seq, message: 'text', recebido: 1, responde: thread, thread });
 
@@ -30,7 +33,13 @@ function open(t, last, more = {}) {
   const board = new Store(t.name);
   if (last) board.setChannels({ channels: ['geral'], seqs: [last] });
   const log = { following: true, inView: () => [], height: () => 0, above: () => 0, below: () => 0, show() {}, start() {}, toPost() {} };
-  const conversation = new Conversation('#geral', { board, log, sender: { outbox: { entries: () => [] } }, changed() {}, ...more });
+  const conversation = new Conversation('#geral', {
+    board,
+    log,
+    sender: { outbox: { entries: () => [] } },
+    changed() {},
+    ...more,
+  });
   board.onChange((change) => conversation.follow(change));
   return { board, conversation };
 }
@@ -42,7 +51,9 @@ test('one request brings the counts of all unread channels', async (t) => {
     settings: () => ({ settings: { novos: channels } }),
     channels: () => ({ channels, seqs: channels.map(() => 3) }),
     people: () => ({ people: [] }),
-    unread: () => ({ conversations: channels.map((name, index) => ({ name, read: 0, ranges: [1, 3], ...found[index] })) }),
+    unread: () => ({
+      conversations: channels.map((name, index) => ({ name, read: 0, ranges: [1, 3], ...found[index] })),
+    }),
   });
   const store = new Store('ana');
   await new Loader(store, assert.fail).follower.receive({ since: 'a:1', cursor: 'a:1', events: [] });

@@ -3,7 +3,9 @@ import test from 'node:test';
 
 import { load, message, newStore } from './page.js';
 
-const { Posts, Store, findConversations, recentConversations, rows } = await load('state/store', 'model/posts', 'features/sidebar/conversations');
+const { Posts, Store, findConversations, recentConversations, rows } = await load(
+  'state/store', 'model/posts', 'features/sidebar/conversations',
+);
 
 const GROUP = 'grupo-0123456789ab';
 
@@ -12,8 +14,15 @@ test('the first post of a new group counts for the user, and only then is the gr
   const described = (channel, seq) => ({ event: 'channel', channel, seq, settings: { grupo: true, privado: true, papel: { ana: 'membro', bia: 'membro', caio: 'membro' } } });
   const levels = [];
   store.onChange(({ event, post }) => event === 'post' && levels.push(store.level(post.channel)));
-  store.applyAll([{ event: 'post', post: { channel: GROUP, seq: 1, user: 'bia', recebido: 1 } }, described(GROUP, 1), described('grupo-ffffffffffff', 0)]);
-  assert.deepEqual([levels, store.unread.calls(`#${GROUP}`), store.namedChannels()], [['tudo'], 1, ['geral']]);
+  store.applyAll([
+    { event: 'post', post: { channel: GROUP, seq: 1, user: 'bia', recebido: 1 } },
+    described(GROUP, 1),
+    described('grupo-ffffffffffff', 0),
+  ]);
+  assert.deepEqual(
+    [levels, store.unread.calls(`#${GROUP}`), store.namedChannels()],
+    [['tudo'], 1, ['geral']],
+  );
   assert.deepEqual([recentConversations(store), findConversations(store, 'CAI', 10).names], [[`#${GROUP}`], [`#${GROUP}`]]);
 });
 
@@ -52,7 +61,9 @@ test('groups are sorted by their last post, and named as briefly as tells their 
   const grupos = { a: ['eva', 'joao', 'vl'], b: ['eva', 'joao', 'vs'], c: ['eva', 'marta', 'vas'] };
   store.setSettings({ canais: {}, grupos });
   store.setChannels({ channels: ['a', 'b', 'c'], seqs: [0, 0, 0] });
-  store.applyAll(['a', 'c', 'b'].map((channel, clock) => ({ event: 'post', post: { channel, seq: 1, clock } })));
+  store.applyAll(
+    ['a', 'c', 'b'].map((channel, clock) => ({ event: 'post', post: { channel, seq: 1, clock } })),
+  );
   const members = recentConversations(store).map((name) => store.shown(name).split(/ (?:and|e) /));
   assert.deepEqual(members, [['Vitória Souza', 'João'], ['Prof. Marta', 'Vitória Alves Souza'], ['Vitória Lima', 'João']]);
 });

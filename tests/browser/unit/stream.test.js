@@ -31,7 +31,10 @@ Object.assign(globalThis, {
 });
 
 const [{ Loader }, { Store }, { Stream }, { setKnownBoard }] = await Promise.all(
-  ['state/loader.js', 'state/store.js', 'api/stream.js', 'state/known-users.js'].map((name) => import(`../../../bulletin/roles/web/page/${name}`)));
+  ['state/loader.js', 'state/store.js', 'api/stream.js', 'state/known-users.js'].map(
+    (name) => import(`../../../bulletin/roles/web/page/${name}`),
+  ),
+);
 
 function openTab(receive = () => {}) {
   globalThis.document = new EventTarget();
@@ -69,7 +72,15 @@ test('all tabs learn that the web role has lost the servers', () => {
 
 /** Loads a page at the cursor `a:50`, reads a post, and reconnects. Returns whether the page starts anew, and the positions that it would save. */
 async function reconnect(cursor, changes) {
-  const answer = { settings: {}, channels: ['geral'], seqs: [9], people: [], conversations: [], deliveries: [], ...changes };
+  const answer = {
+    settings: {},
+    channels: ['geral'],
+    seqs: [9],
+    people: [],
+    conversations: [],
+    deliveries: [],
+    ...changes,
+  };
   globalThis.fetch = async () => Response.json(answer);
   const store = new Store('bia');
   setKnownBoard('bia', 'a');

@@ -4,7 +4,9 @@ import { setImmediate as settled } from 'node:timers/promises';
 
 import { load, message, newStorage, newStore, post, reply } from './page.js';
 
-const { LIST, Loader, THREAD_POSITIONS_MAX, savePositions } = await load('model/places', 'state/loader', 'state/unread/unread', 'state/unread/requests');
+const { LIST, Loader, THREAD_POSITIONS_MAX, savePositions } = await load(
+  'model/places', 'state/loader', 'state/unread/unread', 'state/unread/requests',
+);
 
 const NAME = '#geral';
 const counts = ({ unread }) => [unread.count(NAME), unread.calls(NAME)];
@@ -21,7 +23,9 @@ class Board {
     t.mock.method(globalThis, 'fetch', async (_, { body }) => {
       if (this.state === 'down') throw new TypeError('offline');
       const { generation, value: read } = JSON.parse(body);
-      if ((generation - this.position.generation || read - this.position.read) > 0) this.position = { generation, read };
+      if ((generation - this.position.generation || read - this.position.read) > 0) {
+        this.position = { generation, read };
+      }
       return this.state === 'up' ? Response.json({}) : new Promise(() => {});
     });
   }
@@ -81,7 +85,9 @@ test('the positions that a page of format 18 stored are saved if the board lacks
     'lowered-read/ana': ['@bia'],
     'threads-read/ana': [['geral 8', 9]],
   });
-  const unsaved = newStore(10, { storage }).unread.positions.unsaved().map(({ key, generation, seq }) => [key, generation, seq]);
+  const unsaved = newStore(10, { storage })
+    .unread.positions.unsaved()
+    .map(({ key, generation, seq }) => [key, generation, seq]);
   assert.deepEqual(unsaved, [['#geral', 0, 7], ['@bia', 1, 2], ['8#geral', 0, 9]]);
 });
 
@@ -97,11 +103,18 @@ test('two tabs keep what the other has read', () => {
 /** Returns a store with a loader, the posts and conversations that notified, and a counter of requests. */
 function watch(t, settings, answer = {}) {
   t.mock.timers.enable({ apis: ['setTimeout'] });
-  const { mock } = t.mock.method(globalThis, 'fetch', async (url) => ({ ok: true, json: async () => answer[url] ?? answer }));
+  const { mock } = t.mock.method(globalThis, 'fetch', async (url) => ({
+    ok: true,
+    json: async () => answer[url] ?? answer,
+  }));
   const store = newStore(0, { settings });
   const loader = new Loader(store, assert.fail);
   const notified = [];
-  store.onChange((change) => notified.push(...(change.isNew && store.unread.notifies(change.post) ? [change.post.seq] : (change.news ?? []))));
+  store.onChange((change) =>
+    notified.push(
+      ...(change.isNew && store.unread.notifies(change.post) ? [change.post.seq] : (change.news ?? [])),
+    ),
+  );
   const requestsAfter = async (event, posts) => {
     for (const each of posts) store.apply({ event, post: each, quoted: CONVERSATION[each.responde - 1] });
     t.mock.timers.tick(60000);
@@ -121,18 +134,34 @@ const CONVERSATION = [
   post(7, { message: '@all, @ana maria', mencoes: ['maria'] }),
 ];
 
-for (const [level, expected] of [['tudo', [2, 3, 4, 5, 6, 7]], ['mencoes', [3, 4, 6]], ['nada', []], [null, [2, 3, 4, 6, 7]]]) {
+for (const [level, expected] of [
+  ['tudo', [2, 3, 4, 5, 6, 7]],
+  ['mencoes', [3, 4, 6]],
+  ['nada', []],
+  [null, [2, 3, 4, 6, 7]],
+]) {
   test(`the level ${level ?? 'of a moderator'} decides which live posts notify, once and without a request`, async (t) => {
     const { notified, requestsAfter } = watch(t, { avisos: { geral: level }, fios_moderados: ['geral'] });
-    assert.deepEqual([await requestsAfter('post', [...CONVERSATION, ...CONVERSATION]), notified], [0, expected]);
+    assert.deepEqual(
+      [await requestsAfter('post', [...CONVERSATION, ...CONVERSATION]), notified],
+      [0, expected],
+    );
   });
 }
 
 for (const level of ['mencoes', 'tudo']) {
   test(`at the level ${level}, a followed thread notifies and an unfollowed one is silent, without a request`, async (t) => {
-    const { store, notified, requestsAfter } = watch(t, { avisos: { geral: level }, seguindo: { 'geral 2': 3, 'geral 1': 0 } });
+    const { store, notified, requestsAfter } = watch(t, {
+      avisos: { geral: level },
+      seguindo: { 'geral 2': 3, 'geral 1': 0 },
+    });
     store.channels.set('geral', 3);
-    const requests = await requestsAfter('post', [reply(4, 2), reply(5, 1), reply(6, 1, { mencoes: ['ana'] }), reply(7, 3)]);
+    const requests = await requestsAfter('post', [
+      reply(4, 2),
+      reply(5, 1),
+      reply(6, 1, { mencoes: ['ana'] }),
+      reply(7, 3),
+    ]);
     assert.deepEqual([notified, requests], [level === 'tudo' ? [4, 6, 7] : [4, 6], 0]);
   });
 }
@@ -140,7 +169,11 @@ for (const level of ['mencoes', 'tudo']) {
 test('edits and deletions change the count, and notify nobody', async (t) => {
   const { store, notified, requestsAfter } = watch(t);
   await requestsAfter('post', CONVERSATION);
-  for (const [edited, expected] of [[post(2, { mencoes: ['ana'] }), [6, 4]], [post(3), [6, 3]], [reply(4, 1, { deleted: true }), [5, 2]]]) {
+  for (const [edited, expected] of [
+    [post(2, { mencoes: ['ana'] }), [6, 4]],
+    [post(3), [6, 3]],
+    [reply(4, 1, { deleted: true }), [5, 2]],
+  ]) {
     await requestsAfter('edit', [edited]);
     assert.deepEqual(counts(store), expected);
   }
@@ -148,14 +181,30 @@ test('edits and deletions change the count, and notify nobody', async (t) => {
 });
 
 test('a hundred replies to posts that the page never saw share one request', async (t) => {
-  const { store, notified, requestsAfter } = watch(t, {}, { conversations: [{ name: 'geral', read: 0, ranges: [1, 200], mentions: [150] }] });
-  assert.equal(await requestsAfter('post', Array.from({ length: 100 }, (_, index) => post(101 + index, { responde: 50 }))), 1);
+  const { store, notified, requestsAfter } = watch(
+    t,
+    {},
+    { conversations: [{ name: 'geral', read: 0, ranges: [1, 200], mentions: [150] }] },
+  );
+  assert.equal(
+    await requestsAfter(
+      'post',
+      Array.from({ length: 100 }, (_, index) => post(101 + index, { responde: 50 })),
+    ),
+    1,
+  );
   assert.deepEqual([await requestsAfter('post', []), notified, counts(store)], [1, [NAME], [200, 1]]);
 });
 
 test('a private message whose event was lost notifies once', async (t) => {
-  const { loader, notified, requestsAfter } = watch(t, {}, { conversations: [{ name: 'bia', private: true, read: 0, ranges: [1, 1] }] });
-  for (const step of [loader.recount, () => requestsAfter('post', [message(1)]), loader.recount]) await step();
+  const { loader, notified, requestsAfter } = watch(
+    t,
+    {},
+    { conversations: [{ name: 'bia', private: true, read: 0, ranges: [1, 1] }] },
+  );
+  for (const step of [loader.recount, () => requestsAfter('post', [message(1)]), loader.recount]) {
+    await step();
+  }
   assert.deepEqual(notified, ['@bia']);
 });
 
@@ -166,14 +215,20 @@ test('a server of level 18 gives an estimate', async (t) => {
     settings: { lido: { geral: 3 } }, channels: ['geral'], seqs: [9],
   });
   await loader.recount();
-  assert.deepEqual([counts(store), store.unread.count('@bia'), store.unread.hasGenerations], [[6, 1], 2, false]);
+  assert.deepEqual(
+    [counts(store), store.unread.count('@bia'), store.unread.hasGenerations],
+    [[6, 1], 2, false],
+  );
 });
 
 test('an answer of the board does not undo what happened while it was on its way', async () => {
   const store = newStore(3);
   await store.count(async () => {
     store.unread.see(NAME, 1);
-    store.applyAll([{ event: 'edit', post: post(3, { deleted: true }) }, { event: 'post', post: post(4, { todos: true }) }]);
+    store.applyAll([
+      { event: 'edit', post: post(3, { deleted: true }) },
+      { event: 'post', post: post(4, { todos: true }) },
+    ]);
     return { conversations: [{ name: 'geral', read: 0, ranges: [1, 3], mentions: [1, 2, 3] }] };
   });
   assert.deepEqual([...store.unread.mentions(NAME).keys()], [2, 4]);
@@ -181,7 +236,9 @@ test('an answer of the board does not undo what happened while it was on its way
 
 test('the list marks first posts as read unless they are for the user, and a thread all its posts', () => {
   const store = newStore(0, { settings: { fios: ['geral'], seguindo: { 'geral 1': 1 } } });
-  for (const each of [post(1), reply(2, 1), post(3, { mencoes: ['ana'] }), reply(4, 3)]) store.apply({ event: 'post', post: each });
+  for (const each of [post(1), reply(2, 1), post(3, { mencoes: ['ana'] }), reply(4, 3)]) {
+    store.apply({ event: 'post', post: each });
+  }
   assert.deepEqual(counts(store), [4, 2]);
   store.unread.see(NAME, 4, LIST);
   assert.deepEqual(counts(store), [2, 2]);

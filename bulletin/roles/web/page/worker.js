@@ -17,7 +17,8 @@
  *
  * @typedef {object} WorkerScope TypeScript can't load its types for workers together with those for the DOM.
  * @property {ServiceWorkerRegistration} registration
- * @property {{matchAll: (options: object) => Promise<Tab[]>, openWindow: (url: string) => Promise<unknown>, claim: () => Promise<void>}} clients
+ * @property {{matchAll: (options: object) => Promise<Tab[]>, openWindow: (url: string) => Promise<unknown>,
+ *   claim: () => Promise<void>}} clients
  * @property {() => Promise<void>} skipWaiting
  * @property {(type: string, listener: (event: any) => void) => void} addEventListener
  */
@@ -78,7 +79,11 @@ async function isOutdated(conversation, { user, seq, time }) {
   const isLoggedIn = Boolean(settings?.canais);
   if (!isLoggedIn || settings.lido[name] >= seq || messages?.[0]?.seq !== seq || messages[0].deleted) return true;
   const { responde, thread, todos, mencoes } = messages[0];
-  const roots = responde ? [thread, seq] : todos || mencoes?.includes(user) || !settings.fios?.includes(name) ? [seq] : [seq, 0]; // 0 is the list of threads
+  const roots = responde
+    ? [thread, seq]
+    : todos || mencoes?.includes(user) || !settings.fios?.includes(name)
+      ? [seq]
+      : [seq, 0]; // 0 is the list of threads
   return roots.some((root) => settings.lido_fios?.[`${name} ${root}`] >= seq);
 }
 
@@ -129,7 +134,8 @@ async function openPost(hash) {
 }
 
 /** @type {(kind: string, url: string) => Promise<Response | void>} */
-const cached = (kind, url) => caches.match(url, { cacheName: `${kind} ${PAGE}`, ignoreVary: true }).catch(console.warn);
+const cached = (kind, url) =>
+  caches.match(url, { cacheName: `${kind} ${PAGE}`, ignoreVary: true }).catch(console.warn);
 
 /** @param {Request} request The board comes first, so that an upgrade takes effect at once. */
 async function servePage(request) {
@@ -147,8 +153,13 @@ async function servePicture(request) {
   const name = `pictures ${PAGE}`;
   const cache = (await caches.has(name).catch(console.warn)) && (await caches.open(name));
   const response = await fetch(request);
-  if (cache && response.status === 200 && Number(response.headers.get('Content-Length') ?? Infinity) <= PICTURE_BYTES_MAX) {
-    const evictOldest = async () => Promise.all((await cache.keys()).slice(0, -PICTURES_MAX).map((old) => cache.delete(old)));
+  if (
+    cache &&
+    response.status === 200 &&
+    Number(response.headers.get('Content-Length') ?? Infinity) <= PICTURE_BYTES_MAX
+  ) {
+    const evictOldest = async () =>
+      Promise.all((await cache.keys()).slice(0, -PICTURES_MAX).map((old) => cache.delete(old)));
     cache.put(request.url, response.clone()).then(evictOldest).catch(console.warn);
   }
   return response;
@@ -159,7 +170,8 @@ worker.addEventListener('fetch', (event) => {
   const request = event.request;
   const [path] = request.url.replace(PAGE, '').split(/[?#]/);
   if (request.mode === 'navigate' && ['', 'index.html'].includes(path)) event.respondWith(servePage(request));
-  else if (request.destination === 'image' && path.startsWith('api/file/')) event.respondWith(servePicture(request));
+  else if (request.destination === 'image' && path.startsWith('api/file/'))
+    event.respondWith(servePicture(request));
   else if (path.startsWith('assets/') || path === 'icon.svg') {
     event.respondWith(cached('page', request.url).then((stored) => stored ?? fetch(request)));
   }

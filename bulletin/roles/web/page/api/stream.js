@@ -14,7 +14,8 @@ const FIRST_RETRY_SECONDS = 0.5;
 
 /**
  * `lost` means that the stream has failed, or that the web role can't reach the servers. The next `changes` ends that.
- * @typedef {{kind: 'changes', data: Batch} | {kind: 'present', data: {here: string[], gone: string[]}} | {kind: 'build', data: string} | {kind: 'opened' | 'alive' | 'lost' | 'left'}} Message
+ * @typedef {{kind: 'changes', data: Batch} | {kind: 'present', data: {here: string[], gone: string[]}} |
+ *   {kind: 'build', data: string} | {kind: 'opened' | 'alive' | 'lost' | 'left'}} Message
  */
 
 export class Stream {

@@ -123,7 +123,9 @@ export class Chat {
       typed: () => this.#previewMentions(),
       latest: (post) => this.conversation?.answered(place(post)),
     });
-    this.actions = new PostActions(this.sender, this.composer, this.topic, (request) => this.#report(request));
+    this.actions = new PostActions(this.sender, this.composer, this.topic, (request) =>
+      this.#report(request),
+    );
     this.#listen();
     this.#lost();
     this.route();
@@ -266,7 +268,13 @@ export class Chat {
     this.hint.check(to, answered ? splitMention(text, answered.user)[1] : reply ? withoutMention(text) : text, this.#corrector(edit));
   }
 
-  #corrector = (edit) => (correct) => this.sender.saveEdit({ draft: this.composer.draft, ...edit, original: edit.text, text: correct(edit.text) });
+  #corrector = (edit) => (correct) =>
+    this.sender.saveEdit({
+      draft: this.composer.draft,
+      ...edit,
+      original: edit.text,
+      text: correct(edit.text),
+    });
 
   // Writing
 
@@ -461,7 +469,10 @@ export class Chat {
     button.textContent = say('createIt', { name: wanted });
     if (document.activeElement === document.body) button.focus();
     button.onclick = async () => {
-      await createChannel(wanted, this.board).then(() => this.route(), (error) => (help.textContent = reason(error)));
+      await createChannel(wanted, this.board).then(
+        () => this.route(),
+        (error) => (help.textContent = reason(error)),
+      );
     };
   }
 
@@ -499,8 +510,16 @@ export class Chat {
       showMute(this.board, this.topic.settings);
       find('only-reads').textContent = partnerRemoved ? say('partnerRemoved', { name: this.board.shown(conversation.name) }) : say('onlyReads');
       this.#previewMentions(); // the permission may have changed
-      const isVolatile = offline ? this.copy.hasFailed || this.outbox.isVolatile : this.outbox.isVolatile && !this.outbox.sendable().length;
-      const state = isVolatile ? `${offline ? say('noBoard') : ''} ${say('notKept')}` : offline ? say('offline') : archived ? say('isArchived') : '';
+      const isVolatile = offline
+        ? this.copy.hasFailed || this.outbox.isVolatile
+        : this.outbox.isVolatile && !this.outbox.sendable().length;
+      const state = isVolatile
+        ? `${offline ? say('noBoard') : ''} ${say('notKept')}`
+        : offline
+          ? say('offline')
+          : archived
+            ? say('isArchived')
+            : '';
       notice(this.problem || state, Boolean(this.problem));
       find('unreachable').hidden = !offline || !find('composer').hidden;
       if (!conversation) return;

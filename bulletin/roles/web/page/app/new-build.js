@@ -1,5 +1,6 @@
 // @ts-check
-// Reloads the page when the web role serves another build of it. `page_builds.py` decides whether that is due.
+// Reloads the page when the web role serves another build of it.
+// `page_builds.py` decides whether that is due.
 
 import { timeout } from '../api/ask.js';
 import { spread } from '../basics/spread.js';
@@ -23,7 +24,9 @@ function isBusy() {
   return (
     performance.now() - lastInputAt < QUIET_MS ||
     document.querySelector('dialog[open]') !== null ||
-    [...document.querySelectorAll('video'), ...document.querySelectorAll('audio')].some(({ paused }) => !paused) ||
+    [...document.querySelectorAll('video'), ...document.querySelectorAll('audio')].some(
+      ({ paused }) => !paused,
+    ) ||
     !dispatchEvent(new Event('beforeunload', { cancelable: true })) // whatever would warn of leaving the page
   );
 }
@@ -34,7 +37,8 @@ function isBusy() {
  */
 function wouldLoop(build) {
   const { from, to, at } = JSON.parse(session.get(LAST_RELOAD)) ?? {};
-  const hasFailed = from === OWN_BUILD && to === build && Date.now() - at < RETRY_MS; // a cache, or another machine
+  // A reload can fail because of a cache, or another machine.
+  const hasFailed = from === OWN_BUILD && to === build && Date.now() - at < RETRY_MS;
   const isUnordered = releaseOf(build) === releaseOf(OWN_BUILD);
   return hasFailed || (isUnordered && from === build);
 }
@@ -43,9 +47,13 @@ const reloadIfDue = spread(async () => {
   if (isBusy()) return;
   const url = `api/reload?build=${encodeURIComponent(OWN_BUILD)}`;
   const request = fetch(url, { signal: timeout(REQUEST_TIMEOUT_MS) });
-  const advice = await request.then((response) => response.json()).catch(() => null); // the next event retries
+  // After a failure, the next event retries.
+  const advice = await request.then((response) => response.json()).catch(() => null);
   if (!advice?.reload || wouldLoop(advice.build) || isBusy()) return;
-  const isStored = session.set(LAST_RELOAD, JSON.stringify({ from: OWN_BUILD, to: advice.build, at: Date.now() }));
+  const isStored = session.set(
+    LAST_RELOAD,
+    JSON.stringify({ from: OWN_BUILD, to: advice.build, at: Date.now() }),
+  );
   if (isStored) location.reload(); // without storage, nothing could stop a loop
 });
 

@@ -232,7 +232,8 @@ const ENGLISH = {
   close: 'Close',
   uploading: 'Uploading…',
   fileNotKept: 'This browser could not keep or read the file. Attach it again.',
-  notKept: 'This browser’s storage is blocked or full, so it can’t keep unsent messages, files or posts for offline reading. Keep this page open until everything is sent.',
+  notKept: 'This browser’s storage is blocked or full, so it can’t keep unsent messages, files or ' +
+    'posts for offline reading. Keep this page open until everything is sent.',
   mutedForGood: 'You are muted, and can’t write here. Ask a moderator.',
   tipWithExample: 'in:@ana',
   tipWith: 'your conversation with a person',
@@ -474,7 +475,9 @@ const PORTUGUESE = {
   close: 'Fechar',
   uploading: 'Enviando…',
   fileNotKept: 'Este navegador não conseguiu guardar ou ler o arquivo. Anexe-o de novo.',
-  notKept: 'O armazenamento deste navegador está bloqueado ou cheio, então ele não guarda mensagens e arquivos não enviados, nem mensagens para ler sem conexão. Mantenha esta página aberta até tudo ser enviado.',
+  notKept: 'O armazenamento deste navegador está bloqueado ou cheio, então ele não guarda mensagens ' +
+    'e arquivos não enviados, nem mensagens para ler sem conexão. ' +
+    'Mantenha esta página aberta até tudo ser enviado.',
   mutedForGood: 'Você foi silenciado e não pode escrever aqui. Fale com um moderador.',
   tipWithExample: 'em:@ana',
   tipWith: 'sua conversa com uma pessoa',

@@ -21,14 +21,23 @@ export function hue(name) {
   return (sum % 12) * 30;
 }
 
-/** @type {(name: string) => string[]} The words have no case or accents. Punctuation and symbols separate them. */
+/**
+ * @type {(name: string) => string[]} The words have no case or accents. Punctuation and symbols separate
+ *   them.
+ */
 export const wordsOf = (name) => fold(name.normalize('NFKD')).replace(/\p{Cf}/gu, '').split(/[^\p{L}\p{N}]+/u).filter(Boolean);
 
 /** Names in which a word begins with what was typed after an @. The name's punctuation need not be typed. */
 export function complete(names, typed) {
   const start = ` ${fold(typed).replace(/’/g, "'")}`;
-  const spellings = (name) => [fold(name).replace(/’/g, "'"), wordsOf(name).join(' '), fold(name).replace(/['’]/g, '')];
-  return names.filter((name) => spellings(name).some((spelling) => ` ${spelling}`.includes(start))).sort(order.compare);
+  const spellings = (name) => [
+    fold(name).replace(/’/g, "'"),
+    wordsOf(name).join(' '),
+    fold(name).replace(/['’]/g, ''),
+  ];
+  return names
+    .filter((name) => spellings(name).some((spelling) => ` ${spelling}`.includes(start)))
+    .sort(order.compare);
 }
 
 /**

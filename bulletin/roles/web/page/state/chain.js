@@ -33,7 +33,14 @@ export class Chain {
    */
   async read(range) {
     /** @type {PostPage} */
-    const page = await read('thread', { channel: this.channel, seq: this.seq, before: Number.MAX_SAFE_INTEGER, quotes: true, skip_bulk_deleted: true, ...range });
+    const page = await read('thread', {
+      channel: this.channel,
+      seq: this.seq,
+      before: Number.MAX_SAFE_INTEGER,
+      quotes: true,
+      skip_bulk_deleted: true,
+      ...range,
+    });
     page.messages.sort((a, b) => a.seq - b.seq); // without `since`, the newest come first
     if (range.since === undefined && !page.more) this.root = page.messages[0] ?? this.root;
     if (!this.root) await this.loadRoot();

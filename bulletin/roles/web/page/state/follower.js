@@ -60,7 +60,9 @@ export class Follower {
 
   async #catchUp() {
     /** @type {{cursor: string, complete: boolean, deliveries: {events: BoardEvent[]}[]}} */
-    const { cursor, complete, deliveries } = await insist(() => read('changes', { cursor: this.cursor, reaction_counts: true }));
+    const { cursor, complete, deliveries } = await insist(() =>
+      read('changes', { cursor: this.cursor, reaction_counts: true }),
+    );
     if (!complete) {
       await backOff(RELOAD_SECONDS, 0);
       return this.#reload(cursor, isAhead(this.cursor, cursor));

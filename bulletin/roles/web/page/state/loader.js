@@ -72,7 +72,8 @@ export class Loader {
     const [{ settings }, list] = await Promise.all([ask('settings'), this.#channels()]);
     this.store.setSettings(settings);
     const isNewBrowser = !this.store.proven && !this.store.unread.positions.all.size;
-    // Not in parallel: if the settings were newer than the count, the events in between would seem to change nothing.
+    // Not in parallel: if the settings were newer than the count, the events in between would seem to change
+    // nothing.
     await this.recount();
     if (isNewBrowser) this.store.unread.skipBacklog();
     this.store.setChannels(list);

@@ -15,7 +15,8 @@ import { Unread } from './unread/unread.js';
 
 /** The fields that the offline copy keeps, apart from people and unread posts. */
 const SNAPSHOT = /** @type {const} */ ([
-  'settings', 'channels', 'secret', 'titles', 'archived', 'announcements', 'threaded', 'levels', 'groups', 'latest',
+  'settings', 'channels', 'secret', 'titles', 'archived', 'announcements', 'threaded', 'levels', 'groups',
+  'latest',
 ]);
 const SNAPSHOT_PEOPLE_MAX = 1000; // beyond this, it keeps only those whose names it shows
 
@@ -57,7 +58,10 @@ export class Store {
   latest = new Map();
   /** Whether the event stream is lost. */
   isOffline = false;
-  /** @type {BoardEvent[] | null} The events since the unread posts were requested, which the reply may predate. */
+  /**
+   * @type {BoardEvent[] | null} The events since the unread posts were requested, which the reply may
+   *   predate.
+   */
   #sinceCount = null;
   #isCounted = false;
   /** @type {((change: Change) => void)[]} */
@@ -132,7 +136,10 @@ export class Store {
     this.apply({ event: 'people', people });
   }
 
-  /** @param {() => Promise<UnreadReply>} request Replaces the unread posts with its reply. Calls must not overlap. */
+  /**
+   * @param {() => Promise<UnreadReply>} request Replaces the unread posts with its reply. Calls must not
+   *   overlap.
+   */
   async count(request) {
     const events = (this.#sinceCount = /** @type {BoardEvent[]} */ ([]));
     const [asked, wasReady] = [new Map(this.unread.positions.all), this.ready];
@@ -153,8 +160,14 @@ export class Store {
   snapshot(posts) {
     const parties = [...posts, ...this.latest.values()].flatMap(({ user, dst }) => [user, dst]);
     const shown = new Set([this.user, ...parties, ...[...this.groups.values()].flat()]);
-    const people = [...this.profiles.values()].filter(({ name }, index) => index < SNAPSHOT_PEOPLE_MAX || shown.has(name));
-    return { fields: Object.fromEntries(SNAPSHOT.map((name) => [name, this[name]])), people, unread: this.unread.posts };
+    const people = [...this.profiles.values()].filter(
+      ({ name }, index) => index < SNAPSHOT_PEOPLE_MAX || shown.has(name),
+    );
+    return {
+      fields: Object.fromEntries(SNAPSHOT.map((name) => [name, this[name]])),
+      people,
+      unread: this.unread.posts,
+    };
   }
 
   /** @param {ReturnType<Store['snapshot']>} snapshot */
@@ -222,7 +235,8 @@ export class Store {
     const last = this.latest.get(name)?.clock ?? 0;
     if (event === 'post' ? post.clock < last : post.clock !== last) return;
     this.latest.set(name, post);
-    if (post.em_massa) this.signal({ event: 'recount', isShared: true }); // only the board knows the one before
+    // only the board knows the one before
+    if (post.em_massa) this.signal({ event: 'recount', isShared: true });
   }
 
   /** @param {ChannelEvent} event */
@@ -231,7 +245,11 @@ export class Store {
     if (!settings) return deleted ? this.#drop(channel) : this.#hide(channel);
     const kinds = this.#kinds();
     const moderated = new Set(this.settings.fios_moderados);
-    toggle(moderated, channel, settings.fios && ['dono', 'moderador'].includes(settings.papel?.[this.user] ?? ''));
+    toggle(
+      moderated,
+      channel,
+      settings.fios && ['dono', 'moderador'].includes(settings.papel?.[this.user] ?? ''),
+    );
     this.settings.fios_moderados = [...moderated];
     toggle(this.archived, channel, settings.arquivado);
     toggle(this.announcements, channel, settings.anuncios);
@@ -322,7 +340,10 @@ export class Store {
   /** @param {string} name Until the board has told, a channel whose list of threads was read here is taken to have one still. */
   isThreaded(name) {
     const channel = name.slice(1);
-    return name[0] === '#' && (this.threaded.has(channel) || (!this.ready && this.unread.positions.all.has(placeKey(name, LIST))));
+    return (
+      name[0] === '#' &&
+      (this.threaded.has(channel) || (!this.ready && this.unread.positions.all.has(placeKey(name, LIST))))
+    );
   }
 
   /** @param {string | undefined} channel */
@@ -330,7 +351,10 @@ export class Store {
     return this.levels.get(channel) ?? this.usualLevel(channel);
   }
 
-  /** @type {(channel: string) => import('../model/levels.js').Level} The board applies the same defaults to pushes. */
+  /**
+   * @type {(channel: string) => import('../model/levels.js').Level} The board applies the same defaults to
+   *   pushes.
+   */
   usualLevel = (channel) => {
     if (this.announcements.has(channel) || this.groups.has(channel)) return EVERYTHING;
     return this.settings.fios_moderados?.includes(channel) ? NEW_THREADS : MENTIONS;

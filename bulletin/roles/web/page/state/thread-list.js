@@ -15,7 +15,8 @@ const RELOAD_SECONDS_MAX = 60; // the same while reloads follow each other, sinc
 /**
  * @typedef {{replies: number, last: number, participants: string[], answered: boolean}} Summary
  * @typedef {Summary & {post: Post}} Thread
- * @typedef {'all' | 'open' | 'replies'} View `open` has no resolved threads; `replies` is ordered by the last reply.
+ * @typedef {'all' | 'open' | 'replies'} View `open` has no resolved threads; `replies` is ordered by the last
+ *   reply.
  */
 
 /** @type {Summary} */
@@ -61,8 +62,12 @@ export class ThreadList {
   /** The threads to show, newest first. */
   get threads() {
     const threads = this.isLoaded || !this.board.isOffline ? this.#threads : this.#copied();
-    if (this.view === 'replies') return threads.filter(({ replies }) => replies).sort((a, b) => b.last - a.last);
-    return threads.filter(({ post, replies }) => (this.onlyOpen ? !post.resolved && !post.deleted : !post.deleted || replies));
+    if (this.view === 'replies') {
+      return threads.filter(({ replies }) => replies).sort((a, b) => b.last - a.last);
+    }
+    return threads.filter(({ post, replies }) =>
+      this.onlyOpen ? !post.resolved && !post.deleted : !post.deleted || replies,
+    );
   }
 
   /** @returns {Thread[]} */
@@ -89,7 +94,12 @@ export class ThreadList {
 
   loadOlder() {
     return this.#inTurn(async () => {
-      const page = this.hasOlder && (await this.#read(PAGE, this.#cursor((this.view === 'replies' ? this.threads : this.#threads).at(-1))));
+      const page =
+        this.hasOlder &&
+        (await this.#read(
+          PAGE,
+          this.#cursor((this.view === 'replies' ? this.threads : this.#threads).at(-1)),
+        ));
       if (!page) return;
       this.#threads.push(...page.threads);
       this.#wanted = Math.max(PAGE, this.#threads.length);
@@ -100,12 +110,21 @@ export class ThreadList {
   /** @param {Change} change */
   follow(change) {
     const { channel } = this;
-    if (change.event === 'post' && change.post.channel === channel) this.#inTurn(() => this.#add(change.post));
-    else if (change.event === 'edit' && change.post.channel === channel) this.#inTurn(() => this.#revise(change.post, change.summary));
-    else if (change.event === 'channel' && change.channel === channel && change.settings) this.#inTurn(() => this.#updateChannel(change));
+    if (change.event === 'post' && change.post.channel === channel)
+      this.#inTurn(() => this.#add(change.post));
+    else if (change.event === 'edit' && change.post.channel === channel)
+      this.#inTurn(() => this.#revise(change.post, change.summary));
+    else if (change.event === 'channel' && change.channel === channel && change.settings)
+      this.#inTurn(() => this.#updateChannel(change));
     else if (change.event === 'people') this.#inTurn(() => this.#updateAdministrators());
-    else if (change.event === 'loading' || (change.event === 'stale' && change.channel === channel)) this.#isOlderThanLoad = true;
-    else if (change.event === 'reloaded' ? change.streams.includes(channel) : change.event === 'loaded' && this.#isOlderThanLoad) this.#inTurn(() => this.#load());
+    else if (change.event === 'loading' || (change.event === 'stale' && change.channel === channel))
+      this.#isOlderThanLoad = true;
+    else if (
+      change.event === 'reloaded'
+        ? change.streams.includes(channel)
+        : change.event === 'loaded' && this.#isOlderThanLoad
+    )
+      this.#inTurn(() => this.#load());
   }
 
   /**
@@ -134,7 +153,12 @@ export class ThreadList {
     while (more && threads.length < count) {
       const before = this.#cursor(threads.at(-1)) ?? below;
       /** @type {PostPage & {threads: Summary[]} | null} */
-      const page = await this.#ask('threads', { limit: Math.min(count - threads.length, PAGE_MAX), open: this.onlyOpen, ...order, ...(before && { before }) });
+      const page = await this.#ask('threads', {
+        limit: Math.min(count - threads.length, PAGE_MAX),
+        open: this.onlyOpen,
+        ...order,
+        ...(before && { before }),
+      });
       if (!page) return null;
       threads.push(...page.messages.map((post, index) => ({ ...page.threads[index], post })));
       more = page.more && page.messages.length > 0;
@@ -183,7 +207,9 @@ export class ThreadList {
   #add(post, summary = NO_REPLIES) {
     if (post.responde) return this.#count(post);
     if (this.#find(post.seq) || !this.#isInRange(post.seq)) return;
-    const threads = [{ ...summary, post }, ...this.#threads].sort((a, b) => (this.#cursor(b) || b.post.seq) - (this.#cursor(a) || a.post.seq));
+    const threads = [{ ...summary, post }, ...this.#threads].sort(
+      (a, b) => (this.#cursor(b) || b.post.seq) - (this.#cursor(a) || a.post.seq),
+    );
     this.#threads = threads.slice(0, this.#wanted + GROWTH_MAX);
     this.hasOlder ||= this.#threads.length < threads.length;
   }
@@ -196,7 +222,9 @@ export class ThreadList {
     if (!thread || deleted || seq <= thread.last) return;
     const { board, channel } = this;
     // The user may have left the thread before their own reply came back.
-    if (user === board.user && !bot && thread.last <= board.unread.readTo(`#${channel}`, root)) board.unread.see(`#${channel}`, seq, root);
+    if (user === board.user && !bot && thread.last <= board.unread.readTo(`#${channel}`, root)) {
+      board.unread.see(`#${channel}`, seq, root);
+    }
     thread.replies += 1;
     thread.last = seq;
     thread.participants = [...new Set([...thread.participants, user])].slice(0, PARTICIPANTS_MAX);

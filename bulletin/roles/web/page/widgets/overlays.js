@@ -20,7 +20,10 @@ function closeOnBack() {
     history.replaceState({ below: state.above }, '');
     history.pushState(state, '');
   };
-  new MutationObserver(update).observe(document.body, { subtree: true, attributeFilter: ['open', 'aria-expanded'] });
+  new MutationObserver(update).observe(document.body, {
+    subtree: true,
+    attributeFilter: ['open', 'aria-expanded'],
+  });
   addEventListener('popstate', () => {
     const [before, top] = [state, open.at(-1)];
     state = history.state;

@@ -22,7 +22,9 @@ export function panel(id, title, ...content) {
 /** @param {HTMLDialogElement} dialog Opens it beside the conversation if there is room, and else over it. */
 export function showBeside(dialog) {
   const hasRoom = matchMedia('(min-width: 70rem)');
-  for (const other of document.querySelectorAll('dialog')) if (other !== dialog && other.matches('.beside')) other.close();
+  for (const other of document.querySelectorAll('dialog')) {
+    if (other !== dialog && other.matches('.beside')) other.close();
+  }
   if (dialog.open) return;
   dialog.classList.toggle('beside', hasRoom.matches);
   if (!hasRoom.matches) return dialog.showModal();

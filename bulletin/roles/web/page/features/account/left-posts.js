@@ -18,14 +18,16 @@ const GROUP_NAME = /^grupo-[0-9a-f]{12}$/;
 const say = sentenceTable(
   {
     title: 'Posts you left behind',
-    help: 'Your posts in the private channels and group conversations that you have left. The members can still read them.',
+    help: 'Your posts in the private channels and group conversations that you have left. The ' +
+      'members can still read them.',
     none: 'There are none.',
     group: 'Group conversation',
     older: 'Show older posts',
   },
   {
     title: 'Mensagens deixadas',
-    help: 'Suas mensagens nos canais privados e nas conversas em grupo de que você saiu. Os membros ainda podem lê-las.',
+    help: 'Suas mensagens nos canais privados e nas conversas em grupo de que você saiu. Os membros ' +
+      'ainda podem lê-las.',
     none: 'Não há nenhuma.',
     group: 'Conversa em grupo',
     older: 'Mostrar mais antigas',
@@ -48,8 +50,12 @@ function postRow(user, post, deleted) {
   };
   const onclick = () => question({ title: sayCommon('deleteQuestion'), help: text, button: label, send });
   const day = new Date(writtenAt(post) * 1000).toLocaleDateString(wanted, { dateStyle: 'medium' });
-  const item = row(text, `${GROUP_NAME.test(channel) ? say('group') : `#${channel}`} · ${day}`,
-    element('button', { type: 'button', className: 'plain', 'aria-label': `${label}: ${text}`, onclick }, label));
+  const item = row(
+    text,
+    `${GROUP_NAME.test(channel) ? say('group') : `#${channel}`} · ${day}`,
+    element('button', { type: 'button', className: 'plain', 'aria-label': `${label}: ${text}`, onclick },
+      label),
+  );
   return item;
 }
 
@@ -73,7 +79,8 @@ function showLeftPosts(user) {
     }
     older.disabled = false;
   };
-  const dialog = panel('left-posts', say('title'), element('p', { className: 'muted' }, say('help')), list, status, older);
+  const dialog = panel('left-posts', say('title'),
+    element('p', { className: 'muted' }, say('help')), list, status, older);
   dialog.onclose = () => dialog.remove();
   dialog.showModal();
   load();
@@ -82,7 +89,8 @@ function showLeftPosts(user) {
 /** @param {import('./account.js').Account} account */
 export function offerLeftPosts(account) {
   const onclick = () => showLeftPosts(account.board.user);
-  const entry = element('button', { type: 'button', id: 'open-left-posts', hidden: true, onclick }, say('title'));
+  const entry = element('button', { type: 'button', id: 'open-left-posts', hidden: true, onclick },
+    say('title'));
   addToMenu('account', entry);
   account.onChange(() => (entry.hidden = !account.proven));
 }

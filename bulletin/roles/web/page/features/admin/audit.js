@@ -184,7 +184,8 @@ const say = sentenceTable(ENGLISH, {
   eliminado: '{by} eliminou uma conta',
   'apagar_recentes off': '{by} apagou as reações de {whom} das últimas 24 horas',
   'apagar_tudo_recente off': '{by} apagou as reações ou os canais novos de {whom} das últimas 24 horas',
-  apagar_tudo_recente: '{by} apagou as mensagens, também as privadas, de {whom} das últimas 24 horas: {value}',
+  apagar_tudo_recente:
+    '{by} apagou as mensagens, também as privadas, de {whom} das últimas 24 horas: {value}',
   robo: '{by} adicionou o bot {which}',
   'robo off': '{by} revogou o token do bot {which}',
   robos_reservados: '{by} permitiu que só administradores adicionem bots',

@@ -68,8 +68,14 @@ export function boardTab(admin) {
       Object.assign(name, { value: stored.name, required: Boolean(stored.name) });
       withoutPassword = people.filter((person) => !person.has_password && !person.removed).length;
       rateLimit.box.defaultChecked = Boolean(settings.limite_ritmo);
-      form.append(labelled(sayEntry('boardName'), name), policyChoice(stored.policy), warning, channelPolicyChoice('channel-policy', stored.channelPolicy),
-        rateLimit.label, element('div', { className: 'controls' }, element('button', {}, sayCommon('save')), saved));
+      form.append(
+        labelled(sayEntry('boardName'), name),
+        policyChoice(stored.policy),
+        warning,
+        channelPolicyChoice('channel-policy', stored.channelPolicy),
+        rateLimit.label,
+        element('div', { className: 'controls' }, element('button', {}, sayCommon('save')), saved),
+      );
     },
   };
 }

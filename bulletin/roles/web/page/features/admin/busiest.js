@@ -41,15 +41,27 @@ export function busiestAccounts(opener) {
   const list = element('ul', { className: 'rows' });
   const section = element('section', { id: 'busiest', hidden: true }, element('h3', {}, say('title')), list);
   const toRow = (/** @type {Traffic} */ { name, writes, reads, size, limited }) => {
-    const figures = say('figures', { writes: format(writes), reads: format(reads), size: format(size / 1e6) });
+    const figures = say('figures', {
+      writes: format(writes),
+      reads: format(reads),
+      size: format(size / 1e6),
+    });
     const onclick = opener(name);
-    const buttons = onclick ? [element('button', { type: 'button', className: 'outlined', onclick }, say('manage'))] : [];
-    return row(name ? displayName(name) : say('anonymous'), figures + (limited ? say('slowed') : ''), ...buttons);
+    const buttons = onclick
+      ? [element('button', { type: 'button', className: 'outlined', onclick }, say('manage'))]
+      : [];
+    return row(
+      name ? displayName(name) : say('anonymous'),
+      figures + (limited ? say('slowed') : ''),
+      ...buttons,
+    );
   };
   const load = async () => {
     /** @type {Traffic[]} */
     const accounts = (await read('busiest').catch(ignoreRefusal))?.accounts ?? [];
-    list.replaceChildren(...accounts.filter(({ writes, reads }) => writes >= WRITES_MIN || reads >= READS_MIN).map(toRow));
+    list.replaceChildren(
+      ...accounts.filter(({ writes, reads }) => writes >= WRITES_MIN || reads >= READS_MIN).map(toRow),
+    );
     section.hidden = !list.firstChild;
   };
   return { section, load };

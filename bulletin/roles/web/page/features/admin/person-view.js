@@ -49,7 +49,12 @@ export function personView(admin, person, back) {
   const confirmAndSet = (/** @type {'appoint' | 'resign'} */ act, /** @type {string} */ setting, /** @type {true | null} */ value) => {
     const values = { name: shownName(person) };
     const send = () => admin.set(setting, value, name).then(() => admin.reload());
-    question({ title: say(`${act}Question`, values), help: say(`${act}Consequence`, values), button: say(act), send });
+    question({
+      title: say(`${act}Question`, values),
+      help: say(`${act}Consequence`, values),
+      button: say(act),
+      send,
+    });
   };
 
   const resetLink = element('div', { className: 'wide' });
@@ -80,12 +85,22 @@ export function personView(admin, person, back) {
   mute.row.append(deletion.label);
 
   const posts = actionRow('delete-recent', say('recentPosts'), () =>
-    question({ title: say('deleteRecentQuestion', { name: shownName(person) }), help: say(everything.checked ? 'deleteEverythingHelp' : 'deleteRecentHelp'), button: sayCommon('delete'), send: deletePosts }));
+    question({
+      title: say('deleteRecentQuestion', { name: shownName(person) }),
+      help: say(everything.checked ? 'deleteEverythingHelp' : 'deleteRecentHelp'),
+      button: sayCommon('delete'),
+      send: deletePosts,
+    }),
+  );
   posts.button.classList.add('danger');
-  posts.row.append(element('label', { className: 'tick wide' }, everything, element('span', {}, say('deleteEverything'))));
+  posts.row.append(
+    element('label', { className: 'tick wide' }, everything, element('span', {}, say('deleteEverything'))),
+  );
 
   let limit = { isOn: false, isExempt: false };
-  const exemption = actionRow('exempt', say('rateLimit'), () => set('sem_limite', limit.isExempt ? null : true));
+  const exemption = actionRow('exempt', say('rateLimit'), () =>
+    set('sem_limite', limit.isExempt ? null : true),
+  );
 
   const rename = actionRow('rename', say('displayName'), () =>
     askForDisplayName(admin.user, name, say('renameHelp', { name }), () => Promise.all([admin.reload(), admin.refresh()])));
@@ -107,8 +122,16 @@ export function personView(admin, person, back) {
     heading.textContent = shownName(person);
     labels.replaceChildren(...badges(person));
     duration.hidden = deletion.label.hidden = isMuted(person);
-    posts.update({ label: sayCommon('delete'), explanation: deleted || say(everything.checked ? 'deleteEverythingHelp' : 'deleteRecentHelp'), hidden: !removed && !isMuted(person) });
-    reset.update({ label: say('createResetLink'), explanation: say(hasPassword ? 'resetHelp' : 'resetHelpNoPassword'), hidden: removed || isMe || Boolean(person.owner) });
+    posts.update({
+      label: sayCommon('delete'),
+      explanation: deleted || say(everything.checked ? 'deleteEverythingHelp' : 'deleteRecentHelp'),
+      hidden: !removed && !isMuted(person),
+    });
+    reset.update({
+      label: say('createResetLink'),
+      explanation: say(hasPassword ? 'resetHelp' : 'resetHelpNoPassword'),
+      hidden: removed || isMe || Boolean(person.owner),
+    });
     mute.update({ label: sayCommon(isMuted(person) ? 'unmute' : 'mute'), explanation: isMuted(person) ? muteLabel(person) : say('muteHelp'), hidden: removed || isMe });
     exemption.update({
       label: say(limit.isExempt ? 'endExemption' : 'exempt'),
@@ -128,12 +151,20 @@ export function personView(admin, person, back) {
   show();
 
   return {
-    content: element('div', { id: 'person' },
-      element('button', { type: 'button', id: 'all-people', className: 'plain', onclick: back }, icon('m12 5-5 5 5 5'), say('allPeople')),
+    content: element(
+      'div',
+      { id: 'person' },
+      element('button', { type: 'button', id: 'all-people', className: 'plain', onclick: back },
+        icon('m12 5-5 5 5 5'), say('allPeople')),
       element('div', { className: 'identity' }, face, element('div', {}, heading, labels)),
-      element('ul', { className: 'action-rows' }, ...[reset, mute, posts, exemption, rename, role, removal].map(({ row }) => row))),
+      element('ul', { className: 'action-rows' },
+        ...[reset, mute, posts, exemption, rename, role, removal].map(({ row }) => row)),
+    ),
     async load() {
-      const [{ people }, { settings }] = await Promise.all([read('people', { which: name }), read('settings')]);
+      const [{ people }, { settings }] = await Promise.all([
+        read('people', { which: name }),
+        read('settings'),
+      ]);
       [person] = people;
       limit = { isOn: settings.limite_ritmo, isExempt: settings.sem_limite?.[name] === true };
       show();

@@ -20,7 +20,8 @@ export const say = sentenceTable({
   mutedUntil: 'Muted until {time}',
   botOf: 'Bot of {name}',
   deleteEverything: 'Also their private messages, and their new channels in which nobody else wrote',
-  deleteEverythingHelp: 'This deletes their posts and private messages of the last 24 hours, and their new channels in which nobody else wrote. It cannot be undone.',
+  deleteEverythingHelp: 'This deletes their posts and private messages of the last 24 hours, and ' +
+    'their new channels in which nobody else wrote. It cannot be undone.',
   rateLimit: 'Rate limit',
   exempt: 'Exempt',
   endExemption: 'Apply the limit',
@@ -118,7 +119,8 @@ export const say = sentenceTable({
   mutedUntil: 'Em silêncio até {time}',
   botOf: 'Bot de {name}',
   deleteEverything: 'Também as mensagens privadas, e os canais novos em que ninguém mais escreveu',
-  deleteEverythingHelp: 'Isto apaga as mensagens das últimas 24 horas, também as privadas, e os canais novos em que ninguém mais escreveu. Não dá para desfazer.',
+  deleteEverythingHelp: 'Isto apaga as mensagens das últimas 24 horas, também as privadas, e os ' +
+    'canais novos em que ninguém mais escreveu. Não dá para desfazer.',
   rateLimit: 'Limite de ritmo',
   exempt: 'Isentar',
   endExemption: 'Aplicar o limite',

@@ -37,7 +37,12 @@ async function readBots() {
 export class BotsDialog {
   #list = element('ul', { className: 'rows' });
   #name = element('input', {
-    id: 'bot-name', required: true, dir: 'auto', autocomplete: 'off', placeholder: say('name'), 'aria-label': say('name'),
+    id: 'bot-name',
+    required: true,
+    dir: 'auto',
+    autocomplete: 'off',
+    placeholder: say('name'),
+    'aria-label': say('name'),
   });
   #submit = element('button', {}, say('add'));
   #form = element('form', { hidden: true }, element('div', { className: 'add' }, this.#name, this.#submit));
@@ -77,7 +82,11 @@ export class BotsDialog {
   }
 
   async #load() {
-    const { senha: hasPassword, administrador: administers, robos_reservados: isReserved } = (await read('settings')).settings;
+    const {
+      senha: hasPassword,
+      administrador: administers,
+      robos_reservados: isReserved,
+    } = (await read('settings')).settings;
     const bots = hasPassword ? await readBots() : [];
     const mayAdd = hasPassword && (administers || !isReserved);
     this.#note.textContent = mayAdd ? '' : say(isReserved ? 'isReserved' : 'needsPassword');
@@ -100,9 +109,11 @@ export class BotsDialog {
     const label = say(revoked ? 'renew' : 'revoke');
     const onclick = revoked
       ? () => this.#change(() => this.#add(name))
-      : () => question({ title: say('revokeQuestion', { name }), help: say('revokeHelp'), button: label, send });
+      : () =>
+          question({ title: say('revokeQuestion', { name }), help: say('revokeHelp'), button: label, send });
     const hidden = revoked && !(mayAdd && owner === this.user);
-    const button = element('button', { type: 'button', className: 'plain', 'aria-label': `${label}: ${name}`, hidden, onclick }, label);
+    const button = element('button',
+      { type: 'button', className: 'plain', 'aria-label': `${label}: ${name}`, hidden, onclick }, label);
     return row(name, say(revoked ? 'revoked' : 'ownedBy', { name: displayName(owner) }), button);
   }
 
@@ -112,7 +123,12 @@ export class BotsDialog {
     await write('add_bot', { user: this.user, name, key });
     this.#name.value = '';
     const program = snippet(String(publicUrl()).replace(/\/$/, ''), key);
-    const field = element('input', { id: 'bot-token', value: key, readOnly: true, onfocus: () => field.select() });
+    const field = element('input', {
+      id: 'bot-token',
+      value: key,
+      readOnly: true,
+      onfocus: () => field.select(),
+    });
     this.#secret.replaceChildren(
       element('label', { htmlFor: field.id }, say('token', { name })),
       element('div', { className: 'add' }, field, copyButton(say('copy'), key)),

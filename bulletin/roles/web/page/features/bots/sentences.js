@@ -3,7 +3,8 @@
 import { sentenceTable } from '../../basics/sentence-table.js';
 
 export const say = sentenceTable({
-  help: 'A bot is a program with its own name. It reads the public channels, its private messages, and the channels that it is added to.',
+  help: 'A bot is a program with its own name. It reads the public channels, its private messages, ' +
+    'and the channels that it is added to.',
   needsPassword: 'To add a bot, first set a password in the menu.',
   isReserved: 'On this board, only administrators can add bots.',
   reserve: 'Only administrators can add bots',
@@ -16,11 +17,13 @@ export const say = sentenceTable({
   revokeQuestion: 'Revoke the token of {name}?',
   revokeHelp: 'The bot stops at once. Its posts stay, and its owner can give it a new token.',
   token: 'The token of {name}. Copy it now: it is shown only once.',
-  program: 'This program answers !ping. Save it as bot.py, and where BulletInBoard is installed, run: python bot.py',
+  program:
+    'This program answers !ping. Save it as bot.py, and where BulletInBoard is installed, run: python bot.py',
   copy: 'Copy',
   copyProgram: 'Copy the program',
 }, {
-  help: 'Um bot é um programa com nome próprio. Ele lê os canais públicos, as mensagens privadas dele e os canais em que for adicionado.',
+  help: 'Um bot é um programa com nome próprio. Ele lê os canais públicos, as mensagens privadas ' +
+    'dele e os canais em que for adicionado.',
   needsPassword: 'Para adicionar um bot, primeiro defina uma senha no menu.',
   isReserved: 'Neste mural, só administradores podem adicionar bots.',
   reserve: 'Só administradores podem adicionar bots',
@@ -33,7 +36,8 @@ export const say = sentenceTable({
   revokeQuestion: 'Revogar o token de {name}?',
   revokeHelp: 'O bot para na hora. As mensagens dele ficam, e o dono pode gerar um novo token.',
   token: 'O token de {name}. Copie agora: ele só aparece uma vez.',
-  program: 'Este programa responde a !ping. Salve como bot.py e, onde o BulletInBoard estiver instalado, execute: python bot.py',
+  program: 'Este programa responde a !ping. Salve como bot.py e, onde o BulletInBoard estiver ' +
+    'instalado, execute: python bot.py',
   copy: 'Copiar',
   copyProgram: 'Copiar o programa',
 });

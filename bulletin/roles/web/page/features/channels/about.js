@@ -50,10 +50,15 @@ export class About {
   /** @param {ChannelSettings} settings In a public channel, people without a role are members too. */
   showEverybody({ privado, papel: roles = {} }) {
     const details = /** @type {HTMLDetailsElement} */ (find('everybody'));
-    const others = privado ? [] : [this.board.user, ...this.board.others()].filter((user) => !Object.hasOwn(roles, user));
+    const others = privado
+      ? []
+      : [this.board.user, ...this.board.others()].filter((user) => !Object.hasOwn(roles, user));
     details.hidden = !others.length;
     details.children[0].textContent = sayCommon('everybodyElse', { count: others.length });
-    const rows = byDisplayName(others.slice(0, LISTED_MAX)).map((user) => ({ user, key: `${user} ${displayName(user)}` }));
+    const rows = byDisplayName(others.slice(0, LISTED_MAX)).map((user) => ({
+      user,
+      key: `${user} ${displayName(user)}`,
+    }));
     arrange(details.children[1], rows, (/** @type {{user: string}} */ { user }) => personRow(user, ''));
   }
 

@@ -11,10 +11,15 @@ import { say } from './sentences.js';
  */
 export function consequences(changes, { papel: roles = {}, guardar_dias: days }, board) {
   return changes.flatMap(({ setting, value }) => {
-    if (setting === 'guardar_dias' && value && value < (days ?? Infinity)) return say('deletesOlder', { count: value });
+    if (setting === 'guardar_dias' && value && value < (days ?? Infinity)) {
+      return say('deletesOlder', { count: value });
+    }
     if (setting !== 'privado') return [];
     if (!value) return say('becomesPublic');
     const count = board.others().filter((user) => !Object.hasOwn(roles, user)).length;
-    return [say('becomesPrivate', { count }), ...(Object.hasOwn(roles, board.user) ? [] : [say('locksYouOut')])];
+    return [
+      say('becomesPrivate', { count }),
+      ...(Object.hasOwn(roles, board.user) ? [] : [say('locksYouOut')]),
+    ];
   });
 }

@@ -15,11 +15,21 @@ import { KindChoice } from './kind.js';
  * @param {import('./kind.js').Kind} kind
  */
 export async function createChannel(name, board, isPrivate = false, kind = 'discussion') {
-  const options = { private: isPrivate, announcements: kind === 'announcements', threads: kind === 'threads' };
+  const options = {
+    private: isPrivate,
+    announcements: kind === 'announcements',
+    threads: kind === 'threads',
+  };
   // `conferir` refuses "Geral" beside "geral".
-  const { existente: exists } = await write('channel', { channel: name, user: board.user, ...options, conferir: true });
+  const { existente: exists } = await write('channel', {
+    channel: name,
+    user: board.user,
+    ...options,
+    conferir: true,
+  });
   if (exists) {
-    const differs = isPrivate || kind !== 'discussion' || (board.secret.has(name) && !board.channels.has(name));
+    const differs =
+      isPrivate || kind !== 'discussion' || (board.secret.has(name) && !board.channels.has(name));
     if (board.archived.has(name)) throw new Refused({ description: say('channelIsArchived') });
     if (differs) throw new Refused({ description: say('channelExists') });
     toast(say('channelOpened'));
@@ -35,9 +45,16 @@ export async function createChannel(name, board, isPrivate = false, kind = 'disc
  */
 export function askForChannel({ board, proven, channelPolicy }, open) {
   const onlyPrivate = proven && channelPolicy === 'nenhum';
-  const field = element('input', { id: 'channel-name', dir: 'auto', required: true, autocomplete: 'off', autocapitalize: 'off' });
+  const field = element('input', {
+    id: 'channel-name', dir: 'auto', required: true, autocomplete: 'off', autocapitalize: 'off',
+  });
   // Without a password, a private channel would have no owner.
-  const box = element('input', { id: 'channel-private', type: 'checkbox', checked: onlyPrivate, disabled: !proven || onlyPrivate });
+  const box = element('input', {
+    id: 'channel-private',
+    type: 'checkbox',
+    checked: onlyPrivate,
+    disabled: !proven || onlyPrivate,
+  });
   const kind = new KindChoice(element('fieldset', { id: 'channel-kind', className: 'kinds' }));
   box.onchange = () => {
     const mayAnnounce = channelPolicy !== 'sem_anuncios' || box.checked;

@@ -31,8 +31,10 @@ export const say = sentenceTable({
   revokeQuestion: 'Revoke the webhook {name}?',
   revokeHelp: 'Its URL stops working at once. Its posts stay.',
   nameTaken: 'Somebody here is called {name}. Choose another name for the webhook.',
-  becomesPublic: 'Everybody on the board will be able to read all its posts and files, including the earlier ones.',
-  becomesPrivate: 'Only its members will be able to read it. People who lose access: {count}. To keep somebody in, first add them to its members.',
+  becomesPublic:
+    'Everybody on the board will be able to read all its posts and files, including the earlier ones.',
+  becomesPrivate: 'Only its members will be able to read it. People who lose access: {count}. To ' +
+    'keep somebody in, first add them to its members.',
   locksYouOut: 'You are not a member, so you will lose access too.',
   deletesOlder: 'Older posts will be permanently deleted, with their files. Days that are kept: {count}.',
 }, {
@@ -64,8 +66,11 @@ export const say = sentenceTable({
   revokeQuestion: 'Revogar o webhook {name}?',
   revokeHelp: 'A URL dele deixa de funcionar na hora. As mensagens dele ficam.',
   nameTaken: 'Já existe alguém com o nome {name}. Escolha outro nome para o webhook.',
-  becomesPublic: 'Todas as pessoas do mural poderão ler todas as mensagens e arquivos do canal, inclusive os antigos.',
-  becomesPrivate: 'Só os membros poderão ler o canal. Pessoas que perdem o acesso: {count}. Para manter alguém, adicione a pessoa aos membros antes.',
+  becomesPublic:
+    'Todas as pessoas do mural poderão ler todas as mensagens e arquivos do canal, inclusive os antigos.',
+  becomesPrivate: 'Só os membros poderão ler o canal. Pessoas que perdem o acesso: {count}. Para ' +
+    'manter alguém, adicione a pessoa aos membros antes.',
   locksYouOut: 'Você não é membro, então também perderá o acesso.',
-  deletesOlder: 'As mensagens mais antigas serão apagadas definitivamente, com seus arquivos. Dias mantidos: {count}.',
+  deletesOlder:
+    'As mensagens mais antigas serão apagadas definitivamente, com seus arquivos. Dias mantidos: {count}.',
 });

@@ -75,7 +75,13 @@ export class Webhooks {
       this.#secret.replaceChildren();
       await this.#load();
     };
-    const onclick = () => question({ title: say('revokeQuestion', { name }), help: say('revokeHelp'), button: say('revoke'), send: revoke });
+    const onclick = () =>
+      question({
+        title: say('revokeQuestion', { name }),
+        help: say('revokeHelp'),
+        button: say('revoke'),
+        send: revoke,
+      });
     const detail = say(creator ? 'createdBy' : 'created', { name: displayName(creator), time: day.format(created * 1000) });
     return row(name, detail, element('button', { type: 'button', className: 'plain', 'aria-label': say('revokeWhich', { name }), onclick }, say('revoke')));
   }

@@ -181,7 +181,9 @@ export class Attachments {
     this.all = this.all.filter((each) => each.place !== place);
     this.show();
     const ready = items.filter(({ problem }) => !problem);
-    then(ready.length ? { files: ready.map(({ about }) => about), uploads: ready.map(({ key }) => key) } : {});
+    then(
+      ready.length ? { files: ready.map(({ about }) => about), uploads: ready.map(({ key }) => key) } : {},
+    );
   }
 
   any = () => this.#of(this.here()).some(({ problem }) => !problem);

@@ -62,7 +62,9 @@ export class MentionHint {
     const report = name[0] === '#' && (await insist(ask, () => check === this.#checks).catch(ignoreRefusal));
     /** @type {string[]} */
     const unknown = report?.unknown ?? [];
-    const offers = unknown.map((word, index) => (edit && index < OFFERS_MAX ? this.#offer(name, word, edit) : null));
+    const offers = unknown.map((word, index) =>
+      edit && index < OFFERS_MAX ? this.#offer(name, word, edit) : null,
+    );
     const sentences = name[0] === '@' ? missedInPrivate(text, [user, name.slice(1)], people)
       : report ? missedInChannel({ ...report, unknown: unknown.filter((_, index) => !offers[index]) }) : [];
     const lines = [...offers.filter(Boolean), ...sentences.map((sentence) => element('p', {}, sentence))];
@@ -82,7 +84,8 @@ export class MentionHint {
         edit((text) => withFullName(text, word, user));
         this.button.click();
       };
-      return element('button', { type: 'button', className: 'plain offer', onclick }, `@${displayName(user)}`);
+      return element('button', { type: 'button', className: 'plain offer', onclick },
+        `@${displayName(user)}`);
     });
     return users.length ? element('p', {}, say('didYouMean', { name: `@${word}` }), ...buttons) : null;
   }

@@ -15,7 +15,9 @@ let timer = 0;
  */
 export function showMute(board, channel) {
   const notice = /** @type {HTMLElement} */ (find('mute-notice'));
-  const until = Math.max(...[board.settings, channel].map(({ silenciado }) => Number(silenciado?.[board.user]) || 0));
+  const until = Math.max(
+    ...[board.settings, channel].map(({ silenciado }) => Number(silenciado?.[board.user]) || 0),
+  );
   const remaining = until * 1000 - Date.now();
   clearTimeout(timer);
   notice.hidden = remaining <= 0;

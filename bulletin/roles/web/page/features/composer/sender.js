@@ -24,7 +24,8 @@ const NO_ACCESS = ['sem_permissao', 'nao_autorizado', 'canal_inexistente', 'usua
  * @property {() => string} boardId
  * @property {() => import('./composer.js').Composer} composer
  * @property {import('./unsent.js').Unsent} unsent
- * @property {(name: string, number: number) => Post | undefined} loaded Finds a post, if its conversation is open.
+ * @property {(name: string, number: number) => Post | undefined} loaded Finds a post, if its conversation is
+ *   open.
  * @property {(entry: Entry, answer: any) => void} confirmed
  * @property {(problem: string) => void} changed The outbox has changed. A refusal comes with its explanation.
  */
@@ -92,7 +93,9 @@ export class Sender {
       id: this.outbox.newId(), time: Date.now(), name: placeOf(edit.target, this.board.user),
       operation: 'edit', target: edit.target, fields: {}, edit,
     }));
-    for (const entry of [...this.outbox.withdraw(this.hooks.boardId()), ...edits]) this.#keepUnsent(entry, say('boardReplaced'));
+    for (const entry of [...this.outbox.withdraw(this.hooks.boardId()), ...edits]) {
+      this.#keepUnsent(entry, say('boardReplaced'));
+    }
   }
 
   /** @param {Entry} entry */
@@ -100,7 +103,11 @@ export class Sender {
     const [{ id, board }, { user, secret }] = [entry, this.outbox];
     if ('operation' in entry) {
       const { operation, target, fields } = entry;
-      return write(operation, { user, ...target, ...fields, ...(NEED_SECRET.includes(operation) && { secret }), id }, { board });
+      return write(
+        operation,
+        { user, ...target, ...fields, ...(NEED_SECRET.includes(operation) && { secret }), id },
+        { board },
+      );
     }
     const { to, text, files = [], reply } = entry;
     const post = { user, message: withLines(text, files), ...(files.length && { files }), reply, secret, id };
@@ -116,7 +123,10 @@ export class Sender {
       return this.hooks.changed('');
     }
     if ('to' in entry) this.#giveBack(entry, error.code === 'arquivo_inexistente');
-    else if (entry.edit && !this.outbox.changes().some((later) => later.edit && isSamePost(later.target, entry.target))) {
+    else if (
+      entry.edit &&
+      !this.outbox.changes().some((later) => later.edit && isSamePost(later.target, entry.target))
+    ) {
       this.hooks.composer().giveBackEdit(entry.edit);
     }
     this.hooks.changed(this.#refusal(entry, why));
@@ -133,10 +143,15 @@ export class Sender {
   };
 
   /** @type {(entry: Entry, reason: string) => string} */
-  #refusal = (entry, reason) => say('to' in entry ? 'refused' : 'changeRefused', { name: this.board.shown(conversationOf(entry)), reason });
+  #refusal = (entry, reason) =>
+    say('to' in entry ? 'refused' : 'changeRefused', {
+      name: this.board.shown(conversationOf(entry)),
+      reason,
+    });
 
   /**
-   * Whether the field in which a text was written may be gone. The refusal can arrive before the event that says so.
+   * Whether the field in which a text was written may be gone. The refusal can arrive before the event that
+   * says so.
    * @type {(entry: Entry, error: Refused) => boolean}
    */
   #mayLackComposer = (entry, { code }) => {

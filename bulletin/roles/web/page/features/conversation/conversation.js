@@ -177,7 +177,9 @@ export class Conversation {
     const { event, post, quoted, missed } = change;
     const channel = this.name[0] === '#' ? this.name.slice(1) : '';
     if (post && placeOf(post, this.board.user) !== this.name) return;
-    if (event === 'loading' || (event === 'stale' && (change.channel ?? '') === channel)) this.isOutdated = true;
+    if (event === 'loading' || (event === 'stale' && (change.channel ?? '') === channel)) {
+      this.isOutdated = true;
+    }
     if (event === 'channels' && this.board.isOffline) this.showCopy();
     if (quoted && post.responde < this.posts.first && !this.others.get(quoted.seq)) this.others.set(quoted.seq, quoted);
     if (event === 'post' && missed) this.catchUp(true);
@@ -291,7 +293,10 @@ export class Conversation {
     this.sent.push(entry);
   }
 
-  /** `skips`: the reader chooses to skip what is unread. Unseen mentions stay, unless they had marked them as unread. */
+  /**
+   * `skips`: the reader chooses to skip what is unread. Unseen mentions stay, unless they had marked them as
+   * unread.
+   */
   async toNewest(skips = true) {
     const { isHeld } = this.reading;
     if (!this.posts.atEnd) await this.#open({ limit: PAGE });
@@ -333,7 +338,9 @@ export class Conversation {
   }
 
   see() {
-    if (!this.sought?.isLoading && this.reading.see({ isLoading: this.loading > 0 && !this.isCopy })) this.start().catch(ignoreRefusal);
+    if (!this.sought?.isLoading && this.reading.see({ isLoading: this.loading > 0 && !this.isCopy })) {
+      this.start().catch(ignoreRefusal);
+    }
   }
 
   /** Shows the offline copy of the posts, unless the board has answered. */
@@ -367,7 +374,9 @@ export class Conversation {
     const { user: me, people } = board;
     this.counts?.update();
     const isCurrent = this.open && board.isLoaded && board.exists(name) && !this.loading && !this.isOutdated;
-    if (isCurrent && this.posts.items.length) board.recent.keep(placeKey(name, this.chain?.first), this.posts);
+    if (isCurrent && this.posts.items.length) {
+      board.recent.keep(placeKey(name, this.chain?.first), this.posts);
+    }
     const context = {
       me, people, channels: board.labels(), name: board.shown(name), isChannel: name[0] === '#', archived, actions, react,
       sender: this.sender,

@@ -41,11 +41,15 @@ export function moderationButtons(person, board, { channel, settings, owns, mode
   /** @type {(action: Parameters<typeof say>[0], onclick: (label: string) => void) => HTMLElement} */
   const button = (action, onclick) => {
     const label = say(action, { channel: board.shown(`#${channel}`) });
-    return element('button', { type: 'button', id: `card-${action}`, className: 'plain', onclick: () => onclick(label) }, label);
+    return element('button',
+      { type: 'button', id: `card-${action}`, className: 'plain', onclick: () => onclick(label) }, label);
   };
   /** @type {(setting: string, value: () => unknown, ...details: HTMLElement[]) => (title: string) => void} */
   const ask = (setting, value, ...details) => (title) => {
-    const send = () => write('set', { user: board.user, channel, setting, which: name, value: value() }).then(() => toast(say('saved')));
+    const send = () =>
+      write('set', { user: board.user, channel, setting, which: name, value: value() }).then(() =>
+        toast(say('saved')),
+      );
     question({ title, help: displayName(name), details, button: say('confirm'), send });
   };
   return name === board.user ? [] : [

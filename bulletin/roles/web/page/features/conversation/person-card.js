@@ -64,7 +64,8 @@ export async function openCard(user, isWebhook, board, { channel, settings, owns
       navigate(address(`@${user}`));
     };
     dialog.append(element('button', { type: 'button', id: 'card-write', onclick: write }, say('write')));
-    const actions = element('div', { className: 'entries' }, ...moderationButtons(person, board, { channel, settings, owns, moderates }));
+    const actions = element('div', { className: 'entries' },
+      ...moderationButtons(person, board, { channel, settings, owns, moderates }));
     actions.addEventListener('click', () => dialog.close(), true);
     dialog.append(actions);
   } catch (error) {

@@ -50,22 +50,34 @@ export class PostActions {
     const { name, archived, chain } = conversation;
     const [isMine, inChannel, isPinned] = [this.#isMine(post), post.type === 'channel', pins.has(post)];
     const writes = !archived && !onlyReads && !board.isRemoved(name);
-    const isCounted = (post.src ?? post.user) !== board.user && !post.imported && !archived && !board.isMuted(post.channel ?? '');
-    const link = (isChain = false) => postAddress({ name, post: place(post), chain: isChain }, (each) => board.exists(each));
+    const isCounted =
+      (post.src ?? post.user) !== board.user &&
+      !post.imported &&
+      !archived &&
+      !board.isMuted(post.channel ?? '');
+    const link = (isChain = false) =>
+      postAddress({ name, post: place(post), chain: isChain }, (each) => board.exists(each));
     const react = (/** @type {string} */ emoji, remove = false) => this.react(post, emoji, remove);
     const offered = {
-      react: !archived && (inChannel || post.dst === board.user) && ((/** @type {HTMLElement} */ anchor) => chooseEmoji(anchor, react)),
+      react:
+        !archived &&
+        (inChannel || post.dst === board.user) &&
+        ((/** @type {HTMLElement} */ anchor) => chooseEmoji(anchor, react)),
       reply: writes && (() => this.composer.answer(post)),
       showChain: inChannel && post.responde && !chain && (() => navigate(link(true))),
       copyLink: () => copyAndConfirm(publicUrl() + link(), 'linkCopied'),
       copyText: captionOf(post) && (() => copyAndConfirm(captionOf(post), 'copied')),
       markUnread: !chain && isCounted && (() => this.#markUnread(post, conversation)),
-      [isPinned ? 'unpin' : 'pin']: inChannel && pins.mayPin && (() => this.report(pins.set(post, !isPinned))),
+      [isPinned ? 'unpin' : 'pin']:
+        inChannel && pins.mayPin && (() => this.report(pins.set(post, !isPinned))),
       edit: writes && isMine && !post.enquete && (() => this.#edit(post, conversation)),
       delete: (isMine || (!archived && inChannel && moderates)) && (() => this.#delete(post)),
     };
-    const actions = Object.fromEntries(Object.entries(offered).flatMap(([key, act]) => (act ? [[key, act]] : [])));
-    const moreActions = (/** @type {HTMLElement} */ anchor) => openSheet({ post, me: board.user, anchor, actions, react });
+    const actions = Object.fromEntries(
+      Object.entries(offered).flatMap(([key, act]) => (act ? [[key, act]] : [])),
+    );
+    const moreActions = (/** @type {HTMLElement} */ anchor) =>
+      openSheet({ post, me: board.user, anchor, actions, react });
     return { ...actions, moreActions };
   }
 
@@ -77,11 +89,17 @@ export class PostActions {
   editLast(conversation) {
     const { board: { user }, sender: { outbox } } = this;
     const { name, chain, posts, sent } = conversation;
-    const isPending = [...sent, ...outbox.posts()].some((entry) =>
-      entry.to === name && (!chain || entry.chain === chain.root?.seq) && !posts.items.some(({ id }) => id === entry.id));
+    const isPending = [...sent, ...outbox.posts()].some(
+      (entry) =>
+        entry.to === name &&
+        (!chain || entry.chain === chain.root?.seq) &&
+        !posts.items.some(({ id }) => id === entry.id),
+    );
     if (isPending) return; // the last post has no number yet
     const changes = outbox.changes();
-    const own = posts.items.filter((post) => (post.src ?? post.user) === user).map((post) => withChanges(post, changes, user));
+    const own = posts.items
+      .filter((post) => (post.src ?? post.user) === user)
+      .map((post) => withChanges(post, changes, user));
     const last = own.filter((post) => !post.deleted && post.pending?.operation !== 'delete').at(-1);
     if (last && this.#isMine(last) && !last.enquete) this.#edit(last, conversation);
   }
@@ -89,7 +107,10 @@ export class PostActions {
   /** @param {Post} post Without a password, only the browser that sent a post may change it, for a while. */
   #isMine(post) {
     if ((post.src ?? post.user) !== this.board.user) return false;
-    return this.board.proven || (this.sender.outbox.isMine(post) && writtenAt(post) > Date.now() / 1000 - SECRET_VALID_SECONDS);
+    return (
+      this.board.proven ||
+      (this.sender.outbox.isMine(post) && writtenAt(post) > Date.now() / 1000 - SECRET_VALID_SECONDS)
+    );
   }
 
   /** @type {(post: Post, conversation: Conversation) => void} */
@@ -100,7 +121,8 @@ export class PostActions {
 
   /** @type {(post: Post, conversation: Conversation) => void} */
   #edit = (post, conversation) => {
-    const quoted = post.type === 'channel' && post.responde ? conversation.answered(post.responde) : undefined;
+    const quoted =
+      post.type === 'channel' && post.responde ? conversation.answered(post.responde) : undefined;
     const [mention, text] = splitMention(captionOf(post), quoted?.user);
     const answered = mention ? { type: quoted.type, user: quoted.user, bot: quoted.bot } : undefined;
     this.composer.edit({ target: targetOf(post), text, original: text, files: post.arquivos ?? [], answered });

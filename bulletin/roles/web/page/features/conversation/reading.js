@@ -8,9 +8,14 @@ import { isInBackground } from '../../widgets/attention.js';
 
 const HOLD = 'unread';
 
-/** Whether the user can't see the posts: the page is in the background or about to change, or something is over them. */
+/**
+ * Whether the user can't see the posts: the page is in the background or about to change, or something is
+ * over them.
+ */
 export const isCovered = () =>
-  isInBackground() || isNavigating() || Boolean(document.querySelector('dialog[open]:not(.beside), #conversation[inert]'));
+  isInBackground() ||
+  isNavigating() ||
+  Boolean(document.querySelector('dialog[open]:not(.beside), #conversation[inert]'));
 
 export class Reading {
   /** @type {number | null} The line "new posts" follows this number. */
@@ -83,8 +88,9 @@ export class Reading {
   }
 
   /**
-   * Marks what is on the screen as read. The position passes neither skipped posts nor an unseen mention, so a
-   * mention beyond those gets a position of its own. Returns whether the user is back, below posts that they missed.
+   * Marks what is on the screen as read. The position passes neither skipped posts nor an unseen mention, so
+   * a mention beyond those gets a position of its own. Returns whether the user is back, below posts that
+   * they missed.
    * @param {object} options
    * @param {boolean} [options.dismissesMentions] The user asked for all of it to be marked as read.
    * @param {boolean} [options.isLoading] The next page may show that nothing was skipped.
@@ -99,10 +105,13 @@ export class Reading {
     if (isBack && hasSkipped && log.following) return true;
     const last = this.posts.numberAt(log.lastSeen(), user);
     const inView = unread.mentions(name).size ? log.inView() : new Set();
-    const shown = posts.filter((post) => post.seq <= last && inView.has(`post ${place(post)}`)).map(({ seq }) => seq);
+    const shown = posts
+      .filter((post) => post.seq <= last && inView.has(`post ${place(post)}`))
+      .map(({ seq }) => seq);
     if (this.hasPosition && !hasSkipped) {
-      const unseen = [...unread.mentions(name)]
-        .filter(([seq, root]) => !dismissesMentions && !shown.includes(seq) && (!chain || root === chain.first));
+      const unseen = [...unread.mentions(name)].filter(
+        ([seq, root]) => !dismissesMentions && !shown.includes(seq) && (!chain || root === chain.first),
+      );
       const seq = Math.min(last, ...unseen.map(([mention]) => mention - 1));
       this.isInOrder = seq === last;
       if (seq) unread.see(name, seq, chain?.first, chain ? posts : []);

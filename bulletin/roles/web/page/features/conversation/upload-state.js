@@ -9,7 +9,8 @@ import { kindOf } from '../../widgets/posts/pictures.js';
 /** @typedef {import('../../state/writing/outbox.js').PostEntry} PostEntry */
 
 /** @param {import('../../state/writing/uploads.js').Upload} [upload] */
-export const explainDelay = (upload) => (upload?.delay ? say(upload.delay.code === 'disco_cheio' ? 'diskFull' : 'waitingForBoard') : '');
+export const explainDelay = (upload) =>
+  upload?.delay ? say(upload.delay.code === 'disco_cheio' ? 'diskFull' : 'waitingForBoard') : '';
 
 /**
  * @param {HTMLElement} row
@@ -26,12 +27,23 @@ export function showUploadState(row, entry, sender) {
     image.onload = image.onerror = () => URL.revokeObjectURL(image.src);
   });
   if (!isUploading(entry)) return row.querySelector('.upload')?.remove();
-  const line = row.querySelector('.upload') ?? row.appendChild(element('p', { className: 'upload muted' },
-    element('progress', { 'aria-label': say('uploading') }),
-    element('span'),
-    element('button', { type: 'button', className: 'plain', onclick: () => sender.cancel(entry) }, say('cancel'))));
+  const line =
+    row.querySelector('.upload') ??
+    row.appendChild(
+      element(
+        'p',
+        { className: 'upload muted' },
+        element('progress', { 'aria-label': say('uploading') }),
+        element('span'),
+        element('button', { type: 'button', className: 'plain', onclick: () => sender.cancel(entry) },
+          say('cancel')),
+      ),
+    );
   const [progress, state] = line.children;
   progress.max = files.reduce((sum, { tamanho }) => sum + tamanho, 1);
-  progress.value = files.reduce((sum, { id, tamanho }, index) => sum + tamanho * (id ? 1 : (uploads[index]?.share ?? 0)), 0);
+  progress.value = files.reduce(
+    (sum, { id, tamanho }, index) => sum + tamanho * (id ? 1 : (uploads[index]?.share ?? 0)),
+    0,
+  );
   state.textContent = uploads.map(explainDelay).find(Boolean) ?? say('uploading');
 }

@@ -118,7 +118,8 @@ export async function setUp({ key }, knownUser) {
       if (error instanceof Refused && error.code === 'senha_errada') throw blame(password, say('nameHasPassword', { name: user }));
       throw error;
     }
-    await insist(() => write('set', { user, setting: 'limite_ritmo', value: true })).catch(ignoreRefusal); // as during an upgrade
+    // This may be refused, as during an upgrade.
+    await insist(() => write('set', { user, setting: 'limite_ritmo', value: true })).catch(ignoreRefusal);
     showBoardName(board.value.trim());
     history.replaceState(null, '', address(`#${channel}`));
     return user;

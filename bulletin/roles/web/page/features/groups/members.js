@@ -16,8 +16,15 @@ export class GroupMembers {
   #count = element('span');
   #heading = element('h3');
   #list = element('ul', { className: 'rows' });
-  #dialog = panel('group', sayOfNames('group'), element('p', { className: 'muted' }, say('facts')), this.#heading, this.#list,
-    element('button', { type: 'button', id: 'group-leave', className: 'plain', onclick: () => this.#leave() }, say('leave')));
+  #dialog = panel(
+    'group',
+    sayOfNames('group'),
+    element('p', { className: 'muted' }, say('facts')),
+    this.#heading,
+    this.#list,
+    element('button',
+      { type: 'button', id: 'group-leave', className: 'plain', onclick: () => this.#leave() }, say('leave')),
+  );
 
   /**
    * @param {import('../../state/store.js').Store} board

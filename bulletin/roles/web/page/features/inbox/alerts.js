@@ -1,5 +1,6 @@
 // @ts-check
-// Tells the user of posts that notify: through a screen reader, or in the background with a notification and a sound.
+// Tells the user of posts that notify: through a screen reader, or in the background with a notification and
+// a sound.
 
 import { pause } from '../../api/ask.js';
 import { plainText } from '../../model/formatting/plain.js';
@@ -34,7 +35,9 @@ export class Alerts {
     const { post } = change;
     const name = placeOf(post, this.board.user);
     if (change.missed) return this.#addMissed(post);
-    if (!document.hidden && name !== this.hooks.current()) speak(`${spokenAuthor(post)} (${this.board.shown(name)}): ${plainText(post)}`);
+    if (!document.hidden && name !== this.hooks.current()) {
+      speak(`${spokenAuthor(post)} (${this.board.shown(name)}): ${plainText(post)}`);
+    }
     pause(GRACE_SECONDS).then(() => this.#alert([post]));
   }
 
@@ -46,7 +49,9 @@ export class Alerts {
   /** @param {(Post | string)[]} candidates The last one that is still unread is shown. */
   async #alert(candidates) {
     const { board, hooks } = this;
-    const news = candidates.filter((each) => (typeof each === 'string' ? board.unread.count(each) : board.unread.notifies(each))).at(-1);
+    const news = candidates
+      .filter((each) => (typeof each === 'string' ? board.unread.count(each) : board.unread.notifies(each)))
+      .at(-1);
     if (!news || !isInBackground() || isPushOn(board.user)) return;
     if (typeof news === 'string') notify(board.shown(news), say('missedPosts'), news, () => hooks.go(news));
     else notify(this.#title(news), plainText(news), news.id, () => hooks.open(news));
@@ -56,8 +61,14 @@ export class Alerts {
   /** @param {Post} post */
   #title({ channel, src, user, administrator = false }) {
     const { board } = this;
-    const others = board.groups.get(channel ?? '')?.filter((member) => member !== board.user && member !== user);
-    const title = notificationTitle(displayName(src ?? user), administrator, channel && !others ? board.shown(`#${channel}`).slice(1) : '');
+    const others = board.groups
+      .get(channel ?? '')
+      ?.filter((member) => member !== board.user && member !== user);
+    const title = notificationTitle(
+      displayName(src ?? user),
+      administrator,
+      channel && !others ? board.shown(`#${channel}`).slice(1) : '',
+    );
     return others ? `${title} · ${groupLabel(others.map(displayName))}` : title;
   }
 }

@@ -90,13 +90,20 @@ export class ForMe {
   show() {
     const { board } = this;
     const channels = [...board.channels.keys()];
-    showCount(this.#badge, channels.reduce((sum, channel) => sum + board.unread.mentions(`#${channel}`).size, 0), 'unread');
+    showCount(
+      this.#badge,
+      channels.reduce((sum, channel) => sum + board.unread.mentions(`#${channel}`).size, 0),
+      'unread',
+    );
     if (!this.dialog.open) return;
     const rows = (this.#posts ?? []).filter((post) => board.channels.has(post.channel ?? '')).map((post) => {
       const name = `#${post.channel}`;
       const root = this.#roots.get(placeKey(name, post.thread));
       const thread = root && !root.deleted ? excerpt(root, THREAD_NAME_MAX) : '';
-      const place = say(thread ? 'replyTo' : post.responde ? 'replyIn' : 'mentionIn', { name: board.shown(name), thread });
+      const place = say(thread ? 'replyTo' : post.responde ? 'replyIn' : 'mentionIn', {
+        name: board.shown(name),
+        thread,
+      });
       return { post, name, place, key: previewKey(post, place) };
     });
     arrange(this.#list, rows, (/** @type {typeof rows[0]} */ row) => this.#item(row), (/** @type {HTMLElement} */ item, /** @type {typeof rows[0]} */ { post, name }) => {
@@ -135,7 +142,11 @@ export class ForMe {
     try {
       while (more && posts.length < this.#wanted) {
         const before = posts.at(-1)?.clock;
-        const range = { roots: true, limit: Math.min(500, this.#wanted - posts.length), ...(before && { before }) };
+        const range = {
+          roots: true,
+          limit: Math.min(500, this.#wanted - posts.length),
+          ...(before && { before }),
+        };
         /** @type {PostPage | null} */
         const page = await this.#insist(() => read('mentions', range), () => this.dialog.open);
         if (!page) return;

@@ -34,7 +34,12 @@ export class Inbox {
     this.alerts.follow(change);
     if (change.event === 'counts' && change.news && this.forMe.dialog.open) this.forMe.refreshSoon();
     if ((change.event === 'post' || change.event === 'edit') && change.post.channel) {
-      this.forMe.update(change.post, this.board.unread.isForUser(change.post, change.quoted), change.event === 'edit', change.quoted);
+      this.forMe.update(
+        change.post,
+        this.board.unread.isForUser(change.post, change.quoted),
+        change.event === 'edit',
+        change.quoted,
+      );
     }
   }
 

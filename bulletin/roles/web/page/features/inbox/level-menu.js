@@ -11,7 +11,12 @@ import { say } from './sentences.js';
 
 /** @typedef {import('../../model/levels.js').Level} Level */
 
-const NAMES = /** @type {const} */ ({ [EVERYTHING]: 'everything', [NEW_THREADS]: 'threads', [MENTIONS]: 'mentions', [MUTED]: 'muted' });
+const NAMES = /** @type {const} */ ({
+  [EVERYTHING]: 'everything',
+  [NEW_THREADS]: 'threads',
+  [MENTIONS]: 'mentions',
+  [MUTED]: 'muted',
+});
 /** @type {Level[]} */
 const LEVELS = [EVERYTHING, NEW_THREADS, MENTIONS, MUTED];
 const CHECK = 'm4.5 10.5 3.5 3.5 7.5-8';
@@ -56,7 +61,9 @@ export class LevelMenu {
     const channel = this.#channel;
     const usual = board.usualLevel(channel);
     this.#heading.textContent = say('notificationsIn', { name: board.shown(`#${channel}`) });
-    this.#menu.replaceChildren(...LEVELS.filter((level) => level !== NEW_THREADS || level === usual).map((level) => {
+    this.#menu.replaceChildren(...LEVELS.filter(
+      (level) => level !== NEW_THREADS || level === usual
+    ).map((level) => {
       const isChosen = level === board.level(channel);
       const onclick = () => this.#choose(channel, level);
       return element('button', { type: 'button', className: 'plain', role: 'menuitemradio', 'aria-checked': isChosen, 'data-level': level, autofocus: isChosen, onclick },
@@ -85,7 +92,12 @@ export class LevelMenu {
   async #choose(channel, level) {
     this.#dialog.close();
     try {
-      await write('set', { user: this.board.user, setting: 'avisos', which: channel, value: level === NEW_THREADS ? null : level });
+      await write('set', {
+        user: this.board.user,
+        setting: 'avisos',
+        which: channel,
+        value: level === NEW_THREADS ? null : level,
+      });
     } catch (error) {
       toast(say('notSaved', { reason: reason(error) }));
       return;

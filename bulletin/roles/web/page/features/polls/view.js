@@ -42,9 +42,15 @@ const votesLabel = (count) => say(count === 1 ? 'oneVote' : 'votes', { count });
 function linksIn(option) {
   /** @type {{href?: string}[]} */
   const found = parts({ kind: 'code', text: option }, '');
-  return found.flatMap(({ href }) => (href
-    ? element('a', { href, title: href, target: '_blank', rel: 'noopener noreferrer nofollow' }, say('openLink', { host: new URL(href).host }))
-    : []));
+  return found.flatMap(({ href }) =>
+    href
+      ? element(
+          'a',
+          { href, title: href, target: '_blank', rel: 'noopener noreferrer nofollow' },
+          say('openLink', { host: new URL(href).host }),
+        )
+      : [],
+  );
 }
 
 class PollView {

@@ -25,11 +25,17 @@ export function offerAllRead(board, button) {
   };
   button.onclick = () => {
     find('for-me-open')?.focus(); // the dialog returns the focus there, since this button may be gone
-    question({ title: say('allReadQuestion'), help: say('allReadHelp', board.unread.totals()), button: say('markRead'), send });
+    question({
+      title: say('allReadQuestion'),
+      help: say('allReadHelp', board.unread.totals()),
+      button: say('markRead'),
+      send,
+    });
   };
   return () => {
     // The count of a threaded channel leaves out the replies that its list has shown as new.
-    const hasNewReplies = (/** @type {string} */ channel) => (board.channels.get(channel) ?? 0) > board.unread.readTo(`#${channel}`);
+    const hasNewReplies = (/** @type {string} */ channel) =>
+      (board.channels.get(channel) ?? 0) > board.unread.readTo(`#${channel}`);
     button.hidden = !board.unread.totals().count && ![...board.threaded].some(hasNewReplies);
   };
 }

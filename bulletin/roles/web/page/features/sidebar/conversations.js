@@ -13,7 +13,9 @@ const RECENT = 20; // conversations that are listed although they have nothing u
 /** @param {Store} board */
 export function withDrafts({ user }) {
   const prefix = `draft/${encodeURIComponent(user)}/`;
-  return [...session.keys(prefix), ...local.keys(prefix)].map((key) => parsePlace(key.slice(prefix.length)).name);
+  return [...session.keys(prefix), ...local.keys(prefix)].map(
+    (key) => parsePlace(key.slice(prefix.length)).name,
+  );
 }
 
 /** @type {(board: Store) => string[]} A group appears with its first post or draft. */
@@ -27,12 +29,19 @@ const groupsOf = (board) => [...board.groups.keys()].filter((channel) => board.c
 export function recentConversations(board, current = '') {
   const { latest, unread } = board;
   const drafted = withDrafts(board);
-  const partners = [...[...unread.posts.keys()].filter(unread.count), ...unread.positions.all.keys(), ...latest.keys(), ...drafted].filter((name) => name[0] === '@');
+  const partners = [
+    ...[...unread.posts.keys()].filter(unread.count),
+    ...unread.positions.all.keys(),
+    ...latest.keys(),
+    ...drafted,
+  ].filter((name) => name[0] === '@');
   const open = current[0] === '@' || board.isGroup(current) ? [current] : [];
   return [...new Set([...partners, ...groupsOf(board), ...open])]
     .filter((name) => board.exists(name) && name !== `@${board.user}`)
     .sort((a, b) => (latest.get(b)?.clock ?? 0) - (latest.get(a)?.clock ?? 0))
-    .filter((name, index) => index < RECENT || name === current || unread.count(name) || drafted.includes(name));
+    .filter(
+      (name, index) => index < RECENT || name === current || unread.count(name) || drafted.includes(name),
+    );
 }
 
 /**
@@ -42,7 +51,8 @@ export function recentConversations(board, current = '') {
  * @param {number} most
  */
 export function findConversations(board, text, most) {
-  const hasHistory = (/** @type {string} */ user) => board.unread.posts.has(`@${user}`) || board.latest.has(`@${user}`);
+  const hasHistory = (/** @type {string} */ user) =>
+    board.unread.posts.has(`@${user}`) || board.latest.has(`@${user}`);
   const others = [...board.people].filter((user) => user !== board.user && (!board.removed.has(user) || hasHistory(user)));
   const { names, left } = choose(others, text, hasHistory, most, displayName);
   const fits = (/** @type {string} */ user) => user !== board.user && fold(`${user} ${displayName(user)}`).includes(fold(text));

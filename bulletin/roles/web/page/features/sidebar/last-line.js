@@ -1,5 +1,6 @@
 // @ts-check
-// What the sidebar shows of a conversation besides its name: the last post and its time, and a mark for a draft.
+// What the sidebar shows of a conversation besides its name: the last post and its time, and a mark for a
+// draft.
 
 import { element, icon } from '../../basics/dom.js';
 import { say as sayCommon, wanted } from '../../basics/sentences.js';
@@ -10,8 +11,11 @@ import { DRAWINGS } from '../conversation/actions.js';
 import { say } from './sentences.js';
 
 const DAY_MS = 86_400_000;
-const [HOUR, WEEKDAY, DATE] = /** @type {const} */ ([{ timeStyle: 'short' }, { weekday: 'short' }, { dateStyle: 'short' }])
-  .map((options) => new Intl.DateTimeFormat(wanted, options));
+const [HOUR, WEEKDAY, DATE] = /** @type {const} */ ([
+  { timeStyle: 'short' },
+  { weekday: 'short' },
+  { dateStyle: 'short' },
+]).map((options) => new Intl.DateTimeFormat(wanted, options));
 
 /** @param {Date} date */
 function shortTime(date) {
@@ -20,7 +24,8 @@ function shortTime(date) {
 }
 
 export const newDetails = () => [
-  element('span', { className: 'draft', role: 'img', title: say('draft'), 'aria-label': say('draft') }, icon(DRAWINGS.edit)),
+  element('span', { className: 'draft', role: 'img', title: say('draft'), 'aria-label': say('draft') },
+    icon(DRAWINGS.edit)),
   element('time'),
   element('span', { className: 'last-line', dir: 'auto' }),
 ];
@@ -32,13 +37,17 @@ export const newDetails = () => [
  * @param {boolean} hasDraft
  */
 export function showDetails(link, post, me, hasDraft) {
-  const [draft, time, line] = /** @type {NodeListOf<HTMLElement>} */ (link.querySelectorAll('.draft, time, .last-line'));
+  const [draft, time, line] = /** @type {NodeListOf<HTMLElement>} */ (
+    link.querySelectorAll('.draft, time, .last-line')
+  );
   draft.hidden = !hasDraft;
   time.hidden = line.hidden = !post;
   link.classList.toggle('two-lines', Boolean(post));
   if (!post) return;
   const author = post.user === me ? say('you') : post.channel ? displayName(post.user) : '';
-  const text = post.deleted ? sayCommon('deleted') : (author && `\u2068${author}\u2069: `) + excerpt(post, 80);
+  const text = post.deleted
+    ? sayCommon('deleted')
+    : (author && `\u2068${author}\u2069: `) + excerpt(post, 80);
   if (line.textContent !== text) line.textContent = text;
   time.textContent = shortTime(new Date(writtenAt(post) * 1000));
 }

@@ -186,7 +186,12 @@ export class Sidebar {
       sign.dataset.kind = kind;
       link.classList.toggle('unread', unread > 0);
       link.classList.toggle('prominent', this.board.unread.isProminent(key));
-      showDetails(link, this.board.latest.get(key), this.board.user, key !== this.current() && drafted.includes(key));
+      showDetails(
+        link,
+        this.board.latest.get(key),
+        this.board.user,
+        key !== this.current() && drafted.includes(key),
+      );
       const calls = this.board.unread.calls(key);
       const [unreadBadge, callsBadge] = link.querySelectorAll('.count');
       showCount(unreadBadge, unread > calls ? unread : 0, 'unread');

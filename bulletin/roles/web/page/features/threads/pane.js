@@ -35,8 +35,10 @@ export class ThreadPane {
   /** Shows that the channel had unread replies, which may be in threads far down the list. */
   #dot = element('span', { className: 'dot', role: 'img', 'aria-label': say('newReplies'), hidden: true });
   #filters = VIEWS.map((view) =>
-    element('button', { type: 'button', id: `threads-${view}`, className: 'plain', onclick: () => this.#filter(view) },
-      say(LABELS[view]), view === 'replies' ? this.#dot : ''));
+    element('button',
+      { type: 'button', id: `threads-${view}`, className: 'plain', onclick: () => this.#filter(view) },
+      say(LABELS[view]), view === 'replies' ? this.#dot : ''),
+  );
   #start = element('a', { id: 'threads-new' }, icon(PLUS), say('start'));
   #items = element('ol', { className: 'previews' });
   #empty = element('div', { className: 'empty', hidden: true }, icon(THREADS_SIGN), element('h2'), element('p', { className: 'muted' }));
@@ -120,7 +122,9 @@ export class ThreadPane {
     if (current !== this.#current && current !== 0) this.#moveTo(current);
     this.#older.hidden = !list.hasOlder;
     this.#empty.hidden = !list.isLoaded || list.hasOlder || cards.length > 0;
-    this.#empty.children[1].textContent = say(list.onlyOpen ? 'noneOpen' : list.view === 'replies' ? 'noReplies' : 'none');
+    this.#empty.children[1].textContent = say(
+      list.onlyOpen ? 'noneOpen' : list.view === 'replies' ? 'noReplies' : 'none',
+    );
     this.#empty.children[2].textContent = say(list.onlyOpen ? 'noneOpenHelp' : 'noneHelp');
     this.#see();
   }
@@ -189,8 +193,8 @@ export class ThreadPane {
   }
 
   /**
-   * Marks the list as read up to the channel's last post, replies included. For those whom new threads notify,
-   * that waits until each new thread was in view, and the new replies were read or listed.
+   * Marks the list as read up to the channel's last post, replies included. For those whom new threads
+   * notify, that waits until each new thread was in view, and the new replies were read or listed.
    */
   #see() {
     const { list, board: { unread, channels } } = this;
@@ -200,13 +204,17 @@ export class ThreadPane {
     const isProminent = unread.isProminent(name);
     if (list.view !== 'replies') {
       const mentions = unread.mentions(name);
-      const roots = list.threads.map(({ post }) => post).filter((post) => unread.has(post) && !mentions.has(post.seq));
+      const roots = list.threads
+        .map(({ post }) => post)
+        .filter((post) => unread.has(post) && !mentions.has(post.seq));
       const hasReplies = unread.count(name) - mentions.size > roots.length;
       if (hasReplies || isProminent) this.#dot.hidden = !hasReplies;
       if (isProminent) this.#noteInView(roots, list.hasOlder);
       if (this.#scroller.scrollTop <= TOP) this.#listedTo = channels.get(list.channel) ?? 0;
     }
-    const hasUnseen = [...this.#newRoots.values()].some(({ post, wasInView }) => !wasInView && unread.has(post));
+    const hasUnseen = [...this.#newRoots.values()].some(
+      ({ post, wasInView }) => !wasInView && unread.has(post),
+    );
     if (!isProminent || (!hasUnseen && this.#dot.hidden)) unread.see(name, this.#listedTo, LIST);
   }
 

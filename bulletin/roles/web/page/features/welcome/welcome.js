@@ -26,9 +26,11 @@ const STEPS_DISMISSED = 'steps-dismissed';
  * @param {'invite' | 'channel' | 'post'} name
  * @param {() => unknown} onclick
  */
-const step = (name, onclick) => element('button', { type: 'button', id: `step-${name}`, className: 'plain', onclick },
-  element('span', { className: 'done', role: 'img', 'aria-label': say('done') }, icon(CHECK)),
-  element('b', {}, say(name)), element('small', { className: 'muted' }, say(`${name}Help`)));
+const step = (name, onclick) =>
+  element('button', { type: 'button', id: `step-${name}`, className: 'plain', onclick },
+    element('span', { className: 'done', role: 'img', 'aria-label': say('done') }, icon(CHECK)),
+    element('b', {}, say(name)),
+    element('small', { className: 'muted' }, say(`${name}Help`)));
 
 /** Returns the menu's control that turns notifications on, if the browser can still be asked. */
 function notificationSwitch() {
@@ -54,19 +56,35 @@ export function startWelcome(board) {
   ];
   const list = element('section', { id: 'first-steps', hidden: true },
     element('h2', {}, say('steps')),
-    element('button', { type: 'button', className: 'plain icon', 'aria-label': say('dismiss'), onclick: dismiss(STEPS_DISMISSED) }, icon(CLOSE)),
+    element(
+      'button',
+      {
+        type: 'button',
+        className: 'plain icon',
+        'aria-label': say('dismiss'),
+        onclick: dismiss(STEPS_DISMISSED),
+      },
+      icon(CLOSE),
+    ),
     element('div', {}, ...steps));
-  const offer = element('section', { id: 'notification-offer', hidden: true },
+  const offer = element(
+    'section',
+    { id: 'notification-offer', hidden: true },
     element('p', {}, say('offer')),
     element('button', { type: 'button', className: 'plain', onclick: dismiss(offered) }, say('decline')),
-    element('button', { type: 'button', onclick: dismiss(offered, () => notificationSwitch()?.click()) }, say('accept')));
+    element('button', { type: 'button', onclick: dismiss(offered, () => notificationSwitch()?.click()) },
+      say('accept')),
+  );
   find('chain')?.before(list, offer);
 
   function show() {
     if (!board.isLoaded) return;
     const [hasPosts, hasPeople] = [[...board.channels.values()].some(Boolean), board.people.size > 1];
-    [board.channels.size > 1, hasPosts, hasPeople].forEach((isDone, index) => (steps[index].firstChild.hidden = !isDone));
-    list.hidden = !board.settings.administrador || (hasPosts && hasPeople) || local.get(STEPS_DISMISSED) !== null;
+    [board.channels.size > 1, hasPosts, hasPeople].forEach(
+      (isDone, index) => (steps[index].firstChild.hidden = !isDone),
+    );
+    list.hidden =
+      !board.settings.administrador || (hasPosts && hasPeople) || local.get(STEPS_DISMISSED) !== null;
     offer.hidden = !list.hidden || local.get(offered) !== null || !notificationSwitch();
   }
   board.onChange(({ event }) => (event === 'loaded' || !list.hidden || !offer.hidden) && show());

@@ -1,5 +1,6 @@
 // @ts-check
-// Tells the indentation of a list from that of pasted code. Python has the same rules, in core/board/text/indentation.py.
+// Tells the indentation of a list from that of pasted code. Python has the same rules, in
+// core/board/text/indentation.py.
 
 /** The line breaks that must be replaced with line feeds before these rules apply. Browsers break lines at no other character. */
 export const LINE_BREAK = /\r\n?|[\u2028\u2029]/g;

@@ -1,12 +1,17 @@
 // @ts-check
 // Turns e-mail addresses in a post's text into links.
 
-/** Every repetition is bounded, so a long text takes linear time. `git@host.org:path` is no e-mail address. */
-const ADDRESS = /(^|[\s([{<"'“‘«,;:])([\w+-][\w.+-]{0,63}@(?:[a-z\d-]{1,63}\.){1,8}[a-z]{2,24})(?![\p{L}\d@/_-]|[.:][\p{L}\d/~])/giu;
+/**
+ * Every repetition is bounded, so a long text takes linear time. `git@host.org:path` is no e-mail address.
+ */
+const ADDRESS =
+  /(^|[\s([{<"'“‘«,;:])([\w+-][\w.+-]{0,63}@(?:[a-z\d-]{1,63}\.){1,8}[a-z]{2,24})(?![\p{L}\d@/_-]|[.:][\p{L}\d/~])/giu;
 
 /** @type {(part: import('./channel-links.js').Part) => import('./channel-links.js').Part[]} */
 export const linkMailAddresses = (part) => {
   if (part.href || part.code || part.mention || !part.text.includes('@')) return [part];
   const pieces = part.text.split(ADDRESS);
-  return pieces.map((text, index) => ({ ...part, text, ...(index % 3 === 2 && { href: `mailto:${text}` }) })).filter(({ text }) => text);
+  return pieces
+    .map((text, index) => ({ ...part, text, ...(index % 3 === 2 && { href: `mailto:${text}` }) }))
+    .filter(({ text }) => text);
 };

@@ -1,5 +1,6 @@
 // @ts-check
-// Finds people by user name or display name, ignoring case, accents and punctuation: for what is being typed, and for a pasted list.
+// Finds people by user name or display name, ignoring case, accents and punctuation: for what is being typed,
+// and for a pasted list.
 
 import { fold, wordsOf } from '../../basics/text.js';
 import { SEPARATOR, bare, readList } from './pasted-list.js';
@@ -22,10 +23,26 @@ export class PeopleFinder {
   /** @param {{name: string, display_name?: string}[]} profiles */
   constructor(profiles) {
     this.#users = new Set(profiles.map(({ name }) => name));
-    this.#listLike = new Set(profiles.filter(({ name, display_name: shown }) => SEPARATOR.test(`${name}${shown}`)).map(({ name }) => name));
+    this.#listLike = new Set(
+      profiles
+        .filter(({ name, display_name: shown }) => SEPARATOR.test(`${name}${shown}`))
+        .map(({ name }) => name),
+    );
     this.#people = profiles.map(({ name: user, display_name: shown }) => {
       const names = [...new Set([user, shown || user].map(normal))];
-      return { user, shown: shown || user, names, words: [...new Set([user, shown || user].flatMap((name) => [...wordsOf(name), ...wordsOf(name.replace(/['’]/g, ''))]))] };
+      return {
+        user,
+        shown: shown || user,
+        names,
+        words: [
+          ...new Set(
+            [user, shown || user].flatMap((name) => [
+              ...wordsOf(name),
+              ...wordsOf(name.replace(/['’]/g, '')),
+            ]),
+          ),
+        ],
+      };
     }).sort((a, b) => order.compare(a.shown, b.shown));
     /** @type {(table: Map<string, Set<string>>, key: string, user: string) => unknown} */
     const add = (table, key, user) => table.set(key, (table.get(key) ?? new Set()).add(user));
@@ -43,7 +60,10 @@ export class PeopleFinder {
     const text = normal(bare(typed));
     const parts = wordsOf(text);
     const found = this.#people.filter(({ names, words }) =>
-      (parts.length ? parts.every((part) => words.some((word) => word.startsWith(part))) : names.some((name) => name.startsWith(text))));
+      parts.length
+        ? parts.every((part) => words.some((word) => word.startsWith(part)))
+        : names.some((name) => name.startsWith(text)),
+    );
     const beginning = found.filter(({ names }) => names.some((name) => name.startsWith(text)));
     return [...new Set([...this.#called(typed), ...[...beginning, ...found].map(({ user }) => user)])];
   }
@@ -64,13 +84,18 @@ export class PeopleFinder {
   }
 
   /**
-   * Adds the people whom an entry's parts fit, if all do. "Bia, Caio" may be two first names, whoever is called that.
+   * Adds the people whom an entry's parts fit, if all do. "Bia, Caio" may be two first names, whoever is
+   * called that.
    * @param {string} entry
    * @param {string[]} users
    */
   #withRivals(entry, users) {
-    const others = entry.split(SEPARATOR).map((part) => this.#withWords(wordsOf(part)).filter((user) => !users.includes(user)));
-    return others.length > 1 && others.every((found) => found.length) ? [...new Set([...users, ...others.flat()])] : users;
+    const others = entry
+      .split(SEPARATOR)
+      .map((part) => this.#withWords(wordsOf(part)).filter((user) => !users.includes(user)));
+    return others.length > 1 && others.every((found) => found.length)
+      ? [...new Set([...users, ...others.flat()])]
+      : users;
   }
 
   /** @param {string} entry */

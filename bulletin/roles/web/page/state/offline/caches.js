@@ -5,8 +5,11 @@ const PAGE = new URL('.', location.href).href;
 const SHELL = `page ${PAGE}`;
 const PICTURES = `pictures ${PAGE}`;
 
-/** @type {(job: () => Promise<unknown>) => Promise<unknown>} Caches need HTTPS, and may be blocked or full. */
-const ifPossible = async (job) => 'caches' in window && job().catch((error) => console.warn('No cache', error));
+/**
+ * @type {(job: () => Promise<unknown>) => Promise<unknown>} Caches need HTTPS, and may be blocked or full.
+ */
+const ifPossible = async (job) =>
+  'caches' in window && job().catch((error) => console.warn('No cache', error));
 
 /** Stores the page's current build. Its HTML comes last, so that it never names files that are missing. */
 export const cachePage = () => ifPossible(async () => {
@@ -21,10 +24,16 @@ export const cachePage = () => ifPossible(async () => {
   for (const url of stored) if (url !== PAGE && !wanted.includes(url)) await cache.delete(url);
 });
 
-/** @param {Set<string>} ids The attachments that may stay. The worker adds pictures only while this cache exists. */
+/**
+ * @param {Set<string>} ids The attachments that may stay. The worker adds pictures only while this cache
+ *   exists.
+ */
 export const keepOnlyPictures = (ids) => ifPossible(async () => {
   const cache = await caches.open(PICTURES);
-  for (const { url } of await cache.keys()) if (!ids.has(url.slice(PAGE.length).split('/')[2])) await cache.delete(url);
+  for (const { url } of await cache.keys()) {
+    if (!ids.has(url.slice(PAGE.length).split('/')[2])) await cache.delete(url);
+  }
 });
 
-export const clearPrivateCaches = () => ifPossible(() => Promise.all([PICTURES, `pushed ${PAGE}`].map((name) => caches.delete(name))));
+export const clearPrivateCaches = () =>
+  ifPossible(() => Promise.all([PICTURES, `pushed ${PAGE}`].map((name) => caches.delete(name))));

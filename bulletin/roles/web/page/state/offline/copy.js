@@ -52,7 +52,9 @@ export class OfflineCopy {
   async #read() {
     /** @type {Copy | undefined} */
     const copy = await database.get(KEY);
-    if (copy?.format === FORMAT && copy.user === this.store.user && Date.now() - copy.savedAt < AGE_MAX_MS) return copy;
+    if (copy?.format === FORMAT && copy.user === this.store.user && Date.now() - copy.savedAt < AGE_MAX_MS) {
+      return copy;
+    }
     if (copy) await wipeCopy();
     return null;
   }
@@ -77,7 +79,11 @@ export class OfflineCopy {
     const { store } = this;
     const copy = await this.#stored;
     /** @type {{complete: boolean, deliveries: {events: BoardEvent[]}[]} | undefined} */
-    const changes = copy?.places.size && (await insist(() => read('changes', { cursor: copy.cursor, reaction_counts: true })).catch(ignoreRefusal));
+    const changes =
+      copy?.places.size &&
+      (await insist(() => read('changes', { cursor: copy.cursor, reaction_counts: true })).catch(
+        ignoreRefusal,
+      ));
     if (copy?.places.size) {
       const old = Object.assign(new RecentPosts(store.user), { places: copy.places });
       if (!changes?.complete) old.invalidate();
@@ -102,13 +108,23 @@ export class OfflineCopy {
     if (!cursor || this.#isWiped) return;
     store.recent.trim();
     let room = CHARACTERS_MAX;
-    const fitting = [...store.recent.places].reverse().filter(([, { items }]) => (room -= JSON.stringify(items).length) > 0);
+    const fitting = [...store.recent.places]
+      .reverse()
+      .filter(([, { items }]) => (room -= JSON.stringify(items).length) > 0);
     const posts = fitting.flatMap(([, { items }]) => items);
     keepOnlyPictures(new Set(posts.flatMap(({ arquivos = [] }) => arquivos.map(({ id }) => id))));
     /** @type {Copy} */
-    const copy = { format: FORMAT, user: store.user, savedAt: Date.now(), cursor, state: store.snapshot(posts), places: new Map(fitting.reverse()) };
+    const copy = {
+      format: FORMAT,
+      user: store.user,
+      savedAt: Date.now(),
+      cursor,
+      state: store.snapshot(posts),
+      places: new Map(fitting.reverse()),
+    };
     this.hasFailed = !(await database.set(KEY, copy));
-    if (this.hasFailed) await database.remove(KEY); // the previous copy may have posts that were deleted since
+    // the previous copy may have posts that were deleted since
+    if (this.hasFailed) await database.remove(KEY);
   }
 
   /** Removes the copy, and saves no other. */

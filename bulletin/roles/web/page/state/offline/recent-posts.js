@@ -30,7 +30,12 @@ export class RecentPosts {
     if (newer && last && place(last) < place(newer) && parsePlace(key).root !== LIST) return;
     this.places.delete(key);
     const kept = items.slice(-POSTS_MAX);
-    this.places.set(key, { items: kept, atStart: atStart && kept.length === items.length, atEnd, openedAt: Date.now() });
+    this.places.set(key, {
+      items: kept,
+      atStart: atStart && kept.length === items.length,
+      atEnd,
+      openedAt: Date.now(),
+    });
     this.trim();
   };
 
@@ -44,7 +49,9 @@ export class RecentPosts {
   find(name, inThread, single) {
     for (const [key, excerpt] of this.places) {
       const { name: saved, root } = parsePlace(key);
-      const matches = inThread ? root && excerpt.items.some(({ seq }) => seq === inThread) : root === undefined;
+      const matches = inThread
+        ? root && excerpt.items.some(({ seq }) => seq === inThread)
+        : root === undefined;
       if (saved === name && matches && excerpt.items.length) return excerpt;
     }
     return single && { items: [single], atStart: Boolean(inThread), atEnd: true };
@@ -61,7 +68,10 @@ export class RecentPosts {
     for (const key of this.places.keys()) if (selects(parsePlace(key).name)) this.places.delete(key);
   }
 
-  /** @param {(name: string) => boolean} selects These places have missed events. They stay listed for `refill`. */
+  /**
+   * @param {(name: string) => boolean} selects These places have missed events. They stay listed for
+   *   `refill`.
+   */
   invalidate(selects = () => true) {
     for (const [key, excerpt] of this.places) {
       if (selects(parsePlace(key).name)) Object.assign(excerpt, { items: [], atEnd: false });
@@ -70,8 +80,11 @@ export class RecentPosts {
 
   /** @param {BoardEvent} event */
   apply(event) {
-    if (event.event === 'stale') this.invalidate((name) => (event.channel ? name === `#${event.channel}` : name[0] === '@'));
-    const changed = 'post' in event ? placeOf(event.post, this.user) : 'channel' in event && `#${event.channel}`;
+    if (event.event === 'stale') {
+      this.invalidate((name) => (event.channel ? name === `#${event.channel}` : name[0] === '@'));
+    }
+    const changed =
+      'post' in event ? placeOf(event.post, this.user) : 'channel' in event && `#${event.channel}`;
     for (const [key, excerpt] of this.places) {
       const { name, root } = parsePlace(key);
       if (name !== changed) continue;

@@ -71,7 +71,9 @@ export class Positions {
    */
   replace(entries, selects) {
     const told = new Map(entries);
-    const outdated = [...this.all].filter(([key, old]) => old[2] && selects(key) && outranks(old, told.get(key)));
+    const outdated = [...this.all].filter(
+      ([key, old]) => old[2] && selects(key) && outranks(old, told.get(key)),
+    );
     this.#change(outdated.map(([key]) => [key, told.get(key)]));
     this.merge(entries);
   }

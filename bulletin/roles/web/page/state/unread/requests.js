@@ -13,8 +13,11 @@ const SENT_POSITIONS_MAX = 2000;
 
 /** @type {(store: Store) => Promise<UnreadReply>} */
 export const fetchUnread = async ({ user, unread }) => {
-  const positions = unread.positions.unsaved().slice(-SENT_POSITIONS_MAX)
-    .map(({ root = '-', generation, seq, name }) => `${root} ${generation} ${seq} ${name.slice(1)}`).join('\n');
+  const positions = unread.positions
+    .unsaved()
+    .slice(-SENT_POSITIONS_MAX)
+    .map(({ root = '-', generation, seq, name }) => `${root} ${generation} ${seq} ${name.slice(1)}`)
+    .join('\n');
   const reply = await write('unread', { user, final: true, positions });
   return reply.conversations ? reply : estimateUnread(reply.channels, unread.positions);
 };
@@ -27,17 +30,28 @@ export const fetchUnread = async ({ user, unread }) => {
  */
 async function estimateUnread(counted, positions) {
   /** @type {[{settings: AccountSettings}, ChannelList, {channels: typeof counted}]} */
-  const [{ settings }, list, inbox] = await Promise.all([read('settings'), read('channels'), read('unread', { private: true })]);
+  const [{ settings }, list, inbox] = await Promise.all([
+    read('settings'),
+    read('channels'),
+    read('unread', { private: true }),
+  ]);
   const stored = new Map(Object.entries(settings.lido ?? {}));
   const mentions = new Map([...counted, ...inbox.channels].map((each) => [each.channel, each.mentions]));
   const channels = list.channels.map((name, index) => {
     const last = list.seqs[index] ?? 0;
-    const seq = stored.get(name) ?? positions.all.get(`#${name}`)?.[1] ?? (settings.novos?.includes(name) ? 0 : last);
+    const seq =
+      stored.get(name) ?? positions.all.get(`#${name}`)?.[1] ?? (settings.novos?.includes(name) ? 0 : last);
     return { name, read: seq, ranges: last > seq ? [seq + 1, last] : [], mentions: mentions.get(name) };
   });
-  const partners = [...new Set([...stored.keys(), ...mentions.keys()])].filter((name) => !list.channels.includes(name));
-  const messages = partners.map((name) =>
-    ({ name, private: true, read: stored.get(name) ?? 0, ranges: mentions.get(name)?.flatMap((seq) => [seq, seq]) }));
+  const partners = [...new Set([...stored.keys(), ...mentions.keys()])].filter(
+    (name) => !list.channels.includes(name),
+  );
+  const messages = partners.map((name) => ({
+    name,
+    private: true,
+    read: stored.get(name) ?? 0,
+    ranges: mentions.get(name)?.flatMap((seq) => [seq, seq]),
+  }));
   return { conversations: [...channels, ...messages] };
 }
 
@@ -80,7 +94,10 @@ export async function savePositions(store) {
 /** @param {Store} store */
 export function keepPositionsSaved(store) {
   setInterval(() => savePositions(store), SAVE_INTERVAL_MS);
-  setInterval(() => store.unread.hasReadNotification && store.settings.push && savePositions(store), BEFORE_PUSH_MS);
+  setInterval(
+    () => store.unread.hasReadNotification && store.settings.push && savePositions(store),
+    BEFORE_PUSH_MS,
+  );
   document.addEventListener('visibilitychange', () => document.hidden && savePositions(store));
   store.onChange(({ event }) => event === 'loaded' && store.proven && savePositions(store));
 }

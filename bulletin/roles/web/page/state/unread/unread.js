@@ -2,7 +2,9 @@
 // Which posts are unread. The board's `unread` reply says so; this module applies events and reading to it.
 
 import { EVERYTHING, MUTED, NEW_THREADS } from '../../model/levels.js';
-import { LIST, UNFOLLOWED, fromThreadKey, parsePlace, placeKey, placeOf, rootOf } from '../../model/places.js';
+import {
+  LIST, UNFOLLOWED, fromThreadKey, parsePlace, placeKey, placeOf, rootOf,
+} from '../../model/places.js';
 import { fromBounds, overlaps, sizeOf, withNumber, without } from '../../model/ranges.js';
 import { Positions } from './positions.js';
 
@@ -19,7 +21,9 @@ export const THREAD_POSITIONS_MAX = 500;
 export class Unread {
   /** @type {Map<string, UnreadPosts>} By conversation. */
   posts = new Map();
-  /** @type {Map<string, number>} For each thread, the `seq` after which the user follows it, or UNFOLLOWED. */
+  /**
+   * @type {Map<string, number>} For each thread, the `seq` after which the user follows it, or UNFOLLOWED.
+   */
   following = new Map();
   /** Whether the board stores generations. It doesn't until an upgrade from level 18 is complete. */
   hasGenerations = false;
@@ -60,11 +64,16 @@ export class Unread {
       const own = asked.get(name);
       return [name, [generation, read, !own || own[2] || own[0] < generation]];
     }), (key) => parsePlace(key).root === undefined && this.positions.all.get(key) === asked.get(key));
-    this.posts = new Map([...states].map(([name, { read, ranges = [], mentions = [], roots = [] }]) => [name, {
-      mentions: new Map(mentions.map((seq, index) => [seq, roots[index]])),
-      others: mentions.reduce((rest, seq) => without(rest, seq), fromBounds(ranges)),
-      newest: Math.max(read, ranges.at(-1) ?? 0, before.get(name)?.newest ?? 0),
-    }]));
+    this.posts = new Map(
+      [...states].map(([name, { read, ranges = [], mentions = [], roots = [] }]) => [
+        name,
+        {
+          mentions: new Map(mentions.map((seq, index) => [seq, roots[index]])),
+          others: mentions.reduce((rest, seq) => without(rest, seq), fromBounds(ranges)),
+          newest: Math.max(read, ranges.at(-1) ?? 0, before.get(name)?.newest ?? 0),
+        },
+      ]),
+    );
     for (const name of this.posts.keys()) this.#prune(name);
     for (const [key, [, seq]] of this.positions.all) {
       if (parsePlace(key).root && seq !== asked.get(key)?.[1]) this.#moved(key, false);
@@ -81,8 +90,13 @@ export class Unread {
   /** @type {(name: string, after: number) => boolean} */
   #hasNews = (name, after) => {
     const { mentions, others } = this.#of(name);
-    const fresh = [...mentions.keys()].filter((seq) => this.#undecided.delete(placeKey(name, seq)) || seq > after);
-    return this.count(name) > 0 && (fresh.length > 0 || (this.isProminent(name) && overlaps(others, after + 1, Infinity)));
+    const fresh = [...mentions.keys()].filter(
+      (seq) => this.#undecided.delete(placeKey(name, seq)) || seq > after,
+    );
+    return (
+      this.count(name) > 0 &&
+      (fresh.length > 0 || (this.isProminent(name) && overlaps(others, after + 1, Infinity)))
+    );
   };
 
   /**
@@ -90,7 +104,9 @@ export class Unread {
    * @param {BoardEvent} event
    */
   apply(event) {
-    if (event.event === 'post' || event.event === 'edit') return this.#classify(event.post, event.quoted, event.event === 'post');
+    if (event.event === 'post' || event.event === 'edit') {
+      return this.#classify(event.post, event.quoted, event.event === 'post');
+    }
     if (event.event === 'read') {
       const { conversation, generation = 0, seq } = event;
       this.hasGenerations ||= generation > 0;
@@ -189,7 +205,8 @@ export class Unread {
     for (const post of posts) if (post.seq <= seq) this.#remove(name, post.seq, post.seq);
     this.positions.advance(placeKey(name, root), seq);
     this.hasReadNotification ||= notifying() < before;
-    const inThreads = root === undefined ? [] : this.positions.unsaved().filter((each) => each.root !== undefined);
+    const inThreads =
+      root === undefined ? [] : this.positions.unsaved().filter((each) => each.root !== undefined);
     for (const oldest of inThreads.slice(0, -THREAD_POSITIONS_MAX)) {
       this.positions.advance(oldest.name, oldest.seq); // as on the board, or its posts would be unread again
       this.positions.remove((key) => key === oldest.key);
@@ -197,8 +214,8 @@ export class Unread {
   }
 
   /**
-   * Starts at the end of ordinary channels. A user without a password loses their positions at logout, and would
-   * otherwise find everything unread that was posted since they joined.
+   * Starts at the end of ordinary channels. A user without a password loses their positions at logout, and
+   * would otherwise find everything unread that was posted since they joined.
    */
   skipBacklog() {
     for (const [name, { newest }] of this.posts) {
@@ -210,7 +227,9 @@ export class Unread {
   /** Marks every conversation as read. */
   seeAll() {
     for (const [channel, seq] of this.store.channels) this.see(`#${channel}`, seq);
-    for (const [name, { newest }] of this.posts) if (name[0] === '@' && this.count(name)) this.see(name, newest);
+    for (const [name, { newest }] of this.posts) {
+      if (name[0] === '@' && this.count(name)) this.see(name, newest);
+    }
   }
 
   /**
@@ -224,7 +243,9 @@ export class Unread {
     const [generation, before] = positions.get(name);
     const read = Math.min(before, seq - 1);
     // The board removes the saved positions in threads that would keep these posts read.
-    const inThreads = positions.unsaved().filter((each) => each.root && each.name === name && each.seq > read);
+    const inThreads = positions
+      .unsaved()
+      .filter((each) => each.root && each.name === name && each.seq > read);
     if (!this.store.isThreaded(name)) positions.remove((key) => inThreads.some((each) => each.key === key));
     positions.merge([[name, [generation + 1, read, false]]]);
     for (const post of loaded) this.#classify(post, undefined, false);
@@ -238,7 +259,8 @@ export class Unread {
     if (!this.store.ready || !this.store.exists(name)) return;
     if (hasFallen && root === undefined) this.store.signal({ event: 'unread', name });
     // Only the board knows the threads of the unread posts, and which posts there are below the old position.
-    if (hasFallen || (root && overlaps(this.#of(name).others, root, this.positions.seq(key)))) this.#recount();
+    if (hasFallen || (root && overlaps(this.#of(name).others, root, this.positions.seq(key))))
+      this.#recount();
     else this.store.signal({ event: 'counts' });
   };
 
@@ -260,14 +282,25 @@ export class Unread {
     for (const seq of unread.mentions.keys()) if (first <= seq && seq <= last) unread.mentions.delete(seq);
   };
 
-  /** @param {string} name Drops the posts that its positions cover. That in its list of threads covers no mention. */
+  /**
+   * @param {string} name Drops the posts that its positions cover. That in its list of threads covers no
+   *   mention.
+   */
   #prune(name) {
     const unread = this.#of(name);
-    unread.others = without(unread.others, 0, this.readTo(name, this.store.threaded.has(name.slice(1)) ? LIST : undefined));
-    for (const [seq, root] of unread.mentions) if (this.#isCovered(name, seq, root)) unread.mentions.delete(seq);
+    unread.others = without(
+      unread.others,
+      0,
+      this.readTo(name, this.store.threaded.has(name.slice(1)) ? LIST : undefined),
+    );
+    for (const [seq, root] of unread.mentions) {
+      if (this.#isCovered(name, seq, root)) unread.mentions.delete(seq);
+    }
   }
 
-  /** @type {(name: string, seq: number, root?: number) => boolean} A seen mention has a position of its own. */
+  /**
+   * @type {(name: string, seq: number, root?: number) => boolean} A seen mention has a position of its own.
+   */
   #isCovered = (name, seq, root) => seq <= this.readTo(name, root) || seq <= this.readTo(name, seq);
 
   // Queries
@@ -275,10 +308,15 @@ export class Unread {
   /** @type {(name: string, root?: number) => number} */
   readTo = (name, root) => Math.max(this.positions.seq(name), this.positions.seq(placeKey(name, root)));
 
-  /** @param {string} name A channel. Returns the number before its first unread post, or else that of its last post. */
+  /**
+   * @param {string} name A channel. Returns the number before its first unread post, or else that of its last
+   *   post.
+   */
   beforeFirst(name) {
     const { mentions, others } = this.#of(name);
-    return Math.min(...mentions.keys(), others[0]?.[0] ?? (this.store.channels.get(name.slice(1)) ?? 0) + 1) - 1;
+    return (
+      Math.min(...mentions.keys(), others[0]?.[0] ?? (this.store.channels.get(name.slice(1)) ?? 0) + 1) - 1
+    );
   }
 
   /** @type {(channel: string, root: number) => number | undefined} */
@@ -288,16 +326,21 @@ export class Unread {
   #isCounted(name) {
     const { channels, archived } = this.store;
     const channel = name.slice(1);
-    return name[0] === '@' || (channels.has(channel) && !archived.has(channel) && !this.store.isMuted(channel));
+    return (
+      name[0] === '@' || (channels.has(channel) && !archived.has(channel) && !this.store.isMuted(channel))
+    );
   }
 
   /** @type {(name: string) => UnreadPosts['mentions']} */
   mentions = (name) => (this.#isCounted(name) && this.posts.get(name)?.mentions) || new Map();
 
   /** @type {(name: string) => number} */
-  count = (name) => this.mentions(name).size + sizeOf((this.#isCounted(name) && this.posts.get(name)?.others) || []);
+  count = (name) =>
+    this.mentions(name).size + sizeOf((this.#isCounted(name) && this.posts.get(name)?.others) || []);
 
-  /** @param {string} name Whether posts notify there even if they are not meant for the user in particular. */
+  /**
+   * @param {string} name Whether posts notify there even if they are not meant for the user in particular.
+   */
   isProminent(name) {
     return name[0] === '@' || [EVERYTHING, NEW_THREADS].includes(this.store.level(name.slice(1)));
   }
@@ -320,7 +363,9 @@ export class Unread {
     const { channel, seq, thread, responde } = post;
     const level = channel ? this.store.level(channel) : EVERYTHING;
     if (!this.has(post) || level === MUTED) return false;
-    if (!channel || this.mentions(`#${channel}`).has(seq) || (level === NEW_THREADS && !responde)) return true;
+    if (!channel || this.mentions(`#${channel}`).has(seq) || (level === NEW_THREADS && !responde)) {
+      return true;
+    }
     return level === EVERYTHING && !(thread && this.followsAfter(channel, thread) === UNFOLLOWED);
   }
 

@@ -75,7 +75,9 @@ export class Outbox {
 
   posts = () => this.entries().filter((entry) => 'to' in entry);
 
-  /** Returns the entries that wait only for the board. An upload holds up the later posts of its conversation. */
+  /**
+   * Returns the entries that wait only for the board. An upload holds up the later posts of its conversation.
+   */
   sendable() {
     const blocked = new Set();
     return this.entries().filter((entry) => {
@@ -116,7 +118,9 @@ export class Outbox {
 
   /** Sends all entries. It resolves when the rest have to wait for an upload or for the next login. */
   flush() {
-    for (const entry of this.posts()) if (isUploading(entry) && !this.#uploading.has(entry.id)) this.#upload(entry);
+    for (const entry of this.posts()) {
+      if (isUploading(entry) && !this.#uploading.has(entry.id)) this.#upload(entry);
+    }
     // It starts in a later microtask, so that `#sending` is set before it can end.
     return (this.#sending ??= Promise.resolve().then(() => this.#sendAll()));
   }

@@ -76,7 +76,9 @@ export class Uploads {
   /** @type {(key: string) => Promise<Blob | undefined>} */
   content = async (key) => this.all.get(key)?.content ?? database.get(PREFIX + key);
 
-  /** @param {string} key A running upload frees its space after its current piece, which might arrive later. */
+  /**
+   * @param {string} key A running upload frees its space after its current piece, which might arrive later.
+   */
   cancel(key) {
     const job = this.all.get(key);
     if (job?.isComplete) this.freeOnBoard(job.id);

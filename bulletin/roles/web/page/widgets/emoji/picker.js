@@ -12,13 +12,16 @@ const say = sentenceTable({
   none: 'No emoji has this name. Try another word.',
   notLoaded: 'The other emoji could not be loaded. Check your connection, or paste one.',
   smileys: 'Smileys', people: 'People', nature: 'Animals and nature', food: 'Food and drink',
-  places: 'Travel and places', activities: 'Activities', objects: 'Objects', symbols: 'Symbols', flags: 'Flags',
+  places: 'Travel and places', activities: 'Activities', objects: 'Objects', symbols: 'Symbols',
+  flags: 'Flags',
 }, {
-  title: 'Escolher um emoji', search: 'Buscar emoji', tone: 'Tom de pele', common: 'Comuns', found: 'Resultados',
+  title: 'Escolher um emoji', search: 'Buscar emoji', tone: 'Tom de pele', common: 'Comuns',
+  found: 'Resultados',
   none: 'Nenhum emoji tem esse nome. Tente outra palavra.',
   notLoaded: 'Não foi possível carregar os outros emojis. Verifique sua conexão ou cole um.',
   smileys: 'Carinhas', people: 'Pessoas', nature: 'Animais e natureza', food: 'Comidas e bebidas',
-  places: 'Viagens e lugares', activities: 'Atividades', objects: 'Objetos', symbols: 'Símbolos', flags: 'Bandeiras',
+  places: 'Viagens e lugares', activities: 'Atividades', objects: 'Objetos', symbols: 'Símbolos',
+  flags: 'Bandeiras',
 });
 
 export const COMMON = ['👍', '❤️', '😂', '🎉', '😮', '😢', '🙏', '✅'];
@@ -39,8 +42,14 @@ class Picker {
   #all = [];
   /** @type {typeof GROUPS[number]} */
   #group = GROUPS[0];
-  #field = element('input', { type: 'search', autocomplete: 'off', placeholder: say('search'), 'aria-label': say('search') });
-  #tone = element('select', { 'aria-label': say('tone') }, ...TONES.map((value) => element('option', { value }, `✋${value}`)));
+  #field = element('input', {
+    type: 'search',
+    autocomplete: 'off',
+    placeholder: say('search'),
+    'aria-label': say('search'),
+  });
+  #tone = element('select', { 'aria-label': say('tone') },
+    ...TONES.map((value) => element('option', { value }, `✋${value}`)));
   #grid = element('div', { className: 'grid' });
   #status = element('p', { className: 'muted', role: 'status' });
   #tabs = GROUPS.map((group) => {
@@ -48,7 +57,9 @@ class Picker {
       [this.#group, this.#field.value] = [group, ''];
       this.#show();
     };
-    return element('button', { type: 'button', className: 'plain', title: say(group[1]), 'aria-label': say(group[1]), onclick }, group[2]);
+    return element('button',
+      { type: 'button', className: 'plain', title: say(group[1]), 'aria-label': say(group[1]), onclick },
+      group[2]);
   });
   dialog = element('dialog', { className: 'emojis', 'aria-label': say('title') },
     // A phone's keyboard would cover the emoji.
@@ -79,16 +90,23 @@ class Picker {
     const typed = this.#field.value.trim();
     const [number, name] = this.#group;
     const focused = this.#buttons().findIndex((button) => button === document.activeElement);
-    const described = (/** @type {string} */ emoji) => this.#all.find((each) => each.emoji === emoji) ?? { emoji };
-    const exact = /^[^\p{L}\s]*[\u20e3\p{So}][^\p{L}\s]*$/u.test(typed) ? typed : EMOJI.get(typed.replace(/^:|:$/g, ''));
-    const found = typed ? [...new Set([...(exact ? [described(exact)] : []), ...findEmoji(this.#all, typed)])] : [];
+    const described = (/** @type {string} */ emoji) =>
+      this.#all.find((each) => each.emoji === emoji) ?? { emoji };
+    const exact = /^[^\p{L}\s]*[\u20e3\p{So}][^\p{L}\s]*$/u.test(typed)
+      ? typed
+      : EMOJI.get(typed.replace(/^:|:$/g, ''));
+    const found = typed
+      ? [...new Set([...(exact ? [described(exact)] : []), ...findEmoji(this.#all, typed)])]
+      : [];
     this.#grid.replaceChildren(...(typed ? this.#section('found', found.slice(0, RESULTS_MAX)) : [
       ...this.#section('common', number ? [] : COMMON.map(described)),
       ...this.#section(name, this.#all.filter(({ group }) => group === number)),
     ]));
     this.#grid.scrollTop = 0;
     this.#status.textContent = typed && !found.length ? say('none') : '';
-    this.#tabs.forEach((tab, index) => tab.setAttribute('aria-pressed', !typed && GROUPS[index] === this.#group));
+    this.#tabs.forEach((tab, index) =>
+      tab.setAttribute('aria-pressed', !typed && GROUPS[index] === this.#group),
+    );
     this.#buttons()[0]?.removeAttribute('tabindex'); // the arrows lead to the others
     this.#buttons()[focused]?.focus();
   }
@@ -104,7 +122,8 @@ class Picker {
         this.dialog.close();
         this.choose(toned);
       };
-      return element('button', { type: 'button', className: 'plain', tabIndex: -1, title: label, onclick }, toned);
+      return element('button', { type: 'button', className: 'plain', tabIndex: -1, title: label, onclick },
+        toned);
     });
     return items.length ? [element('h2', {}, say(title)), ...buttons] : [];
   }
@@ -119,7 +138,8 @@ class Picker {
     const buttons = this.#buttons();
     const index = buttons.findIndex((button) => button === event.target);
     const step = { ArrowLeft: -1, ArrowRight: 1, ArrowUp: -COLUMNS, ArrowDown: COLUMNS }[event.key];
-    if (index < 0 && event.key === 'Enter') this.loading.then(() => this.dialog.open && this.#buttons()[0]?.click());
+    if (index < 0 && event.key === 'Enter')
+      this.loading.then(() => this.dialog.open && this.#buttons()[0]?.click());
     else if (index < 0 && event.key === 'ArrowDown') buttons[0]?.focus();
     else if (index >= 0 && step) (buttons[Math.min(index + step, buttons.length - 1)] ?? this.#field).focus();
     else return;
@@ -138,6 +158,9 @@ export function chooseEmoji(anchor, choose) {
   dialog.onclose = () => dialog.remove();
   document.body.append(dialog);
   dialog.showModal();
-  dialog.style.setProperty('--top', `${top > dialog.offsetHeight ? top - dialog.offsetHeight - 4 : bottom + 4}px`);
+  dialog.style.setProperty(
+    '--top',
+    `${top > dialog.offsetHeight ? top - dialog.offsetHeight - 4 : bottom + 4}px`,
+  );
   dialog.style.left = `${Math.max(8, right - dialog.offsetWidth)}px`;
 }

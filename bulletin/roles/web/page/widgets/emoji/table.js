@@ -6,12 +6,14 @@ import { language } from '../../basics/sentences.js';
 import { fold } from '../../basics/text.js';
 
 const TIMEOUT_MS = 30_000;
-const OLDEST_DOUBTFUL_VERSION = 13; // of Unicode's emoji; the fonts of supported browsers have the earlier ones
+// A version of Unicode's emoji; the fonts of supported browsers have the earlier ones
+const OLDEST_DOUBTFUL_VERSION = 13;
 
 /**
  * @typedef {[emoji: string, group: number, version: number, english: string, portuguese: string,
  *   keywords: string, withLightestSkin: string]} Row
- * @typedef {{emoji: string, group: number, label: string, names: string, words: string, lightest: string}} Emoji
+ * @typedef {{emoji: string, group: number, label: string, names: string, words: string, lightest: string}}
+ *   Emoji
  */
 
 /** @type {Emoji[] | undefined} */
@@ -25,11 +27,15 @@ export async function loadEmoji() {
   if (table) return table;
   const request = fetch('widgets/emoji/table.json', { signal: timeout(TIMEOUT_MS) });
   /** @type {Row[] | undefined} */
-  const rows = await request.then((response) => (response.ok ? response.json() : undefined)).catch(console.warn);
+  const rows = await request
+    .then((response) => (response.ok ? response.json() : undefined))
+    .catch(console.warn);
   const context = document.createElement('canvas').getContext('2d');
   // A missing emoji is drawn as a box, or as its parts, with another width.
   const widthOf = (/** @type {string} */ text) => context?.measureText(text).width;
-  const drawable = rows?.filter(([emoji, , version]) => version < OLDEST_DOUBTFUL_VERSION || widthOf(emoji) === widthOf('😀'));
+  const drawable = rows?.filter(
+    ([emoji, , version]) => version < OLDEST_DOUBTFUL_VERSION || widthOf(emoji) === widthOf('😀'),
+  );
   table = drawable?.map(([emoji, group, , english, portuguese, keywords, lightest]) => ({
     emoji,
     group,
@@ -49,6 +55,9 @@ export async function loadEmoji() {
 export function findEmoji(all, typed) {
   const text = asWords(typed);
   const wanted = text.match(/ \S+/g) ?? [];
-  const rank = (/** @type {Emoji} */ { names }) => [`|${text} |`, `${text} `, text, ''].findIndex((each) => names.includes(each));
-  return all.filter(({ words }) => wanted.every((word) => words.includes(word))).sort((a, b) => rank(a) - rank(b));
+  const rank = (/** @type {Emoji} */ { names }) =>
+    [`|${text} |`, `${text} `, text, ''].findIndex((each) => names.includes(each));
+  return all
+    .filter(({ words }) => wanted.every((word) => words.includes(word)))
+    .sort((a, b) => rank(a) - rank(b));
 }

@@ -99,7 +99,8 @@ export class PeoplePicker {
   #take(text) {
     const entries = this.#finder.resolve(text);
     for (const { entry, users, isPartial } of entries) {
-      if (users.length !== 1) this.#problems.set(entry, users.length ? 'ambiguous' : isPartial ? 'partial' : 'unknown');
+      if (users.length !== 1)
+        this.#problems.set(entry, users.length ? 'ambiguous' : isPartial ? 'partial' : 'unknown');
       else if (!this.options.skips(users[0])) this.#chosen.add(users[0]);
     }
     this.input.value = '';
