@@ -201,6 +201,7 @@ class ChannelTests(BrowserCase):
         field.send_keys('exam from:"joão pedro"', Keys.ENTER)
         wait_for_texts(reader, "#found .excerpt", ["Is the exam on Friday?"])
         reader.find("#found button").click()
+        reader.find("#search header button").click()
 
     def check_sheet_on_a_phone(self):
         """Neither a long press nor a tap on a reaction adds one. Both show who reacted."""

@@ -458,8 +458,7 @@ class WalkthroughTests(BrowserCase):
         """A user who is muted on the whole board is told when the mute ends."""
         self.run_admin("users", bia.find("#me bdi").text, "mute", "2h")
         bia.find("#channels a").click()
-        bia.send_posts("Posso?")
-        bia.wait_until(lambda: re.search(r"\d:\d\d", bia.find("#notice.problem").text), "a time")
+        bia.wait_until(lambda: re.search(r"\d:\d\d", bia.find("#mute-notice").text), "a time")
 
     def check_accounts_policy(self, bia):
         """A new user is asked to choose a password, and an existing user to enter theirs."""

@@ -161,6 +161,8 @@ class DailyUseTests(BrowserCase):
             marta.confirm()
             marta.wait_until_gone("#settings, #question")
             self.assertEqual(bool(self.settings()["privado"]), is_private)
+        self.write("sam", "publish", channel="duvidas", message="Which room?")
+        self.write("hp", "publish", channel="duvidas", message="Room 12", reply=3)
         marta.find("[href='#duvidas']").click()
         marta.find("#threads-replies .dot").click()
         marta.find("#threads .news")
@@ -177,11 +179,11 @@ class DailyUseTests(BrowserCase):
         marta.find(".poll")
         for number in range(15):
             self.write("sam", "publish", channel="duvidas", message=f"Question {number}")
-        marta.wait_until(lambda: marta.find(badge).text == "15", "15 unread questions")
+        marta.wait_until(lambda: marta.find(badge).text == "16", "15 questions and a mention")
         marta.find(badge).click()
-        marta.wait_until(lambda: len(marta.find_all("#threads .previews a")) == 16, "the list")
+        marta.wait_until(lambda: len(marta.find_all("#threads .previews a")) == 17, "the list")
         self.check_screen(marta, "questions")
-        self.assertEqual(marta.find(badge).text, "15")
+        self.assertEqual(marta.find(badge).text, "16")
         marta.run("arguments[0].scrollIntoView()", marta.find_all("#threads .previews a")[-1])
         marta.wait_until_gone(badge)
 

@@ -184,6 +184,9 @@ class ThreadTests(BrowserCase):
             teacher.wait_until_gone(f"{card(10)} .news")
 
     def save_positions_in_threads_only(self):
+        self.teacher.find("#chain-back").click()
+        self.teacher.find("#threads-replies .dot").click()
+        self.teacher.wait_until_gone("#channels [href='#duvidas'] .count")
         self.teacher.run("halfAMinutePasses()")
         expected = {"duvidas 0": 19, "duvidas 10": 19}
         self.teacher.wait_until(

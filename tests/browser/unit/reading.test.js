@@ -203,10 +203,11 @@ test('the offline copy is read again after lost events, and an old post does not
   const { store: { recent }, open, wait } = setUp(t, 200);
   await open();
   recent.invalidate();
-  const done = refill(recent, { inTurn: (job) => job() });
+  const done = refill(recent);
+  t.mock.timers.tick(60_000);
   await wait();
   await done;
-  recent.keep('#geral', { items: [post(5)] });
+  await open(5);
   assert.equal(recent.find('#geral').items.at(-1).seq, 200);
 });
 

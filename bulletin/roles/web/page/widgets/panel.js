@@ -31,6 +31,7 @@ export function showBeside(dialog) {
   dialog.show();
   hasRoom.addEventListener('change', () => {
     if (!dialog.matches('.beside[open]')) return;
+    if (document.querySelector('dialog:modal')) return dialog.close(); // it must not cover a question
     dialog.open = false; // unlike `close`, this sends no event, so what was typed outlasts turning a tablet
     showBeside(dialog);
   }, { once: true });

@@ -34,6 +34,7 @@ export class Conversation {
     this.reading = new Reading(this);
     this.isCopy = false; // the posts are from the offline copy
     this.isOutdated = false; // they lack events, and must not go into that copy
+    this.isAtLink = false; // they were loaded for a link to one of them
     this.archived = false;
     this.behind = false;
     this.guessedStart = undefined; // the read position at which it was opened before the board had told its own
@@ -135,6 +136,7 @@ export class Conversation {
         this.#open(earlier, readTo).catch(ignoreRefusal);
         return;
       }
+      this.isAtLink = Boolean(number);
       if ('since' in range) this.posts.since(page);
       else if ('before' in range) this.posts.before(page);
       else this.posts.newest(page);
@@ -374,7 +376,8 @@ export class Conversation {
     const { user: me, people } = board;
     this.counts?.update();
     const isCurrent = this.open && board.isLoaded && board.exists(name) && !this.loading && !this.isOutdated;
-    if (isCurrent && this.posts.items.length) {
+    const isAside = this.isAtLink && !this.posts.atEnd; // an old post must not replace the recent ones
+    if (isCurrent && !isAside && this.posts.items.length) {
       board.recent.keep(placeKey(name, this.chain?.first), this.posts);
     }
     const context = {

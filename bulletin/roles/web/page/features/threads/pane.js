@@ -4,6 +4,7 @@
 import { address, postAddress } from '../../basics/address.js';
 import { arrange, element, find, icon } from '../../basics/dom.js';
 import { LIST } from '../../model/places.js';
+import { without } from '../../model/ranges.js';
 import { ThreadList } from '../../state/thread-list.js';
 import { ScrollAnchor } from '../../widgets/anchor.js';
 import { itemForKey } from '../../widgets/arrows.js';
@@ -18,6 +19,7 @@ const LABELS = /** @type {const} */ ({ all: 'all', open: 'onlyOpen', replies: 'b
 const PLUS = 'M10 4v12M4 10h12';
 
 /** @typedef {{id: string, to: string, text: string, time: number, reply?: number, files?: Attachment[]}} Entry An entry of the outbox. */
+/** @typedef {import('../../model/ranges.js').Ranges} Ranges */
 
 export class ThreadPane {
   /** @type {ThreadList | null} */
@@ -28,8 +30,10 @@ export class ThreadPane {
   #listedBefore;
   /** The channel's last post when the top of the list was last in view. */
   #listedTo = 0;
-  /** @type {Map<number, {post: Post, wasInView: boolean}>} The unread first posts of this visit. */
-  #newRoots = new Map();
+  /** @type {Ranges} The unread posts that begin no listed thread. */
+  #newReplies = [];
+  /** @type {Map<number, number>} The first and last posts of the ranges that were seen during this visit. */
+  #seen = new Map();
   /** @type {number | undefined} The root of the open thread. */
   #current;
   /** Shows that the channel had unread replies, which may be in threads far down the list. */
@@ -80,7 +84,8 @@ export class ThreadPane {
     this.#listedBefore = this.#current = undefined;
     this.#dot.hidden = true;
     this.#listedTo = 0;
-    this.#newRoots.clear();
+    this.#newReplies = [];
+    this.#seen.clear();
     this.#replaceList(channel, 'all');
   }
 
@@ -194,7 +199,7 @@ export class ThreadPane {
 
   /**
    * Marks the list as read up to the channel's last post, replies included. For those whom new threads
-   * notify, that waits until each new thread was in view, and the new replies were read or listed.
+   * notify, it stops before a thread that was not in view, or a reply that was neither read nor listed.
    */
   #see() {
     const { list, board: { unread, channels } } = this;
@@ -202,33 +207,25 @@ export class ThreadPane {
     if (isCovered() || getComputedStyle(this.#section).visibility === 'hidden') return;
     const name = `#${list.channel}`;
     const isProminent = unread.isProminent(name);
-    if (list.view !== 'replies') {
-      const mentions = unread.mentions(name);
-      const roots = list.threads
-        .map(({ post }) => post)
-        .filter((post) => unread.has(post) && !mentions.has(post.seq));
-      const hasReplies = unread.count(name) - mentions.size > roots.length;
-      if (hasReplies || isProminent) this.#dot.hidden = !hasReplies;
-      if (isProminent) this.#noteInView(roots, list.hasOlder);
+    const others = unread.posts.get(name)?.others ?? [];
+    if (list.view === 'replies') for (const [first, last] of this.#newReplies) this.#seen.set(first, last);
+    else {
+      const posts = list.threads.map(({ post }) => post);
+      const roots = posts.filter((post) => unread.has(post)).map(({ seq }) => seq);
+      const loaded = without(others, 0, list.hasOlder ? posts.at(-1)?.seq : 0);
+      this.#newReplies = roots.reduce((rest, seq) => without(rest, seq), loaded);
+      if (this.#newReplies.length || isProminent) this.#dot.hidden = !this.#newReplies.length;
+      for (const seq of roots) if (isProminent && this.#isReached(seq)) this.#seen.set(seq, seq);
       if (this.#scroller.scrollTop <= TOP) this.#listedTo = channels.get(list.channel) ?? 0;
     }
-    const hasUnseen = [...this.#newRoots.values()].some(
-      ({ post, wasInView }) => !wasInView && unread.has(post),
-    );
-    if (!isProminent || (!hasUnseen && this.#dot.hidden)) unread.see(name, this.#listedTo, LIST);
+    const [unseen] = isProminent ? [...this.#seen].reduce((rest, seen) => without(rest, ...seen), others) : [];
+    unread.see(name, Math.min(this.#listedTo, (unseen?.[0] ?? Infinity) - 1), LIST);
   }
 
-  /**
-   * @param {Post[]} roots
-   * @param {boolean} hasOlder If so, the last card stands for the unread threads that may follow it.
-   */
-  #noteInView(roots, hasOlder) {
-    const { bottom } = this.#scroller.getBoundingClientRect();
-    for (const post of roots.filter(({ seq }) => !this.#newRoots.get(seq)?.wasInView)) {
-      const card = this.#items.querySelector(`[data-key='thread ${post.seq}']`);
-      const wasInView = card?.getBoundingClientRect().top < bottom && !(hasOlder && !card.nextSibling);
-      this.#newRoots.set(post.seq, { post, wasInView });
-    }
+  /** @param {number} root Whether the list is scrolled as far as this thread. */
+  #isReached(root) {
+    const card = this.#items.querySelector(`[data-key='thread ${root}']`);
+    return card?.getBoundingClientRect().top < this.#scroller.getBoundingClientRect().bottom;
   }
 
   /** @returns {HTMLAnchorElement[]} */

@@ -63,14 +63,14 @@ export class OfflineCopy {
   async restore() {
     const copy = await this.#stored;
     if (!copy || this.store.ready) return;
-    this.store.recent.places = new Map(copy.places);
+    this.store.recent.places = structuredClone(copy.places); // the load empties these, before `#adopt`
     this.store.recent.trim();
     this.store.restore(copy.state);
   }
 
   async #update() {
     if (!this.#maySave) await this.follower.inTurn(() => this.#adopt());
-    await refill(this.store.recent, this.follower);
+    await refill(this.store.recent);
     this.saveSoon();
   }
 

@@ -25,9 +25,6 @@ export class RecentPosts {
 
   /** @type {(key: string, excerpt: Excerpt) => void} */
   keep = (key, { items, atStart, atEnd }) => {
-    const [newer, last] = [this.places.get(key)?.items[0], items.at(-1)];
-    // A link to an old post must not replace the recent ones.
-    if (newer && last && place(last) < place(newer) && parsePlace(key).root !== LIST) return;
     this.places.delete(key);
     const kept = items.slice(-POSTS_MAX);
     this.places.set(key, {

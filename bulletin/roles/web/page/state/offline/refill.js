@@ -7,7 +7,7 @@ import { LIST, parsePlace } from '../../model/places.js';
 
 const PLACES_MAX = 10;
 const POSTS = 30;
-const PAUSE_SECONDS = 3; // after a restart of the board, every page does this
+const PAUSE_SECONDS = 8; // after a restart of the board, every page does this
 
 /** @type {(key: string) => Promise<import('./recent-posts.js').Excerpt>} */
 const readNewest = async (key) => {
@@ -25,15 +25,17 @@ const readNewest = async (key) => {
 
 /**
  * @param {import('./recent-posts.js').RecentPosts} recent
- * @param {Pick<import('../follower.js').Follower, 'inTurn'>} follower
  */
-export async function refill(recent, follower) {
+export async function refill(recent) {
   const empty = [...recent.places].filter(([key, { items }]) => !items.length && !parsePlace(key).root);
   for (const [key, excerpt] of empty.slice(-PLACES_MAX).reverse()) {
     await backOff(PAUSE_SECONDS, 0);
     if (recent.places.get(key) !== excerpt || excerpt.items.length) continue;
     try {
-      await follower.inTurn(async () => Object.assign(excerpt, await readNewest(key)));
+      const { items } = excerpt;
+      const newest = await readNewest(key);
+      // An edit or a deletion replaces `items`, and the reply may predate it.
+      if (excerpt.items === items) Object.assign(excerpt, newest);
     } catch (error) {
       if (error instanceof Unavailable) return; // the next load tries again
       if (!(error instanceof Refused)) throw error;
