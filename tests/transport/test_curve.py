@@ -115,6 +115,7 @@ class InternalPortTests(CurveTestCase):
         router.close()
         await self.until(lambda: not role.connected)
         self.router(endpoint, bounds=INTERNAL_BOUNDS)
+        await self.until(lambda: role.connected)  # before that, the old connection's queue may take it
         role.send(b"2")
         await self.until(lambda: len(role.answers) == 2)
         self.assertFalse(role.locked_out)

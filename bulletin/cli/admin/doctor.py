@@ -139,7 +139,8 @@ def _say_unchecked(admin: Admin, evidence: Evidence, unchecked: Sequence[Uncheck
     show.say(N_("Not covered: {what}."), what=what)
     if (age := evidence.probe.get("files_scan_age")) is not None:
         template = N_("{server} last looked for missing attachments {seconds} s ago.")
-        show.say(template, server=cluster.local_servers[0]["name"], seconds=round(age))
+        server = cluster.local_servers[0]["name"]
+        show.say(template, server=server, seconds=round(age))
     if cluster.clocks is not None:  # clocks that agree may all be wrong
         show.say(N_("The board's time is {time}."), time=format_time(cluster.clocks.time))
 

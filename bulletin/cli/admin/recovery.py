@@ -113,7 +113,10 @@ async def restore(
         _print_moved(admin, resumed[1])
     require_stopped(data)
     old = find_server_directories(data)
-    directory, name = _restore_target(data, old, name, into_pool=into_pool)
+    if name is not None and admin.options["data"] == data / name and not old:
+        directory = data / name  # no server is replaced, so the operator may choose any
+    else:
+        directory, name = _restore_target(data, old, name, into_pool=into_pool)
     if old and not yes:
         question = N_("Replace the board in {directory} with this backup? Its data is moved aside. [y/N]")
         await admin.confirm(question, directory=data)

@@ -197,6 +197,14 @@ class BackupCommandTests(TestCase):
             _, (result,) = await self.run_command("--data", data, "restore", option, self.file)
             self.assertEqual((result["name"], Path(result["directory"]).name), (name, name))
 
+    async def test_restore_into_any_server_of_an_emptied_machine(self):
+        await self.run_command("--data", self.data, "backup", self.file)
+        server = Path(self.mktemp()) / "server2"
+        server.mkdir(parents=True)
+        save_layout(server.parent, (3, 5555))
+        status, _ = await self.run_command("--data", server, "restore", "--name", "server2", self.file)
+        self.assertEqual((status, find_server_directories(server.parent)), (0, [server]))
+
     async def test_restore_warns_if_three_servers_do_not_fit(self):
         await self.run_command("--data", self.data, "backup", self.file)
         for free, warns in ((1000 * MIB, False), (200 * MIB, True)):
