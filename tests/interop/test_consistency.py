@@ -68,7 +68,9 @@ class ConsistencyTests(BoardTestCase):
     def test_new_leader_is_announced_to_subscribers(self):
         def all_reach_the_proxy():
             """A server becomes ready without the proxy, but announces its election only once."""
-            result = run("bulletin-admin", "--json", "--data", self.board.folder, "doctor")
+            result = run(
+                "bulletin-admin", "--json", "--data", self.board.folder, "doctor", "--expect-servers", "3"
+            )
             self.assertEqual(result.stderr, "")
             return all(json.loads(line)["about"] != "proxy" for line in result.stdout.splitlines())
 
