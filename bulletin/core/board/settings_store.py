@@ -2,6 +2,7 @@
 
 from collections import Counter, defaultdict
 from collections.abc import Callable, Iterable, Iterator, Mapping, Set as AbstractSet
+from itertools import filterfalse
 from typing import Any, Final, NamedTuple
 
 import attrs
@@ -431,6 +432,9 @@ class SettingsStore:
         """
         if post.deleted and self.is_erased(post.user):
             return attrs.evolve(post, user=ERASED_NAME, bulk_deleted=True)
+        if post.mentions and any(map(self.is_erased, post.mentions)):
+            # The text may have only a display name, where the user name is a phone number.
+            post = attrs.evolve(post, mentions=tuple(filterfalse(self.is_erased, post.mentions)))
         if self._bots_by_owner and not post.by_webhook and (owner := self.owner_of(post.user)):
             post = attrs.evolve(post, owner=owner)
         if post.deleted and range_of(self.bulk_deleted(post.stream), post.seq):

@@ -102,6 +102,14 @@ class PersonalDataTests(ImportCase, SetUpBoardTestCase):
         lists += [self.audited(), self.ask("login", user=NAME.lower(), conferir=True)]
         self.assertEqual([each for each in lists if NAME in str(each)], [])
 
+    def test_mention_by_display_name_does_not_reveal_the_erased_name(self):
+        self.change(self.ana, "apelido", "Zu", which=NAME)
+        self.say(self.bia, "oi @Zu e @ana")
+        self.assertEqual(self.page()[-1]["mencoes"], [NAME, "ana"])
+        self.erase()
+        self.assertEqual(self.page()[-1]["mencoes"], ["ana"])
+        self.assertNotIn(NAME, str([self.done("mentions", **self.ana), self.done("search", text="oi")]))
+
     def test_name_stays_reserved_even_for_the_operator(self):
         self.erase()
         for fields in ({}, {"password": "nova"}):
