@@ -27,6 +27,7 @@ PLACEHOLDER: Final = N_("NEW-NAME")
 REDACTED: Final = "[…]"
 
 _FILE_BYTES_MAX: Final = 4 * MIB
+_AMBIGUOUS: Final = N_("{old} in the file of names fits several people. Write one of these instead: {names}")
 
 _PHONE_NUMBER: Final = re.compile(r"(?<!\w)\+?(?:[\s().\u2010-\u2015-]*\d){8,15}")
 
@@ -170,10 +171,7 @@ class Renames:
         for old, new in self._pairs:
             found = people.called(old)
             if len(found) > 1:
-                template = N_(
-                    "{old} in the file of names fits several people. Write one of these instead: {names}"
-                )
-                raise UserError(template, old=old, names=", ".join(map(people.spelling, found[:10])))
+                raise UserError(_AMBIGUOUS, old=old, names=", ".join(map(people.spelling, found[:10])))
             if found:
                 lines[found[0]].append((old, new))
         return {person.key: self._new_name(person.name, own) for person, own in lines.items()}
@@ -246,8 +244,9 @@ class Namer:
         self.mentioned_numbers: Final[dict[str, None]] = {}
         """The phone numbers that stay in mentions."""
         self._assigned: dict[str, str | None] = {}
-        self._exact: Final = set(accounts)
-        self._accounts: Final[dict[str, str]] = {name.casefold(): name for name in sorted(self._exact)}
+        self._accounts: Final[dict[str, list[str]]] = {}
+        for name in sorted(accounts):
+            self._accounts.setdefault(name.casefold(), []).append(name)
         renames.check(self._accounts.keys())
         self._only_channel: Final = only_channel
         self._channels: Final[dict[str, str | None]] = {}
@@ -289,10 +288,19 @@ class Namer:
                     _allowed_form(without_tilde(person.name), suits_person), self._not_for_users
                 )
             elif name != SKIP:
-                name = name if name in self._exact else self._accounts.setdefault(name.casefold(), name)
+                name = self._account(name)
                 self.mapped.add(name)
             self._users[person.key] = name
         return self._users[person.key]
+
+    def _account(self, name: str) -> str:
+        """Return the account that the right side of a line means. It may be new."""
+        spellings = self._accounts.setdefault(name.casefold(), [name])
+        if name in spellings:
+            return name
+        if len(spellings) > 1:
+            raise UserError(_AMBIGUOUS, old=name, names=", ".join(spellings[:10]))
+        return spellings[0]
 
     def _unique(self, name: str, avoided: AbstractSet[str] = frozenset()) -> str:
         """Return a name, with a number if it looks like an earlier one, or if its `search_form` is to be avoided."""

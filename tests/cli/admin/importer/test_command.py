@@ -203,6 +203,12 @@ class NameTests(ImportCase):
         self.imports(self.chat("Gil", "gil"), "--channel", "outra", "--names", names)
         self.assertEqual(self.lines("outra"), ["b: oi", "a: oi"])
 
+    def test_right_side_that_fits_two_accounts_is_refused(self):
+        self.done("login", user="Bia")
+        self.assert_refused("Bia, bia", self.chat("Bê"), "--names", self.write("names.txt", "Bê = BIA"))
+        self.imports(self.chat("Bê"), "--names", self.write("names.txt", "Bê = Bia"))
+        self.assertEqual(self.lines(), ["Bia: oi"])
+
     def test_suggested_lines_neither_merge_nor_swap_people(self):
         self.done("set", user="bia", setting="apelido", value="Beatriz Melo")
         self.imports(self.chat("~ Gil", "Gil"), "--channel", "antiga")
