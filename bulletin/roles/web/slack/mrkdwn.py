@@ -48,7 +48,7 @@ Times, IPv6 addresses and ``a:b:c`` do not match.
 _LONG_QUOTE: Final = re.compile(r"^(?:&gt;){3} ?\n?(.+)", re.MULTILINE | re.DOTALL)
 """Matches ``>>>``, which quotes the rest of a message."""
 
-_STRIKETHROUGH: Final = re.compile(r"(?<!\S)~(?=\S)[^~\n]++(?<=\S)~(?![^\s.,;:!?)])")
+_STRIKETHROUGH: Final = re.compile(r"(?<![^\s*_(])~(?=\S)[^~\n]++(?<=\S)~(?![^\s*_.,;:!?)])")
 
 
 def from_mrkdwn(text: str) -> str:

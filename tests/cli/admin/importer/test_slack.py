@@ -205,6 +205,7 @@ class SlackTests(ImportCase):
             "<https://a.org|a.org> <http://www.a.org/b|www.a.org/b>": "a.org (https://a.org) www.a.org/b",
             "<http://evil.example|bank.example>": "bank.example (http://evil.example)",
             "<@USLACKBOT> <#C1|> <!subteam^S1|@profs> <!here|here>": "@Slackbot #turma @profs @here",
+            "*~a~* _~b~_ (~c~) (~5 min) (~9 min)": "*~~a~~* _~~b~~_ (~~c~~) (~5 min) (~9 min)",
             "ela:\n&gt;&gt;&gt; um\ndois": "ela:\n> um\n> dois",
         }
         bold = rich_text({"type": "link", "url": "http://a.py", "text": "a.py", "style": {"bold": True}})
