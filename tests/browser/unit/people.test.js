@@ -35,6 +35,22 @@ test('a name that is a list of other people does not take their place', () => {
   for (const list of ['Bia, Caio', 'Bia Souza;Caio Lima']) assert.ok(among.resolve(list)[0].users.includes('cl'), list);
 });
 
+test('a name as a list spells it does not take the place of its bearer', () => {
+  for (const name of ['1. Vitória Ramos', '- Vitória Ramos', 'VITORIA RAMOS']) {
+    const among = new PeopleFinder([{ name: 'vr', display_name: 'Vitória Ramos' }, { name }]);
+    assert.deepEqual(among.resolve(name)[0].users.sort(), [name, 'vr']);
+    assert.equal(among.complete(name)[0], name);
+  }
+});
+
+test('a name with other marks is only suggested', () => {
+  for (const [name, other] of [['Văn Hùng', 'Văn Hưng'], ['कमल', 'कोमल'], ['ハン', 'パン']]) {
+    const among = new PeopleFinder([{ name: 'x', display_name: name }]);
+    assert.deepEqual(among.resolve(`${name}\n${other}`).map(({ users }) => users), [['x'], []]);
+    assert.deepEqual(among.complete(other), ['x']);
+  }
+});
+
 const CLASS = {
   pa: 'Pedro Alves',
   beatriz: 'Beatriz Lima',
@@ -53,6 +69,7 @@ test('a row is one person, whatever its columns and their order', () => {
     'Alves, Pedro\nVieira, Beatriz',
     'Alves, Pedro\nSilva, Ana Maria',
     'Pedro Alves\nSilva, Ana Maria',
+    'Pedro Alves\nMarcos Vieira, Ana Maria',
     'Alves, Pedro; Vieira, Beatriz',
     'Pedro\tAlves\r\nBeatriz\tVieira\r\n',
     'Nome\tÚltimo nome\tTurno\nPedro\tAlves\tmanhã\nAna Maria\tSilva\ttarde',
@@ -67,6 +84,11 @@ test('a row is one person, whatever its columns and their order', () => {
     'Sobrenome\tNome\nAlves\tPedro\nVieira\tBeatriz',
     'Responsável\tAluno\nMarcos Vieira\tPedro Alves\nAna Maria\tZeca Reis',
     'Usuário\tTurno\npa\tmanhã\nzeca\ttarde',
+    'First name,Last name,Username\nPedro,Alves,pa\nBeatriz,Lima,mv',
+    '1.Pedro Alves\n2.Beatriz Vieira',
+    '01 – Pedro Alves\n02 – Beatriz Vieira',
+    'Nome\tResponsáveis\nPedro Alves\t"Rui ""Ruca"" Alves\r\nMarcos Vieira\nAna Maria"\nZeca Reis\t',
+    'Nome,Obs\nPedro Alves,"mãe; Ana Maria"\nZeca Reis,',
   ]) assert.deepEqual(chosen(list), ['pa', null], list);
 });
 
@@ -89,6 +111,9 @@ test('nobody is chosen by a part of a name, or from a row with two people', () =
     'Vieira, Beatriz, Turma B',
     'beatriz,vieira,manhã',
     'Silva, Ana Maria, Turma B',
+    'Silva Santos, Ana Maria',
+    'Professor:\tMarcos Vieira\nNº\tNome\n1\tZeca Reis',
+    '"Silva\nAna Maria"\nZeca Reis',
   ]) {
     assert.deepEqual(chosen(list).filter(Boolean), [], list);
   }
@@ -104,7 +129,7 @@ test('without a header, a full name before other words is only suggested', () =>
 
 test('a list may have several people in each line', () => {
   assert.deepEqual(chosen('pa, Beatriz Lima,\nMarcos Vieira'), ['pa', 'beatriz', 'mv']);
-  assert.deepEqual(chosen('Pedro Alves, Zeca Reis'), ['pa', null]);
+  assert.deepEqual(chosen('Pedro Alves, Zeca Reis, Ana Maria'), ['pa', null, 'am']);
 });
 
 test('suggestions ignore punctuation and decoration', () => {

@@ -10,8 +10,32 @@ const order = new Intl.Collator(undefined, { numeric: true });
 /** @param {string} name One that has only symbols keeps them. */
 const normal = (name) => wordsOf(name).join(' ') || fold(name).trim();
 
+/** @param {string} name */
+const wordsWithMarks = (name) =>
+  name
+    .normalize('NFKD')
+    .toLowerCase()
+    .replace(/\p{Cf}/gu, '')
+    .match(/[\p{L}\p{N}][\p{L}\p{N}\p{M}]*/gu) ?? [];
+
+/** @param {string} word The marks of other scripts stay: they are vowels, or change the consonant. */
+const unaccented = (word) => word.replace(/[\u0300-\u036f]/g, '');
+
+/**
+ * Returns whether two names with the same letters can be one. People omit accents, but Hùng is not Hưng.
+ * @param {string} one
+ * @param {string} other
+ */
+function marksAgree(one, other) {
+  const words = wordsWithMarks(other);
+  return wordsWithMarks(one).every((word, index) => {
+    const twin = words[index] ?? '';
+    return word === twin || unaccented(word) === twin || word === unaccented(twin);
+  });
+}
+
 export class PeopleFinder {
-  /** @type {Map<string, Set<string>>} The users with each name. */
+  /** @type {Map<string, {user: string, name: string}[]>} The names with each normal form. */
   #byName = new Map();
   /** @type {Map<string, Set<string>>} The users with each word in a name. */
   #byWord = new Map();
@@ -44,11 +68,12 @@ export class PeopleFinder {
         ],
       };
     }).sort((a, b) => order.compare(a.shown, b.shown));
-    /** @type {(table: Map<string, Set<string>>, key: string, user: string) => unknown} */
-    const add = (table, key, user) => table.set(key, (table.get(key) ?? new Set()).add(user));
-    for (const { user, names, words } of this.#people) {
-      for (const name of names) add(this.#byName, name, user);
-      for (const word of words) add(this.#byWord, word, user);
+    for (const { user, shown, words } of this.#people) {
+      for (const name of new Set([user, shown])) {
+        const key = normal(name);
+        this.#byName.set(key, [...(this.#byName.get(key) ?? []), { user, name }]);
+      }
+      for (const word of words) this.#byWord.set(word, (this.#byWord.get(word) ?? new Set()).add(user));
     }
   }
 
@@ -65,7 +90,9 @@ export class PeopleFinder {
         : names.some((name) => name.startsWith(text)),
     );
     const beginning = found.filter(({ names }) => names.some((name) => name.startsWith(text)));
-    return [...new Set([...this.#called(typed), ...[...beginning, ...found].map(({ user }) => user)])];
+    const exact = [typed.trim()].filter((name) => this.#users.has(name));
+    const partial = [...beginning, ...found].map(({ user }) => user);
+    return [...new Set([...exact, ...this.#called(typed), ...partial])];
   }
 
   /**
@@ -98,15 +125,26 @@ export class PeopleFinder {
       : users;
   }
 
-  /** @param {string} entry */
+  /**
+   * Returns the users with this whole name. An exact user name wins only if it is one word, since anybody
+   * can register a classmate's name as a list spells it: "1. VITORIA RAMOS".
+   * @param {string} entry
+   */
   #called(entry) {
-    const user = [entry.trim(), bare(entry)].find((name) => this.#users.has(name));
-    return user ? [user] : [...(this.#byName.get(normal(entry)) ?? this.#byName.get(normal(bare(entry))) ?? [])];
+    const readings = [entry.trim(), bare(entry)];
+    const handle = readings.find((name) => this.#users.has(name) && !/\s/.test(name));
+    if (handle) return [handle];
+    const found = readings.flatMap((reading) =>
+      (this.#byName.get(normal(reading)) ?? []).filter(({ name }) => marksAgree(name, reading)),
+    );
+    return [...new Set(found.map(({ user }) => user))];
   }
 
   /** @param {string[]} words */
   #withWords(words) {
-    const [first = [], ...others] = words.map((word) => this.#byWord.get(word) ?? new Set()).sort((a, b) => a.size - b.size);
+    const [first = [], ...others] = words
+      .map((word) => this.#byWord.get(word) ?? new Set())
+      .sort((a, b) => a.size - b.size);
     return [...first].filter((user) => others.every((users) => users.has(user)));
   }
 }

@@ -13,6 +13,7 @@ const SURNAME_HEADING =
   /^(?:surname|(?:last|middle|family) name|sobrenome|apell?ido|ultimo nome|nome d[eo] (?:familia|meio))s?\b/;
 const USER_HEADING = /user|usuario/;
 const NAME_CELLS_MAX = 3;
+const QUOTED_CELL = /(^\ufeff?|[,;\t\r\n])("(?:[^"]|"")*")(?=[,;\t\r\n]|$)/g;
 
 /**
  * @typedef {(name: string) => string[]} Lookup Returns the users who have this whole name.
@@ -26,7 +27,7 @@ export const bare = (entry) =>
   entry
     .replace(/\p{Cf}/gu, '')
     .trim()
-    .replace(/^(?:[-*•]|\d{1,4}(?:[.)]| -|(?= \p{L})))\s+/u, '')
+    .replace(/^(?:[-*•]\s+|\d{1,4}(?: ?[.)º–-]\s+|[.)-](?=\p{L}{3})| (?=\p{L})))/u, '')
     .replace(/^["'“]|["'”]$/g, '')
     .trim()
     .replace(/^@/, '');
@@ -49,7 +50,7 @@ const columnsWith = ({ cells }, heading) =>
  */
 function readRow(line, delimiters, called) {
   const pattern = new RegExp(
-    `(?:^|[${delimiters}])(?: *"([^"]*)" *(?=[${delimiters}]|$)|([^${delimiters}]*))`,
+    `(?:^|[${delimiters}])(?: *"((?:[^"]|"")*)" *(?=[${delimiters}]|$)|([^${delimiters}]*))`,
     'g',
   );
   const cells = [...` ${line.replace('\ufeff', '')}`.matchAll(pattern)].map(([, quoted, plain]) =>
@@ -98,8 +99,10 @@ function ofWholeRow({ names }, called) {
 function isList(rows, called) {
   if (rows.some((row) => row.names.length > 1 && ofWholeRow(row, called).length)) return false;
   const isGrid = rows.length > 1 && rows.every(({ cells }) => cells.length === rows[0].cells.length);
+  const mayHaveInvertedName = rows.length > 1 && rows.some((row) => row.cells.length === 2 && row.names[1]);
   if (
     isGrid ||
+    mayHaveInvertedName ||
     rows.some((row) => row.line.trim().includes('\t') || row.cells.filter(bare).length > row.names.length)
   ) {
     return false;
@@ -111,7 +114,7 @@ function isList(rows, called) {
 
 /**
  * Returns the entries of a list. An unknown one may be the rest of its neighbour's name: "Vieira, Beatriz,
- * Turma B".
+ * Turma B", or "Silva Santos, Ana Maria".
  * @param {string[]} names
  * @param {Lookup} called
  * @returns {Entry[]}
@@ -119,8 +122,9 @@ function isList(rows, called) {
 function listEntries(names, called) {
   const entries = names.map((name) => ({ entry: bare(name), users: together([name], called) }));
   return entries.map(({ entry, users }, index) => {
+    const mayBeHalf = names.length === 2 && !entry.includes(',');
     const mayBePart = [entries[index - 1], entries[index + 1]].some(
-      (other) => other && !other.users.length && [entry, other.entry].some(isOneWord),
+      (other) => other && !other.users.length && (mayBeHalf || [entry, other.entry].some(isOneWord)),
     );
     return { entry, users: mayBePart && users.length === 1 ? [] : users };
   });
@@ -140,20 +144,21 @@ function undecided({ names }, called) {
 }
 
 /**
- * Returns the users whom a row names under the header's only heading for a name, and under those for
- * surnames.
+ * Returns the users whom a row names under every heading for a name, together with those for surnames.
  * @param {Row} row
  * @param {Row} header
  * @param {Lookup} called
  */
 function underHeading(row, header, called) {
-  const [column, ...rivals] = columnsWith(header, HEADING);
-  if (rivals.length) return [];
-  const cells = [column, ...columnsWith(header, SURNAME_HEADING)].map((index) => row.cells[index] ?? '');
-  // The surname may be under a heading that isn't known here.
-  const mayBeFirstName =
-    row.names.length > 1 && isOneWord(cells.join(' ')) && !columnsWith(header, USER_HEADING).includes(column);
-  return mayBeFirstName ? [] : together(cells, called);
+  const userColumns = columnsWith(header, USER_HEADING);
+  const [users, ...rivals] = columnsWith(header, HEADING).map((column) => {
+    if (userColumns.includes(column)) return together([row.cells[column] ?? ''], called);
+    const cells = [column, ...columnsWith(header, SURNAME_HEADING)].map((index) => row.cells[index] ?? '');
+    // The surname may be under a heading that isn't known here.
+    const mayBeFirstName = row.names.length > 1 && isOneWord(cells.join(' '));
+    return mayBeFirstName ? [] : together(cells, called);
+  });
+  return users.filter((user) => rivals.every((others) => others.includes(user)));
 }
 
 /**
@@ -163,8 +168,10 @@ function underHeading(row, header, called) {
  * @returns {Entry[]}
  */
 export function readList(text, called) {
-  const delimiters = /[;\t]/.test(text) ? ';\t' : ','; // beside those, a comma is part of a name
+  // Beside these, a comma is part of a name.
+  const delimiters = /[;\t]/.test(text.replace(QUOTED_CELL, '$1')) ? ';\t' : ',';
   const all = text
+    .replace(QUOTED_CELL, (_, before, cell) => before + cell.replace(/[\r\n]/g, ' '))
     .split(/[\r\n]/)
     .map((line) => readRow(line, delimiters, called))
     .filter(({ names }) => names.length);
@@ -176,12 +183,14 @@ export function readList(text, called) {
       ? first
       : null;
   const rows = all.filter((row) => row !== header);
+  const titles = new Set(header ? all.slice(0, all.indexOf(header)) : []);
   if (!header && isList(rows, called)) return listEntries(rows.flatMap(({ names }) => names), called);
   const nameColumns = new Set(
     rows.flatMap(({ cells, names }) => (names.length > 1 ? names.map((name) => cells.indexOf(name)) : [])),
   );
   /** @param {Row} row */
   const usersOf = (row) => {
+    if (titles.has(row)) return []; // It may name the teacher.
     // A row is longer than the header if its name has a comma.
     if (header && !row.cells.slice(header.cells.length).some(bare)) return underHeading(row, header, called);
     // Where the student's cell is empty, only the guardian's is left.
@@ -191,7 +200,9 @@ export function readList(text, called) {
   };
   return rows.map((row) => {
     const users = usersOf(row);
-    const mayBeginWithName = !header || columnsWith(header, HEADING).some((column) => row.cells[column] === row.names[0]);
-    return users.length || !mayBeginWithName ? { entry: row.names.map(bare).join(', '), users } : undecided(row, called);
+    const mayBeginWithName =
+      !header || columnsWith(header, HEADING).some((column) => row.cells[column] === row.names[0]);
+    if (!users.length && mayBeginWithName) return undecided(row, called);
+    return { entry: row.names.map(bare).join(', '), users };
   });
 }
