@@ -101,6 +101,20 @@ class SearchTestsMixin:
         self.write(self.core.edit("geral", 2, "mate"))
         self.assertEqual((self.search_texts("chá"), self.search_texts("mate")), ([], ["mate"]))
 
+    def test_long_list_of_open_threads_follows_each_change(self):
+        def listed(before=None):
+            selection = ThreadRoots(self.core.board.streams.by_name["geral"].number, 0, before, resolved)
+            return [post.seq for post in self.disk.search("", selection=selection).posts]
+
+        self.write(*(self.core.post("geral", "pergunta") for _ in range(260)))
+        resolved = {str(seq) for seq in range(2, 261)} - {"255", "256", "257"}
+        self.assertEqual(listed(), [257, 256, 255, 1])
+        resolved ^= {"100", "255"}
+        self.write(self.core.edit("geral", 256, ""), self.core.post("geral", "outra"))
+        self.assertEqual((listed(), listed(before=100)), ([261, 257, 100, 1], [1]))
+        self.write(self.core.remove("geral", 100))
+        self.assertEqual(listed(), [261, 257])
+
     def test_attachments_match_by_name_but_not_by_url(self):
         file = "ab" * 16
         text = f"vejam\nplano.pdf https://mural.example/api/file/{file}/plano.pdf"

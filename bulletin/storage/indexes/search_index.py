@@ -8,7 +8,7 @@ import contextlib
 import json
 import os
 import unicodedata
-from collections.abc import Callable, Iterable, Iterator, Mapping
+from collections.abc import Callable, Container, Iterable, Iterator, Mapping
 from itertools import islice
 from pathlib import Path
 from typing import Any, Concatenate, Final, NamedTuple, ParamSpec, Self, TypeVar
@@ -19,6 +19,7 @@ from bulletin.core.store.records import SEQ_BITS, post_key
 from bulletin.storage.disk.filesystem import Files
 from bulletin.storage.disk.server_directory import JOURNAL_SUFFIXES
 from bulletin.storage.indexes import recipient_index, thread_index
+from bulletin.storage.indexes.root_cache import RootCache
 from bulletin.storage.sql.database import close_on_failure
 from bulletin.storage.sql.tables import transaction
 
@@ -90,6 +91,7 @@ class SearchIndex:
 
     def __init__(self, connection: apsw.Connection) -> None:
         self._connection = connection
+        self._roots: Final = RootCache()
         self.has_deleted_words = True
         """Whether a post was replaced or removed since the last purge began. Unknown after a restart."""
 
@@ -145,6 +147,7 @@ class SearchIndex:
         # FTS5 writes a separate segment for each row that is out of order, and a reply needs its parent's root.
         ordered = sorted(entries, key=lambda entry: entry.clock)
         connection = self._connection
+        self._roots.invalidate(entry.key for entry in ordered)
         with _translate_errors(), transaction(connection):
             self.has_deleted_words = self.has_deleted_words or self._has_any(entry.key for entry in ordered)
             connection.executemany(
@@ -255,6 +258,14 @@ class SearchIndex:
             with contextlib.closing(rows):
                 readable = ((clock, key) for clock, key in rows if (key or 0) >> SEQ_BITS not in hidden)
                 return list(islice(readable, limit))
+
+    def open_roots(self, after: int, before: int, resolved: Container[str]) -> Iterator[int]:
+        """Yield the keys in a range of the open threads' first posts, newest first.
+
+        :raises IndexUnusable: the index is damaged.
+        """
+        with _translate_errors():
+            yield from self._roots.open_roots(self._connection, after, before, resolved)
 
     def query(
         self, run: Callable[Concatenate[apsw.Connection, P], T], /, *args: P.args, **kwargs: P.kwargs

@@ -59,7 +59,6 @@ from bulletin.storage.sql.legacy_mentions import LegacyMentions
 from bulletin.storage.sql.tables import read_posts, read_searchable_text, read_stream, transaction
 from bulletin.storage.sql.uncounted import own_or_deleted
 
-_ROOTS_PER_READ_MAX: Final = 2000
 _LINK: Final = re.compile(r"https?://\S|\bwww\.\w", re.IGNORECASE)
 
 
@@ -206,20 +205,24 @@ def _threads(
     """Yield the selected threads. One whose first post is deleted is not open, and is listed only while it has replies."""
     after = post_key(selection.stream, selection.since)
     before = _bound(selection.stream, selection.before)
+    roots: Iterable[int]
     if selection.by_last_reply:
-        for root, post in read_posts(
-            tables, index.query(thread_index.roots_by_last_reply, after, before, batch)
-        ):
-            yield post, index.query(thread_index.summarize, root)
-        return
-    resolved = selection.resolved or ()
-    while roots := index.query(thread_index.roots, after, before, selection.resolved is None, batch):
-        batch = min(2 * batch, _ROOTS_PER_READ_MAX)
-        for root in [root for root in roots if str(root & SEQ_MAX) not in resolved]:
-            replies = index.query(thread_index.summarize, root)
-            for _, post in read_posts(tables, [root]):
-                if not post.deleted or (replies.count and selection.resolved is None):
-                    yield post, replies
+        roots = index.query(thread_index.roots_by_last_reply, after, before, batch)
+    elif selection.resolved is not None:
+        roots = index.open_roots(after, before, selection.resolved)
+    else:
+        roots = _all_roots(index, after, before, batch)
+    keeps_deleted = selection.by_last_reply or selection.resolved is None
+    for root in roots:
+        replies = index.query(thread_index.summarize, root)
+        for _, post in read_posts(tables, [root]):
+            if not post.deleted or (replies.count and keeps_deleted):
+                yield post, replies
+
+
+def _all_roots(index: SearchIndex, after: int, before: int, batch: int) -> Iterator[int]:
+    while roots := index.query(thread_index.roots, after, before, batch):
+        yield from roots
         before = roots[-1]
 
 

@@ -92,16 +92,16 @@ def thread_sizes(
     return list(rows)
 
 
-def roots(connection: apsw.Connection, after: int, before: int, with_deleted: bool, limit: int) -> list[int]:
+def roots(connection: apsw.Connection, after: int, before: int, limit: int) -> list[int]:
     """Return the keys in a range of the newest posts that are no replies; deleted ones only with replies."""
     # One row with all keys: a row for each would take the GIL as often.
     statement = """SELECT json_group_array(key) FROM (
         SELECT key FROM clocks INDEXED BY undeleted WHERE key > ?1 AND key < ?2 AND NOT deleted
             AND is_reply = 0
         UNION SELECT root FROM replies INDEXED BY undeleted_replies
-            WHERE ?3 AND root > ?1 AND root < ?2 AND NOT deleted
-        ORDER BY 1 DESC LIMIT ?4)"""
-    keys: Any = connection.execute(statement, (after, before, with_deleted, limit)).get
+            WHERE root > ?1 AND root < ?2 AND NOT deleted
+        ORDER BY 1 DESC LIMIT ?3)"""
+    keys: Any = connection.execute(statement, (after, before, limit)).get
     return sorted(json.loads(keys), reverse=True)
 
 

@@ -1,0 +1,49 @@
+"""Caches which posts begin a thread, because listing the open threads has to pass all resolved ones."""
+
+from collections.abc import Container, Iterable, Iterator
+from itertools import filterfalse
+from typing import Any, Final
+
+import apsw
+
+from bulletin.core.store.records import SEQ_MAX
+
+_BLOCK_BITS: Final = 8
+_BLOCKS_MAX: Final = 1000
+
+
+class RootCache:
+    """Holds the ``seq`` of the undeleted roots in each block of consecutive keys, newest first."""
+
+    def __init__(self) -> None:
+        self._blocks: Final[dict[int, list[str]]] = {}
+
+    def invalidate(self, keys: Iterable[int]) -> None:
+        if self._blocks:
+            for key in keys:
+                self._blocks.pop(key >> _BLOCK_BITS, None)
+
+    def open_roots(
+        self, connection: apsw.Connection, after: int, before: int, resolved: Container[str]
+    ) -> Iterator[int]:
+        """Yield the keys of the undeleted, unresolved roots in a range of one channel, newest first."""
+        statement = """SELECT max(key) FROM clocks INDEXED BY undeleted
+            WHERE is_reply = 0 AND NOT deleted AND key > ? AND key < ?"""
+        while newest := connection.execute(statement, (after, before)).get:
+            block = newest >> _BLOCK_BITS
+            for seq in filterfalse(resolved.__contains__, self._roots(connection, block)):
+                if after < (key := newest & ~SEQ_MAX | int(seq)) < before:
+                    yield key
+            before = block << _BLOCK_BITS
+
+    def _roots(self, connection: apsw.Connection, block: int) -> list[str]:
+        if block not in self._blocks:
+            if len(self._blocks) >= _BLOCKS_MAX:
+                # The newest: with the oldest, a scan of a larger channel would miss every block.
+                self._blocks.popitem()
+            statement = """SELECT group_concat(key & ?, ',' ORDER BY key DESC) FROM clocks
+                INDEXED BY undeleted WHERE is_reply = 0 AND NOT deleted AND key >= ? AND key < ?"""
+            bounds = block << _BLOCK_BITS, (block + 1) << _BLOCK_BITS
+            seqs: Any = connection.execute(statement, (SEQ_MAX, *bounds)).get
+            self._blocks[block] = seqs.split(",")
+        return self._blocks[block]
