@@ -15,7 +15,7 @@ from bulletin.core.client.caller import FinishedCall, Unreachable
 from bulletin.core.clocks import Instant
 from bulletin.core.errors import N_, Code, Refusal
 from bulletin.core.wire.operations import ReadLevel
-from bulletin.core.wire.requests import ShowSettings
+from bulletin.core.wire.setting_requests import ShowSettings
 from bulletin.i18n import Language
 
 

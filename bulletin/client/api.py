@@ -51,7 +51,7 @@ from bulletin.core.client.streams import Stream
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.formatting.captions import split_attachment_lines
 from bulletin.core.limits import CHANNELS_MAX, NAME_BYTES_MAX, PAGE_POSTS_DEFAULT, USERS_MAX
-from bulletin.core.wire import replies, requests
+from bulletin.core.wire import file_requests, replies, requests, setting_requests, webhook_requests
 from bulletin.core.wire.english import english_settings, wire_setting
 from bulletin.core.wire.operations import Query, ReadLevel, Write
 from bulletin.core.wire.poll_requests import CreatePoll
@@ -288,7 +288,7 @@ class Board(BotOperations):
 
         The protocol reference lists the settings.
         """
-        request = requests.ShowSettings(ReadLevel.LINEARIZABLE, self.user, channel)
+        request = setting_requests.ShowSettings(ReadLevel.LINEARIZABLE, self.user, channel)
         return english_settings((await self.ask(request, replies.SettingsShown)).settings)
 
     async def set(self, setting: str, value: Value, *, channel: str = "", which: str = "") -> None:
@@ -297,7 +297,7 @@ class Board(BotOperations):
         :param which: for a per-user setting, the user that it applies to.
         """
         setting, value = wire_setting(setting, value)
-        await self.ask(requests.SetSetting(self.user, setting, channel, which, value), replies.Noted)
+        await self.ask(setting_requests.SetSetting(self.user, setting, channel, which, value), replies.Noted)
 
     # Webhooks
 
@@ -309,19 +309,19 @@ class Board(BotOperations):
         page = (await self.settings()).get(PAGE_URL) or ""
         key = replies.TOKEN_PREFIX + token_urlsafe(24)
         created = await self.ask(
-            requests.CreateWebhook(self.user, channel, name, key), replies.WebhookCreated
+            webhook_requests.CreateWebhook(self.user, channel, name, key), replies.WebhookCreated
         )
         path = "/".join(quote(part, safe="") for part in (self.spelled(channel), name, key))
         return NewWebhook(created.id, f"{page.rstrip('/')}/hooks/{path}")
 
     async def webhooks(self, channel: str) -> tuple[replies.Webhook, ...]:
         """Return the webhooks of a channel, oldest first."""
-        request = requests.ListWebhooks(ReadLevel.LINEARIZABLE, self.user, channel)
+        request = webhook_requests.ListWebhooks(ReadLevel.LINEARIZABLE, self.user, channel)
         return (await self.ask(request, replies.WebhookList)).webhooks
 
     async def revoke_webhook(self, channel: str, webhook: str) -> None:
         """Revoke a webhook by its id."""
-        await self.ask(requests.RevokeWebhook(self.user, channel, webhook), replies.Noted)
+        await self.ask(webhook_requests.RevokeWebhook(self.user, channel, webhook), replies.Noted)
 
     # Posts
 
@@ -411,21 +411,21 @@ class Board(BotOperations):
 
     async def _upload_all(
         self, post_id: str, paths: Sequence[str | Path], progress: Callable[[str, int, int], object]
-    ) -> tuple[requests.Attachment, ...]:
+    ) -> tuple[file_requests.Attachment, ...]:
         """Upload the attachments of a post.
 
         A cancellation or a permanent failure frees the uploaded data. An outage keeps it, so that a retry can
         resume the upload.
         """
-        started: dict[int, requests.Attachment] = {}
+        started: dict[int, file_requests.Attachment] = {}
         ask = partial(self.link.ask, expected=replies.PieceStored)
         try:
             for number, path in enumerate(map(Path, paths)):
-                media_type = guess_media_type(path.name) or requests.UNKNOWN_TYPE
+                media_type = guess_media_type(path.name) or file_requests.UNKNOWN_TYPE
                 ids = _upload_ids(f"{self.user} {post_id} {number}")
                 for file_id in ids:
                     with path.open("rb") as source:
-                        started[number] = requests.Attachment(file_id, path.name, media_type)
+                        started[number] = file_requests.Attachment(file_id, path.name, media_type)
                         size = os.fstat(source.fileno()).st_size
                         try:
                             await upload(

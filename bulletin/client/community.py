@@ -26,7 +26,7 @@ from bulletin.core.wire import (
 from bulletin.core.wire.english import english_settings, wire_value
 from bulletin.core.wire.operations import Query, ReadLevel, Write
 from bulletin.core.wire.replies import Amended, LoggedIn, Noted, PublishedPage, SettingsShown
-from bulletin.core.wire.requests import ShowSettings
+from bulletin.core.wire.setting_requests import ShowSettings
 
 _LEVEL: Final = ReadLevel.LINEARIZABLE
 

@@ -23,6 +23,7 @@ from bulletin.core.errors import ENGLISH, N_, Code, Reason, Refusal
 from bulletin.core.wire import publications
 from bulletin.core.wire.english import VALUES
 from bulletin.core.wire.feed import Changes, ListChanges
+from bulletin.core.wire.file_requests import Upload
 from bulletin.core.wire.operations import Query, ReadLevel, Write
 from bulletin.core.wire.publications import (
     CHANGES_TOPIC,
@@ -32,7 +33,6 @@ from bulletin.core.wire.publications import (
 )
 from bulletin.core.wire.replies import Result
 from bulletin.core.wire.request_codec import oversized_text_refusal, with_invalid_character
-from bulletin.core.wire.requests import Upload
 from bulletin.i18n import UserError
 from bulletin.transport.curve import encrypted_endpoint
 from bulletin.transport.endpoints import PROXY_PORT_OFFSET, is_port_above

@@ -19,7 +19,7 @@ from bulletin.core.wire.people_requests import DeleteRecent, OpenGroup
 from bulletin.core.wire.poll_requests import CastVote
 from bulletin.core.wire.publications import Published
 from bulletin.core.wire.replies import Amended, Noted, PublishedPage, SettingsShown
-from bulletin.core.wire.requests import SetSetting, ShowSettings
+from bulletin.core.wire.setting_requests import SetSetting, ShowSettings
 from bulletin.core.wire.thread_requests import (
     FollowThread,
     ListThreads,

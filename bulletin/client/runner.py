@@ -16,7 +16,7 @@ from bulletin.client.program import START_LOCK, Program, running_loop
 from bulletin.client.reactor import install_asyncio_reactor
 from bulletin.core.board.commands import token_id
 from bulletin.core.board.settings import TOKEN
-from bulletin.core.wire.requests import SetSetting
+from bulletin.core.wire.setting_requests import SetSetting
 from bulletin.runtime.clock import monotonic_reactor
 from bulletin.runtime.errors import CommandLineError
 

@@ -28,6 +28,7 @@ from bulletin.core.errors import CODE_BY_WIRE_NAME, Code
 from bulletin.core.limits import SHARED_QUOTA_BYTES, USER_QUOTA_BYTES
 from bulletin.core.wire.channel_replies import ReplyCounts
 from bulletin.core.wire.channel_requests import ChannelQuery, CountReplies, ShowThread
+from bulletin.core.wire.file_requests import Download
 from bulletin.core.wire.operations import Query
 from bulletin.core.wire.people_replies import About, People
 from bulletin.core.wire.people_requests import ListPeople, ShowAbout
@@ -41,19 +42,13 @@ from bulletin.core.wire.replies import (
     UserNames,
     WebhookList,
 )
-from bulletin.core.wire.requests import (
-    Download,
-    History,
-    ListChannels,
-    ListUsers,
-    ListWebhooks,
-    Search,
-    ShowSettings,
-)
+from bulletin.core.wire.requests import History, ListChannels, ListUsers, Search
+from bulletin.core.wire.setting_requests import ShowSettings
 from bulletin.core.wire.thread_requests import (
     ListThreads,
     ThreadList,
 )
+from bulletin.core.wire.webhook_requests import ListWebhooks
 from bulletin.linearizability.account_model import OWN_SETTINGS, Accounts, Requester, auth_method_of
 from bulletin.linearizability.command_kinds import CommandKind
 from bulletin.linearizability.request_content import content_of_command

@@ -14,28 +14,18 @@ from bulletin.core.board.handlers.threads import ThreadFlag, ThreadPosition
 from bulletin.core.board.handlers.uploads import UploadPiece
 from bulletin.core.board.handlers.webhooks import WebhookChange
 from bulletin.core.wire.channel_requests import PinPost
+from bulletin.core.wire.file_requests import CancelUpload, Upload
 from bulletin.core.wire.operations import Write
 from bulletin.core.wire.people_requests import CreateLink, DeleteRecent, OpenGroup, RevokeLink
 from bulletin.core.wire.poll_requests import CastVote, CreatePoll
-from bulletin.core.wire.requests import (
-    CancelUpload,
-    CreateChannel,
-    CreateWebhook,
-    EditPost,
-    Login,
-    Publish,
-    PublishByWebhook,
-    React,
-    RevokeWebhook,
-    Send,
-    SetSetting,
-    Upload,
-)
+from bulletin.core.wire.requests import CreateChannel, EditPost, Login, Publish, React, Send
+from bulletin.core.wire.setting_requests import SetSetting
 from bulletin.core.wire.thread_requests import (
     FollowThread,
     MarkThread,
     ResolveThread,
 )
+from bulletin.core.wire.webhook_requests import CreateWebhook, PublishByWebhook, RevokeWebhook
 from bulletin.linearizability.account_model import OWN_SETTINGS
 from bulletin.linearizability.command_kinds import CommandKind
 

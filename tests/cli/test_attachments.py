@@ -15,16 +15,13 @@ from bulletin.core.board.settings import (
 )
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.limits import PIECE_BYTES
-from bulletin.core.wire import requests
+from bulletin.core.wire import file_requests, requests, setting_requests
+from bulletin.core.wire.file_requests import Upload
 from bulletin.core.wire.replies import (
     FileRead,
     PieceStored,
 )
-from bulletin.core.wire.requests import (
-    History,
-    Publish,
-    Upload,
-)
+from bulletin.core.wire.requests import History, Publish
 from tests.cli.admin.test_backup import TtyBuffer
 from tests.support.canned_accounts import AccountTestCase, CannedAccountBoard
 from tests.support.command_test_case import CommandTestCase
@@ -159,13 +156,13 @@ class FileStoringBoard(CannedAccountBoard):
 
     def apply(self, request, id_):
         match request:
-            case requests.Upload(_, file, _, number, data):
+            case file_requests.Upload(_, file, _, number, data):
                 self.pieces.setdefault(file, {})[number] = data
                 return PieceStored(len(self.pieces[file]))
-            case requests.Download(_, _, file, since):
+            case file_requests.Download(_, _, file, since):
                 pieces = self.pieces[file]
                 return FileRead("x", "text/plain", 0, (pieces[since + 1],), since + 1 < len(pieces))
-            case requests.ShowSettings(_, _, channel) if channel and channel not in self.channels:
+            case setting_requests.ShowSettings(_, _, channel) if channel and channel not in self.channels:
                 return Refusal(Code.NO_SUCH_CHANNEL, "canal")
         return super().apply(request, id_)
 

@@ -12,7 +12,8 @@ from bulletin.cli.export import exporter
 from bulletin.cli.export.directory import file_stem, portable_name
 from bulletin.cli.export.markup import format_text
 from bulletin.core.errors import Code, Refusal
-from bulletin.core.wire.requests import Download, History
+from bulletin.core.wire.file_requests import Download
+from bulletin.core.wire.requests import History
 from tests.support.command_test_case import CommandTestCase
 from tests.support.core_backed_board import CoreBoard
 from tests.support.formatting_cases import FORMATTING_CASES, outline

@@ -10,7 +10,7 @@ from bulletin.core.board.settings import (
     TOKEN,
 )
 from bulletin.core.errors import Code, Refusal
-from bulletin.core.wire import requests
+from bulletin.core.wire import requests, setting_requests
 from tests.support.canned_accounts import AccountTestCase, CannedAccountBoard
 from tests.support.command_process import CommandProcessTestCase, read_available
 from tests.support.fake_board import WALL_TIME
@@ -103,13 +103,14 @@ class DeviceTests(AccountTestCase):
         ):
             self.run_command("logout", *words)
             self.assertEqual(
-                self.last_request(requests.SetSetting), requests.SetSetting("ana", TOKEN, "", id_, None)
+                self.last_request(setting_requests.SetSetting),
+                setting_requests.SetSetting("ana", TOKEN, "", id_, None),
             )
         before = len(self.board.seen)
         for words in (["celular"], ["bb"], ["nada"]):
             self.run_command("logout", *words, status=1)
         self.assertFalse(
-            [one for one in self.board.seen[before:] if isinstance(one.request, requests.SetSetting)]
+            [one for one in self.board.seen[before:] if isinstance(one.request, setting_requests.SetSetting)]
         )
 
     def test_user_without_a_password_has_no_devices_and_cannot_log_out(self):

@@ -13,7 +13,7 @@ from bulletin.core.board.settings import (
     TITLE,
     TOPIC,
 )
-from bulletin.core.wire import requests
+from bulletin.core.wire import setting_requests
 from bulletin.core.wire.english import english_settings
 from tests.support.canned_accounts import AccountTestCase
 from tests.support.fake_board import WALL_TIME
@@ -46,8 +46,8 @@ class ModerationTests(AccountTestCase):
                 self.run_command("channel", "geral", *words.replace("''", " ").split(" "))
                 what, which, value = change
                 self.assertEqual(
-                    self.last_request(requests.SetSetting),
-                    requests.SetSetting("ana", what, "geral", which, value),
+                    self.last_request(setting_requests.SetSetting),
+                    setting_requests.SetSetting("ana", what, "geral", which, value),
                 )
 
     def test_channel_command_shows_topic_roles_and_active_mutes(self):
@@ -77,10 +77,11 @@ class ModerationTests(AccountTestCase):
     def test_deleting_a_channel_needs_confirmation_but_setting_its_title_does_not(self):
         self.run_command("channel", "geral", "title", "Turma", "A")
         self.assertEqual(
-            self.last_request(requests.SetSetting), requests.SetSetting("ana", TITLE, "geral", "", "Turma A")
+            self.last_request(setting_requests.SetSetting),
+            setting_requests.SetSetting("ana", TITLE, "geral", "", "Turma A"),
         )
         self.patch(sys, "stdin", None)
         self.run_command("channel", "geral", "delete", status=1)
-        self.assertEqual(self.last_request(requests.SetSetting).what, TITLE)
+        self.assertEqual(self.last_request(setting_requests.SetSetting).what, TITLE)
         (line,) = self.run_command("--json", "channel", "geral", "delete", "--yes")
         self.assertEqual(json.loads(line), {"channel": "geral", REMOVED: True})

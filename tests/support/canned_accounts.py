@@ -10,7 +10,7 @@ from bulletin.core.board.settings import (
     TOPIC,
 )
 from bulletin.core.errors import Code, Refusal
-from bulletin.core.wire import replies, request_codec, requests
+from bulletin.core.wire import replies, request_codec, requests, setting_requests
 from bulletin.core.wire.replies import (
     Amended,
     LoggedIn,
@@ -57,11 +57,11 @@ class CannedAccountBoard(FakeBoard):
                     return Refusal(Code.WRONG_PASSWORD)
                 self.passwords[user] = new or password
                 return LoggedIn(self.register(self.users, user), f"bib_{user}")
-            case requests.ShowSettings(_, user, ""):
+            case setting_requests.ShowSettings(_, user, ""):
                 return SettingsShown({"senha": user in self.passwords, **self.settings})
-            case requests.ShowSettings():
+            case setting_requests.ShowSettings():
                 return SettingsShown({TOPIC: "", PRIVATE: False, ROLE: {}, MUTED: {}, **self.settings})
-            case requests.SetSetting():
+            case setting_requests.SetSetting():
                 return Noted()
             case requests.React():
                 return Amended(request.seq)

@@ -6,7 +6,7 @@ from bulletin.core.board.model import StreamKind
 from bulletin.core.board.settings import MUTED, PASSWORD, PRIVATE, READ_POSITION, ROLE, TOKEN, TOPIC
 from bulletin.core.client.streams import Stream
 from bulletin.core.errors import Code, Refusal
-from bulletin.core.wire import operations, request_codec, requests
+from bulletin.core.wire import operations, request_codec, requests, setting_requests
 from bulletin.core.wire.channel_replies import UnreadChannels
 from bulletin.core.wire.channel_requests import CountUnread
 from bulletin.core.wire.replies import Amended, LoggedIn, Noted, PublishedPage, SettingsShown
@@ -49,7 +49,7 @@ class BoardWithAccounts(FakeBoard):
                     return Refusal(Code.WRONG_PASSWORD)
             elif not authenticated:
                 return Refusal(Code.NOT_AUTHORIZED)
-        if self.invite and user and not authenticated and isinstance(request, requests.ShowSettings):
+        if self.invite and user and not authenticated and isinstance(request, setting_requests.ShowSettings):
             return Refusal(Code.NOT_AUTHORIZED)
         if self.invite and user and user not in self.passwords and isinstance(request, operations.Write):
             if not isinstance(request, requests.PasswordLogin):
@@ -80,13 +80,13 @@ class BoardWithAccounts(FakeBoard):
                 return Amended(seq)
             case requests.Publish(user, channel) if self.settings.get((MUTED, channel, user)):
                 return Refusal(Code.MUTED)
-            case requests.SetSetting(user, setting, channel, which, value):
+            case setting_requests.SetSetting(user, setting, channel, which, value):
                 owner = channel or user * (setting in {READ_POSITION, TOKEN})
                 self.settings[setting, owner, which] = (
                     value if setting != MUTED or value is None else WALL_TIME + value
                 )
                 return Noted()
-            case requests.ShowSettings(_, user, channel):
+            case setting_requests.ShowSettings(_, user, channel):
                 return SettingsShown(self.settings_for(user, channel))
             case CountUnread():
                 return UnreadChannels(())

@@ -11,7 +11,7 @@ from bulletin.core.board.model import StreamKind
 from bulletin.core.board.text.validation import visible_form
 from bulletin.core.client.streams import Stream
 from bulletin.core.errors import Code, Refusal
-from bulletin.core.wire import replies, request_codec, requests
+from bulletin.core.wire import file_requests, replies, request_codec, requests
 from bulletin.core.wire.machines import MACHINES_REQUEST
 from bulletin.core.wire.publications import Published, write_post
 from bulletin.core.wire.replies import (
@@ -85,13 +85,13 @@ class FakeBoard:
                 return self.post(Stream(StreamKind.INBOX, receiver), user, message, id_)
             case requests.History(_, query):
                 return self.page(query)
-            case requests.Upload(_, file, size, number):
+            case file_requests.Upload(_, file, size, number):
                 pieces = self.files.setdefault(file, (size, []))[1]
                 pieces[number - 1 :] = [
                     b64encode(piece).decode() for piece in split_pieces(request.content())
                 ]
                 return PieceStored(len(pieces))
-            case requests.Download(_, _, file, since):
+            case file_requests.Download(_, _, file, since):
                 if file not in self.files:
                     return Refusal(Code.NO_SUCH_FILE, "arquivo")
                 size, pieces = self.files[file]

@@ -25,7 +25,8 @@ from bulletin.core.wire.people_replies import People, Person
 from bulletin.core.wire.people_requests import ListPeople
 from bulletin.core.wire.replies import Result, SettingsShown, UserNames, read
 from bulletin.core.wire.request_codec import write
-from bulletin.core.wire.requests import ListUsers, ShowSettings
+from bulletin.core.wire.requests import ListUsers
+from bulletin.core.wire.setting_requests import ShowSettings
 from bulletin.i18n import UserError
 from bulletin.monitoring import http_client
 from bulletin.monitoring.control_socket import CONTROL_SOCKET_NAME

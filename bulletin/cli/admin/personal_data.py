@@ -14,11 +14,11 @@ from bulletin.core.board.content.attachments import piece_count
 from bulletin.core.board.model import File
 from bulletin.core.errors import N_
 from bulletin.core.wire.erasure_requests import AuditExport, EraseUser, ListUserPosts, UserPosts
+from bulletin.core.wire.file_requests import Download
 from bulletin.core.wire.operations import ReadLevel
 from bulletin.core.wire.people_replies import PostsDeleted
 from bulletin.core.wire.publications import Published
 from bulletin.core.wire.replies import FileRead
-from bulletin.core.wire.requests import Download
 from bulletin.i18n import UserError
 
 

@@ -21,7 +21,9 @@ from bulletin.core.wire.operations import ReadLevel
 from bulletin.core.wire.people_replies import People, Person, PostsDeleted
 from bulletin.core.wire.people_requests import DeleteRecent, ListPeople
 from bulletin.core.wire.replies import LoggedIn, Webhook, WebhookList
-from bulletin.core.wire.requests import ListWebhooks, Login, PasswordLogin, RevokeWebhook, SetSetting
+from bulletin.core.wire.requests import Login, PasswordLogin
+from bulletin.core.wire.setting_requests import SetSetting
+from bulletin.core.wire.webhook_requests import ListWebhooks, RevokeWebhook
 from bulletin.i18n import UserError
 from bulletin.runtime.errors import UsageError
 from bulletin.runtime.option_types import DIRECTORY, FLAG, Option, choice

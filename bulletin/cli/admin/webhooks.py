@@ -8,7 +8,7 @@ from bulletin.client.options import TEXT
 from bulletin.core.errors import N_
 from bulletin.core.wire.operations import ReadLevel
 from bulletin.core.wire.replies import WebhookList
-from bulletin.core.wire.requests import ListWebhooks, RevokeWebhook
+from bulletin.core.wire.webhook_requests import ListWebhooks, RevokeWebhook
 from bulletin.runtime.errors import UsageError
 from bulletin.runtime.option_types import Option, choice
 

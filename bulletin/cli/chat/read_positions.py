@@ -10,7 +10,7 @@ from bulletin.core.board.settings import NOTIFY_NONE, READ_POSITION
 from bulletin.core.errors import Code
 from bulletin.core.wire.channel_replies import ConversationState
 from bulletin.core.wire.replies import Noted
-from bulletin.core.wire.requests import SetSetting
+from bulletin.core.wire.setting_requests import SetSetting
 
 
 class ReadPositions:

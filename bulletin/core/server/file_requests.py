@@ -17,8 +17,8 @@ from bulletin.core.clocks import Instant
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.server.request_steps import Propose, Read, Request, Step
 from bulletin.core.wire.envelope import Encoding
+from bulletin.core.wire.file_requests import Download, Upload
 from bulletin.core.wire.replies import FileRead, Result
-from bulletin.core.wire.requests import Download, Upload
 
 
 @attrs.frozen

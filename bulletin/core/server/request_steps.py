@@ -16,7 +16,7 @@ from bulletin.core.wire.envelope import Dialect, Encoding, Header
 from bulletin.core.wire.operations import Query, ReadLevel, Write
 from bulletin.core.wire.replies import Result
 from bulletin.core.wire.request_codec import DecodedRequest
-from bulletin.core.wire.requests import SetSetting
+from bulletin.core.wire.setting_requests import SetSetting
 
 T = TypeVar("T")
 

@@ -57,13 +57,15 @@ from bulletin.core.wire import broker as wire
 from bulletin.core.wire.bot_requests import ListUpdates
 from bulletin.core.wire.channel_requests import PinPost
 from bulletin.core.wire.feed import ListChanges
+from bulletin.core.wire.file_requests import Download, Upload
 from bulletin.core.wire.operations import Query, Write
 from bulletin.core.wire.people_requests import DeleteRecent, LinkLogin
 from bulletin.core.wire.push_requests import SubscribePush
 from bulletin.core.wire.replies import Noted, Result, refuse, write
 from bulletin.core.wire.request_codec import first_level_of, read
-from bulletin.core.wire.requests import Download, PasswordLogin, Present, PublishByWebhook, Upload
+from bulletin.core.wire.requests import PasswordLogin, Present
 from bulletin.core.wire.traffic_requests import BusiestAccounts, ListBusiest
+from bulletin.core.wire.webhook_requests import PublishByWebhook
 
 REQUEST_TIMEOUT_SECONDS: Final = 3.0
 """The timeout for a request at one server. It is shorter if the broker has less time left."""

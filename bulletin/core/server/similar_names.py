@@ -25,17 +25,10 @@ from bulletin.core.wire.bot_requests import AddBot
 from bulletin.core.wire.operations import Write
 from bulletin.core.wire.people_requests import CreateLink, LinkLogin, SetUp
 from bulletin.core.wire.poll_requests import CastVote, CreatePoll
-from bulletin.core.wire.requests import (
-    CreateChannel,
-    CreateWebhook,
-    Login,
-    PasswordLogin,
-    Publish,
-    React,
-    Send,
-    SetSetting,
-)
+from bulletin.core.wire.requests import CreateChannel, Login, PasswordLogin, Publish, React, Send
+from bulletin.core.wire.setting_requests import SetSetting
 from bulletin.core.wire.thread_requests import MarkThread
+from bulletin.core.wire.webhook_requests import CreateWebhook
 
 _LOGINS: Final = (Login, PasswordLogin, SetUp)
 _CREATIONS: Final = (CreateChannel, CreateWebhook, SetUp, AddBot)

@@ -17,7 +17,7 @@ from bulletin.core.wire.people_replies import objects_field
 from bulletin.core.wire.publications import Published
 from bulletin.core.wire.replies import MORE, POSTS, Noted, Reply
 from bulletin.core.wire.request_fields import OPTIONAL_USER, number_field
-from bulletin.core.wire.requests import NEW_KEY
+from bulletin.core.wire.webhook_requests import NEW_KEY
 
 _CURSOR: Final = re.compile("[0-9a-f]{1,32}-[0-9]{1,19}")
 

@@ -18,10 +18,11 @@ from bulletin.core.limits import CLOCK_MAX
 from bulletin.core.value_class import value
 from bulletin.core.wire import budgets
 from bulletin.core.wire.fields import Field, Integer, list_of, of_type, string
+from bulletin.core.wire.file_requests import FILES, Attachment
 from bulletin.core.wire.operations import Query, Write, operation
 from bulletin.core.wire.replies import Noted, Reply
-from bulletin.core.wire.request_fields import CHANNEL, OPTIONAL_USER, USER, is_true, number_field
-from bulletin.core.wire.requests import FILES, MESSAGE, Attachment, valid_emoji
+from bulletin.core.wire.request_fields import CHANNEL, MESSAGE, OPTIONAL_USER, USER, is_true, number_field
+from bulletin.core.wire.requests import valid_emoji
 
 _NAMES: Final = list_of(validation.name)
 _SOURCE: Final = Field("origem source", validation.operation_id)

@@ -35,6 +35,7 @@ from bulletin.core.wire.fields import (
     of_type,
     to_fields,
 )
+from bulletin.core.wire.file_requests import Upload
 from bulletin.core.wire.operations import (
     OPERATIONS_BY_NAME,
     WRITE_NAMES,
@@ -46,18 +47,10 @@ from bulletin.core.wire.replies import (
     TOKEN_PREFIX,
     Result,
 )
-from bulletin.core.wire.requests import (
-    PAGE_FIELDS,
-    EditPost,
-    History,
-    Publish,
-    PublishByWebhook,
-    React,
-    Send,
-    Upload,
-)
+from bulletin.core.wire.requests import PAGE_FIELDS, EditPost, History, Publish, React, Send
 from bulletin.core.wire.texts import locate_invalid_character
 from bulletin.core.wire.timestamps import parse_first_timestamp
+from bulletin.core.wire.webhook_requests import PublishByWebhook
 
 _OPERATION_PREFIX: Final = re.compile(rb"[^a-z]*(?:opcao|service)[^A-Za-z]*([A-Za-z_ ]+)")
 """Matches the start of a body in either encoding, and captures the operation's name."""

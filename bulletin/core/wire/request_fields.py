@@ -55,3 +55,4 @@ LIMIT: Final = number_field("limite limit", 1, PAGE_POSTS_MAX, PAGE_POSTS_DEFAUL
 SEQ: Final = number_field("seq", 1, CLOCK_MAX, required=True)
 WHICH: Final = Field("qual which", validation.name, "")
 ONLY_HIGHER: Final = Field("so_maior only_higher", is_true, default=False)
+MESSAGE: Final = Field("message content", multiline(validation.new_message))

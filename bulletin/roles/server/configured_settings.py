@@ -5,7 +5,7 @@ from secrets import token_hex
 from bulletin.core.board.settings import INVITE_ONLY, PAGE_URL, POLICY
 from bulletin.core.server.server import ServerCore
 from bulletin.core.wire.request_codec import write
-from bulletin.core.wire.requests import SetSetting
+from bulletin.core.wire.setting_requests import SetSetting
 
 
 class ConfiguredSettings:

@@ -26,7 +26,7 @@ from bulletin.core.wire.envelope import Encoding
 from bulletin.core.wire.operations import Query, ReadLevel, Write
 from bulletin.core.wire.replies import Result, SettingsShown, read
 from bulletin.core.wire.request_codec import write
-from bulletin.core.wire.requests import SetSetting, ShowSettings
+from bulletin.core.wire.setting_requests import SetSetting, ShowSettings
 from bulletin.i18n import UserError
 from bulletin.monitoring import http_client
 from bulletin.monitoring.health import Health

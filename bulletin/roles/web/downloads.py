@@ -19,8 +19,8 @@ from bulletin.client.attachments import FileReader, pieces_of
 from bulletin.client.connection import BoardConnection, NoAnswer, Refused
 from bulletin.core.errors import Code
 from bulletin.core.limits import CLOCK_MAX, PIECE_BYTES
+from bulletin.core.wire.file_requests import UNKNOWN_TYPE
 from bulletin.core.wire.replies import FileRead
-from bulletin.core.wire.requests import UNKNOWN_TYPE
 from bulletin.roles.web.api import query_fields
 from bulletin.roles.web.cookies import bearer_token, cookie_token
 from bulletin.roles.web.errors import HttpResponse, header, refusal_response

@@ -18,7 +18,7 @@ from bulletin.core.wire.people_replies import About
 from bulletin.core.wire.publications import FILE_FIELDS, POLL_FIELDS, Published
 from bulletin.core.wire.push_requests import Subscription
 from bulletin.core.wire.replies import TYPED_FILTER_FIELDS
-from bulletin.core.wire.requests import NEW_KEY, NEW_KEY_PATTERN
+from bulletin.core.wire.webhook_requests import NEW_KEY, NEW_KEY_PATTERN
 
 Json = dict[str, Any]
 

@@ -16,7 +16,8 @@ from bulletin.core.wire.english import with_english_names
 from bulletin.core.wire.operations import Query, ReadLevel
 from bulletin.core.wire.publications import to_flat_fields
 from bulletin.core.wire.replies import ChannelNames, PublishedPage, SettingsShown
-from bulletin.core.wire.requests import History, ListChannels, ShowSettings
+from bulletin.core.wire.requests import History, ListChannels
+from bulletin.core.wire.setting_requests import ShowSettings
 from bulletin.roles.web.events import Listener
 from bulletin.roles.web.feed import FeedEvents
 from bulletin.roles.web.stream_reads import StreamReads

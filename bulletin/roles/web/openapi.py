@@ -11,7 +11,7 @@ from bulletin.core.wire.bot_requests import ListUpdates
 from bulletin.core.wire.envelope import Dialect
 from bulletin.core.wire.fields import Field
 from bulletin.core.wire.operations import OPERATIONS_BY_NAME, Operation, Write
-from bulletin.core.wire.requests import PublishByWebhook
+from bulletin.core.wire.webhook_requests import PublishByWebhook
 from bulletin.roles.web.compression import compressed
 from bulletin.roles.web.errors import HttpResponse
 from bulletin.roles.web.http_channel import StreamingRequest

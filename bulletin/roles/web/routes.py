@@ -18,7 +18,7 @@ from bulletin.core.codec import pack_json
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.limits import REQUEST_BYTES_MAX
 from bulletin.core.wire.operations import OPERATIONS_BY_NAME
-from bulletin.core.wire.requests import PublishByWebhook
+from bulletin.core.wire.webhook_requests import PublishByWebhook
 from bulletin.roles.web.board_check import call_on_expected_board
 from bulletin.roles.web.body import Disconnected
 from bulletin.roles.web.cookies import set_read_positions_cookie

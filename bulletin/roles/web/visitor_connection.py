@@ -5,8 +5,8 @@ from typing import Final
 
 from bulletin.client.connection import BoardConnection, ConnectionSettings
 from bulletin.client.request_window import RequestWindow
+from bulletin.core.wire.file_requests import Download
 from bulletin.core.wire.operations import Query, ReadLevel, Write
-from bulletin.core.wire.requests import Download
 from bulletin.runtime.service import Role
 
 READS_MIN: Final = 2

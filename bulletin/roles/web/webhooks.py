@@ -19,7 +19,7 @@ from bulletin.core.errors import Code, Refusal
 from bulletin.core.limits import KIB, MESSAGE_BYTES_MAX
 from bulletin.core.wire.operations import ReadLevel
 from bulletin.core.wire.replies import TOKEN_PREFIX, Noted, Posted
-from bulletin.core.wire.requests import CheckWebhook, PublishByWebhook
+from bulletin.core.wire.webhook_requests import CheckWebhook, PublishByWebhook
 from bulletin.roles.web.errors import HttpResponse, header
 from bulletin.roles.web.http_channel import StreamingRequest
 from bulletin.roles.web.slack.message import message_to_text

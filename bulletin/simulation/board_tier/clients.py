@@ -41,6 +41,7 @@ from bulletin.core.clocks import Instant
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.limits import PIECE_BYTES
 from bulletin.core.wire import replies, request_codec
+from bulletin.core.wire.file_requests import Attachment, CancelUpload, Download, Upload
 from bulletin.core.wire.operations import Query, ReadLevel, Write
 from bulletin.core.wire.people_replies import GroupOpened
 from bulletin.core.wire.people_requests import LinkLogin
@@ -48,28 +49,20 @@ from bulletin.core.wire.poll_requests import CastVote, CreatePoll
 from bulletin.core.wire.publications import Published
 from bulletin.core.wire.replies import Amended, LoggedIn, PieceStored, Posted
 from bulletin.core.wire.requests import (
-    Attachment,
-    CancelUpload,
     CreateChannel,
-    CreateWebhook,
-    Download,
     EditPost,
     History,
     ListChannels,
     ListUsers,
-    ListWebhooks,
     Login,
     PasswordLogin,
     Publish,
-    PublishByWebhook,
     React,
-    RevokeWebhook,
     Search,
     Send,
-    SetSetting,
-    ShowSettings,
-    Upload,
 )
+from bulletin.core.wire.setting_requests import SetSetting, ShowSettings
+from bulletin.core.wire.webhook_requests import CreateWebhook, ListWebhooks, PublishByWebhook, RevokeWebhook
 from bulletin.simulation.board_tier.conversation_workload import KnownPost, Scene, conversation_request
 from bulletin.simulation.board_tier.people_workload import group_administration, group_request
 from bulletin.simulation.fault_scheduler import FaultTarget

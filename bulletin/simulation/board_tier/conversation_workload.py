@@ -10,7 +10,8 @@ from bulletin.core.board.settings import ALL_MAY_MENTION_ALL, ANNOUNCEMENTS, ROL
 from bulletin.core.wire.operations import Query, ReadLevel, Write
 from bulletin.core.wire.people_requests import DeleteRecent, OpenGroup
 from bulletin.core.wire.poll_requests import CastVote, CreatePoll
-from bulletin.core.wire.requests import CreateChannel, History, Publish, SetSetting, ShowSettings
+from bulletin.core.wire.requests import CreateChannel, History, Publish
+from bulletin.core.wire.setting_requests import SetSetting, ShowSettings
 from bulletin.core.wire.thread_requests import FollowThread, ListThreads, MarkThread, ResolveThread
 
 

@@ -13,6 +13,7 @@ from bulletin.core.errors import Refusal
 from bulletin.core.log.membership import BootstrapDocument
 from bulletin.core.wire.channel_requests import CountUnread, PinPost
 from bulletin.core.wire.feed import Changes, ListChanges
+from bulletin.core.wire.file_requests import Upload
 from bulletin.core.wire.operations import Query, Write
 from bulletin.core.wire.people_requests import DeleteRecent, LinkLogin
 from bulletin.core.wire.poll_requests import CastVote
@@ -28,10 +29,8 @@ from bulletin.core.wire.requests import (
     React,
     Search,
     Send,
-    SetSetting,
-    ShowSettings,
-    Upload,
 )
+from bulletin.core.wire.setting_requests import SetSetting, ShowSettings
 from bulletin.core.wire.thread_requests import FollowThread, ListThreads, MarkThread, ResolveThread
 from bulletin.simulation.board_tier.clients import (
     CHANNELS,

@@ -11,7 +11,8 @@ from bulletin.core.errors import Code, Refusal
 from bulletin.core.log.membership import Membership
 from bulletin.core.wire.operations import ReadLevel
 from bulletin.core.wire.replies import LoggedIn
-from bulletin.core.wire.requests import ListChannels, Login, SetSetting
+from bulletin.core.wire.requests import ListChannels, Login
+from bulletin.core.wire.setting_requests import SetSetting
 from bulletin.simulation.board_tier.clients import CHANNELS
 from bulletin.simulation.board_tier.cluster import BoardCluster
 from bulletin.simulation.board_tier.roles import SimulatedServer

@@ -28,7 +28,8 @@ from bulletin.core.wire.people_requests import (
     SetUp,
     ShowAbout,
 )
-from bulletin.core.wire.requests import CreateChannel, SetSetting
+from bulletin.core.wire.requests import CreateChannel
+from bulletin.core.wire.setting_requests import SetSetting
 
 LINKS_PER_KIND: Final = 3
 """All clients draw keys from a small pool, so that they race to use and revoke the same links."""

@@ -8,8 +8,8 @@ from bulletin.core.log.interface import Entry
 from bulletin.core.log.membership import Membership
 from bulletin.core.server import replica
 from bulletin.core.server.blobs import inventory
+from bulletin.core.wire.file_requests import Upload
 from bulletin.core.wire.publications import Published
-from bulletin.core.wire.requests import Upload
 from bulletin.simulation.board_tier.cluster import BoardCluster
 from bulletin.simulation.board_tier.faults import BoardFaults
 from bulletin.simulation.board_tier.files import FileChecks

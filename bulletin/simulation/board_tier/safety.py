@@ -18,7 +18,8 @@ from bulletin.core.wire.channel_requests import CountUnread
 from bulletin.core.wire.feed import ListChanges
 from bulletin.core.wire.operations import Query
 from bulletin.core.wire.publications import Published
-from bulletin.core.wire.requests import Search, ShowSettings
+from bulletin.core.wire.requests import Search
+from bulletin.core.wire.setting_requests import ShowSettings
 from bulletin.linearizability.log_order import ReadCall, WriteCall, check_log_order
 from bulletin.simulation.board_tier.clients import Call
 from bulletin.simulation.board_tier.cluster import BoardCluster

@@ -22,7 +22,7 @@ from bulletin.core.board.settings import (
 from bulletin.core.client.reader import REVISION_PAUSE_SECONDS
 from bulletin.core.client.streams import Stream
 from bulletin.core.errors import Code, Refusal
-from bulletin.core.wire import requests
+from bulletin.core.wire import requests, setting_requests
 from bulletin.core.wire.publications import ChangeNotice, Head, Presence, write, write_post
 from bulletin.core.wire.requests import PRESENCE_INTERVAL_SECONDS
 from tests.support.core_backed_board import CoreBoard
@@ -388,7 +388,9 @@ class ReadPositionTests(AuthenticatedTestCase):
         apply = self.board.apply
         self.board.apply = lambda request, id_: (
             Refusal(Code.UNKNOWN_OPERATION)
-            if isinstance(request, requests.ShowSettings | requests.SetSetting | requests.Present)
+            if isinstance(
+                request, setting_requests.ShowSettings | setting_requests.SetSetting | requests.Present
+            )
             else apply(request, id_)
         )
         self.begin("bia")

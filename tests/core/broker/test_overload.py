@@ -10,7 +10,7 @@ from bulletin.core.broker import (
     RETRY_AFTER_SECONDS,
     UNREPORTED_RETRY_SECONDS,
 )
-from bulletin.core.wire import broker as wire, operations, request_codec, requests
+from bulletin.core.wire import broker as wire, file_requests, operations, request_codec, requests
 from tests.support.fake_broker_peers import WALL, DispatcherHarness, refusal_of
 
 SERVERS = b"A", b"B"
@@ -18,7 +18,7 @@ READ = request_codec.write(
     requests.ListUsers(operations.ReadLevel.LINEARIZABLE), clock=1, timestamp=WALL, id="1"
 )
 DOWNLOAD = request_codec.write(
-    requests.Download(operations.ReadLevel.LOCAL, "", "ab" * 16), clock=1, timestamp=WALL, id="3"
+    file_requests.Download(operations.ReadLevel.LOCAL, "", "ab" * 16), clock=1, timestamp=WALL, id="3"
 )
 WRITE = request_codec.write(requests.Publish("ana", "geral", "oi"), clock=1, timestamp=WALL, id="2")
 

@@ -6,7 +6,8 @@ from bulletin.core.board.settings import MUTED, TOPIC
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.server.similar_names import check_new_names
-from bulletin.core.wire.requests import CreateChannel, Login, Publish, Send, SetSetting
+from bulletin.core.wire.requests import CreateChannel, Login, Publish, Send
+from bulletin.core.wire.setting_requests import SetSetting
 from tests.core.board.command_builders import Driver, create, login
 
 

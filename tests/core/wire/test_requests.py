@@ -24,8 +24,8 @@ from bulletin.core.wire.requests import (
     Publish,
     Search,
     Send,
-    SetSetting,
 )
+from bulletin.core.wire.setting_requests import SetSetting
 from tests.core.wire.test_publications import post, published
 
 LINEARIZABLE, LOCAL = ReadLevel.LINEARIZABLE, ReadLevel.LOCAL

@@ -27,7 +27,7 @@ from bulletin.core.server.cluster.membership_messages import (
 )
 from bulletin.core.wire.replies import Noted, refuse, write
 from bulletin.core.wire.request_codec import read
-from bulletin.core.wire.requests import SetSetting
+from bulletin.core.wire.setting_requests import SetSetting
 from bulletin.i18n import Language, UserError
 from bulletin.monitoring import http_client
 from bulletin.monitoring.control_socket import CONTROL_SOCKET_NAME

@@ -16,7 +16,7 @@ from bulletin.core.wire.people_replies import About, LinkCreated
 from bulletin.core.wire.people_requests import CreateLink, ShowAbout
 from bulletin.core.wire.replies import Noted, SettingsShown, write
 from bulletin.core.wire.request_codec import read
-from bulletin.core.wire.requests import SetSetting
+from bulletin.core.wire.setting_requests import SetSetting
 from bulletin.monitoring import http_client
 from bulletin.roles.machine.roster import Machine, Roster
 from bulletin.roles.machine.roster_file import save_roster

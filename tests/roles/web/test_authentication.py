@@ -3,7 +3,7 @@
 from bulletin.core.board.model import StreamKind
 from bulletin.core.client.streams import Stream
 from bulletin.core.errors import Code, Refusal
-from bulletin.core.wire import requests
+from bulletin.core.wire import requests, setting_requests
 from bulletin.core.wire.publications import (
     ChangeNotice,
     Head,
@@ -39,7 +39,7 @@ class AuthenticatingBoard(FakeBoard):
             case requests.PasswordLogin(user):
                 self.tokens[user] = f"bib_{user}"
                 return LoggedIn(self.register(self.users, user), self.tokens[user])
-            case requests.Present() | requests.SetSetting():
+            case requests.Present() | setting_requests.SetSetting():
                 return Noted()
             case requests.History(_, query) if (
                 Stream(query.kind, query.stream) in self.secret and not is_authenticated

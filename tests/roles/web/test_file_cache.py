@@ -1,6 +1,6 @@
 """Downloads share the bytes of a file, but not the permission to read it."""
 
-from bulletin.core.wire.requests import Download
+from bulletin.core.wire.file_requests import Download
 from bulletin.roles.web.file_cache import LIFETIME_SECONDS
 from tests.core.server.case import BYTES, PHOTO
 from tests.roles.web.test_feed import FeedTestCase

@@ -18,7 +18,8 @@ from bulletin.core.wire.import_requests import ImportProgress, ListImports
 from bulletin.core.wire.operations import ReadLevel
 from bulletin.core.wire.people_replies import Person
 from bulletin.core.wire.replies import ChannelNames, WebhookList
-from bulletin.core.wire.requests import ListChannels, ListWebhooks
+from bulletin.core.wire.requests import ListChannels
+from bulletin.core.wire.webhook_requests import ListWebhooks
 from bulletin.i18n import UserError
 
 MEMBERS_MAX: Final = VALUES_PER_SETTING_MAX

@@ -13,8 +13,10 @@ from bulletin.core.server.request_steps import Request
 from bulletin.core.wire.bot_requests import RevokeBot
 from bulletin.core.wire.erasure_requests import EraseUser
 from bulletin.core.wire.people_requests import DeleteRecent
-from bulletin.core.wire.requests import EditPost, Login, PasswordLogin, RevokeWebhook, SetSetting
+from bulletin.core.wire.requests import EditPost, Login, PasswordLogin
+from bulletin.core.wire.setting_requests import SetSetting
 from bulletin.core.wire.traffic_requests import ListBusiest
+from bulletin.core.wire.webhook_requests import RevokeWebhook
 
 _SETTINGS: Final = frozenset({MUTED, BANNED, REMOVED, KEEP_DAYS, KEEP_POSTS, RATE_LIMITED})
 

@@ -18,9 +18,10 @@ from bulletin.core.limits import KIB
 from bulletin.core.server.admission.traffic import WRITE_COST, WRITTEN_BYTES_PER_UNIT
 from bulletin.core.server.request_steps import Request
 from bulletin.core.wire.feed import ListChanges
+from bulletin.core.wire.file_requests import Download, Upload
 from bulletin.core.wire.operations import Query
 from bulletin.core.wire.people_requests import CheckLink, LinkLogin, ShowAbout
-from bulletin.core.wire.requests import Download, Login, PasswordLogin, Upload
+from bulletin.core.wire.requests import Login, PasswordLogin
 
 UNITS_PER_SECOND: Final = 40
 BURST_SECONDS: Final = 10

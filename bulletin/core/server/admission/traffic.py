@@ -9,8 +9,8 @@ from bulletin.core.board.settings_store import SettingsStore
 from bulletin.core.limits import KIB
 from bulletin.core.server.request_steps import Request
 from bulletin.core.wire.fields import MessageCodec
-from bulletin.core.wire.requests import PublishByWebhook
 from bulletin.core.wire.traffic_requests import AccountTraffic, BusiestAccounts
+from bulletin.core.wire.webhook_requests import PublishByWebhook
 
 PERIOD_SECONDS: Final = 300.0
 """The counts cover the current period and the previous one."""

@@ -67,6 +67,7 @@ from bulletin.core.server.reading.search_filters import extract_filters
 from bulletin.core.server.request_steps import IndexQuery, Request
 from bulletin.core.server.similar_names import unknown_name_refusal
 from bulletin.core.wire.envelope import Encoding
+from bulletin.core.wire.file_requests import Download
 from bulletin.core.wire.operations import Query
 from bulletin.core.wire.replies import (
     ChannelNames,
@@ -78,16 +79,9 @@ from bulletin.core.wire.replies import (
     Webhook,
     WebhookList,
 )
-from bulletin.core.wire.requests import (
-    CheckWebhook,
-    Download,
-    History,
-    ListChannels,
-    ListUsers,
-    ListWebhooks,
-    Search,
-    ShowSettings,
-)
+from bulletin.core.wire.requests import History, ListChannels, ListUsers, Search
+from bulletin.core.wire.setting_requests import ShowSettings
+from bulletin.core.wire.webhook_requests import CheckWebhook, ListWebhooks
 
 WEBHOOKS_LISTED_MAX: Final = 2000
 """The maximum number of webhooks in one listing, so that the reply fits into a frame."""

@@ -58,13 +58,14 @@ from bulletin.core.server.request_steps import Read, Request
 from bulletin.core.wire.channel_requests import ListFiles, ListLeftPosts, ListMentions, ListPins, ShowThread
 from bulletin.core.wire.erasure_requests import ListUserPosts
 from bulletin.core.wire.feed import ListChanges
+from bulletin.core.wire.file_requests import Download
 from bulletin.core.wire.operations import Query, ReadLevel
 from bulletin.core.wire.people_requests import ListPeople
 from bulletin.core.wire.replies import (
     FileRead,
     Result,
 )
-from bulletin.core.wire.requests import Download, History, Search
+from bulletin.core.wire.requests import History, Search
 from bulletin.core.wire.thread_requests import ListThreads
 
 _QUERIES_WITH_SUMMARIES: Final = (History, ListFiles, ListMentions, ListPins, ListThreads, Search, ShowThread)

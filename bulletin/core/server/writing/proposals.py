@@ -32,7 +32,8 @@ from bulletin.core.wire.people_requests import DeleteRecent
 from bulletin.core.wire.poll_requests import CastVote
 from bulletin.core.wire.publications import Head
 from bulletin.core.wire.request_codec import result_of
-from bulletin.core.wire.requests import CreateChannel, EditPost, React, SetSetting
+from bulletin.core.wire.requests import CreateChannel, EditPost, React
+from bulletin.core.wire.setting_requests import SetSetting
 from bulletin.core.wire.thread_requests import ResolveThread
 
 ENTRY_BYTES_MAX: Final = 128 * KIB

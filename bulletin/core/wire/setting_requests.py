@@ -1,0 +1,150 @@
+"""Requests that change and show settings."""
+
+from typing import Annotated, Final
+
+from bulletin.core.board.command_rules import Draft
+from bulletin.core.board.commands import Value, invite_hash
+from bulletin.core.board.handlers import setting_changes
+from bulletin.core.board.setting_rules import Key, Scope
+from bulletin.core.board.settings import (
+    BANNED,
+    BOARD_NAME,
+    DISPLAY_NAME,
+    INVITE,
+    READ_GENERATION,
+    READ_POSITION,
+    RULES,
+    TOPIC,
+)
+from bulletin.core.errors import Code, Reason, Refusal
+from bulletin.core.value_class import value
+from bulletin.core.wire import budgets
+from bulletin.core.wire.fields import (
+    Field,
+    Fields,
+)
+from bulletin.core.wire.operations import (
+    Query,
+    Write,
+    operation,
+)
+from bulletin.core.wire.replies import (
+    Noted,
+    SettingsShown,
+)
+from bulletin.core.wire.request_fields import (
+    CHANNEL,
+    ONLY_HIGHER,
+    OPTIONAL_CHANNEL,
+    OPTIONAL_USER,
+    WHICH,
+    is_true,
+    number_field,
+)
+from bulletin.core.wire.texts import normalize_secret, to_single_line
+
+
+def _setting(raw: object, field: str) -> str:
+    rule = RULES.get(raw) if isinstance(raw, str) else None
+    if rule is None or not rule.is_settable:
+        raise Refusal(Code.INVALID_FIELD, field, Reason.UNKNOWN_VALUE)
+    return str(raw)
+
+
+_SETTING: Final = Field("ajuste setting", _setting)
+_VALUE: Final = Field("valor value", lambda raw, field: (raw, field), None)
+
+
+_GENERATION: Final = number_field("geracao generation", 0, 2**40)
+_KEEP_WEBHOOKS: Final = Field("manter_ganchos keep_webhooks", is_true, default=False)
+
+
+def _read_set(fields: Fields) -> "SetSetting":
+    """Read a change of a setting, and validate its value. Fields that the setting doesn't use are ignored.
+
+    Permissions are checked later, by the state machine.
+    """
+    what = _SETTING.read(fields)
+    rule = RULES[what]
+    raw, field = _VALUE.read(fields) or (None, "")
+    if raw is False:
+        raw = None
+    if what == TOPIC and isinstance(raw, str):
+        raw = to_single_line(raw)
+    elif what in (BOARD_NAME, DISPLAY_NAME) and isinstance(raw, str):
+        raw = " ".join(raw.split()) or None
+    if raw is not None:
+        rule.values.check(raw, field)
+    channel = which = ""
+    if rule.of_channel:
+        channel = OPTIONAL_CHANNEL.read(fields)
+        if not channel and rule.scope is Scope.CHANNEL:
+            CHANNEL.refuse_missing(fields)
+    if rule.key is not Key.NONE or rule.scope is Scope.USER:
+        which = WHICH.read(fields) or WHICH.refuse_missing(fields)
+    elif what == DISPLAY_NAME:
+        which = WHICH.read(fields)
+    keeps_webhooks = what == BANNED and _KEEP_WEBHOOKS.read(fields)
+    only_higher = what == READ_POSITION and raw is not None and ONLY_HIGHER.read(fields)
+    generation = _GENERATION.read(fields) if what == READ_POSITION else None
+    return SetSetting(
+        OPTIONAL_USER.read(fields), what, channel, which, raw, keeps_webhooks, only_higher, generation
+    )
+
+
+@operation("ajustar", "set", result=Noted, budget=budgets.WRITE, read=_read_set)
+@value
+class SetSetting(Write):
+    """A request to change a setting (see :mod:`bulletin.core.board.settings`).
+
+    :param channel: the channel that the setting belongs to, or empty.
+    :param value: the new value, or None to remove the setting.
+    :param keeps_webhooks: whether the removal of a user leaves the webhooks that they created.
+    :param only_higher: whether a read position stays if the new one is lower.
+    :param generation: of a read position. The higher pair of generation and value stays.
+    """
+
+    user: Annotated[str, OPTIONAL_USER]
+    what: Annotated[str, _SETTING]
+    channel: Annotated[str, OPTIONAL_CHANNEL]
+    which: Annotated[str, WHICH]
+    value: Annotated[Value, _VALUE]
+    keeps_webhooks: Annotated[bool, _KEEP_WEBHOOKS] = False
+    only_higher: Annotated[bool, ONLY_HIGHER] = False
+    generation: Annotated[int | None, _GENERATION] = None
+
+    def first_level(self) -> int:
+        return RULES[self.what if self.generation is None else READ_GENERATION].first_level
+
+    def draft(self) -> Draft:
+        what, subject, which, new = self.what, self.channel, self.which, self.value
+        if what == INVITE and isinstance(new, str):
+            new = invite_hash(normalize_secret(new))
+        if what == DISPLAY_NAME:
+            subject, which = which or self.user, ""
+        elif RULES[what].scope is Scope.OWN:
+            subject = self.user
+        elif RULES[what].scope is Scope.USER:
+            subject, which = which, ""
+        return setting_changes.draft_change(
+            what,
+            subject,
+            which,
+            new,
+            keeps_webhooks=self.keeps_webhooks,
+            only_higher=self.only_higher,
+            generation=self.generation,
+        )
+
+
+@operation("ajustes", "settings", result=SettingsShown, budget=budgets.LOOKUP)
+@value
+class ShowSettings(Query):
+    """A request for a channel's settings, or for those of the board and the user if ``channel`` is empty.
+
+    :param audit_log: whether to return only the audit log, which is for administrators.
+    """
+
+    user: Annotated[str, OPTIONAL_USER]
+    channel: Annotated[str, OPTIONAL_CHANNEL]
+    audit_log: Annotated[bool, Field("registro log", is_true, default=False)] = False
