@@ -14,6 +14,8 @@ from bulletin.core.board.text.validation import ERASED_NAME
 AUDIT_LOG_ENTRIES_MAX: Final = 1000
 """Maximum number of entries in the audit log."""
 
+_BATCH_INTERVAL_SECONDS_MAX: Final = 60
+
 _BY_ADMINISTRATOR: Final = "+"
 """The suffix of an entry's key if its user was an administrator at the time."""
 
@@ -30,13 +32,30 @@ def audit(settings: SettingsStore, actor: Actor, *entry: Any) -> None:
     entries = settings.get_all(AUDIT_LOG)
     if len(entries) >= AUDIT_LOG_ENTRIES_MAX:
         settings.set(AUDIT_LOG, "", _audit_entry_to_evict(settings, entries), None)
-    by = "" if actor.auth is AuthMethod.ADMINISTRATOR else actor.user
+    by = _logged_name(actor)
     suffix = (
         _BY_ADMINISTRATOR
         if actor.revision >= Gate.AUDIT_MARKS_ADMINISTRATORS and settings.is_administrator(by)
         else ""
     )
     settings.set(AUDIT_LOG, "", f"{actor.clock:014x}{suffix}", [actor.time, by, *entry])
+
+
+def audit_batch(settings: SettingsStore, actor: Actor, action: str, whom: str, count: int) -> None:
+    """Log one batch of a bulk action. Consecutive batches share an entry, which has their total count."""
+    entries = settings.get_all(AUDIT_LOG)
+    if entries and actor.revision >= Gate.FLOOD_CLEANUP:
+        latest = max(entries)
+        time, *what, total = entries[latest]
+        is_recent = actor.time - time <= _BATCH_INTERVAL_SECONDS_MAX
+        if is_recent and what == [_logged_name(actor), action, "", whom]:
+            count += total
+            settings.set(AUDIT_LOG, "", latest, None)
+    audit(settings, actor, action, "", whom, count)
+
+
+def _logged_name(actor: Actor) -> str:
+    return "" if actor.auth is AuthMethod.ADMINISTRATOR else actor.user
 
 
 def anonymize_entries(settings: SettingsStore, names: Container[str]) -> None:

@@ -6,7 +6,7 @@ from heapq import nsmallest
 from itertools import islice
 from typing import Final
 
-from bulletin.core.board.access.audit_log import audit
+from bulletin.core.board.access.audit_log import audit_batch
 from bulletin.core.board.access.permissions import has_admin_rights
 from bulletin.core.board.actor import Actor
 from bulletin.core.board.command_rules import BOARD, Access, CommandRule, Effect
@@ -100,14 +100,8 @@ def _delete_recent(board: BoardState, actor: Actor, _command: Command, recent: R
     count = len(findings.posts) - findings.already_deleted
     had_others = is_cleanup and not findings.posts and _delete_others(board, actor, recent)
     if count or had_others:
-        audit(
-            board.settings,
-            actor,
-            ALL_RECENT_DELETED if recent.everything else RECENT_DELETED,
-            "",
-            recent.author,
-            count,
-        )
+        action = ALL_RECENT_DELETED if recent.everything else RECENT_DELETED
+        audit_batch(board.settings, actor, action, recent.author, count)
     return Effect(more=is_cleanup and bool(findings.posts or had_others), seq=count)
 
 

@@ -103,6 +103,8 @@ class CleanupTests(BotCase):
         self.assertEqual(self.listed("thread", self.ana, **skip, seq=1), ["um", "dois", "três"])
         self.assertEqual([post["seq"] for post in self.page(limit=500)], list(range(1, 244)))
         self.assertEqual(self.done("unread", **self.ana)["channels"][0]["unread"], 3)
+        deletions = [entry for entry in self.audited() if entry[1] == "apagar_recentes"]
+        self.assertEqual(deletions, [("ana", "apagar_recentes", "bia", 240)])
 
     def test_everything_adds_private_messages_and_channels_in_which_nobody_else_wrote(self):
         for channel in ("vazio", "lixo", "usado"):
@@ -125,7 +127,10 @@ class CleanupTests(BotCase):
             (self.texts(**conversation), self.texts(**conversation, since=0)), (["pare"], ["pare"])
         )
         self.assertEqual(self.done("channels", **self.ana)["channels"], ["geral", "usado", "alheio"])
-        self.assertEqual(self.audited()[-2:], [("ana", "apagar_tudo_recente", "bia", n) for n in (4, 0)])
+        self.assertEqual(
+            self.audited()[-2:],
+            [("ana", "apagar_recentes", "bia", 2), ("ana", "apagar_tudo_recente", "bia", 4)],
+        )
 
     def test_floods_that_alternate_become_one_run_and_too_many_runs_still_end(self):
         self.patch(seq_ranges, "RANGES_MAX", 2)

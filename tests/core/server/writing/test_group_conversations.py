@@ -191,7 +191,7 @@ class DeleteRecentTests(ConversationCase):
         self.assertEqual(
             [self.texts(**self.dora, channel=group), self.texts(**self.dora)], [["spam"], ["spam"]]
         )
-        self.assertEqual(self.audited()[-2:], [("ana", "apagar_recentes", "bia", count) for count in (2, 1)])
+        self.assertEqual(self.audited()[-1], ("ana", "apagar_recentes", "bia", 3))
 
     def test_appointment_that_overtakes_the_request_does_not_make_it_report_nothing_left(self):
         self.say(self.bia, "spam")
