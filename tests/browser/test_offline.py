@@ -94,10 +94,24 @@ class OfflineTests(BrowserCase):
         with urllib.request.urlopen(request) as response:
             self.assertEqual(response.read(), photo)
         self.wait_for_storage(has=["second in avisos"], lacks=["first in avisos", "in notas", "a blob"])
+        self.check_open_tab_sends_what_a_closed_one_has_left()
 
         self.page.write("login", user="ana", password="segredos", new_password="outra senha")
         self.ana.find("#login-password")
         self.assertNotIn("second in", self.ana.run(STORED))
+
+    def check_open_tab_sends_what_a_closed_one_has_left(self):
+        driver, first = self.ana.driver, self.ana.driver.current_window_handle
+        driver.switch_to.new_window("tab")
+        self.ana.open("/#geral")
+        self.ana.wait_for_posts(["A photo"])
+        self.relay.cut()
+        self.ana.send_posts("Left behind")
+        self.ana.find(".waiting")
+        driver.close()
+        driver.switch_to.window(first)
+        self.relay.restore()
+        self.ana.wait_for_posts(["Left behind"])
 
     def test_logging_out_offline_leaves_nothing(self):
         ana = self.ana

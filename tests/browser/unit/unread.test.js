@@ -80,7 +80,7 @@ test('starting positions are never saved, but a new private conversation is', ()
 
 test('the positions that a page of format 18 stored are saved if the board lacks them', () => {
   const storage = newStorage({
-    'read/ana': { '#geral': 7, '@bia': 2, '@caio': 4 },
+    'read/ana': { '#geral': 7, '#vazio': 0, '@bia': 2, '@caio': 4 },
     'saved-read/ana': { '#geral': 3, '@bia': 5, '@caio': 4 },
     'lowered-read/ana': ['@bia'],
     'threads-read/ana': [['geral 8', 9]],

@@ -101,6 +101,7 @@ export class Stream {
     const heard = (this.#heard = Date.now());
     if (message.kind === 'left') {
       setTimeout(() => this.#heard === heard && !this.#source && this.open(), document.hidden ? 500 + 2000 * Math.random() : 0);
+      this.receive(message);
       return;
     }
     if (this.#born && message.born > this.#born) this.#close();

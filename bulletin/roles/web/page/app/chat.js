@@ -203,6 +203,7 @@ export class Chat {
   #receive({ kind, data }) {
     if (kind === 'opened') this.board.here.clear();
     else if (kind === 'build') noteServedBuild(data);
+    else if (kind === 'left') this.#flush();
     else if (kind === 'lost') {
       this.#lost();
       this.copy.restore();
@@ -244,8 +245,14 @@ export class Chat {
     this.losing = null;
     this.offline = this.board.isOffline = false;
     retryNow();
+    this.#flush();
     retryFiles(true, () => this.conversation?.show());
     this.show();
+  }
+
+  /** Also sends what a tab has left in the outbox when it was closed. */
+  #flush() {
+    if (this.board.isLoaded) this.outbox.flush();
   }
 
   /** The board was set up anew: what this page knows of the old one is worth nothing. */

@@ -3,6 +3,7 @@
 
 const NAME = `bulletin ${new URL('.', location.href).pathname}`;
 const TABLE = 'values';
+const OPEN_TIMEOUT_MS = 10_000; // a suspended tab can block a deletion, and all that waits behind it
 
 /** @type {Promise<IDBDatabase> | undefined} */
 let connection;
@@ -12,8 +13,12 @@ let isClosed = false;
 const connect = () => new Promise((resolve, reject) => {
   const request = indexedDB.open(NAME);
   request.onupgradeneeded = () => request.result.createObjectStore(TABLE);
-  request.onsuccess = () => resolve(request.result);
+  request.onsuccess = () => {
+    request.result.onversionchange = () => request.result.close(); // or it would block `wipe`
+    resolve(request.result);
+  };
   request.onerror = () => reject(request.error);
+  setTimeout(reject, OPEN_TIMEOUT_MS, new DOMException('The database does not open.', 'TimeoutError'));
 });
 
 /**
@@ -24,19 +29,22 @@ const connect = () => new Promise((resolve, reject) => {
  */
 async function transact(mode, operation) {
   if (isClosed) return null;
-  try {
-    const transaction = (await (connection ??= connect())).transaction(TABLE, mode);
-    const request = operation(transaction.objectStore(TABLE));
-    transaction.commit?.(); // the page may be about to close
-    return await new Promise((resolve, reject) => {
-      transaction.oncomplete = () => resolve(request);
-      transaction.onabort = () => reject(transaction.error);
-    });
-  } catch (error) {
-    connection = undefined; // Safari drops the connection of a page in the background
-    console.warn('IndexedDB is not available', error);
-    return null;
+  // Safari drops the connection of a page in the background, such as while the user takes a photo.
+  for (let attempts = 2; attempts; attempts -= 1) {
+    try {
+      const transaction = (await (connection ??= connect())).transaction(TABLE, mode);
+      const request = operation(transaction.objectStore(TABLE));
+      transaction.commit?.(); // the page may be about to close
+      return await new Promise((resolve, reject) => {
+        transaction.oncomplete = () => resolve(request);
+        transaction.onabort = () => reject(transaction.error);
+      });
+    } catch (error) {
+      connection = undefined;
+      console.warn('IndexedDB is not available', error);
+    }
   }
+  return null;
 }
 
 export const database = {
@@ -49,9 +57,10 @@ export const database = {
   /** @type {(key: string) => Promise<unknown>} */
   remove: (key) => transact('readwrite', (table) => table.delete(key)),
   /** Removes everything, and ignores later writes of this page. */
-  wipe() {
-    const cleared = transact('readwrite', (table) => table.clear());
+  async wipe() {
+    const clearing = transact('readwrite', (table) => table.clear());
     isClosed = true;
-    return cleared;
+    // Chromium keeps cleared values in its files until the database is deleted.
+    if (await clearing) indexedDB.deleteDatabase(NAME);
   },
 };

@@ -1,13 +1,17 @@
 // @ts-check
 // Keeps a snapshot of the store in IndexedDB, so that the page opens without a connection.
+// All tabs share one copy. The tab that was last in front takes over its posts, and alone saves it.
 
-import { ignoreRefusal, insist, read } from '../../api/ask.js';
+import { ignoreRefusal, insist, random, read } from '../../api/ask.js';
+import { coalesced } from '../../basics/coalesced.js';
 import { database } from '../../basics/database.js';
+import { local } from '../../basics/storage.js';
 import { cachePage, clearPrivateCaches, keepOnlyPictures } from './caches.js';
 import { AGE_MAX_MS, RecentPosts } from './recent-posts.js';
 import { refill } from './refill.js';
 
 const KEY = 'copy';
+const WRITER = 'copy-writer';
 const FORMAT = 1; // raise it when `Store.snapshot` changes
 const SAVE_DELAY_MS = 10_000; // a page that goes into the background saves at once
 const CHARACTERS_MAX = 4_000_000; // of the posts, as JSON
@@ -30,8 +34,9 @@ export class OfflineCopy {
   #maySave = false;
   #isWiped = false;
   #timer = 0;
-  /** @type {Promise<Copy | null>} The copy of the last visit. */
-  #stored;
+  #id = random(8);
+  /** @type {Promise<Copy | null>} The copy of the last visit, or of another tab. */
+  #stored = Promise.resolve(null);
 
   /**
    * @param {import('../store.js').Store} store
@@ -40,13 +45,27 @@ export class OfflineCopy {
   constructor(store, follower) {
     this.store = store;
     this.follower = follower;
-    // Without HTTPS, the page could not open from a copy.
-    this.#stored = isSecureContext ? this.#read() : Promise.resolve(null);
-    store.onChange(({ event }) => {
-      if (event === 'loaded' && isSecureContext) this.#update();
+    if (!isSecureContext) return; // without HTTPS, the page could not open from a copy
+    this.#takeOver();
+    store.onChange(({ event, missed }) => {
+      if (event === 'loaded' || (event === 'stale' && missed)) this.#update();
       if (event !== 'present') this.saveSoon();
     });
-    document.addEventListener('visibilitychange', () => document.hidden && this.#timer && this.#save());
+    const comeToFront = () => this.#isWriter() || this.#takeOver();
+    addEventListener('focus', comeToFront);
+    document.addEventListener('visibilitychange', () => {
+      if (!document.hidden) comeToFront();
+      else if (this.#timer) this.#save();
+    });
+  }
+
+  #isWriter = () => local.get(WRITER) === this.#id;
+
+  #takeOver() {
+    if (!document.hidden) local.set(WRITER, this.#id);
+    this.#maySave = false;
+    this.#stored = this.#read();
+    if (this.store.isLoaded) this.#update();
   }
 
   async #read() {
@@ -69,15 +88,16 @@ export class OfflineCopy {
   }
 
   async #update() {
-    if (!this.#maySave) await this.follower.inTurn(() => this.#adopt());
-    await refill(this.store.recent);
-    this.saveSoon();
+    const copy = await this.#stored; // not in turn, or a database that hangs would hold up all events
+    await this.follower.inTurn(async () => this.#maySave || this.#adopt(copy));
+    this.#refill();
   }
 
-  /** Applies what has changed since the last visit to its posts, and adds them to those of this one. */
-  async #adopt() {
+  #refill = coalesced(() => refill(this.store.recent).then(() => this.saveSoon()));
+
+  /** @param {Copy | null} copy Its posts are brought up to date, and added to those of this tab. */
+  async #adopt(copy) {
     const { store } = this;
-    const copy = await this.#stored;
     /** @type {{complete: boolean, deliveries: {events: BoardEvent[]}[]} | undefined} */
     const changes =
       copy?.places.size &&
@@ -89,8 +109,7 @@ export class OfflineCopy {
       if (!changes?.complete) old.invalidate();
       else for (const event of changes.deliveries.flatMap(({ events }) => events)) old.apply(event);
       old.drop((name) => !store.exists(name));
-      for (const [key, excerpt] of store.recent.places) if (excerpt.items.length) old.keep(key, excerpt);
-      store.recent.places = old.places;
+      store.recent.merge(old.places);
     }
     this.#stored = Promise.resolve(null);
     this.#maySave = true;
@@ -105,7 +124,7 @@ export class OfflineCopy {
     const { store, follower: { cursor } } = this;
     clearTimeout(this.#timer);
     this.#timer = 0;
-    if (!cursor || this.#isWiped) return;
+    if (!cursor || this.#isWiped || !this.#maySave || !this.#isWriter()) return;
     store.recent.trim();
     let room = CHARACTERS_MAX;
     const fitting = [...store.recent.places]

@@ -54,6 +54,17 @@ export class RecentPosts {
     return single && { items: [single], atStart: Boolean(inThread), atEnd: true };
   }
 
+  /** @param {RecentPosts['places']} others Where both have posts of a place, the later visit wins. */
+  merge(others) {
+    const all = [...others, ...this.places].sort(([, a], [, b]) => a.openedAt - b.openedAt);
+    this.places = new Map();
+    for (const [key, excerpt] of all) {
+      if (!excerpt.items.length && this.places.get(key)?.items.length) continue;
+      this.places.delete(key);
+      this.places.set(key, excerpt);
+    }
+  }
+
   trim() {
     for (const [key, { openedAt }] of this.places) {
       if (this.places.size > PLACES_MAX || Date.now() - openedAt > AGE_MAX_MS) this.places.delete(key);

@@ -22,7 +22,7 @@ const fromOldKeys = (user, storage) => {
     .map((prefix) => JSON.parse(storage.get(`${prefix}read/${user}`) ?? 'null') ?? []);
   return [
     ...Object.entries(read).map(([name, seq]) =>
-      [name, lowered.includes(name) ? [1, seq, false] : [0, seq, seq <= saved[name]]]),
+      [name, lowered.includes(name) ? [1, seq, false] : [0, seq, seq <= (saved[name] ?? 0)]]),
     ...threads.map((/** @type {[string, number]} */ [key, seq]) => [fromThreadKey(key), [0, seq, false]]),
   ];
 };

@@ -1,0 +1,140 @@
+// The offline copy and its database, with several tabs and a browser that drops connections.
+
+import assert from 'node:assert/strict';
+import test from 'node:test';
+import { setImmediate as settled } from 'node:timers/promises';
+
+import { load, newStore, post } from './page.js';
+
+const { OfflineCopy, database } = await load('basics/database', 'state/offline/copy');
+
+/** Stands in for IndexedDB. It has only what `database` uses. */
+const browser = {
+  values: new Map(),
+  connections: [],
+  exists: false,
+  dropConnections: () => browser.connections.splice(0),
+  deleteDatabase: () => (browser.exists = false),
+  open() {
+    const { values, connections } = browser;
+    const table = {
+      get: (key) => ({ result: structuredClone(values.get(key)) }),
+      put: (value, key) => values.set(key, structuredClone(value)),
+      delete: (key) => ({ result: values.delete(key) }),
+      clear: () => ({ result: values.clear() }),
+    };
+    const connection = {
+      transaction() {
+        if (!connections.includes(connection)) throw new DOMException('closing', 'InvalidStateError');
+        const transaction = { objectStore: () => table };
+        queueMicrotask(() => transaction.oncomplete());
+        return transaction;
+      },
+    };
+    const request = { result: connection };
+    connections.push(connection);
+    browser.exists = true;
+    queueMicrotask(() => request.onsuccess());
+    return request;
+  },
+};
+Object.assign(globalThis, { indexedDB: browser, isSecureContext: true });
+
+/** Returns a function that lets 20 s pass. The board reports `events` as changes, and has one post. */
+function setUp(t, events = []) {
+  browser.values.clear();
+  t.mock.timers.enable({ apis: ['setTimeout', 'Date'] });
+  t.mock.method(console, 'warn', () => {});
+  t.mock.method(globalThis, 'fetch', async () => ({
+    ok: true,
+    json: async () => ({ complete: true, deliveries: [{ events }], messages: [post(9)] }),
+  }));
+  return async () => {
+    for (let step = 0; step < 4; step += 1) await settled().then(() => t.mock.timers.tick(5000));
+    await settled();
+  };
+}
+
+function openTab(t, { hidden = false } = {}) {
+  const { document } = globalThis;
+  const store = newStore(9);
+  const { mock } = t.mock.method(document, 'addEventListener');
+  document.hidden = hidden;
+  new OfflineCopy(store, { cursor: 'a:1', inTurn: (job) => job() });
+  document.hidden = false;
+  const comeToFront = mock.calls[0].arguments[1];
+  mock.restore();
+  store.signal({ event: 'loaded' });
+  const read = (key, seq) => {
+    store.recent.keep(key, { items: [post(seq)], atEnd: true });
+    store.signal({ event: 'counts' });
+  };
+  return { store, read, comeToFront };
+}
+
+/** Returns the texts or deletions of the saved posts, by their numbers. */
+const saved = () => Object.fromEntries(
+  [...browser.values.get('copy').places.values()]
+    .flatMap(({ items }) => items.map(({ seq, deleted }) => [seq, deleted ? 'deleted' : 'text'])),
+);
+
+test('a tab in the background does not replace what was read in front', async (t) => {
+  const wait = setUp(t);
+  const [front, back] = [openTab(t), openTab(t, { hidden: true })];
+  await wait();
+  front.read('#geral', 1);
+  await wait();
+  back.store.signal({ event: 'counts' });
+  await wait();
+  assert.deepEqual(saved(), { 1: 'text' });
+});
+
+test('a tab that comes to the front keeps what another has read, less deletions', async (t) => {
+  const wait = setUp(t, [{ event: 'edit', post: post(2, { deleted: true }) }]);
+  const [first, second] = [openTab(t), openTab(t)];
+  first.read('1#geral', 1);
+  second.read('2#geral', 2);
+  second.read('3#geral', 3);
+  await wait();
+  first.comeToFront();
+  await wait();
+  assert.deepEqual(saved(), { 1: 'text', 2: 'deleted', 3: 'text' });
+});
+
+test('a page that wakes up behind too many posts fills its copy again', async (t) => {
+  const wait = setUp(t);
+  const { store, read } = openTab(t);
+  read('#geral', 1);
+  await wait();
+  store.apply({ event: 'stale', channel: 'geral', seq: 9 }, true);
+  await wait();
+  await wait();
+  assert.deepEqual(saved(), { 9: 'text' });
+});
+
+test('a file is stored and found although the browser has dropped the connection', async (t) => {
+  setUp(t);
+  browser.dropConnections();
+  assert.ok(await database.set('photo', 'bytes'));
+  browser.dropConnections();
+  assert.equal(await database.get('photo'), 'bytes');
+});
+
+test('a database that never opens is given up', async (t) => {
+  const wait = setUp(t);
+  browser.dropConnections();
+  t.mock.method(browser, 'open', () => ({}));
+  const storing = database.set('photo', 'bytes');
+  await wait();
+  assert.equal(await storing, false);
+});
+
+// This comes last, since the page writes nothing afterwards.
+test('a logout deletes the database, also after a dropped connection', async (t) => {
+  setUp(t);
+  await database.set('photo', 'bytes');
+  browser.dropConnections();
+  await database.wipe();
+  await database.set('late', 'bytes');
+  assert.deepEqual([browser.values.size, browser.exists], [0, false]);
+});
