@@ -19,7 +19,9 @@ const browser = {
     const { values, connections } = browser;
     const table = {
       get: (key) => ({ result: structuredClone(values.get(key)) }),
-      put: (value, key) => values.set(key, structuredClone(value)),
+      put: (value, key) => (value instanceof Blob // as in a private tab of Safari
+        ? { error: new DOMException('Error preparing Blob', 'UnknownError') }
+        : values.set(key, structuredClone(value))),
       delete: (key) => ({ result: values.delete(key) }),
       clear: () => ({ result: values.clear() }),
     };
@@ -118,6 +120,11 @@ test('a file is stored and found although the browser has dropped the connection
   assert.ok(await database.set('photo', 'bytes'));
   browser.dropConnections();
   assert.equal(await database.get('photo'), 'bytes');
+});
+
+test('a file that the browser drops from a completed transaction is not reported as stored', async (t) => {
+  setUp(t);
+  assert.equal(await database.set('photo', new Blob(['bytes'])), false);
 });
 
 test('a database that never opens is given up', async (t) => {

@@ -36,7 +36,8 @@ async function transact(mode, operation) {
       const request = operation(transaction.objectStore(TABLE));
       transaction.commit?.(); // the page may be about to close
       return await new Promise((resolve, reject) => {
-        transaction.oncomplete = () => resolve(request);
+        // After `commit`, WebKit completes a transaction whose request fails, as for a file in a private tab.
+        transaction.oncomplete = () => (request.error ? reject(request.error) : resolve(request));
         transaction.onabort = () => reject(transaction.error);
       });
     } catch (error) {
