@@ -224,8 +224,8 @@ class BrokerPool:
     def _is_own(self, announced: MachineList | None) -> bool:
         """Return whether a broker is of this client's board.
 
-        A snapshot of the first machine from before ``add-machine`` has the board's id, but no address of its
-        own.
+        A snapshot of the first machine from before the others joined has the board's id, but no address of
+        its own.
         """
         return (
             announced is not None

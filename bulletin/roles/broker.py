@@ -190,6 +190,8 @@ class Broker(Role):
         fence = self._dispatcher.fence
         fence.cluster = roster.cluster or fence.cluster
         own, *others = (machine.endpoint(Port.CLIENTS) for machine in (roster.own, *roster.peers))
+        if len(roster.records) == 1:
+            own = ""  # until a machine has joined, clients must not take this for the board's last one
         # A machine without peers may be a clone, or have moved, so its recorded address may lead elsewhere.
         self._machines = MachineList(roster.board, own, tuple(sorted((own, *others))) if others else ())
 
