@@ -8,11 +8,7 @@ from twisted.internet.task import deferLater
 
 from bulletin.cli.admin.backup_status import GRACE_SECONDS, BackupStatus, read_status, say_last_backup
 from bulletin.cli.admin.busiest import say_busiest, suggest_cleanup
-from bulletin.cli.admin.cluster_view import (
-    ClusterView,
-    inspect_cluster,
-    translate_problem,
-)
+from bulletin.cli.admin.cluster_view import ClusterView, inspect_cluster, translate_problem
 from bulletin.cli.admin.command_runner import Admin, command
 from bulletin.cli.admin.diagnosis.evidence import Evidence, collect_evidence
 from bulletin.cli.admin.diagnosis.report import diagnose
@@ -128,11 +124,12 @@ def _say_unchecked(admin: Admin, evidence: Evidence, unchecked: Sequence[Uncheck
     for template in dict.fromkeys(each.template for each in unchecked):
         servers = ", ".join(each.about for each in unchecked if each.template == template)
         say(N_("Could not check {what}."), what=show.translate(template, server=servers))
+    has_peers = cluster.roster is not None and bool(cluster.roster.peers)
     out_of_reach = (
         (N_("a reverse proxy and its certificate"), True),
         (N_("damage to old posts ('backup' finds it)"), True),
         (N_("the web UI (add --http)"), not evidence.reports),
-        (N_("the other machines' web UI"), cluster.roster is not None and bool(cluster.roster.peers)),
+        (N_("the other machines' web UI, agent and standby reference"), has_peers),
         (N_("the free space in etcd"), cluster.uses_etcd),
     )
     what = "; ".join(show.translate(template) for template, applies in out_of_reach if applies)

@@ -276,3 +276,15 @@ class EvidenceTests(SynchronousTestCase):
             met = {"board": "ab01", "address": f"tcp://{host}:5556", "server": ""}
             view = {"roster": roster, "local_servers": [state() | {"ready": True, "other_boards": [met]}]}
             self.assertEqual(self.verdict(view=view, brokers={"one": MachineList("other")}), (codes, 0))
+
+    def test_stray_machine_is_not_reported_as_having_the_wrong_keys(self):
+        """Giving it the board's keys would let its broker mix the two histories."""
+        machines = Machine("1", 1, "one", 5555, (1,)), Machine("4", 4, "two", 5555, (4,))
+        local = state(broker=None) | {"ready": True}
+        local["roles"][0]["address"] = "tcp://one:5556"
+        view = {"roster": Roster("board", "4", machines), "local_servers": [local]}
+        for answer, codes in (
+            (MachineList("board"), ["stray_machine"]),
+            (MachineList("board", "tcp://one:5555"), ["wrong_key", "machine_silent"]),
+        ):
+            self.assertEqual(self.verdict(view=view, brokers={"one": answer}), (codes, 0))

@@ -3,9 +3,7 @@
 from collections.abc import Iterator
 
 from bulletin.cli.admin.attachment_copies import copy_problems, uses_bucket
-from bulletin.cli.admin.cluster_view import (
-    ServerRow,
-)
+from bulletin.cli.admin.cluster_view import ServerRow
 from bulletin.cli.admin.diagnosis.evidence import Evidence
 from bulletin.cli.admin.diagnosis.verdicts import Finding, Unchecked, Verdict
 from bulletin.cli.admin.tolerance import LAG_ENTRIES_MAX

@@ -4,12 +4,7 @@ from collections.abc import Iterable, Iterator
 from itertools import combinations
 from typing import Final
 
-from bulletin.cli.admin.cluster_view import (
-    NO_REFERENCE,
-    WRONG_KEYS,
-    ClusterView,
-    ServerRow,
-)
+from bulletin.cli.admin.cluster_view import NO_REFERENCE, WRONG_KEYS, ClusterView, ServerRow
 from bulletin.cli.admin.diagnosis.evidence import Evidence, silent_machines
 from bulletin.cli.admin.diagnosis.verdicts import Finding, Unchecked, Verdict
 from bulletin.cli.admin.health_check import HealthReport
@@ -34,12 +29,17 @@ def check_presence(evidence: Evidence) -> Iterator[Verdict]:
     cluster, reports = evidence.cluster, evidence.reports
     yield from _check_address(cluster)
     machines = [*_check_machines(evidence)]
-    yield from _check_other_boards(cluster, {each.about for each in machines if each.code == "stray_machine"})
+    strays = {each.about for each in machines if each.code == "stray_machine"}
+    # What the servers report about these endpoints is a symptom, and its usual remedy would do harm.
+    stray_endpoints = {
+        each.endpoint(port) for each in silent_machines(cluster) if each.address in strays for port in Port
+    }
+    yield from _check_other_boards(cluster, stray_endpoints)
     yield from _check_leader(cluster)
     yield from _check_links(cluster)
     yield from machines
     yield from _check_roles(cluster, reports)
-    yield from _check_local_servers(cluster)
+    yield from _check_local_servers(cluster, stray_endpoints)
     for server in cluster.servers:
         yield from _check_server(cluster, server)
     if cluster.servers:
@@ -102,11 +102,10 @@ def _check_address(cluster: ClusterView) -> Iterator[Finding]:
         yield Finding("address_changed", roster.own.host, template)
 
 
-def _check_other_boards(cluster: ClusterView, strays: set[str]) -> Iterator[Finding]:
+def _check_other_boards(cluster: ClusterView, stray_endpoints: set[str]) -> Iterator[Finding]:
     """Report the boards that the servers have met, except those on stray machines, which have a finding."""
     others = [other for state in cluster.local_servers for other in state.get("other_boards", ())]
-    brokers = {each.endpoint(Port.SERVERS) for each in silent_machines(cluster) if each.address in strays}
-    reported = {other["board"] for other in others if other["address"] in brokers}
+    reported = {other["board"] for other in others if other["address"] in stray_endpoints}
     for other in others:
         if other["board"] not in reported:
             template = N_(
@@ -242,7 +241,7 @@ def _check_roles(cluster: ClusterView, reports: Iterable[HealthReport]) -> Itera
             yield Finding("role_not_ready", report.name, N_("{role}: {problem}"), {"problem": report.problem})
 
 
-def _check_local_servers(cluster: ClusterView) -> Iterator[Finding]:
+def _check_local_servers(cluster: ClusterView, stray_endpoints: set[str]) -> Iterator[Finding]:
     known = {server.name for server in cluster.servers}
     reported = {
         each.endpoint(port) for each in silent_machines(cluster) for port in (Port.SERVERS, Port.PUBLISHERS)
@@ -258,7 +257,7 @@ def _check_local_servers(cluster: ClusterView) -> Iterator[Finding]:
             )
             yield Finding("push", service, template, {"server": name, "service": service, "reason": reason})
         for role in state["roles"]:
-            if role["wrong_key"]:
+            if role["wrong_key"] and role["address"] not in stray_endpoints:
                 yield Finding("wrong_key", name, WRONG_KEYS, role)
             if role["role"] in _NO_CONNECTION and not role["connected"] and role["address"] not in reported:
                 values = {"server": name, "address": role["address"]}

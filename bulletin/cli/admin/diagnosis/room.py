@@ -4,10 +4,7 @@ from collections.abc import Iterator
 from typing import Final
 
 from bulletin.cli.admin.attachment_copies import uses_bucket
-from bulletin.cli.admin.cluster_view import (
-    ClusterView,
-    ServerRow,
-)
+from bulletin.cli.admin.cluster_view import ClusterView, ServerRow
 from bulletin.cli.admin.diagnosis.evidence import Evidence
 from bulletin.cli.admin.diagnosis.verdicts import Finding, Unchecked, Verdict
 from bulletin.core.errors import N_
