@@ -362,7 +362,8 @@ class Coordinator:
         rounds, now = self.rounds, self._now
         status = rounds.status(now)
         own = ClockRow("reference", 0, -status.left, 0.0, abs(status.left), status.left, state=status.state)
-        return ClocksReply(rounds.clock.read(now), status.rounds, (own, *rounds.rows(now)))
+        # Not its own clock, which takes as long to slew back as a corrected date was ahead.
+        return ClocksReply(rounds.clock.target(now), status.rounds, (own, *rounds.rows(now)))
 
     # Bootstrap and membership
 

@@ -13,6 +13,7 @@ from bulletin.core.reference.registration import NAMES_MAX, ReferenceRecord
 from bulletin.core.wire.envelope import Dialect, Encoding
 from bulletin.core.wire.reference import (
     ClockRequest,
+    ClocksRequest,
     HeartbeatReply,
     HeartbeatRequest,
     ListedServer,
@@ -426,6 +427,11 @@ class EnvelopeTests(CoordinatorCase):
         self.drain()
         ((_, reply),) = self.replies
         self.assertEqual((reply.clock, reply.timestamp), (41, 1_000_100.0))
+
+    def test_board_time_is_reported_as_correct_while_the_references_clock_slews_back(self):
+        for change in (86400.0, -86400.0):
+            self.coordinator.rounds.clock.steer(change, self.now())
+        self.assertEqual(self.ask(ClocksRequest()).time, self.now().wall)
 
     def test_every_malformed_request_is_answered_and_counted_but_only_one_per_minute_is_logged(self):
         for parts in ([b""], [], [b"a", b"b"], [b"\xc1"], [codec.pack({"service": "drop", "data": {}})]):
