@@ -44,7 +44,12 @@ from bulletin.storage.offline.offline_reader import (
     require_one_board,
 )
 from bulletin.storage.offline.siblings import find_board_id
-from bulletin.storage.recovery.backup_directory import compare_renamed, list_backups, most_complete
+from bulletin.storage.recovery.backup_directory import (
+    compare_renamed,
+    find_larger_board,
+    list_backups,
+    most_complete,
+)
 from bulletin.storage.recovery.replacement import (
     REFERENCE_DIRECTORY,
     DirectoryInUse,
@@ -211,6 +216,12 @@ def _choose_backup(admin: Admin, path: Path) -> Path:
     if numbered != backups[-1]:
         template = N_("Restoring {file}. The newer backups are empty, or may lack posts.")
     admin.show.say(template, file=best)
+    if (larger := find_larger_board(best, backups)) is not None:
+        template = N_(
+            "{file} has more posts, but is of an earlier board, as before a reinstallation or a restore. If "
+            "that is the board you want, specify that file."
+        )
+        admin.show.notice(template, file=larger)
     return best
 
 

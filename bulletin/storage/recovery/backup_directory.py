@@ -142,6 +142,26 @@ def compare_renamed(best: Path) -> tuple[Path, list[Path]]:
     return best, skipped
 
 
+def find_larger_board(chosen: Path, backups: Sequence[Path]) -> Path | None:
+    """Return the newest backup of another board that has had more posts than the chosen one.
+
+    The directory can't tell a restored board, which supersedes that one, from a reinstalled machine's.
+    """
+    board, size = _board_and_size(chosen)
+    for file in reversed(backups):
+        with suppress(UserError):  # an unreadable backup is no alternative
+            other_board, other_size = _board_and_size(file)
+            if other_board != board and other_size > size:
+                return file
+    return None
+
+
+def _board_and_size(file: Path) -> tuple[bytes, int]:
+    with _reading(file) as backup:
+        history = _history_of(backup.connection)
+    return history.cluster, sum(seq for seq, _ in history.heads.values())
+
+
 def back_up_to(
     directory: Path,
     target: Path,

@@ -343,6 +343,17 @@ class BackupCommandTests(TestCase):
             _, (restored,) = await self.run_command("--data", empty.parent / str(number), "restore", backups)
             self.assertEqual(restored["posts"], posts)
 
+    async def test_restore_names_the_backup_of_an_earlier_board_that_has_more_posts(self):
+        other, backups = Path(self.mktemp()), self.data / "backups"
+        await self.run_command("--data", self.data, "backup", self.file)
+        await self.run_command("--data", other, "restore", self.file)
+        larger = write_server(self, Path(self.mktemp()), "abc")
+        _, (earlier,) = await self.run_command("--data", larger, "backup", "--to", backups)
+        for is_named in (False, True):
+            await self.run_command("--data", self.mktemp(), "restore", backups)
+            self.assertEqual(earlier["file"].encode() in self.err.getvalue(), is_named)
+            await self.run_command("--data", other, "backup", "--to", backups)
+
     async def test_restore_that_was_killed_can_be_repeated(self):
         await self.run_command("--data", self.data, "backup", self.file)
         draft = self.data / "new" / "server1" / "board.sqlite.new"
