@@ -36,7 +36,7 @@ async def say_busiest(admin: Admin) -> None:
 
 def suggest_cleanup(admin: Admin) -> None:
     template = N_(
-        "If one account has flooded the disk, mute it and delete its posts of the last day: {command}"
+        "If one account has flooded the disk, mute it and delete all that it sent in the last day: {command}"
     )
-    words = ("users", "--delete-recent", admin.show.translate(N_("NAME")), "mute", "1d")
+    words = ("users", "--delete-recent", "--everything", admin.show.translate(N_("NAME")), "mute", "1d")
     admin.show.say(template, command=admin.command(*words))
