@@ -34,18 +34,20 @@ function isTyping({ key, ctrlKey, metaKey, altKey }) {
 
 /** @param {HTMLElement} composer */
 export function startKeyboard(composer) {
-  /**
-   * @type {Element | null} What a pointer has focused. Who got there with the keyboard keeps Space and Enter.
-   */
+  /** @type {Element | null} What a pointer has focused. Who got there by keyboard keeps Space and Enter. */
   let clicked = null;
-  addEventListener('pointerup', () => (clicked = document.activeElement), true);
+  let isPointing = false;
+  const noteFocus = () => isPointing && (clicked = document.activeElement);
+  addEventListener('pointerdown', () => (isPointing = true), true);
+  addEventListener('keydown', () => (isPointing = false), true);
+  addEventListener('pointerup', noteFocus, true);
+  addEventListener('close', noteFocus, true); // a dialog returns the focus to the button that opened it
   document.addEventListener('keydown', (event) => {
     const target = /** @type {HTMLElement} */ (event.target);
     if (!event.key || event.defaultPrevented) return; // autofill sends events without a key
     if (event.key === 'Tab' || event.key.startsWith('Arrow')) clicked = null;
     const dialog = target.closest('dialog');
-    // A search field would take the first Escape for itself, and a dialog beside the posts has no such
-    // default.
+    // A search field would take the first Escape for itself, and only modal dialogs close on it by default.
     if (event.key === 'Escape' && dialog && (target.matches('[type=search]') || dialog.matches('.beside'))) {
       event.preventDefault();
       return dialog.close();
@@ -53,8 +55,7 @@ export function startKeyboard(composer) {
     moveInList(event);
     const presses = [' ', 'Enter'].includes(event.key) && target === clicked && !dialog;
     if (target.matches(TAKES_TEXT) || !(presses || isTyping(event))) return;
-    // After a click on a list's item, the user writes in what it opened. A form's controls stay with their
-    // field.
+    // After a click on a list's item, the user writes in what it opened. A form's controls keep their field.
     const list = (target !== clicked || target.closest('form')) && target.closest(LISTS);
     const field = (list && visible(list, 'input[type=search]')[0]) || composer;
     field.focus(); // it does nothing while the composer is hidden, or behind a modal dialog

@@ -12,9 +12,11 @@ function closeOnBack() {
   let open = [];
   /** @type {{below?: number, above?: number} | null} The two entries of a pair have the same number. */
   let state = history.state;
+  let address = ''; // the page may have replaced it since the pair was made
   const update = () => {
     const now = /** @type {NodeListOf<HTMLElement>} */ (document.querySelectorAll(OVERLAYS));
     open = [...new Set([...open, ...now])].filter((each) => each.isConnected && each.matches(OVERLAYS));
+    address = location.href;
     if (!open.length || !isPhone.matches || history.state?.above) return;
     state = { above: Date.now() };
     history.replaceState({ below: state.above }, '');
@@ -29,6 +31,7 @@ function closeOnBack() {
     state = history.state;
     if (before?.below && before.below === state?.above) history.forward();
     if (!before?.above || before.above !== state?.below) return;
+    if (top) history.replaceState(state, '', address);
     if (top instanceof HTMLDialogElement) top.close();
     else if (top) top.click();
     else history.back();

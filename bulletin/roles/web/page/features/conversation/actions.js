@@ -59,7 +59,11 @@ export class Actions {
     const focused = this.#bar.contains(document.activeElement);
     if (names.join() === [...this.#bar.children].map((button) => button.dataset.action).join()) return;
     const buttons = names.map((name) => {
-      const onclick = () => this.#offers.get(this.#bar.parentElement)()[name](button);
+      const onclick = () => {
+        const owner = this.#bar.parentElement;
+        owner.focus({ preventScroll: true }); // a dialog can't return the focus to the button, which hides
+        this.#offers.get(owner)()[name](button);
+      };
       const button = element('button', { type: 'button', className: 'plain icon', title: say(name), 'aria-label': say(name), onclick }, icon(DRAWINGS[name]));
       button.dataset.action = name;
       return button;
