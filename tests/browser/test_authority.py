@@ -138,7 +138,7 @@ class AuthorityTests(PartialCase):
         self.write("prof", "channel", channel="staff", private=True)
         self.write("prof", "set", channel="staff", setting="papel", which="bia", value="membro")
         self.open_settings("staff")
-        teacher.find("#members li:not(:has(select)) button").click()
+        teacher.find("#members li:not(:has(select)) button:not(.person)").click()
         self.confirm_change("last-owner", lambda: "prof" not in self.settings_of("staff")["papel"])
 
         self.write("prof", "set", setting="criar_canais", value=None)

@@ -357,7 +357,7 @@ class WalkthroughTests(BrowserCase):
         self.assertEqual([each for each in ana.find_all("#settings .add") if each.is_displayed()], [])
         ana.find("#settings header button").click()
 
-        bia.find("#muted li button").click()
+        bia.find("#muted li button:not(.person)").click()
         bia.wait_until_gone("#muted li")
         ana.find("#text").send_keys(Keys.ENTER)  # the refused text is back in the field
         bia.wait_for_posts(["Posso?"])
@@ -382,6 +382,7 @@ class WalkthroughTests(BrowserCase):
         bia.find("#settings-open").click()
         self.assertEqual(bia.find("#settings-days").get_property("value"), "30")
         bia.find("#members li select + button").click()
+        bia.confirm()
         ana.wait_until_gone(clube)
         ana.find("#nothing h2")
         bia.find("#settings-private").click()

@@ -82,6 +82,11 @@ class DailyUseTests(BrowserCase):
         marta.wait_until(lambda: self.post(2)["enquete"]["contagens"] == [0, 1], "the vote")
         self.reach("[data-action=react]", Keys.TAB)
         marta.press(Keys.ENTER)
+        marta.find(".emojis")
+        marta.press(Keys.ESCAPE)
+        marta.find(".post:focus .poll")
+        self.reach("[data-action=react]", Keys.TAB)
+        marta.press(Keys.ENTER)
         marta.wait_until(lambda: len(marta.find_all(".emojis .grid button")) > 100, "the emoji")
         self.check_screen(marta, "emoji")
         marta.press("abacaxi", Keys.ENTER)
@@ -143,16 +148,31 @@ class DailyUseTests(BrowserCase):
         marta.wait_for_posts(["Friday works"])
         self.assertEqual(self.post(2)["enquete"]["contagens"], [1, 0])
         self.assertIsNone(marta.first_visible("#notification-offer"))
+        marta.find("#search-open").click()
+        marta.find("#search header button").click()
+        marta.wait_until_gone("#search")
+        marta.press(" See you ")
+        marta.find("#emoji-open").click()
+        marta.press("coração", Keys.ENTER)
+        marta.wait_until_gone(".emojis")
+        marta.press("!", Keys.ENTER)
+        marta.wait_for_posts(["See you ❤️!"])
 
-        marta.find(".who").click()
+        for number in range(10):
+            self.page.write("login", user=f"aluno {number}")
+        marta.find("#settings-open").click()
+        marta.wait_until(lambda: "13" in marta.find("#all-members").text, "everybody")
+        marta.find("#all-members").click()
+        marta.find("#members [data-user=sam]").click()
         marta.find("#card-manage")
         self.check_screen(marta, "card")
         marta.find("#card-mute").click()
         marta.confirm()
         marta.wait_until(lambda: "sam" in self.settings()["silenciado"], "the mute")
+        marta.find("#settings header button").click()
         for is_private in (True, False):
             marta.find("#settings-open").click()
-            self.assertEqual(len(marta.find_all("#members .rows li")), 3 if is_private else 1)
+            self.assertEqual(len(marta.find_all("#members .rows li")), 9 if is_private else 1)
             self.check_screen(marta, f"details-{is_private}")
             marta.find("#settings-private").click()
             marta.find("#settings-form footer button").click()
@@ -199,6 +219,7 @@ class DailyUseTests(BrowserCase):
             marta.run(f"history.{move}()")
             marta.find(shown)
         marta.set_viewport(360, 360)
+        self.check_back_keeps_the_place()
         for *buttons, overlay in (
             ("#level-open", "#levels"),
             ("#settings-open", "#settings"),
@@ -225,6 +246,20 @@ class DailyUseTests(BrowserCase):
         marta.find("#text").send_keys("one\ntwo\nthree\n:sm")
         self.assertTrue(marta.run(FITS, marta.find("#names")))
         self.check_viewer_swipes()
+
+    def check_back_keeps_the_place(self):
+        """The post in the address is dropped once the reader has moved on. Back must not return to it."""
+        marta = self.marta
+        marta.run("location.hash = 'geral/1'")
+        marta.find(".post.found")
+        marta.run("arguments[0].click()", marta.find("#menu"))
+        marta.run("arguments[0].click()", marta.find("#curtain"))
+        marta.run("arguments[0].scrollTop = 1e6", marta.find("#scroller"))
+        marta.wait_until(lambda: marta.run("return location.hash") == "#geral", "the channel's address")
+        marta.find("#menu").click()
+        marta.driver.back()
+        marta.wait_until_gone("#side")
+        self.assertEqual(marta.run("return location.hash"), "#geral")
 
     def check_viewer_swipes(self):
         marta = self.marta

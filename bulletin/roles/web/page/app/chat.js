@@ -137,8 +137,8 @@ export class Chat {
   #listen() {
     onNavigation(() => this.route());
     find('list').addEventListener('click', ({ target }) => target.closest('a')?.href === location.href && this.route()); // no hashchange follows
-    find('list').addEventListener('click', ({ target }) => {
-      const { user, bot } = target.closest('.who')?.dataset ?? {};
+    document.addEventListener('click', ({ target }) => {
+      const { user, bot } = target.closest('.who, .rows .person')?.dataset ?? {};
       if (user) openCard(user, bot === 'true', this.board, this.topic);
     });
     this.board.onChange((change) => this.#follow(change));

@@ -29,6 +29,7 @@ const ENGLISH = {
   passwordsDiffer: 'The new passwords don’t match. Type them again.',
   devices: 'Devices',
   thisDevice: 'this browser',
+  unnamedDevice: 'Unnamed device',
   since: 'since {time}',
   logOut: 'Log out',
   logOutWhere: 'Log out: {name}, {time}',
@@ -113,6 +114,7 @@ const ENGLISH = {
   backTo: 'Back to {name}',
   noPost: 'That post doesn’t exist, or has expired.',
   otherEmoji: 'Another emoji',
+  emoji: 'Insert an emoji',
   tooLate: 'Without a password, you can only change a post for ten minutes. Set a password to change your posts at any time.',
   delete: 'Delete',
   deleteQuestion: 'Delete this post?',
@@ -122,6 +124,8 @@ const ENGLISH = {
   search: 'Search posts',
   searchHint: 'Search for words',
   onlyIn: 'Only in {name}',
+  sentTo: 'to {name}',
+  sentToYou: 'to you',
   filterNoName: '{filter} needs a name after the colon.',
   filterNoPerson: '{filter} matches nobody, so it was searched as text. Check the name.',
   filterNoChannel: '{filter} matches no channel that you can read, so it was searched as text. Check the name.',
@@ -222,6 +226,7 @@ const ENGLISH = {
   // keyboard
   keySend: 'Send',
   keyLine: 'New line',
+  keySendCode: 'Send from inside a code block',
   keyFind: 'Find a channel or a person',
   keyNext: 'Previous or next conversation',
   keyPages: 'Scroll through the posts while writing',
@@ -247,7 +252,7 @@ const ENGLISH = {
   filterNoContent: '{filter} is unknown, so it was searched as text. Use has:link or has:file.',
   saveQuestion: 'Change {name}?',
   devicesHelp: 'Where you are logged in',
-  everybodyElse: 'Everybody else on the board ({count})',
+  allMembers: 'Show all {count} members',
 };
 
 const PORTUGUESE = {
@@ -277,6 +282,7 @@ const PORTUGUESE = {
   passwordsDiffer: 'As duas senhas novas são diferentes. Digite-as de novo.',
   devices: 'Dispositivos',
   thisDevice: 'este navegador',
+  unnamedDevice: 'Aparelho sem nome',
   since: 'desde {time}',
   logOut: 'Desconectar',
   logOutWhere: 'Desconectar: {name}, {time}',
@@ -359,6 +365,7 @@ const PORTUGUESE = {
   backTo: 'Voltar para {name}',
   noPost: 'Essa mensagem não existe ou já expirou.',
   otherEmoji: 'Outro emoji',
+  emoji: 'Inserir um emoji',
   tooLate: 'Sem senha, você só pode alterar uma mensagem por dez minutos. Defina uma senha para alterar as suas a qualquer momento.',
   delete: 'Apagar',
   deleteQuestion: 'Apagar esta mensagem?',
@@ -368,6 +375,8 @@ const PORTUGUESE = {
   search: 'Buscar mensagens',
   searchHint: 'Buscar palavras',
   onlyIn: 'Só em {name}',
+  sentTo: 'para {name}',
+  sentToYou: 'para você',
   filterNoName: '{filter} precisa de um nome depois dos dois-pontos.',
   filterNoPerson: '{filter} não corresponde a ninguém e foi buscado como texto. Confira o nome.',
   filterNoChannel: '{filter} não corresponde a nenhum canal que você possa ler e foi buscado como texto. Confira o nome.',
@@ -465,6 +474,7 @@ const PORTUGUESE = {
   mutedUntil: 'Você foi silenciado e poderá escrever aqui de novo após {time}.',
   keySend: 'Enviar',
   keyLine: 'Nova linha',
+  keySendCode: 'Enviar de dentro de um bloco de código',
   keyFind: 'Buscar canal ou pessoa',
   keyNext: 'Conversa anterior ou próxima',
   keyPages: 'Rolar as mensagens enquanto escreve',
@@ -491,7 +501,7 @@ const PORTUGUESE = {
   filterNoContent: '{filter} é desconhecido, então foi buscado como texto. Use tem:link ou tem:arquivo.',
   saveQuestion: 'Alterar {name}?',
   devicesHelp: 'Onde você está conectado',
-  everybodyElse: 'Todas as outras pessoas do mural ({count})',
+  allMembers: 'Mostrar todos os {count} membros',
 };
 
 /** The person's language and region, for hours and names in order. */

@@ -19,6 +19,17 @@ export function panel(id, title, ...content) {
   return dialog;
 }
 
+/** @param {HTMLDialogElement} dialog Opens it. A click outside closes it, and closing removes it. */
+export function showOnce(dialog) {
+  dialog.onclick = ({ target, offsetX: x, offsetY: y }) => {
+    const isOutside = x < 0 || y < 0 || x > dialog.offsetWidth || y > dialog.offsetHeight;
+    if (target === dialog && isOutside) dialog.close();
+  };
+  dialog.onclose = () => dialog.remove();
+  document.body.append(dialog);
+  dialog.showModal();
+}
+
 /** @param {HTMLDialogElement} dialog Opens it beside the conversation if there is room, and else over it. */
 export function showBeside(dialog) {
   const hasRoom = matchMedia('(min-width: 70rem)');

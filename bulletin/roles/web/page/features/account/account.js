@@ -7,7 +7,7 @@ import { setPageUrl } from '../../basics/page-url.js';
 import { say } from '../../basics/sentences.js';
 import { keepsCookies, local } from '../../basics/storage.js';
 import { showBoardName } from '../../widgets/board-name.js';
-import { panel } from '../../widgets/panel.js';
+import { panel, showOnce } from '../../widgets/panel.js';
 import { question } from '../../widgets/question.js';
 import { devices } from './devices.js';
 
@@ -45,11 +45,7 @@ export class Account {
   constructor(board, loginChanged) {
     this.board = board;
     this.loginChanged = loginChanged;
-    find('devices-open').onclick = () => {
-      const dialog = panel('devices', say('devices'), devices(board.user));
-      dialog.onclose = () => dialog.remove();
-      dialog.showModal();
-    };
+    find('devices-open').onclick = () => showOnce(panel('devices', say('devices'), devices(board.user)));
     board.onChange(({ event }) => {
       if (event !== 'settings' && event !== 'board') return;
       find('devices-open').hidden = !board.proven;

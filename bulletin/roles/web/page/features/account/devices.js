@@ -21,7 +21,8 @@ export function devices(user) {
       problem.textContent = reason(error);
     }
   };
-  const item = ([token, { aparelho: name, desde, este: mine }]) => {
+  const item = ([token, { aparelho, desde, este: mine }]) => {
+    const name = aparelho || say('unnamedDevice');
     if (mine) return row(name, say('thisDevice'));
     const time = moment.format(desde * 1000);
     const end = () => patiently(async () => {

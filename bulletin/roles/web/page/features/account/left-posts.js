@@ -9,7 +9,7 @@ import { beginning } from '../../basics/text.js';
 import { captionOf } from '../../model/caption.js';
 import { writtenAt } from '../../model/posts.js';
 import { addToMenu } from '../../widgets/menu.js';
-import { panel } from '../../widgets/panel.js';
+import { panel, showOnce } from '../../widgets/panel.js';
 import { question, reason } from '../../widgets/question.js';
 
 const EXCERPT_LENGTH = 200;
@@ -79,10 +79,8 @@ function showLeftPosts(user) {
     }
     older.disabled = false;
   };
-  const dialog = panel('left-posts', say('title'),
-    element('p', { className: 'muted' }, say('help')), list, status, older);
-  dialog.onclose = () => dialog.remove();
-  dialog.showModal();
+  const help = element('p', { className: 'muted' }, say('help'));
+  showOnce(panel('left-posts', say('title'), help, list, status, older));
   load();
 }
 

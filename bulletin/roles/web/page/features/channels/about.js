@@ -1,7 +1,7 @@
 // @ts-check
 // "About this channel": what every reader sees of it, and its webhooks. The forms for owners and moderators are in settings.js.
 
-import { arrange, element, find } from '../../basics/dom.js';
+import { arrange, element } from '../../basics/dom.js';
 import { say as sayCommon } from '../../basics/sentences.js';
 import { displayName } from '../../model/names/directory.js';
 import { byDisplayName } from '../../model/names/group-title.js';
@@ -23,11 +23,14 @@ function facts({ privado, papel: roles = {}, anuncios, fios, arquivado, guardar_
   ];
 }
 
-const LISTED_MAX = 200;
+const FIRST_MEMBERS = 8; // more would push the forms below them far down
 
 export class About {
   #topic = element('div', { className: 'whole-topic' });
   #facts = element('p', { className: 'muted facts' });
+  #everybody = element('ol', { id: 'everybody', className: 'rows' });
+  #expand = element('button', { type: 'button', id: 'all-members', className: 'plain older' });
+  #isExpanded = false;
 
   /**
    * @param {HTMLDialogElement} dialog
@@ -43,27 +46,30 @@ export class About {
     this.webhooks = new Webhooks(board);
     dialog.querySelector('header')?.after(this.#topic, this.#facts);
     dialog.querySelector('#members')?.before(element('section', {}, element('h3', {}, say('pins')), pins.list()), this.files.section);
+    dialog.querySelector('#members ul')?.after(this.#everybody, this.#expand);
     dialog.querySelector('#settings-danger')?.before(this.webhooks.section);
     dialog.addEventListener('close', () => this.webhooks.close());
   }
 
   /** @param {ChannelSettings} settings In a public channel, people without a role are members too. */
-  showEverybody({ privado, papel: roles = {} }) {
-    const details = /** @type {HTMLDetailsElement} */ (find('everybody'));
-    const others = privado
-      ? []
-      : [this.board.user, ...this.board.others()].filter((user) => !Object.hasOwn(roles, user));
-    details.hidden = !others.length;
-    details.children[0].textContent = sayCommon('everybodyElse', { count: others.length });
-    const rows = byDisplayName(others.slice(0, LISTED_MAX)).map((user) => ({
-      user,
-      key: `${user} ${displayName(user)}`,
-    }));
-    arrange(details.children[1], rows, (/** @type {{user: string}} */ { user }) => personRow(user, ''));
+  #showEverybody({ privado, papel: roles = {} }) {
+    const everybody = privado ? [] : [this.board.user, ...this.board.others()];
+    const others = byDisplayName(everybody.filter((user) => !Object.hasOwn(roles, user)));
+    const listed = this.#isExpanded ? others : others.slice(0, FIRST_MEMBERS);
+    const rows = listed.map((user) => ({ user, key: `${user} ${displayName(user)}` }));
+    arrange(this.#everybody, rows, (/** @type {{user: string}} */ { user }) => personRow(user, ''));
+    this.#expand.hidden = listed.length === others.length;
+    this.#expand.textContent = sayCommon('allMembers', { count: others.length + Object.keys(roles).length });
+    this.#expand.onclick = () => {
+      this.#isExpanded = true;
+      this.#showEverybody({ privado, papel: roles });
+      this.#everybody.children[FIRST_MEMBERS]?.querySelector('button').focus();
+    };
   }
 
   /** @param {string} channel */
   open(channel) {
+    this.#isExpanded = false;
     this.files.open(channel);
   }
 
@@ -78,6 +84,7 @@ export class About {
       this.#topic.replaceChildren(topic ? renderText(topic, this.board) : element('p', { className: 'muted' }, say('noTopic')));
     }
     this.#facts.textContent = facts(settings).join(' ');
+    this.#showEverybody(settings);
     this.webhooks.show(settings.pode_ganchos ? channel : '');
   }
 }

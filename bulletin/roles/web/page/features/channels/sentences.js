@@ -33,9 +33,9 @@ export const say = sentenceTable({
   nameTaken: 'Somebody here is called {name}. Choose another name for the webhook.',
   becomesPublic:
     'Everybody on the board will be able to read all its posts and files, including the earlier ones.',
-  becomesPrivate: 'Only its members will be able to read it. People who lose access: {count}. To ' +
-    'keep somebody in, first add them to its members.',
-  locksYouOut: 'You are not a member, so you will lose access too.',
+  becomesPrivate: 'Only people who were added by name will be able to read it. People who lose access: ' +
+    '{count}. To keep somebody in, first use “Add” under “Members”.',
+  locksYouOut: 'You were not added, so you will lose access too.',
   deletesOlder: 'Older posts will be permanently deleted, with their files. Days that are kept: {count}.',
 }, {
   noTopic: 'Este canal não tem assunto.',
@@ -68,9 +68,9 @@ export const say = sentenceTable({
   nameTaken: 'Já existe alguém com o nome {name}. Escolha outro nome para o webhook.',
   becomesPublic:
     'Todas as pessoas do mural poderão ler todas as mensagens e arquivos do canal, inclusive os antigos.',
-  becomesPrivate: 'Só os membros poderão ler o canal. Pessoas que perdem o acesso: {count}. Para ' +
-    'manter alguém, adicione a pessoa aos membros antes.',
-  locksYouOut: 'Você não é membro, então também perderá o acesso.',
+  becomesPrivate: 'Só quem foi incluído pelo nome poderá ler o canal. Pessoas que perdem o acesso: ' +
+    '{count}. Para manter alguém, use antes “Incluir”, em “Membros”.',
+  locksYouOut: 'Seu nome não foi incluído, então você também perderá o acesso.',
   deletesOlder:
     'As mensagens mais antigas serão apagadas definitivamente, com seus arquivos. Dias mantidos: {count}.',
 });

@@ -1,7 +1,7 @@
 // The dialog "About this channel", and its forms. A form is shown only to those who can use it.
 
 import { write } from '../../api/ask.js';
-import { arrange, element, find } from '../../basics/dom.js';
+import { CLOSE, arrange, element, find, icon } from '../../basics/dom.js';
 import { say, wanted } from '../../basics/sentences.js';
 import { MUTE_SECONDS, isPermanent } from '../../model/mute-durations.js';
 import { displayName } from '../../model/names/directory.js';
@@ -11,6 +11,7 @@ import { personRow } from '../../widgets/people/row.js';
 import { question, reason } from '../../widgets/question.js';
 import { toast } from '../../widgets/toast.js';
 import { deleteRecentPosts, deletionOffer } from '../admin/recent-posts.js';
+import { say as sayOfModeration } from '../conversation/moderation.js';
 import { About } from './about.js';
 import { consequences } from './consequences.js';
 import { KindChoice } from './kind.js';
@@ -98,7 +99,6 @@ export class Settings {
     const now = Date.now() / 1000;
     const rank = ([, role]) => Object.keys(ROLES).indexOf(role);
     this.#list('members', owns, Object.entries(settings.papel).sort((a, b) => rank(b) - rank(a)), (...entry) => this.#member(...entry));
-    this.about.showEverybody(settings);
     this.#list('muted', moderates, Object.entries(settings.silenciado).filter(([, until]) => until > now), (...entry) => this.#muted(...entry));
   }
 
@@ -121,7 +121,9 @@ export class Settings {
       select.value = role; // after a refusal; an accepted role has a new row
     };
     const select = element('select', { 'aria-label': say('roleOf', { name: displayName(name) }), onchange }, ...roles);
-    return personRow(name, '', select, this.#button('remove', 'removeWho', name, () => set(null)));
+    const remove = this.#button('remove', 'removeWho', name, () => this.#remove(name));
+    Object.assign(remove, { className: 'plain icon', title: say('remove') }).replaceChildren(icon(CLOSE));
+    return personRow(name, '', select, remove);
   }
 
   #muted(name, until, may) {
@@ -132,6 +134,14 @@ export class Settings {
 
   #button(label, explained, name, onclick) {
     return element('button', { type: 'button', className: 'plain', 'aria-label': say(explained, { name: displayName(name) }), onclick }, say(label));
+  }
+
+  #remove(user) {
+    const { channel, settings } = this.topic;
+    const send = () => this.#set(channel, { setting: 'papel', which: user, value: null });
+    if (!settings.privado) return this.#do(find('members'), send); // they lose only their role
+    const names = { name: displayName(user), channel: this.board.shown(`#${channel}`) };
+    question({ title: sayOfModeration('removeQuestion', names), button: say('remove'), send });
   }
 
   #leave() {

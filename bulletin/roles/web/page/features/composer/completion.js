@@ -58,6 +58,11 @@ export class Completion {
     return true;
   }
 
+  /** @param {string} text Inserts it at the cursor. */
+  insert(text) {
+    this.#replace('', text);
+  }
+
   #before() {
     return this.field.value.slice(0, this.field.selectionStart);
   }

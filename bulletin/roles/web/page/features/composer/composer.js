@@ -1,6 +1,6 @@
 // Where people write: drafts, replies and sending.
 
-import { find } from '../../basics/dom.js';
+import { find, icon } from '../../basics/dom.js';
 import { say } from '../../basics/sentences.js';
 import { session } from '../../basics/storage.js';
 import { isProgram } from '../../model/formatting/markup.js';
@@ -12,7 +12,9 @@ import { place } from '../../model/posts.js';
 import { Answers } from '../../state/writing/answers.js';
 import { Drafts } from '../../state/writing/drafts.js';
 import { Edits } from '../../state/writing/edits.js';
+import { chooseEmoji } from '../../widgets/emoji/picker.js';
 import { question } from '../../widgets/question.js';
+import { DRAWINGS } from '../conversation/actions.js';
 import { Attachments } from './attachments.js';
 import { Completion } from './completion.js';
 import { fittedLabel } from './placeholder.js';
@@ -49,6 +51,8 @@ export class Composer {
     };
     // A press on the button must not close the keyboard of a phone.
     for (const id of ['send', 'names', 'block']) find(id).onpointerdown = (event) => event.preventDefault();
+    find('emoji-open').append(icon(DRAWINGS.react));
+    find('emoji-open').onclick = () => chooseEmoji(find('field'), (emoji) => this.completion.insert(emoji));
     find('editing-cancel').onclick = () => this.#endEdit();
     find('answering-cancel').onclick = () => this.answer(null);
   }

@@ -174,6 +174,7 @@ function update(child, row, context) {
   const number = post ? post.responde : row.entry.reply;
   const answered = number && context.answered(number);
   const names = [row.author, answered?.src ?? answered?.user, ...Object.values(post?.reacoes ?? {}).flat()].map(displayName);
+  names.push(...(post?.mencoes ?? []).map(displayName));
   if (post?.enquete && child.querySelector('.poll')) pollOf(post, context, child.querySelector('.poll'));
   const channels = text?.includes('#') && context.channels.size;
   const version = JSON.stringify([post?.editada, post?.pending?.id, post?.deleted, called, post?.reacoes, post?.contagens_reacoes, context.archived, answered && [answered.editada, answered.deleted], marks, names, channels]);

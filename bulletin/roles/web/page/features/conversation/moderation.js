@@ -11,16 +11,23 @@ import { question } from '../../widgets/question.js';
 import { toast } from '../../widgets/toast.js';
 import { managePerson } from '../admin/menu.js';
 
-const say = sentenceTable({
-  mute: 'Mute in {channel}', unmute: 'Unmute in {channel}', remove: 'Remove from {channel}',
-  promote: 'Make moderator of {channel}', demote: 'End moderation of {channel}',
+export const say = sentenceTable({
+  mute: 'Mute in {channel}', muteQuestion: 'Mute {name} in {channel}?',
+  unmute: 'Unmute in {channel}', unmuteQuestion: 'Unmute {name} in {channel}?',
+  promote: 'Make moderator of {channel}', promoteQuestion: 'Make {name} a moderator of {channel}?',
+  demote: 'Remove as moderator of {channel}', demoteQuestion: 'Remove {name} as a moderator of {channel}?',
+  remove: 'Remove from {channel}', removeQuestion: 'Remove {name} from {channel}?',
   manage: 'Manage on the whole board', confirm: 'Confirm', saved: 'Saved',
 }, {
-  mute: 'Silenciar em {channel}', unmute: 'Deixar de silenciar em {channel}', remove: 'Remover de {channel}',
-  promote: 'Tornar moderador de {channel}', demote: 'Retirar a moderação de {channel}',
+  mute: 'Silenciar em {channel}', muteQuestion: 'Silenciar {name} em {channel}?',
+  unmute: 'Liberar em {channel}', unmuteQuestion: 'Liberar {name} em {channel}?',
+  promote: 'Tornar moderador de {channel}', promoteQuestion: 'Dar a {name} a moderação de {channel}?',
+  demote: 'Retirar a moderação de {channel}', demoteQuestion: 'Retirar de {name} a moderação de {channel}?',
+  remove: 'Remover de {channel}', removeQuestion: 'Remover {name} de {channel}?',
   manage: 'Gerenciar em todo o mural', confirm: 'Confirmar', saved: 'Salvo',
 });
 
+/** @typedef {'mute' | 'unmute' | 'promote' | 'demote' | 'remove'} Change */
 /** @typedef {{channel: string, settings: ChannelSettings, owns: boolean, moderates: boolean}} Channel */
 
 /**
@@ -37,27 +44,27 @@ export function moderationButtons(person, board, { channel, settings, owns, mode
   const mayAssign = channel && owns && hasPassword && role !== 'dono';
   const duration = element('select', { 'aria-label': sayCommon('howLong') }, ...Object.entries(MUTE_SECONDS)
     .map(([label, value]) => element('option', { value, selected: label === 'hour1' }, sayCommon(label))));
+  const names = { name: displayName(name), channel: board.shown(`#${channel}`) };
 
-  /** @type {(action: Parameters<typeof say>[0], onclick: (label: string) => void) => HTMLElement} */
-  const button = (action, onclick) => {
-    const label = say(action, { channel: board.shown(`#${channel}`) });
-    return element('button',
-      { type: 'button', id: `card-${action}`, className: 'plain', onclick: () => onclick(label) }, label);
-  };
-  /** @type {(setting: string, value: () => unknown, ...details: HTMLElement[]) => (title: string) => void} */
-  const ask = (setting, value, ...details) => (title) => {
-    const send = () =>
-      write('set', { user: board.user, channel, setting, which: name, value: value() }).then(() =>
-        toast(say('saved')),
-      );
-    question({ title, help: displayName(name), details, button: say('confirm'), send });
+  /** @type {(action: Change | 'manage', onclick: () => void) => HTMLElement} */
+  const button = (action, onclick) =>
+    element('button', { type: 'button', id: `card-${action}`, className: 'plain', onclick },
+      say(action, names));
+  /** @type {(action: Change, setting: string, value: () => unknown, ...all: HTMLElement[]) => HTMLElement} */
+  const change = (action, setting, value, ...details) => {
+    const send = async () => {
+      await write('set', { user: board.user, channel, setting, which: name, value: value() });
+      toast(say('saved'));
+    };
+    const title = say(`${action}Question`, names);
+    return button(action, () => question({ title, details, button: say('confirm'), send }));
   };
   return name === board.user ? [] : [
-    mayMute && !isMuted && button('mute', ask('silenciado', () => Number(duration.value), duration)),
-    mayMute && isMuted && button('unmute', ask('silenciado', () => null)),
-    mayAssign && role !== 'moderador' && button('promote', ask('papel', () => 'moderador')),
-    mayAssign && role === 'moderador' && button('demote', ask('papel', () => 'membro')),
-    mayAssign && role && settings.privado && button('remove', ask('papel', () => null)),
+    mayMute && !isMuted && change('mute', 'silenciado', () => Number(duration.value), duration),
+    mayMute && isMuted && change('unmute', 'silenciado', () => null),
+    mayAssign && role !== 'moderador' && change('promote', 'papel', () => 'moderador'),
+    mayAssign && role === 'moderador' && change('demote', 'papel', () => 'membro'),
+    mayAssign && role && settings.privado && change('remove', 'papel', () => null),
     board.settings.administrador && button('manage', () => managePerson(person)),
   ].flatMap((each) => each || []);
 }

@@ -1,5 +1,5 @@
 // @ts-check
-// The card that a click on an author's name opens: who that is, as the board knows them now.
+// The card that a click on a person's name opens: who that is, as the board knows them now.
 
 import { read } from '../../api/ask.js';
 import { address } from '../../basics/address.js';
@@ -9,7 +9,7 @@ import { say as sayCommon } from '../../basics/sentences.js';
 import { displayName } from '../../model/names/directory.js';
 import { readable } from '../../model/names/readable.js';
 import { say } from '../../model/names/sentences.js';
-import { panel } from '../../widgets/panel.js';
+import { panel, showOnce } from '../../widgets/panel.js';
 import { avatar } from '../../widgets/people/avatar.js';
 import { badge } from '../../widgets/people/badge.js';
 import { reason } from '../../widgets/question.js';
@@ -46,11 +46,7 @@ export async function openCard(user, isWebhook, board, { channel, settings, owns
   const note = element('p', { className: 'muted', role: 'status' });
   const dialog = panel('person-card', '', facts, note);
   dialog.querySelector('h2')?.append(avatar(user), element('bdi', {}, displayName(user)));
-  dialog.onclick = ({ target, offsetX: x, offsetY: y }) => {
-    if (target === dialog && (x < 0 || y < 0 || x > dialog.offsetWidth || y > dialog.offsetHeight)) dialog.close(); // the backdrop
-  };
-  dialog.onclose = () => dialog.remove();
-  dialog.showModal();
+  showOnce(dialog);
   try {
     /** @type {import('../admin/people.js').Person | undefined} The list leaves out a name that a webhook has taken since. */
     const person = isWebhook ? undefined : (await read('people', { which: user })).people[0];

@@ -7,6 +7,7 @@ import { excerpt } from '../../model/formatting/plain.js';
 import { displayName } from '../../model/names/directory.js';
 import { keyOf, reactionCount } from '../../model/reactions.js';
 import { COMMON, inColor } from '../../widgets/emoji/picker.js';
+import { showOnce } from '../../widgets/panel.js';
 import { shieldOf } from '../../widgets/people/badge.js';
 import { DRAWINGS } from './actions.js';
 import { fetchWhoReacted, whoReacted } from './reaction-names.js';
@@ -63,9 +64,6 @@ export function openSheet({ post, me, anchor, actions, react }) {
       ...('react' in actions ? [quick] : []),
       ...(reactions.length ? [reactors] : []),
       element('div', { className: 'entries' }, ...entries, button({ className: 'plain cancel' }, () => {}, say('close')))));
-  dialog.onclick = (/** @type {Event} */ { target }) => target === dialog && dialog.close(); // the backdrop
-  dialog.onclose = () => dialog.remove();
-  document.body.append(dialog);
-  dialog.showModal();
+  showOnce(dialog);
   fetchWhoReacted(post, dialog).then((who) => rows.forEach(({ emoji, names }) => names.replaceChildren(who(emoji))));
 }

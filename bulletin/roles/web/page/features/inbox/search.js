@@ -136,9 +136,14 @@ export class Search {
     if (find('search').open) this.#offerScope();
     const readable = this.results.filter((post) => !post.deleted && (post.type === 'user' || this.board.channels.has(post.channel)));
     const terms = searchTerms(this.query?.text ?? '', this.filters);
-    const rows = readable.map((post) => ({ post, place: this.board.shown(placeOf(post, this.user)) }));
+    const rows = readable.map((post) => ({ post, place: this.#place(post) }));
     arrange(find('found'), rows.map((row) => ({ ...row, terms, key: previewKey(row.post, row.place, terms) })), (row) => this.#item(row));
     find('search-tips').hidden = Boolean(this.query);
+  }
+
+  #place(post) {
+    const name = this.board.shown(placeOf(post, this.user));
+    return post.channel ? name : say(post.dst === this.user ? 'sentToYou' : 'sentTo', { name });
   }
 
   #item({ post, place, terms }) {

@@ -8,7 +8,7 @@ import { parts } from '../../model/formatting/markup.js';
 import { withoutMarks } from '../../model/formatting/plain.js';
 import { displayName } from '../../model/names/directory.js';
 import { choicesOf } from '../../model/votes.js';
-import { panel } from '../../widgets/panel.js';
+import { panel, showOnce } from '../../widgets/panel.js';
 import { say } from './sentences.js';
 
 const TICK = 'M5.5 10.5l3 3 6-7';
@@ -114,11 +114,9 @@ class PollView {
   }
 
   #openVoters() {
-    const dialog = panel('poll-votes', say('votesTitle'), this.#voters);
-    dialog.addEventListener('close', () => dialog.remove());
     this.#fetchedVotes = {};
     this.#listVoters();
-    dialog.showModal();
+    showOnce(panel('poll-votes', say('votesTitle'), this.#voters));
     const { votos, votantes } = this.post.enquete;
     if (Object.keys(votos).length < votantes) this.#reloadVotes();
   }

@@ -40,6 +40,13 @@ function notificationSwitch() {
   return [...controls].at(-1);
 }
 
+function turnOnNotifications() {
+  const control = notificationSwitch();
+  // The menu shows whether a subscription has worked, and why not. On a phone, it is in the drawer.
+  if (control?.id === 'push-switch') for (const id of ['menu', 'me']) find(id)?.click();
+  control?.click();
+}
+
 /** @param {import('../../state/store.js').Store} board */
 export function startWelcome(board) {
   const offered = `notifications-offered/${board.user}`;
@@ -72,8 +79,7 @@ export function startWelcome(board) {
     { id: 'notification-offer', hidden: true },
     element('p', {}, say('offer')),
     element('button', { type: 'button', className: 'plain', onclick: dismiss(offered) }, say('decline')),
-    element('button', { type: 'button', onclick: dismiss(offered, () => notificationSwitch()?.click()) },
-      say('accept')),
+    element('button', { type: 'button', onclick: dismiss(offered, turnOnNotifications) }, say('accept')),
   );
   find('chain')?.before(list, offer);
 

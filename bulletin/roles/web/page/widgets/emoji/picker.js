@@ -4,6 +4,8 @@
 import { element } from '../../basics/dom.js';
 import { sentenceTable } from '../../basics/sentence-table.js';
 import { local } from '../../basics/storage.js';
+import { fold } from '../../basics/text.js';
+import { showOnce } from '../panel.js';
 import { EMOJI } from './short-codes.js';
 import { findEmoji, loadEmoji } from './table.js';
 
@@ -94,7 +96,7 @@ class Picker {
       this.#all.find((each) => each.emoji === emoji) ?? { emoji };
     const exact = /^[^\p{L}\s]*[\u20e3\p{So}][^\p{L}\s]*$/u.test(typed)
       ? typed
-      : EMOJI.get(typed.replace(/^:|:$/g, ''));
+      : EMOJI.get(fold(typed).replace(/^:|:$/g, ''));
     const found = typed
       ? [...new Set([...(exact ? [described(exact)] : []), ...findEmoji(this.#all, typed)])]
       : [];
@@ -154,10 +156,7 @@ class Picker {
 export function chooseEmoji(anchor, choose) {
   const { dialog } = new Picker(choose);
   const { top, bottom, right } = anchor.getBoundingClientRect();
-  dialog.onclick = (/** @type {Event} */ { target }) => target === dialog && dialog.close(); // the backdrop
-  dialog.onclose = () => dialog.remove();
-  document.body.append(dialog);
-  dialog.showModal();
+  showOnce(dialog);
   dialog.style.setProperty(
     '--top',
     `${top > dialog.offsetHeight ? top - dialog.offsetHeight - 4 : bottom + 4}px`,

@@ -1,5 +1,5 @@
 // @ts-check
-// A person in a dialog's list.
+// A person in a dialog's list. The name opens their card, like an author's.
 
 import { element, row } from '../../basics/dom.js';
 import { displayName } from '../../model/names/directory.js';
@@ -13,6 +13,7 @@ import { avatar } from './avatar.js';
  */
 export function personRow(user, detail, ...controls) {
   const item = row(displayName(user), detail, ...controls);
-  item.prepend(element('span', { className: 'person' }, avatar(user), item.firstElementChild));
+  const properties = { type: 'button', className: 'plain person', 'aria-haspopup': 'dialog' };
+  item.prepend(element('button', { ...properties, 'data-user': user }, avatar(user), item.firstElementChild));
   return item;
 }
