@@ -22,6 +22,8 @@ _IMPORT: Final = re.compile(r"\nimport (\{[^}]*\}) from '(\.[^']+)';")
 _EXPORT: Final = re.compile(r"\nexport ((?:const|class|(?:async )?function\*?) ([\w$]+))")
 _LAZY_IMPORT: Final = re.compile(r"import\('(\.[^']+)'\)(?!\.[A-Z])")
 """A capital after it marks a type in a JSDoc comment."""
+_JSDOC: Final = re.compile(r"\n */\*\*[^*]*(?:\*(?!/)[^*]*)*\*/(?=\n)")
+"""A JSDoc comment on lines of its own. These would be a sixth of a compressed bundle."""
 _UNSUPPORTED: Final = re.compile(r"\n(?:import|export)[ {].*")
 
 _REGISTRY: Final = "const $modules = (globalThis[Symbol.for('modules')] ??= {});\n"
@@ -97,7 +99,8 @@ class _Bundler:
         def lazy(match: re.Match[str]) -> str:
             return f"import('./{self._script(page, _resolve(path, match[1]), loaded)}')"
 
-        body = _LAZY_IMPORT.sub(lazy, _EXPORT.sub(r"\n\1", _IMPORT.sub(static, self._texts[path])))
+        code = _JSDOC.sub("", self._texts[path])
+        body = _LAZY_IMPORT.sub(lazy, _EXPORT.sub(r"\n\1", _IMPORT.sub(static, code)))
         if unsupported := _UNSUPPORTED.search(body):
             raise ValueError(f"{path} cannot be bundled, because of: {unsupported[0].strip()}")
         return f"$modules['{path}'] ??= (() => {{{body}\nreturn {{ {self._exports(path)} }};\n}})();\n"
