@@ -85,7 +85,8 @@ def _channels(
         for key in _uncounted(index, state, first):
             skipped[key >> SEQ_BITS].append(key & SEQ_MAX)
         selection = attrs.evolve(state.mentions, positions=frozenset(read.items()))
-        for key, root in sorted(index.query(recipient_index.unread, selection, hidden, limit).items()):
+        done = {channel.stream for channel in state.channels if read[channel.stream] >= channel.last}
+        for key, root in sorted(index.query(recipient_index.unread, selection, hidden | done, limit).items()):
             mentions[key >> SEQ_BITS][key & SEQ_MAX] = root & SEQ_MAX
     for channel in state.channels:
         number, deleted = channel.stream, channel.bulk_deleted

@@ -37,13 +37,13 @@ _LAST_OF_SENDER: Final = f"""
 
 
 def unread_by_sender(
-    connection: apsw.Connection, inbox: int, markers: Mapping[str, int]
+    connection: apsw.Connection, inbox: int, positions: Mapping[str, int]
 ) -> Iterator[tuple[str, list[int]]]:
     """Yield each sender who has unread messages among their last ones, with those numbers. A flood costs nothing extra."""
     sender: Any = ""
     while sender := connection.execute(_NEXT_SENDER, (inbox, sender)).get:
         rows: Any = connection.execute(_LAST_OF_SENDER, (inbox, sender)).fetchall()
-        unread = {seq: is_changed for seq, is_changed in rows if seq > markers.get(sender, 0)}
+        unread = {seq: is_changed for seq, is_changed in rows if seq > positions.get(sender, 0)}
         changed = read_posts(connection, [post_key(inbox, seq) for seq in unread if unread[seq]])
         if seqs := sorted(unread.keys() - {post.seq for _, post in changed if post.deleted}):
             yield sender, seqs

@@ -99,7 +99,7 @@ class PostTests(AccountsTestCase):
         ]
         self.assertEqual(changes, [((), ("geral",))])
 
-    def test_topic_is_public_but_read_markers_are_private(self):
+    def test_topic_is_public_but_read_positions_are_private(self):
         self.done("set", user="caio", channel="geral", setting="topico", value="Avisos")
         self.assertEqual(self.done("settings", channel="geral")["settings"]["topico"], "Avisos")
         self.done("set", user="ana", setting="lido", which="geral", value=3, token=self.ana)
