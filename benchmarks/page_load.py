@@ -20,6 +20,9 @@ from tests.browser.relay import Relay
 SLOW_4G = {"offline": False, "latency": 150, "downloadThroughput": 200_000, "uploadThroughput": 93_750}
 """Lighthouse's profile: round trips of 150 ms, and 1.6 Mbit/s down."""
 
+OFFLINE_STORAGE = "service_workers,cache_storage,indexeddb"
+"""The service worker keeps the page's files apart from the browser's cache."""
+
 PEOPLE = 300
 POSTS = 200
 PASSWORD = "a long password"
@@ -77,7 +80,9 @@ def measure(person: Person, relay: Relay, rounds: int) -> None:
     command("Network.emulateNetworkConditions", SLOW_4G)
     first, repeated = [], []
     for _ in range(rounds):
+        person.driver.get("about:blank")
         command("Network.clearBrowserCache", {})
+        command("Storage.clearDataForOrigin", {"origin": relay.address, "storageTypes": OFFLINE_STORAGE})
         first.append(visit(person, relay))
         repeated.append(visit(person, relay))
     report("first visit", first)
