@@ -3,6 +3,7 @@
 import base64
 import urllib.request
 
+from selenium.webdriver.common.action_chains import ActionChains
 from selenium.webdriver.common.keys import Keys
 
 from tests.browser.base import BrowserCase
@@ -152,6 +153,9 @@ class DailyUseTests(BrowserCase):
         marta.find("#search header button").click()
         marta.wait_until_gone("#search")
         marta.press(" See you ")
+        marta.find("#emoji-open").click()
+        ActionChains(marta.driver).click(marta.find("#title")).perform()
+        marta.wait_until_gone(".emojis")
         marta.find("#emoji-open").click()
         marta.press("coração", Keys.ENTER)
         marta.wait_until_gone(".emojis")
