@@ -37,6 +37,7 @@ class Sample:
     quiet: str
     muted: str
     topic: str
+    private: str
     pin: tuple[str, str]
     posts: list[tuple[str, str]]
 
@@ -44,13 +45,14 @@ class Sample:
 ENGLISH = Sample(
     language="en",
     suffix="",
-    board_name="Distributed Systems",
+    board_name="Systems 101",
     channel="general",
     announcements="announcements",
     busy="homework",
     quiet="library",
     muted="games",
     topic="Questions, answers, cake",
+    private="Do you have the slides?",
     pin=("ana", "The project is due on Friday at noon."),
     posts=[
         ("ana", "Hi! Has anyone started the project?"),
@@ -65,13 +67,14 @@ ENGLISH = Sample(
 PORTUGUESE = Sample(
     language="pt-BR",
     suffix=".pt-BR",
-    board_name="Sistemas Distribuídos",
+    board_name="Sistemas 101",
     channel="geral",
     announcements="avisos",
     busy="exercícios",
     quiet="monitoria",
     muted="jogos",
     topic="Dúvidas, respostas e bolo",
+    private="Você tem os slides?",
     pin=("ana", "A entrega do trabalho é sexta, ao meio-dia."),
     posts=[
         ("ana", "Oi, gente! Alguém já começou o trabalho?"),
@@ -132,6 +135,7 @@ def post_conversation(group, sample):
         if seq == len(posts):
             fields = {"reply": seq - 1}
         group.write("publish", user=user, channel=channel, message=text, **fields)
+    group.write("set", user="caio", setting="lido", which=channel, value=len(posts))
     group.write("pin", user="ana", channel=channel, seq=1)
     for user, emoji in (("bia", "🎉"), ("caio", "🎉"), ("caio", "❤️")):
         group.write("react", user=user, channel=channel, seq=len(posts), emoji=emoji)
@@ -142,7 +146,7 @@ def post_elsewhere(group, sample):
     group.write("publish", user="ana", channel=sample.announcements, message="!")
     for text in ["!"] * 11 + ["@caio"]:
         group.write("publish", user="davi", channel=sample.busy, message=text)
-    group.write("message", user="bia", dst="caio", message="🙂")
+    group.write("message", user="bia", dst="caio", message=sample.private)
     group.write("present", user="bia")
 
 
@@ -181,7 +185,7 @@ def take_screenshots(directory, sample):
                 caio.driver.execute_cdp_cmd(
                     "Input.dispatchMouseEvent", {"type": "mouseMoved", "x": 0, "y": 0}
                 )
-                caio.set_viewport(1000, 876, scale=1.5)
+                caio.set_viewport(1030, 902, scale=1.5)
                 caio.wait_until(lambda: caio.run(IS_DOWNLOADED, caio.find(".picture img")), "the picture")
                 caio.save_screenshot(directory / f"chat{sample.suffix}.png")
                 caio.set_viewport(360, 876, dark=True, scale=1.5)
