@@ -57,13 +57,15 @@ class Page:
 
     def _head(self, method, path):
         authorization = f"Authorization: Bearer {self.token}\r\n" if self.token else ""
-        return f"{method} /api/{path} HTTP/1.1\r\nHost: 127.0.0.1\r\n{authorization}"
+        return f"{method} /api/{path} HTTP/1.1\r\nHost: 127.0.0.1\r\nBulletin-Names: wire\r\n{authorization}"
 
     async def ask(self, operation, *, write=False, **fields):
         """Send a request, and retry it until its answer is final."""
         fields = {"user": self.user, **fields}
-        if operation in ("history", "thread") and "channel" in fields:
-            fields |= {"voter": self.user, "summary_for": self.user, "quotes": "true"}
+        if operation in ("history", "threads"):
+            fields |= {"voter": self.user, "summary_for": self.user}
+        if operation == "history":
+            fields |= {"quotes": "true", "skip_bulk_deleted": "true"}
         body = json.dumps(fields) if write else ""
         head = (
             self._head("POST", operation) if write else self._head("GET", f"{operation}?{urlencode(fields)}")
@@ -134,7 +136,7 @@ class Page:
         if not self.cursor:
             await self._load()
         elif index_of(since) > index_of(self.cursor):
-            missed = await self.ask("changes", cursor=self.cursor)
+            missed = await self.ask("changes", cursor=self.cursor, reaction_counts="true")
             cursor = missed["cursor"]
             found = [event for delivery in missed["deliveries"] for event in delivery["events"]]
             if not missed["complete"]:

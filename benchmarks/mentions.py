@@ -19,7 +19,7 @@ from benchmarks.search import SEARCHES, TextFiller, build
 from bulletin.core.board.commands import Findings
 from bulletin.core.board.gates import REVISION, Gate
 from bulletin.core.board.reading.search import SearchQuery
-from bulletin.core.board.reading.selections import ForUser
+from bulletin.core.board.reading.selections import ForUser, UnreadChannel, UnreadState
 from bulletin.core.board.text.mentions import find_mentions
 from bulletin.core.limits import PAGE_POSTS_DEFAULT
 from bulletin.core.server.reading.channel_queries import COUNTED_MAX
@@ -60,30 +60,39 @@ def fill(directory, posts, *, legacy):
     positions = []
     for size in (posts - UNREAD_POSTS, posts):
         filler.fill(size)
-        positions.append(frozenset((head.number, head.seq) for head in filler.board.heads()))
+        positions.append({head.number: head.seq for head in filler.board.heads()})
     filler.revision = REVISION
     filler.fill(posts + 1)  # freezes the names
     filler.close()
     return positions
 
 
+def unread_state(board, positions):
+    """Return the selection of an ``unread`` request with ``final``, which pages and the chat send."""
+    user = NAMESAKES[0]
+    channels = tuple(
+        UnreadChannel(head.name, head.number, head.seq, (0, positions.get(head.number, 0)), 0, 0, 0, ())
+        for head in board.heads()
+    )
+    return UnreadState(ForUser(user, 0), 0, channels, {}, {user: board.streams.by_name[user].number}, {}, ())
+
+
 def measure(directory, behind, current):
     """Print the median processor time of each query."""
     filler = TextFiller(directory)
-    for label, positions, limit in (
-        ("mentions", None, PAGE_POSTS_DEFAULT),
-        ("unread, everything read", current, COUNTED_MAX),
-        (f"unread, {UNREAD_POSTS} posts behind", behind, COUNTED_MAX),
-        ("unread, nothing read", frozenset(), COUNTED_MAX),
+    for label, selection, limit in (
+        ("mentions", ForUser(NAMESAKES[0], 0), PAGE_POSTS_DEFAULT),
+        ("unread, everything read", unread_state(filler.board, current), COUNTED_MAX),
+        (f"unread, {UNREAD_POSTS} posts behind", unread_state(filler.board, behind), COUNTED_MAX),
+        ("unread, nothing read", unread_state(filler.board, {}), COUNTED_MAX),
     ):
-        selection = ForUser(NAMESAKES[0], 0, positions)
         query = SearchQuery("", None, frozenset(), "", None, limit, selection=selection)
         costs = []
         for _ in range(SEARCHES):
             started_at = time.process_time()
             page = filler.wait(partial(filler.store.search, query))
             costs.append((time.process_time() - started_at) * 1e3)
-        results = len(getattr(page, "counts", page.posts))
+        results = len(page.posts) + sum(len(each.mentions) for each in getattr(page, "conversations", ()))
         print(f"{label:34} {statistics.median(costs):10.1f} ms; {results} results", flush=True)
     filler.close()
 

@@ -77,6 +77,8 @@ def measure(person: Person, relay: Relay, rounds: int) -> None:
     person.find(".post")
     command("Page.addScriptToEvaluateOnNewDocument", {"source": WATCH})
     command("Network.enable", {})
+    # The service worker has a cache of its own, and its requests would not be slowed down.
+    command("Network.setBypassServiceWorker", {"bypass": True})
     command("Network.emulateNetworkConditions", SLOW_4G)
     first, repeated = [], []
     for _ in range(rounds):
