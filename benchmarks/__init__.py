@@ -1,0 +1,15 @@
+"""Benchmarks, each run as ``python -m benchmarks.NAME``. ``README.md`` has their results.
+
+::
+
+    posting               publish, logs, functions_per_post, transport
+    size and idle cost    storage, growth, memory, idle, idle_bots
+    failures and load     outages, catch_up, overload, request_costs
+    many people           crowd, readers, logins, page_load
+    queries               search, mentions, reply_queries
+    attachments           files, browser_upload, slow_upload, shared_downloads
+    Web Push              push, push_burst
+    administration        importing, erasure
+    helpers               crowd_pages, database_filler, plot_clocks
+    aliases               path (functions_per_post), threads (reply_queries)
+"""

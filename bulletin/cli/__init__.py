@@ -2,13 +2,17 @@
 
 ::
 
-    main, service                          the entry points of ``bulletin`` and ``bulletin-client``
-    parser, commands                       how commands are declared; the table of client commands
-    login, moderation, webhooks, clocks    the larger commands
-    finding, profile                       search, pins, reply chains and mentions; display names and levels
-    threads, unread, polls, members        threads; unread posts; votes; lists of people and group conversations
-    post_warnings                          warns of mentions that reach nobody, archived channels, unprotected inboxes
-    command_runner, foreground_job         run one command, and set the exit status
-    output, progress, outage_notice        print results, show progress, and report outages
-    chat, admin, export                    the chat session; the administration commands; ``export``
+    main, service                     the entry points of ``bulletin`` and ``bulletin-client``
+    parser, arguments, commands       how commands are declared; their shared arguments; their table
+    command_runner, foreground_job    run one command, and set the exit status
+    connect_address, login            the transport for ``connect``; passwords and devices
+    posting, reading, polls           write posts; show and follow them; vote
+    finding, threads, unread          search, pins and mentions; threads; unread posts
+    channels, moderation              list and create channels; change their settings
+    members, profile                  lists of people and group conversations; names and notifications
+    bots, webhooks, clocks            the commands ``bot``, ``webhook`` and ``clocks``
+    output, progress                  print results, and show progress
+    post_warnings                     warns of unreachable mentions, archives and unprotected inboxes
+    outage_notice, start_advice       report outages, and name the command that starts a missing role
+    chat/, admin/, export/            the chat session; the administration commands; ``export``
 """

@@ -19,12 +19,14 @@ their fields. Its modules are internal:
     bots, cursor_file         the methods of `Board` for bots; ``activity`` wakes their stream
     mistakes                  warnings
     web                       the transport over HTTP
-    group, links              the methods of `Board` for running a group; the keys and URLs of links
-    conversations, polls      its methods for threads, votes, groups and read positions; refused poll options
+    community, links          the methods of `Board` for setup, people and pins; the keys and URLs of links
+    conversations, polls      its methods for threads, votes, group conversations and read positions;
+                              refused poll options
     connection, reactor       sockets and timers; Twisted on asyncio
     broker_pool               the connections to brokers; ``known_machines`` remembers their addresses
     config, options           saved settings and tokens; the connection options
     attachments, downloads    uploading files; saving them
+    request_window            limits the requests of one kind that are in flight
     suggestions               known names, for completion and corrections
     cluster_status            queries to the reference
 """

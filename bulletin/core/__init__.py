@@ -5,13 +5,15 @@ or a seeded generator. Nothing here imports Twisted, ZeroMQ, SQLite, threads or 
 replayed exactly. Each layer imports only the layers below it::
 
     server  broker  reference  client      the logic of each role
-    wire                                   encoding and decoding of messages
+    cluster_fence                          binds a broker to one cluster
+    wire  formatting                       encoding and decoding of messages; the formatting of posts
     etcd  store                            the log in etcd; the store's interface and row formats
     raft  board                            the log by Raft; the replicated state machine
     log                                    the log's interface, its entries, and the cluster membership
     clocks                                 instants, the Lamport clock and the corrected clock
     codec                                  MessagePack and JSON, within size limits
     errors                                 error codes and refusals
+    fair_queue                             shares a resource between clients, round-robin
     levels  limits  value_class            the board's levels; size limits; a decorator for plain data classes
 
 Each role is driven by calls for incoming messages and timer ticks. The server and the broker send their output

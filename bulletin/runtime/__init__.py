@@ -3,10 +3,13 @@
 ::
 
     service, process                      the base class of roles; running one under twistd
+    daemon, reservations                  several daemons in one directory; ports and paths for them
     shutdown, systemd                     the exit status; notifications for systemd
     options, option_types, key_options    the option parser; value types; the encryption options
+    web_options                           the options for the public address, the setup and Web Push
     help_text, errors                     the layout of ``--help``; usage errors
     text_input, escape                    decoding users' text; escaping control characters
     private_files, linux_only             writing tokens and keys; what servers say on other systems
     clock, version                        the system's clocks; the installed version
+    allocator, media_types                tuning malloc for files; guessing an attachment's type
 """

@@ -8,7 +8,7 @@ less reliable than real ones.
     log_tier, board_tier       the two tiers: the replicated log alone, and all roles with clients
     tiers, run                 the table of tiers, and the base class of their runs
     time, network, machine     the simulated clock, network and processes
-    disk, store                a server's log files and tables, in memory
+    disk, store, blobs         a server's log files, tables and attachments, in memory
     fault_scheduler            when faults are injected and undone
     machine_faults             crashes, pauses and disk faults
     network_faults             partitions, loss, duplication and delay

@@ -12,12 +12,16 @@
        ▼
     final_checks    bulletin.linearizability on the recording, disk_check and receipts on the disks
 
-``capabilities`` detects what this machine supports. The command re-executes itself in network, mount and PID
-namespaces, so that everything it creates disappears when it exits; ``signal_forwarding`` passes interruptions
-on. ``slow_link`` and ``flood`` are helper processes, and ``disk.c`` is preloaded into servers to inject disk
-faults. ``raw_client`` is a minimal ZeroMQ client, and ``waiting`` polls for conditions.
-``files`` is a separate campaign against attachments.
-``workload_client`` is the base class of the workload's clients, ``forked`` starts roles, and ``etcd`` runs etcd.
+The command re-executes itself in network, mount and PID namespaces, so that everything it creates disappears
+when it exits. The other modules are::
+
+    capabilities, signal_forwarding    detect what this machine supports; pass interruptions on
+    forked, preload, etcd              start roles from a fork server; run etcd
+    slow_link, flood, disk.c           helper processes; a library, preloaded into servers, for disk faults
+    workload_client, raw_client        the base class of the workload's clients; a minimal ZeroMQ client
+    waiting                            polls for conditions
+    files                              a separate campaign against attachments
+    sqlite/                            a removed command, which names its replacement
 
 Principles:
 

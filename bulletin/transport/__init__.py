@@ -1,7 +1,7 @@
 """Wraps ZeroMQ sockets for Twisted, on top of txZMQ. No other package uses a ZeroMQ socket directly.
 
 `connection` has the base class of all sockets and the loop that reads them; `sockets` has the socket types
-that the roles use, and `binding` binds them to endpoints.
+that the roles use, and `binding` binds them to endpoints. `tap` lets the laboratory intercept their messages.
 
 Pitfalls:
 
@@ -17,7 +17,7 @@ Pitfalls:
 - Close a socket whose bind failed. Otherwise the context waits for it forever.
 - Leave ZMTP heartbeats off, and use TCP keepalive. Libzmq 4.3.5 aborts the process in ``out_event`` when a
   ping or pong is due on a connection that was reset while its messages wait behind the high-water mark.
-- `endpoints`, `bounds`, `curve` and the rate-limited log must not import txZMQ: it installs the reactor, and
+- `endpoints`, `bounds`, `curve` and `rate_limited_log` must not import txZMQ: it installs the reactor, and
   option modules import them.
 - ``XPUB_MANUAL`` does not limit the memory that subscriptions use, because libzmq first stores each in a
   second trie. So `BackXPub` counts each connection's topics, and closes a connection that has too many.

@@ -2,10 +2,25 @@
 
 There is no password: anyone who can read the server's directory is an administrator.
 
-``command_runner`` runs a command, ``control_client`` reaches the servers, and ``cluster_view`` and
-``health_check`` collect their state. ``tolerance`` and ``attachment_copies`` describe which failures the board
-would survive, ``upgrade_steps`` finds the next step of an upgrade, and ``votes`` changes the membership. The
-other modules define the commands.
+The commands::
+
+    backup, recovery                    ``backup``; ``restore`` and ``rescue``
+    doctor, upgrade                     check a board; follow and finish a rolling upgrade
+    servers, machines, keys             the membership; adding and removing machines; encryption keys
+    users, personal_data, links         accounts; their export and erasure; setup and invitation links
+    policy, channel_policy, settings    who may join; who may create channels; name, URL and limits
+    webhooks, audit_log                 all webhooks; the audit log
+    imports, importer/                  ``import``, and its readers for Slack and WhatsApp
+
+What they build on::
+
+    command_runner, control_client    runs a command; reaches the servers' control sockets
+    cluster_view, health_check        collect the state of the servers, and of the other roles
+    diagnosis/, busiest               what ``doctor`` says; the busiest accounts
+    tolerance, attachment_copies      which losses the board would survive
+    backup_status                     the times of the last and the next backup
+    recovery_steps, upgrade_steps     what the operator must do next
+    votes                             asks the leader to change the membership
 """
 
 # Importing a module registers its commands, so this order is the order of the help.

@@ -6,7 +6,7 @@
     session.py          logs in, and executes input lines
     line_parser.py      parses and completes input lines
     slash_commands.py   the commands that exist only in sessions; conversation_commands.py has those for threads,
-                        polls and groups
+                        polls and group conversations
     outbox.py           queues writes until the board acknowledges them
     subscriptions.py    follows channels and the inbox, and tracks read positions
     read_positions.py   exchanges read positions with the board
@@ -16,6 +16,7 @@
     retrying_client.py  a client that caches names and retries while the board is unreachable
     renderer.py         formats posts, notices and errors
     terminal.py         the prompt, on prompt_toolkit; terminal_device.py reads and writes for it
+    draft_warning.py    warns, while the user types, that ``@all`` will notify nobody
     local_state.py      the files that persist between sessions
 
 - **There is one event loop.** prompt_toolkit needs asyncio, so at a terminal Twisted runs on asyncio's loop

@@ -9,6 +9,7 @@
     dedup, retries              make requests idempotent
     actor, outcome, rows        who issued a command; its result; what it writes to the database
     notifications               who is notified of a post
+    legacy_mentions             the mentions of old posts, which store none
     text/                       the rules for names and texts: validation, look-alikes and mentions
     content/                    how attachments, polls, reactions and the hash chain are stored
     reading/                    queries for posts: pages of history, searches and other selections

@@ -5,7 +5,10 @@
     server, replica, context    inputs and turns; applying and storing the log; what they share
     settings, interfaces        the configuration; what the host process provides
     router, request*            a request from its arrival to its reply
+    file_requests               the steps of uploads and downloads
+    similar_names               refuses names that imitate others
     retention, upgrades         the leader's background jobs
+    reference_client, status    the connection to the reference; why the server is not ready
     blobs/                      the contents of attachments, which are replicated outside the log
     feed/, push/                the change feed for pages; Web Push notifications
     reading/                    schedules reads, checks their permissions and resolves them

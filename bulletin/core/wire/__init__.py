@@ -6,18 +6,21 @@
            ◀── replies ───                          │ ▲
                                          peers ─────┘ └───── reference
 
-* :mod:`~bulletin.core.wire.envelope`: the two dialects and the two encodings of clients' requests and replies.
-* :mod:`~bulletin.core.wire.operations`: the table of operations. ``requests``, ``*_requests`` and ``feed``
-  declare them by subject; ``replies`` and ``*_replies`` have their results.
-* :mod:`~bulletin.core.wire.request_codec`: encodes and decodes requests, for the server and our own client.
-* :mod:`~bulletin.core.wire.english`: the names for HTTP and Python.
-* :mod:`~bulletin.core.wire.fields`: declarative encoding and validation of attributes;
-  :mod:`~bulletin.core.wire.request_fields`: the fields that many requests share.
-* :mod:`~bulletin.core.wire.texts`, :mod:`~bulletin.core.wire.timestamps`: the line breaks and timestamps that clients send.
-* :mod:`~bulletin.core.wire.publications`: posts, bells (posts without their text), head beacons and elections.
-* :mod:`~bulletin.core.wire.broker`, :mod:`~bulletin.core.wire.peers`, :mod:`~bulletin.core.wire.reference`: messages between the roles.
-* :mod:`~bulletin.core.wire.machines`: how a client asks a broker for the board's machines.
-* :mod:`~bulletin.core.wire.pacing`: the size of the chunks in which files travel.
+Between clients and the board::
+
+    envelope, request_codec         the two dialects and encodings; encoding and decoding requests
+    operations, budgets, english    the table of operations; their cost limits; their English names
+    fields, request_fields          declarative encoding and validation; the fields that requests share
+    texts, timestamps               the line breaks and timestamps that clients send
+    requests, replies               the basic operations: logins, lists, posts, history and search
+    *_requests, *_replies           the others, by subject: bot, channel, erasure, file, import, people,
+                                    poll, push, setting, thread, traffic and webhook
+    feed                            the operation ``changes``, and its events
+    publications                    posts, bells (posts without their text), head beacons and elections
+    machines                        how a client asks a broker for the board's machines
+    pacing                          the size of the chunks in which files travel
+
+``broker``, ``peers`` and ``reference`` have the messages between the roles.
 
 For any input, a decoder either returns a value or raises a :class:`~bulletin.core.errors.Refusal`, and it checks sizes
 before it allocates (:mod:`bulletin.core.codec`). ``request_codec.read`` never raises: it returns the refusal,

@@ -4,8 +4,10 @@
 - ``join.py`` joins another machine's board, and ``machine_changes.py`` handles changes of the board's machines.
 - ``options.py`` parses the options, locks the data directory and reserves the ports.
 - ``layout.py`` assigns each role its ports and options.
+- ``identity.py`` checks before a start that the directory is consistent, and no copy of a running machine.
 - ``fork.py`` runs a role in a child process, and ``logs.py`` writes and rotates the log files.
 - ``banner.py`` prints the link, the QR code and the first commands to type.
+- ``setup_link.py`` issues a setup link if the board has no administrator.
 """
 
 from typing import TYPE_CHECKING

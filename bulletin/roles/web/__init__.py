@@ -3,20 +3,24 @@
 The role is stateless. Several instances can run, and each can stop at any time: browsers reconnect and read
 what they missed from the history.
 
-- ``service.py`` starts the server, ``options.py`` has its options, and ``tls.py`` loads the certificate.
-- ``routes.py`` maps paths to handlers, and ``api.py`` forwards operations to the board.
-- ``openapi.py`` describes the API, with ``json_schemas.py``.
-- ``http_channel.py`` parses requests, and ``body.py`` streams their bodies. ``twisted_check.py`` tests both at startup.
-- ``uploads.py`` and ``downloads.py`` transfer attachments, and ``file_cache.py`` keeps recent ones.
-- ``webhooks.py`` accepts incoming webhooks, and ``slack`` converts their messages.
-- ``stream_routes.py`` opens event streams, and ``streams.py`` limits them. ``feed.py`` feeds those of the
-  page, and through ``member_events.py`` and ``update_stream.py`` those of bots. ``events.py`` feeds scripts
-  without a token, and ``presence.py`` says who is online.
-- ``push.py`` is the HTTP side of Web Push, and ``qr_codes.py`` draws QR codes.
-- ``origins.py`` checks ``Host`` and ``Origin`` (CORS), and ``cookies.py`` handles tokens and cookies.
-- ``errors.py`` turns errors into HTTP responses.
-- ``page`` contains the files that run in browsers. ``static_files.py`` serves them, ``bundles.py`` joins them, and
-  ``compression.py`` compresses them.
+::
+
+    service, options, tls                   start the server; its options; its certificate
+    http_channel, body, twisted_check       parse requests; stream their bodies; test both at startup
+    routes, api, errors                     map paths to handlers; forward operations; answer errors
+    visitor_connection, people_list         carry all visitors' requests; share reads of the list of people
+    origins, cookies                        check ``Host`` and ``Origin`` (CORS); tokens and cookies
+    board_check, readers                    refuse requests for an earlier board; guard the cluster's pages
+    openapi, json_schemas                   describe the API
+    uploads, downloads, file_cache          transfer attachments, and keep recent ones
+    webhooks, slack/                        accept incoming webhooks, and convert their messages
+    stream_routes, streams, stream_reads    open event streams; limit them, and their reads
+    feed, member_events, update_stream      feed the streams of pages, and of clients with a token
+    events, presence                        feed the streams of scripts without a token; who is online
+    push, qr_codes, health                  Web Push; QR codes; ``/api/health``
+    page/                                   the files that run in browsers
+    static_files, bundles, compression      serve, join and compress those files
+    page_builds                             decides whether an open page must reload
 """
 
 import socket

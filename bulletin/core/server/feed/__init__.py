@@ -2,5 +2,6 @@
 
 ``journal`` remembers which things the recent log entries changed. ``query`` answers the ``changes`` operation with the current
 state of those that ``selection`` picks, for the listeners that ``audience`` admits.
+``updates`` answers the operation of that name, from which bots read all new posts.
 ``docs/internals/events.md`` describes the whole data flow.
 """

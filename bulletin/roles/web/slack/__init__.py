@@ -3,4 +3,5 @@
 - ``payload.py`` decodes a request body to a message.
 - ``message.py`` collects the visible parts of a message: its text, blocks and attachments.
 - ``mrkdwn.py`` converts Slack's inline markup, and ``emoji.py`` its short codes.
+- ``colors.py`` represents an attachment's colour by an emoji.
 """
