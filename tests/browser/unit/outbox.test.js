@@ -55,3 +55,18 @@ test('a page keeps naming its own board after that was replaced, except for a lo
   assert.equal(replaced.mock.callCount(), 1);
   assert.deepEqual(fetch.mock.calls.map((call) => call.arguments[1].headers['Bulletin-Board']), ['a', undefined]);
 });
+
+test('a tab that reconnects leaves a post to the tab that holds its unstored file', async (t) => {
+  t.mock.method(console, 'warn', () => {});
+  const [first, second] = [open(t, 'eva'), open(t, 'eva')];
+  let finish;
+  const done = new Promise((resolve) => (finish = resolve));
+  first.outbox.uploads.all.set('key', { content: new Blob(['x']), done });
+  first.outbox.add({ to: '#geral', text: 'foto', files: [{ id: '' }], uploads: ['key'] });
+  await second.outbox.flush({ keepsUnstored: true });
+  await new Promise(setImmediate);
+  finish('abc');
+  await new Promise(setImmediate);
+  await first.outbox.flush();
+  assert.deepEqual([first.sent, second.refused], [['foto'], []]);
+});

@@ -252,7 +252,7 @@ export class Chat {
 
   /** Also sends what a tab has left in the outbox when it was closed. */
   #flush() {
-    if (this.board.isLoaded) this.outbox.flush();
+    if (this.board.isLoaded) this.outbox.flush({ keepsUnstored: true });
   }
 
   /** The board was set up anew: what this page knows of the old one is worth nothing. */

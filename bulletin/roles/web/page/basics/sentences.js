@@ -282,7 +282,7 @@ const PORTUGUESE = {
   passwordsDiffer: 'As duas senhas novas são diferentes. Digite-as de novo.',
   devices: 'Dispositivos',
   thisDevice: 'este navegador',
-  unnamedDevice: 'Aparelho sem nome',
+  unnamedDevice: 'Dispositivo sem nome',
   since: 'desde {time}',
   logOut: 'Desconectar',
   logOutWhere: 'Desconectar: {name}, {time}',

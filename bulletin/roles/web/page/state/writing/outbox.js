@@ -116,10 +116,13 @@ export class Outbox {
     return this.entries().filter((entry) => (entry.board ?? boardId) === boardId && this.remove(entry));
   }
 
-  /** Sends all entries. It resolves when the rest have to wait for an upload or for the next login. */
-  flush() {
+  /**
+   * Sends all entries. It resolves when the rest have to wait for an upload or for the next login.
+   * @param {{keepsUnstored?: boolean}} options Whether to keep a post whose file only another tab may have.
+   */
+  flush({ keepsUnstored = false } = {}) {
     for (const entry of this.posts()) {
-      if (isUploading(entry) && !this.#uploading.has(entry.id)) this.#upload(entry);
+      if (isUploading(entry) && !this.#uploading.has(entry.id)) this.#upload(entry, keepsUnstored);
     }
     // It starts in a later microtask, so that `#sending` is set before it can end.
     return (this.#sending ??= Promise.resolve().then(() => this.#sendAll()));
@@ -143,8 +146,11 @@ export class Outbox {
     }
   }
 
-  /** @param {PostEntry} entry If several tabs upload one file, the first to finish wins. */
-  async #upload(entry) {
+  /**
+   * @param {PostEntry} entry If several tabs upload one file, the first to finish wins.
+   * @param {boolean} keepsUnstored
+   */
+  async #upload(entry, keepsUnstored) {
     const { uploads } = this;
     /** @type {() => Required<PostEntry> | null} */
     const stored = () => JSON.parse(local.get(this.prefix + entry.id));
@@ -153,6 +159,10 @@ export class Outbox {
       for (const [index, key] of (entry.uploads ?? []).entries()) {
         const content = await uploads.content(key);
         if (stored()?.files[index].id !== '') continue;
+        if (!content && keepsUnstored) {
+          this.#uploading.delete(entry.id);
+          return;
+        }
         if (!content) throw new DOMException('The file was not stored.', 'NotFoundError');
         const id = await (uploads.all.get(key) ?? uploads.start(key, content)).done;
         const current = stored();
@@ -167,7 +177,7 @@ export class Outbox {
       if (current && isUploading(current) && this.remove(current)) this.hooks.refused(current, error);
     }
     this.#uploading.delete(entry.id);
-    this.flush();
+    this.flush({ keepsUnstored });
   }
 
   /** @param {unknown} error A 401 can also mean that only this request needs a password. */
