@@ -48,7 +48,7 @@ Times, IPv6 addresses and ``a:b:c`` do not match.
 _LONG_QUOTE: Final = re.compile(r"^(?:&gt;){3} ?\n?(.+)", re.MULTILINE | re.DOTALL)
 """Matches ``>>>``, which quotes the rest of a message."""
 
-_STRIKETHROUGH: Final = re.compile(r"(?<![^\s*_(])~(?=\S)[^~\n]++(?<=\S)~(?![^\s*_.,;:!?)])")
+_STRIKETHROUGH: Final = re.compile(r"(?<!\S)([*_(]*+)(~(?=\S)[^~\n]++(?<=\S)~)(?![^\s*_.,;:!?)])")
 
 
 def from_mrkdwn(text: str) -> str:
@@ -83,7 +83,7 @@ def with_double_tildes(text: str) -> str:
     if "~" not in text:
         return text
     segments = _CODE.split(text)
-    segments[::2] = (_STRIKETHROUGH.sub(r"~\g<0>~", prose) for prose in segments[::2])
+    segments[::2] = (_STRIKETHROUGH.sub(r"\1~\2~", prose) for prose in segments[::2])
     return "".join(segments)
 
 

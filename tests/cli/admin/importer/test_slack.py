@@ -206,6 +206,7 @@ class SlackTests(ImportCase):
             "<http://evil.example|bank.example>": "bank.example (http://evil.example)",
             "<@USLACKBOT> <#C1|> <!subteam^S1|@profs> <!here|here>": "@Slackbot #turma @profs @here",
             "*~a~* _~b~_ (~c~) (~5 min) (~9 min)": "*~~a~~* _~~b~~_ (~~c~~) (~5 min) (~9 min)",
+            "<https://a.org/a_~b~_c> my_~tmp~_file": "https://a.org/a_~b~_c my_~tmp~_file",
             "ela:\n&gt;&gt;&gt; um\ndois": "ela:\n> um\n> dois",
         }
         bold = rich_text({"type": "link", "url": "http://a.py", "text": "a.py", "style": {"bold": True}})
