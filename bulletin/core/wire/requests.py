@@ -57,7 +57,12 @@ from bulletin.core.wire.request_fields import (
     number_field,
 )
 from bulletin.core.wire.setting_requests import SetSetting, ShowSettings  # noqa: F401
-from bulletin.core.wire.webhook_requests import CreateWebhook, ListWebhooks, PublishByWebhook, RevokeWebhook  # noqa: F401
+from bulletin.core.wire.webhook_requests import (  # noqa: F401
+    CreateWebhook,
+    ListWebhooks,
+    PublishByWebhook,
+    RevokeWebhook,
+)
 
 PRESENCE_INTERVAL_SECONDS: Final = 20.0
 """The interval at which a client announces presence. After three missed intervals, the user is shown as away."""

@@ -13,7 +13,10 @@ _BLOCKS_MAX: Final = 1000
 
 
 class RootCache:
-    """Holds the ``seq`` of the undeleted roots in each block of consecutive keys, newest first."""
+    """Holds the ``seq`` of the undeleted roots in each block of consecutive keys, newest first.
+
+    Expired posts need no invalidation, because every query begins above them.
+    """
 
     def __init__(self) -> None:
         self._blocks: Final[dict[int, list[str]]] = {}
