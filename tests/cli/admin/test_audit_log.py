@@ -20,6 +20,7 @@ from bulletin.i18n import Language
 ROOT = Path(__file__).parents[3]
 TABLE = json.loads((ROOT / "tests/support/audit_cases.json").read_text("utf-8"))
 CASES = [TABLE["defaults"] | case for case in TABLE["cases"]]
+AUDIT_FUNCTIONS = ("audit", "audit_batch")
 LANGUAGES = (Language("en"), Language("pt"))
 
 
@@ -36,7 +37,7 @@ def actions_of_audit_calls():
     actions = set()
     for path in (ROOT / "bulletin/core").rglob("*.py"):
         for call in ast.walk(ast.parse(path.read_text("utf-8"))):
-            if isinstance(call, ast.Call) and ast.unparse(call.func).rpartition(".")[2] == "audit":
+            if isinstance(call, ast.Call) and ast.unparse(call.func).rpartition(".")[2] in AUDIT_FUNCTIONS:
                 module = import_module(".".join(path.relative_to(ROOT).with_suffix("").parts))
                 for node in ast.walk(call.args[2]):
                     if isinstance(node, ast.Constant) or (

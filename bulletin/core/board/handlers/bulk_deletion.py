@@ -100,8 +100,13 @@ def _delete_recent(board: BoardState, actor: Actor, _command: Command, recent: R
     count = len(findings.posts) - findings.already_deleted
     had_others = is_cleanup and not findings.posts and _delete_others(board, actor, recent)
     if count or had_others:
-        action = ALL_RECENT_DELETED if recent.everything else RECENT_DELETED
-        audit_batch(board.settings, actor, action, recent.author, count)
+        audit_batch(
+            board.settings,
+            actor,
+            ALL_RECENT_DELETED if recent.everything else RECENT_DELETED,
+            recent.author,
+            count,
+        )
     return Effect(more=is_cleanup and bool(findings.posts or had_others), seq=count)
 
 
