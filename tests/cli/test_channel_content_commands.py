@@ -1,4 +1,4 @@
-"""Tests pins, reply chains, mentions, display names and notification levels against the real server logic."""
+"""Tests pins, threads, mentions, display names and notification levels against the real server logic."""
 
 import json
 

@@ -1,4 +1,4 @@
-"""The requests about what is in channels: pins, attachments, reply chains, mentions and unread posts."""
+"""The requests about what is in channels: pins, attachments, threads, mentions and unread posts."""
 
 import re
 from typing import Annotated, Final

@@ -64,7 +64,7 @@ from bulletin.core.wire.requests import (
 from bulletin.core.wire.setting_requests import SetSetting, ShowSettings
 from bulletin.core.wire.webhook_requests import CreateWebhook, ListWebhooks, PublishByWebhook, RevokeWebhook
 from bulletin.simulation.board_tier.conversation_workload import KnownPost, Scene, conversation_request
-from bulletin.simulation.board_tier.people_workload import group_administration, group_request
+from bulletin.simulation.board_tier.people_workload import community_administration, community_request
 from bulletin.simulation.fault_scheduler import FaultTarget
 from bulletin.simulation.machine import Machine
 
@@ -367,7 +367,8 @@ class SimulatedClient(Machine):
             self.administer(self.rng.choice(self._cluster.servers), self._admin_setting())
         if self.rng.random() < 0.02:
             self.administer(
-                self.rng.choice(self._cluster.servers), group_administration(self.rng, PASSWORD_USERS, USERS)
+                self.rng.choice(self._cluster.servers),
+                community_administration(self.rng, PASSWORD_USERS, USERS),
             )
         request, id_ = self._next_request()
         if id_ in self.pending or (
@@ -426,7 +427,7 @@ class SimulatedClient(Machine):
 
     def _group_request(self) -> Write | Query:
         channel = self.rng.choice((OWNED_CHANNEL, CHANNELS[2]))
-        return group_request(self.rng, self._level(), PASSWORD_USERS, USERS, channel)
+        return community_request(self.rng, self._level(), PASSWORD_USERS, USERS, channel)
 
     def _conversation_request(self) -> Write | Query:
         user = self.rng.choice(GROUP_USERS)

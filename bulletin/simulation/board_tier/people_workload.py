@@ -1,4 +1,4 @@
-"""The part of the board tier's workload that runs a group: links, removals, display names, pins and threads."""
+"""The part of the board tier's workload that runs a community: links, removals, display names, pins and threads."""
 
 from collections.abc import Sequence
 from random import Random
@@ -39,7 +39,7 @@ def _key(rng: Random, kind: LinkKind) -> str:
     return f"{kind}{rng.randrange(LINKS_PER_KIND):_<22}"
 
 
-def group_administration(
+def community_administration(
     rng: Random, accounts: Sequence[str], others: Sequence[str], user: str = ""
 ) -> Write:
     """Return a random request that needs an administrator.
@@ -70,7 +70,7 @@ def group_administration(
     )
 
 
-def group_request(
+def community_request(
     rng: Random, level: ReadLevel, accounts: Sequence[str], others: Sequence[str], channel: str
 ) -> Write | Query:
     """Return a random request of a client. Passwords never change, so that all clients can still log in."""
@@ -78,7 +78,7 @@ def group_request(
     password = f"senha de {account}"
     return rng.choice(
         (
-            group_administration(rng, accounts, others, account),
+            community_administration(rng, accounts, others, account),
             SetUp(account, _key(rng, LinkKind.SETUP), password, "", "Turma", OPEN, channel),
             ResetPassword(account, _key(rng, LinkKind.RESET), password, ""),
             SetSetting(user, DISPLAY_NAME, "", "", rng.choice(("Profe", "profe", None))),

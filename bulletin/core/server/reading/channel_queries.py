@@ -1,4 +1,4 @@
-"""Resolves the queries for pins, attachments and reply chains, and checks the mentions in a draft."""
+"""Resolves the queries for pins, attachments and threads, and checks the mentions in a draft."""
 
 from typing import Final
 
