@@ -87,7 +87,8 @@ class ThreadTests(BrowserCase):
     def ask_and_resolve_without_requests_from_other_pages(self):
         teacher, pupil = self.teacher, self.pupil
         for user, question in QUESTIONS:
-            self.publish(user, question)
+            # Questions that arrive in one batch could land below the screen, where they stay unread.
+            teacher.find(card(self.publish(user, question)))
         pupil.open("/#duvidas")
         pupil.find("#login-name").send_keys("ana", Keys.ENTER)
         wait_for_threads(pupil, range(9, 0, -1))
