@@ -16,3 +16,10 @@
     outage_notice, start_advice       report outages, and name the command that starts a missing role
     chat/, admin/, export/            the chat session; the administration commands; ``export``
 """
+
+import atexit
+import gc
+
+# A command mostly imports modules and exits, and collecting their objects would take a fifth of its time.
+gc.set_threshold(20_000, 50, 100)
+atexit.register(gc.freeze)
