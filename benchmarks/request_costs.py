@@ -121,8 +121,8 @@ class Site:
                 await self.ana.resolve("duvidas", root)
 
         await self.ana.create("duvidas", threads=True)
-        for first in range(0, 10_000, 50):
-            await asyncio.gather(*map(ask, range(first, first + 50)))
+        for first in range(0, 10_000, 200):
+            await asyncio.gather(*map(ask, range(first, first + 200)))
         while True:
             yield await cpu_per_request(
                 self.pids, self.port, "/api/threads?channel=duvidas&open=true", self.tokens[0], 1, 100

@@ -30,14 +30,21 @@ class RootCache:
         self, connection: apsw.Connection, after: int, before: int, resolved: Container[str]
     ) -> Iterator[int]:
         """Yield the keys of the undeleted, unresolved roots in a range of one channel, newest first."""
-        statement = """SELECT max(key) FROM clocks INDEXED BY undeleted
-            WHERE is_reply = 0 AND NOT deleted AND key > ? AND key < ?"""
-        while newest := connection.execute(statement, (after, before)).get:
+        while newest := self._upper_bound(connection, after, before):
             block = newest >> _BLOCK_BITS
             for seq in filterfalse(resolved.__contains__, self._roots(connection, block)):
                 if after < (key := newest & ~SEQ_MAX | int(seq)) < before:
                     yield key
             before = block << _BLOCK_BITS
+
+    def _upper_bound(self, connection: apsw.Connection, after: int, before: int) -> int | None:
+        """Return a key in the newest block that has roots in a range, or None if there is no such block."""
+        if before - 1 > after and (before - 1) >> _BLOCK_BITS in self._blocks:
+            return before - 1
+        statement = """SELECT max(key) FROM clocks INDEXED BY undeleted
+            WHERE is_reply = 0 AND NOT deleted AND key > ? AND key < ?"""
+        newest: int | None = connection.execute(statement, (after, before)).get
+        return newest
 
     def _roots(self, connection: apsw.Connection, block: int) -> list[str]:
         if block not in self._blocks:
