@@ -88,11 +88,14 @@ _FILE: Final = StreamKind.FILE
 # In Python 3.11, a global is ten times as fast to look up as an enum member.
 
 
-def _pack_settings(rows: Iterable[Row]) -> bytes:
+def _pack_settings(rows: tuple[Row, ...]) -> bytes:
     """Encode the final values of the settings that one command has changed, for the digest."""
+    if SettingRow not in map(type, rows):
+        return b""
     values = {(row.setting, row.subject, row.which): row.value for row in rows if type(row) is SettingRow}
     # The order of the rows follows that of dictionaries, which a restart changes.
-    return _pack(sorted(values.items())) if values else b""
+    packed: bytes = _pack(sorted(values.items()))
+    return packed
 
 
 class StateMachine(BoardState):

@@ -162,9 +162,14 @@ def post_key(number: int, seq: int) -> int:
     return (number << SEQ_BITS) | seq
 
 
+_PLAIN_POST_TAIL: Final = tuple(_DEFAULTS[_REPLY_INDEX:])
+
+
 def encode_post(number: int, post: Post) -> bytes:
     """Encode a row of ``posts``, omitting trailing fields that have their default values."""
     values, size = _stored_fields(post), len(POST_FIELDS)
+    if values[_REPLY_INDEX:] == _PLAIN_POST_TAIL:
+        size = _REPLY_INDEX
     while size > _REPLY_INDEX and values[size - 1] == _DEFAULTS[size - 1]:
         size -= 1
     return encode_row("posts", post_key(number, post.seq), values[:size])

@@ -80,7 +80,8 @@ def recipients_of(key: int, post: Post, parent: int | None, replied_to: str) -> 
 
 def put(connection: apsw.Connection, recipients: Mapping[int, list[Recipient]]) -> None:
     """Replace the rows of the posts with these keys."""
-    connection.executemany("DELETE FROM recipients WHERE key = ?", [(key,) for key in recipients])
+    statement = "DELETE FROM recipients WHERE key IN (SELECT value FROM json_each(?))"
+    connection.execute(statement, (json.dumps(list(recipients)),))
     connection.executemany(
         "INSERT INTO recipients VALUES (?, ?, ?, ?, ?, ?)",
         [row for rows in recipients.values() for row in rows],

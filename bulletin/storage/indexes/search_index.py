@@ -8,7 +8,7 @@ import contextlib
 import json
 import os
 import unicodedata
-from collections.abc import Callable, Container, Iterable, Iterator, Mapping
+from collections.abc import Callable, Container, Iterable, Iterator, Mapping, Sequence
 from itertools import islice
 from pathlib import Path
 from typing import Any, Concatenate, Final, NamedTuple, ParamSpec, Self, TypeVar
@@ -150,12 +150,14 @@ class SearchIndex:
         self._roots.invalidate(entry.key for entry in ordered)
         with _translate_errors(), transaction(connection):
             self.has_deleted_words = self.has_deleted_words or self._has_any(entry.key for entry in ordered)
-            connection.executemany(
-                "INSERT OR REPLACE INTO posts (rowid, key, places, words) VALUES (?, ?, ?, ?)",
+            _put_rows(
+                connection,
+                "posts (rowid, key, places, words)",
                 [(entry.clock, entry.key, entry.places, entry.words) for entry in ordered],
             )
-            connection.executemany(
-                "INSERT OR REPLACE INTO clocks VALUES (?, ?, ?, ?, ?, ?)",
+            _put_rows(
+                connection,
+                "clocks",
                 [(one.key, one.clock, one.deleted, one.author, one.time, bool(one.reply)) for one in ordered],
             )
             thread_index.put(connection, [entry.reply for entry in ordered if entry.reply is not None])
@@ -283,6 +285,14 @@ class SearchIndex:
             self._connection.close()
 
 
+def _put_rows(connection: apsw.Connection, table: str, rows: Sequence[Sequence[object]]) -> None:
+    """Add or replace rows in one statement. One for each row would take the GIL from the reactor as often."""
+    if rows:
+        columns = ", ".join(f"value ->> {number}" for number in range(len(rows[0])))
+        statement = f"INSERT OR REPLACE INTO {table} SELECT {columns} FROM jsonb_each(?)"
+        connection.execute(statement, (json.dumps(rows, ensure_ascii=False),))
+
+
 def remove_index(path: Path, files: Files) -> None:
     """Delete the files of a closed index.
 
@@ -301,5 +311,6 @@ def _open(path: Path, files: Files) -> apsw.Connection:
         connection.pragma("journal_mode", "wal")
         connection.pragma("synchronous", "normal")  # syncs only at checkpoints
         connection.pragma("secure_delete", True)
+        connection.pragma("temp_store", "memory")  # a statement's journal has users' words
         connection.pragma("cache_size", -_CACHE_KIB)
     return connection

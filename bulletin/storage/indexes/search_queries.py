@@ -56,7 +56,13 @@ from bulletin.storage.sql.author_scans import recent_posts, scan_posts
 from bulletin.storage.sql.clock_order import posts_in_range
 from bulletin.storage.sql.history import add_quoted, unread_by_sender
 from bulletin.storage.sql.legacy_mentions import LegacyMentions
-from bulletin.storage.sql.tables import read_posts, read_searchable_text, read_stream, transaction
+from bulletin.storage.sql.tables import (
+    read_posts,
+    read_searchable_text,
+    read_stream,
+    transaction,
+    with_attachments,
+)
 from bulletin.storage.sql.uncounted import own_or_deleted
 
 _LINK: Final = re.compile(r"https?://\S|\bwww\.\w", re.IGNORECASE)
@@ -65,13 +71,15 @@ _LINK: Final = re.compile(r"https?://\S|\bwww\.\w", re.IGNORECASE)
 def index_entries(tables: apsw.Connection, keys: Iterable[int], legacy: LegacyMentions) -> list[IndexEntry]:
     """Read posts from the tables, and return what the index stores about them."""
     entries = []
-    for key, post in read_posts(tables, keys):
-        text, parent = read_searchable_text(tables, post), _parent_key(key, post)
+    posts = read_posts(tables, keys)
+    attaching = with_attachments(tables, (post for _, post in posts))
+    for key, post in posts:
+        text = read_searchable_text(tables, post) if (post.stream, post.seq) in attaching else post.message
         # Only attachments make the searchable text differ from the message.
-        terms = index_terms(post, has_files=text != post.message, has_link=bool(_LINK.search(text)))
-        recipients = recipient_index.recipients_of(
-            key, legacy.resolve(post), parent, _replied_to(tables, key, post)
-        )
+        terms = index_terms(post, has_files=text != post.message, has_link=_has_link(text))
+        parent = _parent_key(key, post)
+        replied_to = "" if parent is None else _replied_to(tables, key, post)
+        recipients = recipient_index.recipients_of(key, legacy.resolve(post), parent, replied_to)
         reply = None if parent is None else thread_index.reply_of(key, post)
         words, author = " ".join(split_words(text)), "" if post.deleted else post.user
         time = int(post.timestamp if post.imported else post.time)
@@ -79,6 +87,11 @@ def index_entries(tables: apsw.Connection, keys: Iterable[int], legacy: LegacyMe
             IndexEntry(key, post.clock, terms, words, post.deleted, reply, recipients, author, time)
         )
     return entries
+
+
+def _has_link(text: str) -> bool:
+    is_possible = "://" in text or "www." in text.lower()  # much faster than the pattern
+    return is_possible and _LINK.search(text) is not None
 
 
 def needs_index(query: SearchQuery) -> bool:

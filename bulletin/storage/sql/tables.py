@@ -28,8 +28,11 @@ Of a stream's removed posts only the newest one's hash is kept, because the rema
 An edited or deleted post keeps the hash of its original text in place of the salt.
 """
 
+import json
+from collections import defaultdict
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import contextmanager
+from itertools import groupby
 from typing import Any, Final
 
 import apsw
@@ -188,6 +191,9 @@ def write_rows(
     )
 
 
+_ROWS_PER_INSERT: Final = 32
+
+
 class _RowBatch:
     """Collects the rows of one transaction, grouped by table."""
 
@@ -231,7 +237,7 @@ class _RowBatch:
     def write(self, connection: apsw.Connection) -> None:
         for table, rows in (("streams", self._streams), ("posts", self._posts), ("pieces", self._pieces)):
             if rows:
-                connection.executemany(f"INSERT INTO {table} VALUES (?, ?)", rows)
+                _insert(connection, table, rows)
         if self._conversations:
             connection.executemany("INSERT INTO conversations VALUES (?, ?, ?, ?)", self._conversations)
         for change in self._changes:
@@ -264,6 +270,18 @@ class _RowBatch:
         body = connection.execute("SELECT body FROM operations WHERE number = ?", (number,)).get
         last = None if body is None else decode_operations(number, body)
         return [(block.number, encode_operations(block)) for block in pack_operations(last, self._operations)]
+
+
+def _insert(connection: apsw.Connection, table: str, rows: Sequence[tuple[int, bytes | None]]) -> None:
+    """Insert many rows with each statement, because each statement takes the GIL from the reactor."""
+    size = _ROWS_PER_INSERT
+    whole = len(rows) - len(rows) % size
+    if whole:
+        values = [
+            [field for row in rows[first : first + size] for field in row] for first in range(0, whole, size)
+        ]
+        connection.executemany(f"INSERT INTO {table} VALUES {', '.join(['(?, ?)'] * size)}", values)
+    connection.executemany(f"INSERT INTO {table} VALUES (?, ?)", rows[whole:])
 
 
 def write_attachments(connection: apsw.Connection, files: Iterable[SettingRow]) -> None:
@@ -439,20 +457,29 @@ def read_posts(connection: apsw.Connection, keys: Iterable[int]) -> list[tuple[i
 
     :raises RowDamaged: a row is damaged.
     """
+    statement = "SELECT posts.key, body FROM json_each(?) CROSS JOIN posts ON posts.key = value"
+    rows: Any = connection.execute(statement, (json.dumps(list(keys)),)).fetchall()
     streams: dict[int, StreamHead | None] = {}
-    posts = []
-    for key in keys:
-        body = connection.execute("SELECT body FROM posts WHERE key = ?", (key,)).get
-        if body is None:
-            continue
-        number = key >> SEQ_BITS
+    posts: list[Post] = []
+    for number, run in groupby(rows, lambda row: row[0] >> SEQ_BITS):
         if number not in streams:
             streams[number] = read_stream(connection, number)
         stream = streams[number]
         if stream is None:
             raise RowDamaged(f"row {number} of table streams")
-        posts.append((key, decode_post(stream.kind, stream.name, key, body)))
-    return posts
+        posts += decode_posts(stream.kind, stream.name, run)
+    return [(key, post) for (key, _), post in zip(rows, posts, strict=True)]
+
+
+def with_attachments(connection: apsw.Connection, posts: Iterable[Post]) -> set[tuple[str, int]]:
+    """Return the stream and ``seq`` of those of the posts that have attachments."""
+    seqs: defaultdict[str, list[int]] = defaultdict(list)
+    for post in posts:
+        seqs[post.stream].append(post.seq)
+    statement = """SELECT stream, seq FROM attachments
+        WHERE stream = ? AND seq IN (SELECT value FROM json_each(?))"""
+    rows: Any = connection.executemany(statement, [(name, json.dumps(each)) for name, each in seqs.items()])
+    return set(rows)
 
 
 def read_searchable_text(connection: apsw.Connection, post: Post) -> str:
