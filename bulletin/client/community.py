@@ -1,4 +1,4 @@
-"""The coroutines of `Board` with which a class or a team runs its board: setup, people, links, pins, threads and mentions."""
+"""The coroutines of `Board` that run a community: setup, people, links, pins, threads and mentions."""
 
 from abc import ABC, abstractmethod
 from typing import Any, Final

@@ -1,4 +1,4 @@
-"""The part of the board tier's workload that runs a community: links, removals, display names, pins and threads."""
+"""The board tier's workload of a community: links, removals, display names, pins and threads."""
 
 from collections.abc import Sequence
 from random import Random
