@@ -206,6 +206,8 @@ class Person:
         ):  # the name is already in use, so the page asks for confirmation
             self.find("#login-yes").click()
             self.find("#side")
+        # Without a password, whatever is posted before the first load has finished counts as read.
+        self.wait_until(lambda: self.find_all("#lists:not([aria-busy])"), "the channels")
 
     def menu_entry(self, selector):
         """Open the menu on the avatar, and return one of its entries."""

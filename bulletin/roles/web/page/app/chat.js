@@ -223,6 +223,7 @@ export class Chat {
       speak(`${spokenAuthor(post)}: ${plainText(post)}`);
     }
     if (event === 'settings') find('password').hidden = false; // it is known now whether the dialog has to ask for the old one
+    if (event === 'channels') find('lists').removeAttribute('aria-busy');
     if (event === 'loaded') this.outbox.flush();
     if (['loaded', 'channels', 'channel', 'settings', 'people'].includes(event) && board.ready) {
       const isKnown = board.people.size > 0 || (conversation?.name ?? this.#addressed()?.name ?? local.get(`last/${this.user}`))?.[0] !== '@'; // a channel need not wait for the people

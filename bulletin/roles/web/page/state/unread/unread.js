@@ -219,8 +219,7 @@ export class Unread {
    */
   skipBacklog() {
     for (const [name, { newest }] of this.posts) {
-      const isKept = this.isProminent(name) || this.store.settings.novos?.includes(name.slice(1));
-      if (!isKept && newest > this.readTo(name)) this.positions.advance(name, newest);
+      if (!this.isProminent(name) && newest > this.readTo(name)) this.positions.advance(name, newest);
     }
   }
 
