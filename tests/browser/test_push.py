@@ -202,9 +202,31 @@ class ChromiumWorkerTests(BrowserCase):
         }
         self.ana.driver.execute_cdp_cmd("ServiceWorker.deliverPushMessage", message)
 
+    def lock_while_showing(self):
+        """Chromium loses a notification if `getNotifications` runs during its `showNotification`."""
+        script = """{
+            const show = registration.showNotification.bind(registration);
+            registration.showNotification = (...all) => navigator.locks.request('shown', () => show(...all));
+            caches.open('locking');
+        }"""
+        command = self.ana.driver.execute_cdp_cmd
+        command("ServiceWorker.startWorker", {"scopeURL": f"{self.page.address}/"})
+        worker = self.ana.wait_until(
+            lambda: [
+                target["targetId"]
+                for target in command("Target.getTargets", {})["targetInfos"]
+                if target["url"] == f"{self.page.address}/worker.js"
+            ],
+            "the worker",
+        )[0]
+        session = command("Target.attachToTarget", {"targetId": worker})
+        message = json.dumps({"id": 1, "method": "Runtime.evaluate", "params": {"expression": script}})
+        command("Target.sendMessageToTarget", session | {"message": message})
+        self.ana.wait_until(lambda: self.ana.run("return caches.has('locking')"), "the lock")
+
     def wait_for_bodies(self, *expected):
         script = """return navigator.serviceWorker.ready
-            .then((registration) => registration.getNotifications())
+            .then((registration) => navigator.locks.request('shown', () => registration.getNotifications()))
             .then((shown) => shown.map(({ body }) => body).sort())"""
         self.ana.wait_until(lambda: self.ana.run(script) == list(expected), expected)
 
@@ -219,6 +241,7 @@ class ChromiumWorkerTests(BrowserCase):
         ana.run("navigator.serviceWorker.register('worker.js', { scope: './' })")
         ana.run("return import('./basics/storage.js').then(({ local }) => local.set('push', 'ana'))")
         self.wait_for_bodies()
+        self.lock_while_showing()
         for seq in (1, 3):
             self.push(seq, time.time() + self.timeout)  # never late, however slow the machine
             self.wait_for_bodies(str(seq))

@@ -48,7 +48,7 @@ test('one request brings the counts of all unread channels', async (t) => {
   const channels = Array.from({ length: 30 }, (_, number) => `c${number}`);
   const found = [{ ranges: [] }, { read: 3 }, { ranges: [2, 2] }];
   const asked = mockBoard(t, {
-    settings: () => ({ settings: { novos: channels } }),
+    settings: () => ({ settings: { canais: {} } }),
     channels: () => ({ channels, seqs: channels.map(() => 3) }),
     people: () => ({ people: [] }),
     unread: () => ({
