@@ -13,6 +13,7 @@ from bulletin.core.errors import N_
 from bulletin.core.limits import NAME_BYTES_MAX
 from bulletin.i18n import Language
 from bulletin.runtime.errors import UsageError
+from bulletin.system.paths import exists
 from bulletin.transport.binding import bind_address
 from bulletin.transport.endpoints import TCP, parse_endpoint, parse_endpoints, parse_host_port, quote_input
 
@@ -160,7 +161,7 @@ def _parse_path(text: str) -> Path:
 def _parse_directory(text: str) -> Path:
     try:
         path = _parse_path(text)
-        if path.is_dir() or not path.exists():
+        if path.is_dir() or not exists(path):
             return path
         template = N_("{given} exists and is not a directory")
     except PermissionError:
@@ -173,7 +174,7 @@ def _parse_directory(text: str) -> Path:
 def _parse_file(text: str) -> Path:
     with suppress(OSError, ValueError, RuntimeError):
         path = _parse_path(text)
-        if path.parent.is_dir() and not path.is_dir():
+        if path.parent.is_dir() and not (exists(path) and path.is_dir()):
             return path
     raise UsageError(f"{quote_input(text)} is not a valid file path, or its directory does not exist")
 

@@ -42,6 +42,7 @@ from bulletin.storage.disk.server_directory import DATABASE_FILE
 from bulletin.storage.offline.siblings import find_board_id
 from bulletin.storage.sql.database import DAMAGE_ERRORS, open_reader
 from bulletin.storage.sql.tables import read_applied_state, read_bootstrap_document, read_member
+from bulletin.system.paths import exists
 
 DEFAULT_POOL: Final = "bulletin-servers"
 """The pool of the servers that are started without a name or a directory."""
@@ -166,7 +167,7 @@ def _try_claim(directory: Path, claim_time: int) -> PoolSlot | None:
         # Update the timestamp before anything can fail, so that the next process tries another directory
         # first.
         os.utime(descriptor, ns=(claim_time, claim_time))
-        if not directory.exists() or _is_free(directory):
+        if not exists(directory) or _is_free(directory):
             return PoolSlot(directory, descriptor)
     except BaseException:
         os.close(descriptor)
@@ -212,7 +213,7 @@ def _priority(directory: Path) -> int:
     It is 0 if the directory is a voter's or is damaged, 1 if it is a learner's, 2 if its server is waiting to
     join, and 3 if it is empty.
     """
-    if not (directory / DATABASE_FILE).exists():
+    if not exists(directory / DATABASE_FILE):
         return 3
     try:
         with closing(open_reader(directory / DATABASE_FILE, SYSTEM_FILES)) as connection:

@@ -2,6 +2,7 @@
 
 Client code uses `SYSTEM` instead of asking which system it runs on. ``interface.py`` says what that provides,
 and ``unix.py`` and ``windows.py`` implement it. Both can be imported on every system.
+``paths.py`` hides a difference between versions of Python.
 """
 
 import sys

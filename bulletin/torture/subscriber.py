@@ -53,7 +53,7 @@ class Subscriber(threading.Thread):
         self._record = record
         self._shown = record.shown[name]
         self._streams = streams
-        self._context = context
+        self._zmq_context = context  # Thread has a `_context` from Python 3.14 on
         self._endpoints = endpoints
         self._reconnects = reconnects
         self._rng = Random(name)
@@ -62,8 +62,8 @@ class Subscriber(threading.Thread):
         self._connect()
 
     def _connect(self) -> None:
-        self._broker = reconnecting_socket(self._context, zmq.DEALER, self._endpoints[0])
-        self._proxy = reconnecting_socket(self._context, zmq.SUB, self._endpoints[1])
+        self._broker = reconnecting_socket(self._zmq_context, zmq.DEALER, self._endpoints[0])
+        self._proxy = reconnecting_socket(self._zmq_context, zmq.SUB, self._endpoints[1])
         for topic in (HEADS_TOPIC, *(topic_of(stream.name) for stream in self._streams)):
             self._proxy.subscribe(topic)
         self._caller = Caller(secrets.token_hex(8), 1, CALL_TIMEOUT_SECONDS, now, self._send)

@@ -172,10 +172,10 @@ class UsageErrorTests(SynchronousTestCase):
                 self.assertTrue(message.endswith("."), message)
 
     def test_inaccessible_directory_is_reported_as_permission_denied(self):
-        def exists(_path):
+        def stat(_path, **_options):
             raise PermissionError
 
-        self.patch(Path, "exists", exists)
+        self.patch(Path, "stat", stat)
         self.assertIn("ermission denied", self.usage_error("--data", "/root/board"))
 
     def test_error_for_an_invalid_variable_names_the_variable(self):

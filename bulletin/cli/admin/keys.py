@@ -9,6 +9,7 @@ from bulletin.i18n import UserError
 from bulletin.roles.machine.roster_file import give_to_owner
 from bulletin.roles.supervisor.layout import KEYS_FILE
 from bulletin.runtime import key_options as board_keys
+from bulletin.system.paths import exists
 
 
 @command(
@@ -26,7 +27,7 @@ async def keys(admin: Admin, file: str | None) -> None:
     path = data / KEYS_FILE if file is None else _expand(file)
     try:
         path.parent.mkdir(mode=0o700, parents=True, exist_ok=True)
-        key_pair = board_keys.read_key_file(path) if path.exists() else board_keys.create_key_file(path)
+        key_pair = board_keys.read_key_file(path) if exists(path) else board_keys.create_key_file(path)
         if file is None:
             give_to_owner(path)
     except OSError as error:

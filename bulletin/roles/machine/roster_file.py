@@ -12,6 +12,7 @@ from bulletin.i18n import UserError
 from bulletin.roles.machine.roster import Roster, decode_json
 from bulletin.storage.disk.directory_lock import lock_file
 from bulletin.storage.disk.filesystem import SYSTEM_FILES, atomic_write
+from bulletin.system.paths import exists
 
 if TYPE_CHECKING:
     from bulletin.runtime.service import Role
@@ -67,7 +68,7 @@ def load_roster(directory: Path) -> Roster | None:
     path = directory / ROSTER_FILE
     try:
         roster = Roster.decode(path.read_bytes())
-        return roster.without([roster.own_id]) if (directory / _REMOVED_FILE).exists() else roster
+        return roster.without([roster.own_id]) if exists(directory / _REMOVED_FILE) else roster
     except FileNotFoundError:
         return None
     except (OSError, Refusal):

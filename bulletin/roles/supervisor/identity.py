@@ -26,6 +26,7 @@ from bulletin.storage.offline.offline_moves import unused_retired_path
 from bulletin.storage.offline.siblings import find_board_id
 from bulletin.storage.recovery.replacement import REFERENCE_DIRECTORY
 from bulletin.storage.reference_state import FILE_NAME as REFERENCE_FILE, ReferenceStore
+from bulletin.system.paths import exists
 from bulletin.transport.curve import CurveKeys
 
 PROBE_TIMEOUT_SECONDS: Final = 3.0
@@ -93,7 +94,7 @@ def reset_foreign_reference(directory: Path, roster: Roster) -> None:
     """
     record = directory / REFERENCE_DIRECTORY / REFERENCE_FILE
     try:
-        if roster.cluster and record.exists():
+        if roster.cluster and exists(record):
             with closing(ReferenceStore(record.parent)) as store:
                 if store.open().cluster not in {None, roster.cluster}:
                     record.unlink()  # unlike the write, this works on a full disk

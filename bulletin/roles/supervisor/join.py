@@ -35,6 +35,7 @@ from bulletin.runtime.errors import UsageError
 from bulletin.runtime.key_options import write_key_file
 from bulletin.runtime.option_types import HostPort
 from bulletin.storage.disk.directory_lock import sync
+from bulletin.system.paths import exists
 from bulletin.transport.curve import CurveKeys
 
 JOINING_FILE: Final = "joining"
@@ -55,7 +56,7 @@ _REJECTIONS: Final = {
 
 
 def is_join_unfinished(directory: Path) -> bool:
-    return (directory / JOINING_FILE).exists()
+    return exists(directory / JOINING_FILE)
 
 
 def join(directory: Path, inviter: HostPort, secret: Secret, host: str | None, base_port: int) -> None:
@@ -66,7 +67,7 @@ def join(directory: Path, inviter: HostPort, secret: Secret, host: str | None, b
     :raises UserError: the join failed.
     """
     marker, host = directory / JOINING_FILE, host or _own_address(inviter)
-    is_first_attempt = not marker.exists()
+    is_first_attempt = not exists(marker)
     if is_first_attempt:
         write_private(marker, token_hex(16).encode())
     request = JoinRequest(secret.token, marker.read_text(), host, base_port, version_with_levels())

@@ -49,6 +49,7 @@ from bulletin.storage.blobs.s3_bucket import check_requirements
 from bulletin.storage.disk.directory_lock import DirectoryLock, lock_file
 from bulletin.storage.recovery.replacement import is_replacement_unfinished
 from bulletin.storage.recovery.restore import is_restore_unfinished
+from bulletin.system.paths import exists
 
 
 def _per_server(kind: OptionType) -> OptionType:
@@ -169,7 +170,7 @@ class Options(ProgramOptions):
         self._load_roster()
         shared = self._complete_shared_options()
         self._check_files()
-        if self["keys"] is None and (directory / layout.KEYS_FILE).exists():
+        if self["keys"] is None and exists(directory / layout.KEYS_FILE):
             self["keys"] = read_key_file(directory / layout.KEYS_FILE)
         if self["encrypted-only"] and self["keys"] is None:
             create = invocation.command(invocation.ADMIN, "keys", data=directory)
@@ -227,9 +228,7 @@ class Options(ProgramOptions):
         if is_replacement_unfinished(directory):
             raise UsageError("a rescue or a restore in {data} was interrupted. Run it again", data=directory)
         # Once a board has started, such a draft is that of a server which was killed while creating its tables.
-        if not (directory / layout.LAYOUT_FILE).exists() and is_restore_unfinished(
-            directory / server_name(1)
-        ):
+        if not exists(directory / layout.LAYOUT_FILE) and is_restore_unfinished(directory / server_name(1)):
             raise UsageError("a restore into {data} was interrupted. Run it again", data=directory)
 
     def _must_join(self) -> bool:
@@ -242,7 +241,7 @@ class Options(ProgramOptions):
                 "{data} to start a new board",
                 data=directory,
             )
-        if not is_unfinished and any(directory.glob("server*/")) | (directory / layout.LAYOUT_FILE).exists():
+        if not is_unfinished and any(directory.glob("server*/")) | exists(directory / layout.LAYOUT_FILE):
             roster = load_roster(directory)
             if inviter is None or (roster is not None and self._names_own_board(roster)):
                 return False

@@ -53,6 +53,7 @@ from bulletin.runtime.reservations import is_port_free
 from bulletin.runtime.version import version
 from bulletin.storage.disk.directory_lock import lock_file
 from bulletin.storage.disk.server_directory import QUARANTINE_DIRECTORY
+from bulletin.system.paths import exists
 
 if TYPE_CHECKING:
     from bulletin.roles.laboratory.laboratory import Laboratory
@@ -376,7 +377,7 @@ class Supervisor(Service):
         self.report(f"{health.reason}\nData and logs: {self._data}\n")
         for child in self._children:
             damaged = self._data / child.role.name / QUARANTINE_DIRECTORY
-            if damaged.exists():
+            if exists(damaged):
                 doctor = invocation.command(invocation.ADMIN, "doctor", data=self._data)
                 self.report(
                     f"The data of {child.role.name} was damaged and has been moved to {damaged}. To check "

@@ -9,6 +9,7 @@ from pathlib import Path
 from typing import Final
 
 from bulletin.core.store.errors import StoreBusy, StoreError
+from bulletin.system.paths import exists
 
 LOCK_FILE: Final = "lock"
 
@@ -49,7 +50,7 @@ def sync_parent(path: Path, sync: Callable[[Path], None] = sync) -> None:
 
 def missing_directories(path: Path) -> list[Path]:
     """Return the path and those of its ancestors that do not exist yet, topmost first."""
-    return [directory for directory in (*reversed(path.parents), path) if not directory.exists()]
+    return [directory for directory in (*reversed(path.parents), path) if not exists(directory)]
 
 
 def make_directory(path: Path, mode: int = 0o777) -> None:

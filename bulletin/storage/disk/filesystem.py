@@ -12,6 +12,7 @@ from pathlib import Path
 from typing import Protocol
 
 from bulletin.storage.disk.directory_lock import DirectoryLock, sync
+from bulletin.system.paths import exists
 
 
 class OpenFile(Protocol):
@@ -123,7 +124,7 @@ class SystemFiles:
         return None
 
     def exists(self, path: Path) -> bool:
-        return path.exists()
+        return exists(path)
 
     def identity(self, path: Path) -> object:
         stats = path.stat()

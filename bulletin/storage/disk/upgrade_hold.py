@@ -5,6 +5,7 @@ from typing import Final
 
 from bulletin.core.levels import NEWEST_LEVEL
 from bulletin.storage.disk.filesystem import SystemFiles
+from bulletin.system.paths import exists
 
 HOLD_FILE: Final = f"hold-level-{NEWEST_LEVEL}"
 """An empty file in a server's data directory. It names the level, so it never holds a later upgrade."""
@@ -19,4 +20,4 @@ def remember_hold(directory: Path, *, is_requested: bool) -> bool:
     if is_requested:
         marker.touch()
         SystemFiles().sync(directory)
-    return marker.exists()
+    return exists(marker)

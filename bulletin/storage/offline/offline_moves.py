@@ -9,6 +9,7 @@ from typing import Final
 from bulletin.storage.disk.directory_lock import LOCK_FILE, sync
 from bulletin.storage.disk.server_directory import DATABASE_FILE, LOST_AND_FOUND, RETIRED_SUFFIX
 from bulletin.storage.offline.offline_reader import RESCUED_SUFFIX
+from bulletin.system.paths import exists
 
 _MOUNT_TABLE: Final = Path("/proc/self/mounts")
 
@@ -17,7 +18,7 @@ def is_mount_point(path: Path) -> bool:
     """Return whether a directory may be on another disk than its parent. A symbolic link to one counts too."""
     if os.path.ismount(path) or (path.is_symlink() and path.is_dir()):
         return True
-    if not _MOUNT_TABLE.exists():
+    if not exists(_MOUNT_TABLE):
         return False
     # Only the table shows a bind mount within one file system.
     escaped = re.sub(rb"[ \t\n\\]", lambda match: b"\\%03o" % ord(match[0]), os.fsencode(path.resolve()))
@@ -47,7 +48,7 @@ def destination_of(staged: Path) -> Path:
 def unused_retired_path(path: Path) -> Path:
     """Return the first of ``path.old``, ``path.old.old`` and so on that doesn't exist."""
     target = path.with_name(path.name + RETIRED_SUFFIX)
-    while target.exists():
+    while exists(target):
         target = target.with_name(target.name + RETIRED_SUFFIX)
     return target
 
@@ -61,7 +62,7 @@ def find_moved_aside(data: Path) -> list[Path]:
 
 def move_aside(path: Path) -> Path | None:
     """Move a directory's data away, and return where to, or None if there is none. This can be repeated."""
-    if not path.exists():
+    if not exists(path):
         return None
     if not is_mount_point(path):
         return path.rename(unused_retired_path(path))
@@ -69,7 +70,7 @@ def move_aside(path: Path) -> Path | None:
     if not names:
         return None
     target = path / f"data{RETIRED_SUFFIX}"
-    while any((target / name).exists() for name in names):
+    while any(exists(target / name) for name in names):
         target = target.with_name(target.name + RETIRED_SUFFIX)
     target.mkdir(0o700, exist_ok=True)
     # The database goes last, so that the next attempt finds a directory that is half moved.

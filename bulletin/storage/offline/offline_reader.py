@@ -44,6 +44,7 @@ from bulletin.storage.sql import database
 from bulletin.storage.sql.migrations import last_entry, load_legacy_log
 from bulletin.storage.sql.snapshots import STAGED_FILE
 from bulletin.storage.sql.tables import log_continues_from, read_applied_state, read_bootstrap_document
+from bulletin.system.paths import exists
 
 RESCUING_SUFFIX: Final = ".rescuing"
 RESCUED_SUFFIX: Final = ".rescued"
@@ -146,7 +147,7 @@ def open_offline_data(directory: Path) -> Iterator[OfflineData]:
         with ExitStack() as unlock:
             unlock.callback(lock.release)
             offline_data = _open_data(directory, is_running=is_running)
-            if (directory / STAGED_FILE).exists():
+            if exists(directory / STAGED_FILE):
                 unlock.pop_all()  # A starting server would rename and change the file under the reader.
     try:
         yield offline_data
@@ -177,7 +178,7 @@ def open_immutable(path: Path) -> apsw.Connection:
 
 def _open_tables(directory: Path, *, is_running: bool = False) -> apsw.Connection:
     """Open a server's database, or the snapshot that was about to replace it when the server stopped."""
-    is_staged = not is_running and (directory / STAGED_FILE).exists()
+    is_staged = not is_running and exists(directory / STAGED_FILE)
     path = directory / (STAGED_FILE if is_staged else DATABASE_FILE)
     database.check_header(path, SYSTEM_FILES)
     connection = open_immutable(path) if is_staged else database.open_reader(path, SYSTEM_FILES)
@@ -197,7 +198,7 @@ def _require_document(directory: Path, connection: apsw.Connection) -> Bootstrap
 
 def is_in_use(directory: Path) -> bool:
     """Return whether a running server or supervisor holds a directory's lock."""
-    if not (directory / LOCK_FILE).exists():
+    if not exists(directory / LOCK_FILE):
         return False
     lock = DirectoryLock(directory)
     with report_io_errors(directory):

@@ -41,6 +41,7 @@ from bulletin.storage.recovery.backup_blobs import FETCH_WAIT_SECONDS, Batch, Bl
 from bulletin.storage.recovery.backup_room import space_to_leave
 from bulletin.storage.sql import database
 from bulletin.storage.sql.log_replay import PostSummary
+from bulletin.system.paths import exists
 
 PARTIAL_SUFFIX: Final = ".part"
 """A backup's file name has this suffix until the backup is complete."""
@@ -170,7 +171,7 @@ def atomic_backup_file(file: Path) -> Iterator[Path]:
 def _require_absent(file: Path) -> None:
     if file.is_dir():
         raise UserError(N_("{file} is a directory. Specify a file name."), file=file)
-    if file.exists():
+    if exists(file):
         raise UserError(N_("{file} already exists. Choose another name, or delete it first."), file=file)
 
 

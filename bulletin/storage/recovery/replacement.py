@@ -32,6 +32,7 @@ from bulletin.storage.offline.offline_reader import (
 )
 from bulletin.storage.recovery.restore import change_owner
 from bulletin.storage.reference_state import FILE_NAME as REFERENCE_FILE, ReferenceStore
+from bulletin.system.paths import exists
 
 REFERENCE_DIRECTORY: Final = "reference"
 """The reference keeps its data in a directory of this name, next to the servers' directories."""
@@ -72,7 +73,7 @@ def replace_board(
         report = build(draft)
         replace_durably(draft / _REPORT_FILE, json.dumps(attrs.asdict(report)).encode())
         change_owner([draft / _REPORT_FILE], draft.stat())
-        if place.exists():
+        if exists(place):
             change_owner((draft, *draft.rglob("*")), place.stat())
         require_stopped(data)  # systemd may have started the old board meanwhile
         complete = draft.rename(staging_path(place, RESCUED_SUFFIX))
@@ -102,7 +103,7 @@ def _take_report(server: Path) -> RecoveryReport:
     """Read and delete the report. A rescue that an earlier version began has none."""
     path = server / _REPORT_FILE
     with report_io_errors(server):
-        if not path.exists():
+        if not exists(path):
             return RecoveryReport()
         fields = json.loads(path.read_bytes())
         path.unlink()
@@ -130,7 +131,7 @@ def _replace_old_board(complete: Path, data: Path) -> list[Path]:
     """Move the old directories aside, and the new server's into place. Each step can be repeated."""
     place = destination_of(complete)
     with report_io_errors(place):
-        if complete.parent == place and not (complete / DATABASE_FILE).exists():
+        if complete.parent == place and not exists(complete / DATABASE_FILE):
             shutil.rmtree(complete)  # only this last step was left
             return []
         aside = [move_aside(path) for path in find_server_directories(data)]
@@ -157,9 +158,7 @@ def find_references(data: Path, server: Path) -> list[Path]:
     """Return the references' directories in a data directory: at its top, and next to a server."""
     parents = dict.fromkeys(each for each in (data, server.parent) if each.is_relative_to(data))
     return [
-        each / REFERENCE_DIRECTORY
-        for each in parents
-        if (each / REFERENCE_DIRECTORY / REFERENCE_FILE).exists()
+        each / REFERENCE_DIRECTORY for each in parents if exists(each / REFERENCE_DIRECTORY / REFERENCE_FILE)
     ]
 
 

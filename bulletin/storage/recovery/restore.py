@@ -63,6 +63,7 @@ from bulletin.storage.sql.tables import (
     set_needs_new_raft_log,
     transaction,
 )
+from bulletin.system.paths import exists
 
 _DRAFT: Final = DATABASE_FILE + ".new"
 
@@ -182,7 +183,7 @@ def bootstrap_from(
 
 def is_restore_unfinished(directory: Path) -> bool:
     """Return whether a restore into this server's directory was killed."""
-    return (directory / _DRAFT).exists() and not (directory / DATABASE_FILE).exists()
+    return exists(directory / _DRAFT) and not exists(directory / DATABASE_FILE)
 
 
 def require_empty_directory(directory: Path, apart_from: str = "") -> None:
