@@ -24,7 +24,7 @@ from tests.recorded.sample_data import RUN_SHORT, checkout_environment, command
 
 PHOTO_BYTES = 400_000
 CONNECTIONS = 50
-TURNS = 3
+TURNS = 7
 
 BARE_SERVER = f"""
 from twisted.internet import reactor

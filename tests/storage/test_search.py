@@ -103,13 +103,18 @@ class SearchTestsMixin:
 
     def test_long_list_of_open_threads_follows_each_change(self):
         def listed(before=None):
-            selection = ThreadRoots(self.core.board.streams.by_name["geral"].number, 0, before, resolved)
+            number = self.core.board.streams.by_name["geral"].number
+            selection = ThreadRoots(number, 0, before, resolved, last_reopening=reopening)
             return [post.seq for post in self.disk.search("", selection=selection).posts]
 
         self.write(*(self.core.post("geral", "pergunta") for _ in range(260)))
         resolved = {str(seq) for seq in range(2, 261)} - {"255", "256", "257"}
+        reopening = object()
         self.assertEqual(listed(), [257, 256, 255, 1])
-        resolved ^= {"100", "255"}
+        resolved.remove("100")
+        reopening = object()
+        self.assertEqual(listed(), [257, 256, 255, 100, 1])
+        resolved.add("255")
         self.write(self.core.edit("geral", 256, ""), self.core.post("geral", "outra"))
         self.assertEqual((listed(), listed(before=100)), ([261, 257, 100, 1], [1]))
         self.write(self.core.remove("geral", 100))

@@ -107,6 +107,8 @@ class SettingsStore:
         self._webhook_names: Final[Counter[str]] = Counter()
         """The number of webhooks that post under each name."""
         self._bots_by_owner: Final[defaultdict[str, set[str]]] = defaultdict(set)
+        self.last_reopening = object()
+        """Replaced whenever a thread stops being resolved. Caches of open threads compare it."""
         for row in stored:
             self._put(row)
 
@@ -117,6 +119,8 @@ class SettingsStore:
         if self.size != size:
             self.added_or_removed.append(row)
         self._rows.append(row)
+        if setting == RESOLVED and value is None:
+            self.last_reopening = object()
         if setting == TOKEN and value is None and self.get(PUSH, subject, which) is not None:
             self.set(PUSH, subject, which, None)  # a push subscription ends with its login
 

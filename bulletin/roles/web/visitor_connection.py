@@ -24,6 +24,18 @@ class VisitorConnection(BoardConnection):
     def __init__(self, role: Role, settings: ConnectionSettings) -> None:
         super().__init__(role, settings)
         self._read_windows: Final[dict[tuple[type[Query], ReadLevel], RequestWindow]] = {}
+        self._unsent: list[tuple[int, bytes]] = []
+
+    def _send(self, broker: int, body: bytes) -> None:
+        # Requests that arrive together share the broker's and the servers' turns, and one read barrier.
+        if not self._unsent:
+            self._role.transport.soon(self._flush)
+        self._unsent.append((broker, body))
+
+    def _flush(self) -> None:
+        unsent, self._unsent = self._unsent, []
+        for broker, body in unsent:
+            super()._send(broker, body)
 
     def _window_for(self, request: Write | Query) -> RequestWindow | None:
         if not isinstance(request, Query):

@@ -68,6 +68,8 @@ def recipients_of(key: int, post: Post, parent: int | None, replied_to: str) -> 
 
     :param parent: the key of the post that it replies to, whose author is ``replied_to``.
     """
+    if not (post.mentions or replied_to or post.may_mention_all):
+        return []
     mentioned = [*(post.mentions or ()), _EVERYONE]
     users = addressees(post, replied_to)
     if post.may_mention_all and not post.deleted:

@@ -1,4 +1,4 @@
-"""Caches which posts begin a thread, because listing the open threads has to pass all resolved ones."""
+"""Caches which posts begin an open thread, so that listing them need not pass all resolved ones."""
 
 from collections.abc import Container, Iterable, Iterator
 from itertools import filterfalse
@@ -13,13 +13,20 @@ _BLOCKS_MAX: Final = 1000
 
 
 class RootCache:
-    """Holds the ``seq`` of the undeleted roots in each block of consecutive keys, newest first.
+    """Holds the ``seq`` of the open threads in each block of consecutive keys, newest first.
 
     Expired posts need no invalidation, because every query begins above them.
     """
 
     def __init__(self) -> None:
         self._blocks: Final[dict[int, list[str]]] = {}
+        self._last_reopening: object = None
+
+    def clear_after(self, last_reopening: object) -> None:
+        """Forget everything if a thread was reopened since the previous call."""
+        if last_reopening is not self._last_reopening:
+            self._last_reopening = last_reopening
+            self._blocks.clear()
 
     def invalidate(self, keys: Iterable[int]) -> None:
         if self._blocks:
@@ -32,7 +39,9 @@ class RootCache:
         """Yield the keys of the undeleted, unresolved roots in a range of one channel, newest first."""
         while newest := self._upper_bound(connection, after, before):
             block = newest >> _BLOCK_BITS
-            for seq in filterfalse(resolved.__contains__, self._roots(connection, block)):
+            roots = self._roots(connection, block)
+            roots[:] = filterfalse(resolved.__contains__, roots)
+            for seq in roots:
                 if after < (key := newest & ~SEQ_MAX | int(seq)) < before:
                     yield key
             before = block << _BLOCK_BITS

@@ -126,8 +126,8 @@ class Searcher:
         """These streams may have posts to index or remove."""
         self._changed_keys: Final[set[int]] = set()
         """The keys of the edited or deleted posts that need reindexing."""
-        self._new_rows: Final[deque[WriteBatch]] = deque()
-        """Batches of rows that were written to the tables, and not yet checked for posts to index."""
+        self._written: Final[deque[tuple[set[int], list[int]]]] = deque()
+        """The reactor's additions to the dirty streams and the changed keys."""
         self._indexed = 0
         """The number of posts indexed since the index was last up to date."""
         self._purge: Iterator[None] | None = None
@@ -145,7 +145,14 @@ class Searcher:
 
     def on_rows_written(self, applied: WriteBatch) -> None:
         """Queue newly written rows for indexing."""
-        self._new_rows.append(applied)
+        # Keeping the rows themselves for seconds would make the garbage collector scan them.
+        streams, keys, file = set(), [], StreamKind.FILE
+        for row in applied.rows:
+            if (type(row) is PostRow and row.post.kind is not file) or type(row) is PurgeRow:
+                streams.add(row.number)
+            elif type(row) is EditRow:
+                keys.append(post_key(row.number, row.seq))
+        self._written.append((streams, keys))
 
     def search(
         self, query: SearchQuery, hidden: Iterable[int], done: Callable[[HistoryPage], object]
@@ -197,7 +204,7 @@ class Searcher:
 
     def _index_batch(self) -> bool:
         """Index one batch of posts if possible, and return whether more remain."""
-        self._drain_new_rows()
+        self._drain_written()
         try:
             index = self._open_index()
             if index is None or not self._is_behind() or not self._has_free_space():
@@ -220,15 +227,11 @@ class Searcher:
             )
         return True
 
-    def _drain_new_rows(self) -> None:
-        while self._new_rows:
-            for row in self._new_rows.popleft().rows:
-                if isinstance(row, PurgeRow) or (
-                    isinstance(row, PostRow) and row.post.kind is not StreamKind.FILE
-                ):
-                    self._dirty_streams.add(row.number)
-                elif isinstance(row, EditRow):
-                    self._changed_keys.add(post_key(row.number, row.seq))
+    def _drain_written(self) -> None:
+        while self._written:
+            streams, keys = self._written.popleft()
+            self._dirty_streams.update(streams)
+            self._changed_keys.update(keys)
 
     def _open_index(self) -> SearchIndex | None:
         """Return the open index, or None if it is too early to retry opening it.

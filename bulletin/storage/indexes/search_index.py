@@ -261,11 +261,14 @@ class SearchIndex:
                 readable = ((clock, key) for clock, key in rows if (key or 0) >> SEQ_BITS not in hidden)
                 return list(islice(readable, limit))
 
-    def open_roots(self, after: int, before: int, resolved: Container[str]) -> Iterator[int]:
+    def open_roots(
+        self, after: int, before: int, resolved: Container[str], last_reopening: object
+    ) -> Iterator[int]:
         """Yield the keys in a range of the open threads' first posts, newest first.
 
         :raises IndexUnusable: the index is damaged.
         """
+        self._roots.clear_after(last_reopening)
         with _translate_errors():
             yield from self._roots.open_roots(self._connection, after, before, resolved)
 

@@ -218,17 +218,17 @@ def _threads(
     """Yield the selected threads. One whose first post is deleted is not open, and is listed only while it has replies."""
     after = post_key(selection.stream, selection.since)
     before = _bound(selection.stream, selection.before)
-    roots: Iterable[int]
+    roots: Iterator[int]
     if selection.by_last_reply:
-        roots = index.query(thread_index.roots_by_last_reply, after, before, batch)
+        roots = iter(index.query(thread_index.roots_by_last_reply, after, before, batch))
     elif selection.resolved is not None:
-        roots = index.open_roots(after, before, selection.resolved)
+        roots = index.open_roots(after, before, selection.resolved, selection.last_reopening)
     else:
         roots = _all_roots(index, after, before, batch)
     keeps_deleted = selection.by_last_reply or selection.resolved is None
-    for root in roots:
-        replies = index.query(thread_index.summarize, root)
-        for _, post in read_posts(tables, [root]):
+    while keys := list(islice(roots, batch)):
+        for root, post in read_posts(tables, keys):
+            replies = index.query(thread_index.summarize, root)
             if not post.deleted or (replies.count and keeps_deleted):
                 yield post, replies
 

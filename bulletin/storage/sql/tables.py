@@ -214,7 +214,8 @@ class _RowBatch:
 
     def add(self, row: object) -> None:
         match row:
-            case PostRow(number, post):
+            case PostRow():
+                number, post = row.number, row.post
                 self._posts.append((post_key(number, post.seq), encode_post(number, post)))
                 self._heads[number] = post
                 if post.kind is StreamKind.INBOX:

@@ -99,7 +99,11 @@ def _post(board: BoardState, actor: Actor, command: Command, extras: PostExtras 
         _mentions(settings, actor, stream, command.message) if "@" in command.message else _NO_MENTIONS
     )
     created = settings.get(CREATED, stream.name)
-    if created and settings.account_of(created[0]) != settings.account_of(actor.user):
+    if (
+        created
+        and created[0] != actor.user
+        and settings.account_of(created[0]) != settings.account_of(actor.user)
+    ):
         settings.set(CREATED, stream.name, "", None)
     has_badge = _is_administrator_in_person(settings, actor)
     is_bot = actor.auth is _TOKEN and settings.owner_of(actor.user)

@@ -67,6 +67,7 @@ class ThreadRoots:
     :param resolved: the ``seq`` of the resolved threads, as strings, if only open ones are selected; or None.
         It is not copied, so another thread may only test for membership.
     :param by_last_reply: whether to select threads with replies instead, by the ``seq`` of their last one.
+    :param last_reopening: while this stays the same object, ``resolved`` has only grown.
     """
 
     stream: int
@@ -74,6 +75,7 @@ class ThreadRoots:
     before: int | None
     resolved: Container[str] | None = attrs.field(eq=False)
     by_last_reply: bool = False
+    last_reopening: object = attrs.field(factory=object, eq=False)
 
 
 @value

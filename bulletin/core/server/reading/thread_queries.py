@@ -27,6 +27,7 @@ def _list_threads(board: StateMachine, _request: Request, query: ListThreads) ->
         query.before,
         resolved,
         query.by_last_reply,
+        settings.last_reopening,
     )
     return SearchQuery("", channel, frozenset(), "", None, query.limit, selection=selection)
 

@@ -106,6 +106,14 @@ class ListTests(ThreadCase):
         listed = [(post["seq"], post.get("resolved")) for post in self.threads()["messages"]]
         self.assertEqual(listed, [(6, None), (5, True), (4, None), (2, True), (1, None)])
 
+    def test_reopened_thread_returns_to_the_open_ones(self):
+        roots = [self.say(self.bia, "pergunta") for _ in range(2)]
+        for remove in (False, True, False):
+            self.done("resolve", **self.bia, channel="geral", seq=roots[1], remove=remove)
+            for _ in range(3):  # each server has a cache
+                listed = [post["seq"] for post in self.threads(open=True)["messages"]]
+                self.assertCountEqual(listed, roots if remove else roots[:1])
+
     def test_deleted_threads_are_skipped_without_reading_them(self):
         self.say(self.dora, "pergunta")
         for _ in range(20):
