@@ -218,8 +218,11 @@ class MemorySockets:
         self.silent = set()
         self.dealers = []
         self.subscribers = []
+        self.transports = []
 
-    Transport = Transport
+    def Transport(self, reactor):
+        self.transports.append(Transport(reactor))
+        return self.transports[-1]
 
     def Dealer(self, transport, **arguments):
         self.dealers.append(MemoryDealer(self, **arguments))
@@ -233,6 +236,8 @@ class MemorySockets:
         """Answer all pending requests, including those that the replies trigger."""
         answered = True
         while answered:
+            for transport in self.transports:
+                transport.run_pending_calls()
             answered = sum(dealer.turn() for dealer in self.dealers)
 
     def publish(self, *publications):

@@ -85,13 +85,23 @@ class Transport:
     def __init__(self, reactor):
         self.reactor = reactor
         self.sockets = []
+        self._soon = []
 
     def turn(self, begin):
         begin()
 
     def soon(self, function):
         call = self.reactor.callLater(0, function)
+        self._soon = [each for each in (*self._soon, call) if each.active()]
         return lambda: call.cancel() if call.active() else None
+
+    def run_pending_calls(self):
+        """Run the functions passed to `soon`, but no other timer."""
+        for call in self._soon:
+            if call.active():
+                function = call.func
+                call.cancel()
+                function()
 
     def shutdown(self):
         for socket in self.sockets:

@@ -9,9 +9,12 @@ const lines = createInterface({ input: process.stdin });
 const answers = [];
 lines.on('line', (line) => answers.shift()(JSON.parse(line)));
 
+let lastAnswer;
+
 function call(message) {
   console.log(JSON.stringify(message));
-  return new Promise((resolve) => answers.push(resolve));
+  lastAnswer = new Promise((resolve) => answers.push(resolve));
+  return lastAnswer;
 }
 
 let timers = [];
@@ -38,6 +41,7 @@ async function settle() {
     const due = timers;
     timers = [];
     for (const job of due) job();
+    await lastAnswer; // polling would take a processor from the board
     await settled();
   }
 }
