@@ -206,7 +206,9 @@ class Person:
         ):  # the name is already in use, so the page asks for confirmation
             self.find("#login-yes").click()
             self.find("#side")
-        # Without a password, whatever is posted before the first load has finished counts as read.
+        self.wait_for_channels()  # without a password, whatever is posted before that counts as read
+
+    def wait_for_channels(self):
         self.wait_until(lambda: self.find_all("#lists:not([aria-busy])"), "the channels")
 
     def menu_entry(self, selector):
@@ -231,6 +233,7 @@ class Person:
 
     def write_to(self, name):
         """Open the private conversation with somebody, through the sidebar's search field."""
+        self.wait_for_channels()
         self.find("#filter").send_keys(name)
         self.find(f"#people [data-key='@{name}'] a").click()
 

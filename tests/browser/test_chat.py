@@ -249,7 +249,8 @@ class WalkthroughTests(BrowserCase):
                 person.log_in("/#longo")
             person.run("location.hash = '#longo'")
         bia.send_posts("Até amanhã")
-        self.ana.wait_for_posts(["Até amanhã"])
+        for person in (self.ana, bia):
+            person.wait_for_posts(["Até amanhã"])
         bia.find("#text").send_keys(Keys.ARROW_UP)
         bia.find("#text").send_keys(" cedo", Keys.ENTER)
         self.ana.wait_for_posts(["Até amanhã cedo"])
@@ -431,7 +432,7 @@ class WalkthroughTests(BrowserCase):
         phone.find("#login-password")  # its event stream is closed
         bia.menu_entry("#leave").click()
         bia.find("#login-name").send_keys("caio", Keys.ENTER)
-        bia.find("#text")  # it takes the focus when it appears, which would close a menu
+        bia.find("#text")
 
     def check_existing_name_needs_confirmation(self, bia):
         """The page asks for confirmation if a name is in use, or differs from one only in case."""
@@ -441,6 +442,7 @@ class WalkthroughTests(BrowserCase):
             bia.find("#login-name").send_keys(typed, Keys.ENTER)
             bia.find("#login-yes").click()
             bia.wait_until(lambda name=name: bia.find("#me bdi").text == name, "the existing name")
+            bia.find("#text")
 
     def check_long_user_list(self, bia):
         """A long user list scrolls by itself, without making the page scroll."""

@@ -8,6 +8,13 @@ WATCH_FILTER = """
     new MutationObserver(() => (filterWasVisible ||= document.getElementById('filter').checkVisibility()))
         .observe(document.body, { subtree: true, attributes: true });
 """
+HOLD_UNREAD = """
+    const [send, released] = [fetch, new Promise((resolve) => (window.release = resolve))];
+    window.fetch = async (url, options) => {
+        if (String(url).includes('api/unread')) await released;
+        return send(url, options);
+    };
+"""
 
 
 class LoadingTests(BrowserCase):
@@ -36,6 +43,18 @@ class LoadingTests(BrowserCase):
         field.send_keys("ana\n")
         ana.find("#alone:not(:empty)")
         self.assertFalse(ana.run("return filterWasVisible"))
+
+    def test_slow_load_leaves_the_menu_open(self):
+        self.page.write("channel", channel="geral")
+        ana = self.person("ana")
+        ana.open()
+        ana.run(HOLD_UNREAD)
+        ana.find("#login-name").send_keys("ana\n")
+        entry = ana.menu_entry("#leave")
+        self.assertIsNone(ana.first_visible("#text"))
+        ana.run("release()")
+        ana.find("#text")
+        self.assertTrue(entry.is_displayed())
 
 
 class InstallationTests(BrowserCase):

@@ -162,7 +162,7 @@ class WritingTests(WritingCase):
         self.assertTrue(ana.run(blocks_unload), "the browser asks before it forgets a post")
         self.board.broker.start()
         ana.wait_for_posts(["Cabe?", "Espera"])
-        self.assertFalse(ana.run(blocks_unload))
+        ana.wait_until(lambda: not ana.run(blocks_unload), "the reply, which may follow the post's event")
 
     def test_page_works_when_storage_is_blocked(self):
         """Only passwords need cookies. The page explains that instead of locking the user out."""

@@ -60,8 +60,10 @@ export class Composer {
   /** Another conversation or reply chain, with its own draft. `chain`: the number of any post of the chain. */
   open(name, chain) {
     if (this.name && name !== this.name) this.#dropUndoHistory();
+    // On a slow connection, the user may be in the sidebar by the time the first conversation opens.
+    const isInSidebar = !this.name && (!find('my-menu').hidden || find('filter').value !== '');
     Object.assign(this, { name, chain, draft: draftOf(name, chain) });
-    this.#showDraft();
+    this.#showDraft(!isInSidebar);
   }
 
   /** The open reply chain has been loaded. What was written meanwhile joins the draft of its first post. */
@@ -83,14 +85,14 @@ export class Composer {
     if (hadFocus) text.focus();
   }
 
-  #showDraft() {
+  #showDraft(takesFocus = true) {
     this.editing = this.edits.get(this.draft);
     find('editing').hidden = !this.editing;
     this.text.value = this.editing?.text ?? this.drafts.get(this.draft);
     this.attachments.show();
     this.showAnswered();
     this.#changed();
-    this.focus();
+    if (takesFocus) this.focus();
   }
 
   /** Has a post edited. The draft waits. */
