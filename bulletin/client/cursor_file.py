@@ -7,6 +7,7 @@ from bulletin.core.errors import Refusal
 from bulletin.core.wire.bot_requests import valid_cursor
 from bulletin.runtime.private_files import replace_private
 from bulletin.runtime.text_input import decode
+from bulletin.system.paths import exists
 
 _FILE_BYTES: Final = 64
 
@@ -42,7 +43,7 @@ class CursorFile:
         if cursor == self._saved:
             return
         line = f"{cursor:{_FILE_BYTES - 1}}\n".encode()
-        if self._saved and self._path.exists():
+        if self._saved and exists(self._path):
             with self._path.open("r+b", buffering=0) as file:
                 file.write(line)
         else:

@@ -13,7 +13,7 @@ from bulletin.core.errors import N_
 from bulletin.core.limits import NAME_BYTES_MAX
 from bulletin.i18n import Language
 from bulletin.runtime.errors import UsageError
-from bulletin.system.paths import exists
+from bulletin.system.paths import exists, is_directory
 from bulletin.transport.binding import bind_address
 from bulletin.transport.endpoints import TCP, parse_endpoint, parse_endpoints, parse_host_port, quote_input
 
@@ -174,7 +174,7 @@ def _parse_directory(text: str) -> Path:
 def _parse_file(text: str) -> Path:
     with suppress(OSError, ValueError, RuntimeError):
         path = _parse_path(text)
-        if path.parent.is_dir() and not (exists(path) and path.is_dir()):
+        if path.parent.is_dir() and not is_directory(path):
             return path
     raise UsageError(f"{quote_input(text)} is not a valid file path, or its directory does not exist")
 

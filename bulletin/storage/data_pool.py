@@ -42,7 +42,7 @@ from bulletin.storage.disk.server_directory import DATABASE_FILE
 from bulletin.storage.offline.siblings import find_board_id
 from bulletin.storage.sql.database import DAMAGE_ERRORS, open_reader
 from bulletin.storage.sql.tables import read_applied_state, read_bootstrap_document, read_member
-from bulletin.system.paths import exists
+from bulletin.system.paths import exists, is_directory
 
 DEFAULT_POOL: Final = "bulletin-servers"
 """The pool of the servers that are started without a name or a directory."""
@@ -127,7 +127,7 @@ def has_running_server(pool: Path) -> bool:
 
 def _choose(pool: Path) -> PoolSlot:
     existing = {int(match[1]): path for path in pool.iterdir() if (match := _DIRECTORY_NAME.match(path.name))}
-    known = [path for _, path in sorted(existing.items()) if path.is_dir()]
+    known = [path for _, path in sorted(existing.items()) if is_directory(path)]
     # The new timestamp must be the latest, even within one clock tick or after the clock was set back.
     claim_time = max(
         [time.time_ns(), *(_last_claim_time(directory) + CLAIM_TIME_STEP_NANOSECONDS for directory in known)]

@@ -13,3 +13,8 @@ def exists(path: Path) -> bool:
     except (FileNotFoundError, NotADirectoryError):
         return False
     return True
+
+
+def is_directory(path: Path) -> bool:
+    """Return whether a path is a directory. It raises the same errors as `exists`."""
+    return exists(path) and path.is_dir()

@@ -69,6 +69,7 @@ from bulletin.storage.recovery.rescue import (
 )
 from bulletin.storage.recovery.restore import require_empty_directory, restore as restore_backup
 from bulletin.storage.sql.log_replay import PostSummary
+from bulletin.system.paths import exists
 
 FIRST_SERVER_NAME: Final = "server1"
 """The name of the first server that ``bulletin-board`` starts."""
@@ -125,7 +126,7 @@ async def restore(
     if old and not yes:
         question = N_("Replace the board in {directory} with this backup? Its data is moved aside. [y/N]")
         await admin.confirm(question, directory=data)
-    if old or (data / LAYOUT_FILE).exists() or (data / REFERENCE_DIRECTORY).exists():
+    if old or exists(data / LAYOUT_FILE) or exists(data / REFERENCE_DIRECTORY):
         _record_old_cluster(directory.parent, find_board_id(old) or bytes(ID_BYTES))
         work = partial(_restore_in_place, path, data, directory, name, _bucket(files))
         contents, aside = await admin.run_in_thread(work)
@@ -157,7 +158,7 @@ def _restore_target(
     if len({server.parent for server in old}) > 1:  # a rehearsal, or another board, must not be moved aside
         require_one_board({server: board for server in old if (board := find_board_id([server]))})
     home = old[0].parent if old and old[0] != data else data
-    if (home / LAYOUT_FILE).exists():
+    if exists(home / LAYOUT_FILE):
         roster = load_roster(home)
         expected = FIRST_SERVER_NAME if roster is None else roster.own.server_names[0]
     elif into_pool or any(home.glob(f"{DIRECTORY_PREFIX}*.lock")):
@@ -309,7 +310,7 @@ def _find_surviving_servers(data: Path, others: Sequence[Path]) -> list[Path]:
 
 def _machine_directory(data: Path) -> Path:
     """Return the directory whose board is replaced. A supervisor's servers can only be replaced together."""
-    is_supervised = re.fullmatch(r"server\d+", data.name) and (data.parent / LAYOUT_FILE).exists()
+    is_supervised = re.fullmatch(r"server\d+", data.name) and exists(data.parent / LAYOUT_FILE)
     return data.parent if is_supervised else data
 
 

@@ -25,6 +25,7 @@ from bulletin.core.errors import N_
 from bulletin.core.formatting.names import delimited
 from bulletin.core.wire.publications import Published
 from bulletin.i18n import UserError
+from bulletin.system.paths import exists
 from bulletin.system.windows import Windows, is_device_name
 
 INDEX: Final = "index.html"
@@ -111,9 +112,9 @@ class ExportDirectory:
         self.root = root
         self._source = {"board": board, "user": user}
         self._conversations: dict[tuple[bool, str], Conversation] = {}
-        if (root / MANIFEST).exists():
+        if exists(root / MANIFEST):
             self._load_manifest()
-        elif taken := [name for name in (INDEX, CHANNELS, PRIVATE) if (root / name).exists()]:
+        elif taken := [name for name in (INDEX, CHANNELS, PRIVATE) if exists(root / name)]:
             raise self._foreign_file_error(taken[0])
         root.mkdir(mode=0o700, parents=True, exist_ok=True)
         self.save_manifest()

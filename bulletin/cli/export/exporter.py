@@ -22,6 +22,7 @@ from bulletin.core.limits import PAGE_POSTS_MAX
 from bulletin.core.wire.publications import Published, read_flat, to_flat_fields
 from bulletin.i18n import UserError
 from bulletin.runtime.escape import escape_controls
+from bulletin.system.paths import exists
 
 _GONE_CODES: Final = (Code.NO_SUCH_CHANNEL, Code.FORBIDDEN)
 """The refusals for a channel that was deleted or made private after it was listed."""
@@ -190,7 +191,7 @@ class Exporter:
     def _exported_posts(self, conversation: Conversation, last_seq: int) -> Iterator[Published]:
         """Yield the posts of an earlier export, up to the one numbered ``last_seq``."""
         path = self._directory.root / conversation.path(".jsonl")
-        if not last_seq or not path.exists():
+        if not last_seq or not exists(path):
             return
         with path.open("rb") as lines:
             posts = (read_flat(json.loads(line)) for line in lines if line.strip())
@@ -219,7 +220,7 @@ class Exporter:
     ) -> PurePosixPath | None:
         """Download an attachment unless it is already saved. Return its path, or None if it was deleted."""
         saved = self._directory.root / path
-        if saved.exists() and saved.stat().st_size == file.size:
+        if exists(saved) and saved.stat().st_size == file.size:
             return path
         try:
             with self._directory.replace(path) as target:

@@ -40,6 +40,7 @@ from bulletin.storage.blobs.s3_address import S3Address
 from bulletin.storage.blobs.s3_bucket import check_requirements
 from bulletin.storage.data_pool import DEFAULT_POOL, PoolSlot, claim_slot, has_board
 from bulletin.storage.disk.server_directory import DATABASE_FILE
+from bulletin.system.paths import exists
 from bulletin.transport.endpoints import TCP, is_wildcard, parse_endpoint, parse_host_port
 
 DEFAULT_DATA_DIRECTORY: Final = "bulletin-server-data"
@@ -324,14 +325,14 @@ class Options(ProgramOptions):
                 "a whole board (bulletin-board) is using the default ports. Stop it "
                 "first. To add a server to it instead, give --name and --listen"
             )
-        if Path(DEFAULT_DATA_DIRECTORY).exists() and not Path(DEFAULT_POOL).exists():
+        if exists(Path(DEFAULT_DATA_DIRECTORY)) and not exists(Path(DEFAULT_POOL)):
             raise UsageError(
                 f"there is a named server's data in {DEFAULT_DATA_DIRECTORY}. Give its --name, "
                 "or use another "
                 "directory for a new board"
             )
         place = self._claim_slot(DIRECTORY.parse(DEFAULT_POOL))
-        if self.parent is not None and not (place.directory / DATABASE_FILE).exists():
+        if self.parent is not None and not exists(place.directory / DATABASE_FILE):
             print_error(f"{place.name} is a new server. Its data is in {place.directory}.")
         if self._given.isdisjoint({"listen", "advertise"}):
             # Each name tries its own port first, so that it keeps its address whatever the order of starts.

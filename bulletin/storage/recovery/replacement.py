@@ -32,7 +32,7 @@ from bulletin.storage.offline.offline_reader import (
 )
 from bulletin.storage.recovery.restore import change_owner
 from bulletin.storage.reference_state import FILE_NAME as REFERENCE_FILE, ReferenceStore
-from bulletin.system.paths import exists
+from bulletin.system.paths import exists, is_directory
 
 REFERENCE_DIRECTORY: Final = "reference"
 """The reference keeps its data in a directory of this name, next to the servers' directories."""
@@ -124,7 +124,7 @@ def _leftovers(data: Path, suffix: str) -> list[Path]:
         for path in data.glob(pattern)
         if not any(part.endswith(RETIRED_SUFFIX) for part in path.relative_to(data).parts)
     )
-    return [path for path in (beside, *inside) if path.is_dir()]
+    return [path for path in (beside, *inside) if is_directory(path)]
 
 
 def _replace_old_board(complete: Path, data: Path) -> list[Path]:
