@@ -93,7 +93,7 @@ class BotOperations(ConversationOperations):
         :param wait: False ends the loop when it has caught up.
         :raises Refused: the user may no longer read the board.
         """
-        file = None if cursor_file is None else CursorFile(cursor_file)
+        file = None if cursor_file is None else CursorFile(cursor_file, self.user)
         save: Callable[[str], None] = (lambda _: None) if file is None else file.save
         cursor = (file and file.load()) or cursor
         if not (cursor or file or wait):

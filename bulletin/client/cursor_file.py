@@ -1,5 +1,6 @@
 """Stores a bot's position in the stream of updates."""
 
+from hashlib import sha256
 from pathlib import Path
 from typing import Final
 
@@ -13,36 +14,43 @@ _FILE_BYTES: Final = 64
 
 
 class CursorFile:
-    """A file with one cursor.
+    """A file with one cursor, and a short hash of the name of its user.
 
     After the first save, it is overwritten in place and not synced, so that a post costs no disk wait. A
     power loss may therefore leave an earlier cursor, and some posts are delivered again.
     """
 
-    def __init__(self, path: str | Path) -> None:
+    def __init__(self, path: str | Path, user: str) -> None:
         self._path: Final = Path(path).expanduser().resolve()
+        self._user_hash: Final = sha256(user.encode()).hexdigest()[:8]
         self._saved = ""
 
     def load(self) -> str:
         """Return the cursor, or an empty string if the file is missing or empty.
 
-        :raises ValueError: the file has other content.
+        :raises ValueError: the file has other content, or is another user's.
         """
         try:
             with self._path.open("rb") as file:
-                text = decode(file.read(4 * _FILE_BYTES)).strip()
-            return text and valid_cursor(text, "cursor")
+                text, _, user_hash = decode(file.read(4 * _FILE_BYTES)).strip().partition(" ")
+            cursor = text and valid_cursor(text, "cursor")
         except FileNotFoundError:
             return ""
         except (Refusal, UnicodeDecodeError):
             raise ValueError(
                 f"{self._path} holds no cursor. Choose another file, or delete it to start from now."
             ) from None
+        if user_hash not in ("", self._user_hash):
+            raise ValueError(
+                f"{self._path} holds another user's cursor. Give each bot its own file, or delete it to "
+                "start from now."
+            )
+        return cursor
 
     def save(self, cursor: str) -> None:
         if cursor == self._saved:
             return
-        line = f"{cursor:{_FILE_BYTES - 1}}\n".encode()
+        line = f"{cursor} {self._user_hash}".ljust(_FILE_BYTES - 1).encode() + b"\n"
         if self._saved and exists(self._path):
             with self._path.open("r+b", buffering=0) as file:
                 file.write(line)
