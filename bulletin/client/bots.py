@@ -88,36 +88,55 @@ class BotOperations(ConversationOperations):
         It waits for the end of an outage. After a restore, it logs a warning and continues from the end.
 
         :param cursor_file: keeps the position between runs. A post counts as handled when the loop asks for
-            the next one, so after a crash or a ``break`` it is yielded again.
+            the next one, so after a crash or a ``break`` it is yielded again. One process uses it at a
+            time: another waits, or with ``wait=False`` gets nothing.
         :param cursor: where to start if no file has a position; see `cursor`. The default is now.
         :param wait: False ends the loop when it has caught up.
         :raises Refused: the user may no longer read the board.
         """
         file = None if cursor_file is None else CursorFile(cursor_file, self.user)
         save: Callable[[str], None] = (lambda _: None) if file is None else file.save
-        cursor = (file and file.load()) or cursor
-        if not (cursor or file or wait):
-            log.warning("With wait=False and no cursor, updates() yields nothing. It only sets board.cursor.")
-        while True:
-            seen = self.link.activity.count
-            page = await self._outlast_outage(
-                partial(self.ask, ListUpdates(_LEVEL, self.user, cursor), Updates)
-            )
-            if page.was_reset:
+        if file and not await self._lock(file, wait=wait):
+            return
+        try:
+            cursor = (file and file.load()) or cursor
+            if not (cursor or file or wait):
                 log.warning(
-                    "The cursor is from another board, or from before a restore. Continuing from now."
+                    "With wait=False and no cursor, updates() yields nothing. It only sets board.cursor."
                 )
-            for post in page.posts:
-                self._reply_counts.pop(post.clock, None)
-                self.cursor = after = page.cursor_after(post)
-                yield post
-                save(after)
-            self.cursor = cursor = page.cursor
-            save(cursor)
-            if not page.more:
-                if not wait:
-                    return
-                await self.link.wait_for_activity(seen)
+            while True:
+                seen = self.link.activity.count
+                page = await self._outlast_outage(
+                    partial(self.ask, ListUpdates(_LEVEL, self.user, cursor), Updates)
+                )
+                if page.was_reset:
+                    log.warning(
+                        "The cursor is from another board, or from before a restore. Continuing from now."
+                    )
+                for post in page.posts:
+                    self._reply_counts.pop(post.clock, None)
+                    self.cursor = after = page.cursor_after(post)
+                    yield post
+                    save(after)
+                self.cursor = cursor = page.cursor
+                save(cursor)
+                if not page.more:
+                    if not wait:
+                        return
+                    await self.link.wait_for_activity(seen)
+        finally:
+            if file:
+                file.unlock()
+
+    async def _lock(self, file: CursorFile, *, wait: bool) -> bool:
+        if file.try_lock():
+            return True
+        file.load()  # don't wait for a file that is another user's
+        outcome = "Waiting until it ends." if wait else "Leaving the new posts to it."
+        log.warning("Another program is using the cursor file. %s", outcome)
+        while wait and not file.try_lock():
+            await self.link.sleep(RETRY_SECONDS)
+        return wait
 
     async def reply(
         self, post: Published, text: str = "", *, files: Sequence[str | Path] = ()

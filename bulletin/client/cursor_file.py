@@ -1,16 +1,28 @@
 """Stores a bot's position in the stream of updates."""
 
+import os
+from contextlib import suppress
 from hashlib import sha256
 from pathlib import Path
+from threading import RLock
 from typing import Final
 
 from bulletin.core.errors import Refusal
 from bulletin.core.wire.bot_requests import valid_cursor
 from bulletin.runtime.private_files import replace_private
 from bulletin.runtime.text_input import decode
+from bulletin.system import SYSTEM
 from bulletin.system.paths import exists
 
 _FILE_BYTES: Final = 64
+
+_LOCKS: Final[dict[Path, tuple[int, set["CursorFile"]]]] = {}
+"""The descriptor and the holders of each lock of this process.
+
+They share it, because a loop that was left with ``break`` lets go only when its generator is collected.
+"""
+
+_LOCKS_GUARD: Final = RLock()
 
 
 class CursorFile:
@@ -24,6 +36,29 @@ class CursorFile:
         self._path: Final = Path(path).expanduser().resolve()
         self._user_hash: Final = sha256(user.encode()).hexdigest()[:8]
         self._saved = ""
+
+    def try_lock(self) -> bool:
+        """Keep other processes away until `unlock`. Return False if one of them is using the file."""
+        with _LOCKS_GUARD:
+            if self._path not in _LOCKS:
+                self._path.parent.mkdir(parents=True, exist_ok=True)
+                # The cursor's own file can't carry the lock, because `save` replaces it.
+                descriptor = os.open(f"{self._path}.lock", os.O_RDWR | os.O_CREAT, 0o600)
+                with suppress(OSError):  # a bot must also run on a file system without locks
+                    if not SYSTEM.try_lock(descriptor):
+                        os.close(descriptor)
+                        return False
+                _LOCKS[self._path] = descriptor, set()
+            _LOCKS[self._path][1].add(self)
+            return True
+
+    def unlock(self) -> None:
+        with _LOCKS_GUARD:
+            descriptor, holders = _LOCKS[self._path]
+            holders.remove(self)
+            if not holders:
+                del _LOCKS[self._path]
+                os.close(descriptor)
 
     def load(self) -> str:
         """Return the cursor, or an empty string if the file is missing or empty.

@@ -64,6 +64,13 @@ class System(ABC):
     def sync_directory(self, directory: Path) -> None:
         """Make a directory's entries durable, where the system can."""
 
+    @abstractmethod
+    def try_lock(self, descriptor: int) -> bool:
+        """Lock a writable file until it is closed. Return False if another process has locked it.
+
+        :raises OSError: the file system has no locks.
+        """
+
     # Standard streams
 
     @abstractmethod

@@ -55,6 +55,13 @@ class Unix(System):
         finally:
             os.close(descriptor)
 
+    def try_lock(self, descriptor: int) -> bool:
+        try:
+            os.lockf(descriptor, os.F_TLOCK, 0)  # unlike with flock, a forked child doesn't keep the lock
+        except (BlockingIOError, PermissionError):
+            return False
+        return True
+
     def prepare_output(self) -> None:
         """Do nothing: Python already follows the locale."""
 

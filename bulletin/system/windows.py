@@ -83,6 +83,15 @@ class Windows(System):
     def sync_directory(self, directory: Path) -> None:
         """Do nothing: Python can't open a directory here."""
 
+    def try_lock(self, descriptor: int) -> bool:
+        import msvcrt  # noqa: PLC0415 - only Windows has it
+
+        try:
+            msvcrt.locking(descriptor, msvcrt.LK_NBLCK, 1)  # type: ignore[attr-defined, unused-ignore]
+        except PermissionError:
+            return False
+        return True
+
     def prepare_output(self) -> None:
         for stream in (sys.__stdout__, sys.__stderr__):
             if isinstance(stream, io.TextIOWrapper):  # it has the ANSI code page if it is redirected

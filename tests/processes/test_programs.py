@@ -81,3 +81,37 @@ class ProgramTests(SynchronousTestCase):
         self.assertIn("ValueError", self.python("-c", without_token, status=1).stderr)
         wrong = self.python(*BULLETIN, "--timeout=2", "--broker", f"{self.web.address}/x", "users", status=3)
         self.assertIn("404", wrong.stderr)
+
+    def test_overlapping_runs_take_turns_at_a_cursor_file(self):
+        self.start_board()
+        job = f"""
+import sys
+from bulletin.client import run
+async def main(board):
+    async for post in board.updates(cursor_file="job.cursor", wait=False):
+        break  # this must not lock out the next loop
+    async for post in board.updates(cursor_file="job.cursor", wait="wait" in sys.argv):
+        print(post.message, flush=True)
+        sys.stdin.read()
+run(main, user="robo", broker={self.web.address!r})
+"""
+
+        def start():
+            process = subprocess.Popen(
+                [sys.executable, "-c", job, "wait"], cwd=self.folder, env=self.environment, text=True,
+                stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
+            )  # fmt: skip
+            self.addCleanup(self.enterContext(process).kill)
+            return process
+
+        self.python("-c", job, input="")
+        self.web.write("login", user="ana")
+        self.web.write("publish", user="ana", channel="geral", message="!deploy")
+        first = start()
+        self.assertEqual(first.stdout.readline(), "!deploy\n")
+        self.assertEqual(self.python("-c", job, input="").stdout, "")
+        second = start()
+        self.assertIn("Leaving", second.stdout.readline())
+        self.assertIn("Waiting", second.stdout.readline())
+        first.kill()
+        self.assertEqual(second.stdout.readline(), "!deploy\n")
