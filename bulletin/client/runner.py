@@ -11,6 +11,7 @@ from typing import Any, Final, TypeVar
 
 from bulletin.client.api import Board, default_device_name
 from bulletin.client.connection import NoAnswer, Refused
+from bulletin.client.mistakes import log
 from bulletin.client.options import LibraryOptions
 from bulletin.client.program import START_LOCK, Program, running_loop
 from bulletin.client.reactor import install_asyncio_reactor
@@ -60,7 +61,7 @@ async def connect(
         raise ValueError(str(error)) from None
     if password is not None and not parsed["user"]:
         raise ValueError("A password needs a user. Add user=NAME.")
-    if parsed["user"] and not (user or parsed.acts_as_token_holder or os.environ.get("BULLETIN_USER")):
+    if _uses_saved_name(parsed, user):
         # A bot whose token is missing must not read and answer its owner's messages.
         raise ValueError(f"There is no token. Pass one, or to use the saved login, user={parsed['user']!r}.")
     async with _open_board(parsed, password) as board:
@@ -85,6 +86,9 @@ def run(
     if running_loop() is not None:
         raise RuntimeError("An event loop is already running, as in Jupyter. Use: async with connect(…)")
     parsed = _parse({**options, "user": user or None})
+    if ("token" in options or "BULLETIN_TOKEN" in os.environ) and _uses_saved_name(parsed, user):
+        # Unlike `connect`, this can't raise: released programs may rely on the default.
+        log.warning("There is no token, so this program acts as %r. Pass one, or a user.", parsed["user"])
 
     async def run_connected() -> T:
         async with AsyncExitStack() as stack:
@@ -120,6 +124,11 @@ def _main_runner() -> asyncio.Runner | None:
     runner = asyncio.Runner(loop_factory=asyncio.get_event_loop)
     atexit.register(runner.close)
     return runner
+
+
+def _uses_saved_name(parsed: LibraryOptions, user: str) -> bool:
+    is_chosen = user or parsed.acts_as_token_holder or os.environ.get("BULLETIN_USER")
+    return bool(parsed["user"]) and not is_chosen
 
 
 def _parse(keywords: Mapping[str, object]) -> LibraryOptions:

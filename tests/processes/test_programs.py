@@ -79,6 +79,10 @@ class ProgramTests(SynchronousTestCase):
         del self.environment["BULLETIN_TOKEN"]
         without_token = re.sub(', token=".*"', "", (self.folder / "bot.py").read_text())
         self.assertIn("ValueError", self.python("-c", without_token, status=1).stderr)
+        script = "from bulletin.client import run; run(lambda board: board.users(), {})"
+        self.assertIn("acts as 'ana'", self.python("-c", script.format("token=None")).stderr)
+        self.assertEqual(self.python("-c", script.format("")).stderr, "")
+        self.python(*BULLETIN, "--user=robo", "inbox", status=1)
         wrong = self.python(*BULLETIN, "--timeout=2", "--broker", f"{self.web.address}/x", "users", status=3)
         self.assertIn("404", wrong.stderr)
 
