@@ -55,6 +55,8 @@ def run_all(commands):
             out = files[1] if head is None else head.stdin
             for number, file in enumerate((files[0], out, files[2])):
                 os.dup2(file.fileno(), number)
+            for file in (*files, out):
+                file.close()  # newer Pythons print an error if a finalizer finds its descriptor closed
             os.closerange(3, 256)
             os.environ.clear()
             os.environ.update(command["environment"])

@@ -139,7 +139,7 @@ def _read(table: str, key: int | str, body: Any, factory: Callable[..., Decoded]
     values = decode_row(table, key, body)
     try:
         return factory(*values)
-    except (TypeError, ValueError) as error:
+    except (LookupError, TypeError, ValueError) as error:
         raise RowDamaged(f"row {key} of table {table}") from error
 
 
