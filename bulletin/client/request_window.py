@@ -39,6 +39,7 @@ class RequestWindow:
 
     :param clock: measures how long a request takes, in seconds.
     :param wait_seconds: how long a request may wait for a place.
+    :param least_clients: this many clients get a place at once, however narrow the window is.
     """
 
     def __init__(
@@ -48,11 +49,13 @@ class RequestWindow:
         least: int = CHUNKS_MIN,
         first: int = CHUNKS_MIN,
         most: int = CHUNKS_MAX,
+        least_clients: int = 0,
     ) -> None:
         self.clock: Final = clock
         self.wait_seconds: Final = wait_seconds
         self._least: Final = least
         self._most: Final = most
+        self._least_clients: Final = least_clients
         self._size = float(first)
         self._in_flight = 0
         self._holders: Counter[str | None] = Counter()
@@ -63,7 +66,8 @@ class RequestWindow:
         """Wait for a place. Clients take turns. The wait can be cancelled."""
         turn: Deferred[None] = Deferred(partial(self._dequeue, client))
         turn.addCallback(lambda _: self._holders.update([client]))
-        if client not in self._holders and len(self._holders) < self._size // HOGGED_PLACES:
+        clients = max(self._least_clients, self._size // HOGGED_PLACES)
+        if client not in self._holders and len(self._holders) < clients:
             self._in_flight += 1
             turn.callback(None)
             return turn

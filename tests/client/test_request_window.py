@@ -24,6 +24,13 @@ class RequestWindowTests(SynchronousTestCase):
         window.release(0.0)
         self.successResultOf(bystander)
 
+    def test_one_client_cannot_hold_up_another_at_any_width(self):
+        for width in range(2, 33):
+            window = RequestWindow(float, 1.0, 2, width, 32, least_clients=2)
+            *greedy, bystander = [window.acquire(client) for client in ["eva"] * 50 + ["ana"]]
+            self.successResultOf(bystander)
+            self.assertEqual(sum(turn.called for turn in greedy), width)
+
     def test_cancelled_wait_takes_no_place(self):
         window = RequestWindow(float, 1.0)
         *_, cancelled, last = [window.acquire() for _ in range(CHUNKS_MIN + 2)]

@@ -44,5 +44,7 @@ class VisitorConnection(BoardConnection):
         if kind not in self._read_windows:
             wait = DOWNLOAD_WAIT_SECONDS if isinstance(request, Download) else READ_WAIT_SECONDS
             # Only this process's own backlog narrows the window. Servers shed load themselves, or may just be distant.
-            self._read_windows[kind] = RequestWindow(process_time, wait, READS_MIN, READS_FIRST, READS_MAX)
+            self._read_windows[kind] = RequestWindow(
+                process_time, wait, READS_MIN, READS_FIRST, READS_MAX, least_clients=READS_MIN
+            )
         return self._read_windows[kind]
