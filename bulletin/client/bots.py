@@ -96,8 +96,10 @@ class BotOperations(ConversationOperations):
         """
         file = None if cursor_file is None else CursorFile(cursor_file, self.user)
         save: Callable[[str], None] = (lambda _: None) if file is None else file.save
-        if file and not await self._lock(file, wait=wait):
-            return
+        if file:
+            if not await self._lock(file, wait=wait):
+                return
+            self.link.on_close.add(file.unlock)  # after a `break`, this generator may never be resumed
         try:
             cursor = (file and file.load()) or cursor
             if not (cursor or file or wait):
@@ -126,6 +128,7 @@ class BotOperations(ConversationOperations):
                     await self.link.wait_for_activity(seen)
         finally:
             if file:
+                self.link.on_close.discard(file.unlock)
                 file.unlock()
 
     async def _lock(self, file: CursorFile, *, wait: bool) -> bool:

@@ -166,6 +166,8 @@ class BoardConnection:
         """Raises an exception if the application must not use the connection here and now."""
         self.user: Callable[[], str] = lambda: ""
         """Returns the user whose private messages an event stream includes."""
+        self.on_close: Final[set[Callable[[], object]]] = set()
+        """Functions that release what lasts no longer than the connection."""
         self.activity: Final = Activity()
         self._role = role
         self._label = "broker"
@@ -232,6 +234,8 @@ class BoardConnection:
     def close(self) -> None:
         """Drop all pending requests. The role closes the sockets."""
         self.caller.close()
+        while self.on_close:
+            self.on_close.pop()()
         for part in (self._web_pool, self._web_events):
             if part is not None:
                 part.close()

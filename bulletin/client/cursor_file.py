@@ -53,8 +53,11 @@ class CursorFile:
             return True
 
     def unlock(self) -> None:
+        """Release the lock, if this object still holds it."""
         with _LOCKS_GUARD:
-            descriptor, holders = _LOCKS[self._path]
+            descriptor, holders = _LOCKS.get(self._path, (-1, set()))
+            if self not in holders:
+                return
             holders.remove(self)
             if not holders:
                 del _LOCKS[self._path]

@@ -6,6 +6,7 @@ import re
 import subprocess
 import sys
 import tempfile
+import threading
 from pathlib import Path
 
 from twisted.trial.unittest import SynchronousTestCase
@@ -100,17 +101,22 @@ async def main(board):
 run(main, user="robo", broker={self.web.address!r})
 """
 
-        def start():
+        def start(program=job):
             process = subprocess.Popen(
-                [sys.executable, "-c", job, "wait"], cwd=self.folder, env=self.environment, text=True,
+                [sys.executable, "-c", program, "wait"], cwd=self.folder, env=self.environment, text=True,
                 stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
             )  # fmt: skip
             self.addCleanup(self.enterContext(process).kill)
+            deadline = threading.Timer(120, process.kill)  # ends a `readline` that would wait forever
+            deadline.start()
+            self.addCleanup(deadline.cancel)
             return process
 
         self.python("-c", job, input="")
         self.web.write("login", user="ana")
         self.web.write("publish", user="ana", channel="geral", message="!deploy")
+        finished = start(job.replace("sys.stdin.read()", "break") + "print('idle', flush=True); input()")
+        self.assertEqual([finished.stdout.readline() for _ in range(2)], ["!deploy\n", "idle\n"])
         first = start()
         self.assertEqual(first.stdout.readline(), "!deploy\n")
         self.assertEqual(self.python("-c", job, input="").stdout, "")
