@@ -135,11 +135,13 @@ class BotOperations(ConversationOperations):
         if file.try_lock():
             return True
         file.load()  # don't wait for a file that is another user's
-        outcome = "Waiting until it ends." if wait else "Leaving the new posts to it."
-        log.warning("Another program is using the cursor file. %s", outcome)
-        while wait and not file.try_lock():
+        if not wait:
+            log.warning("Another program is using the cursor file. Leaving the new posts to it.")
+            return False
+        log.warning("Another program is using the cursor file. Waiting until it ends.")
+        while not file.try_lock():
             await self.link.sleep(RETRY_SECONDS)
-        return wait
+        return True
 
     async def reply(
         self, post: Published, text: str = "", *, files: Sequence[str | Path] = ()
