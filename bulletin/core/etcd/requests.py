@@ -7,6 +7,7 @@ Each task that uses etcd is a coroutine::
         await scheduler.sleep(0.5)
 
 If a member does not respond, all requests to it fail, and later ones go to the next member.
+A request may reach etcd twice, so each must be idempotent.
 """
 
 from collections.abc import Coroutine, Generator
@@ -93,6 +94,8 @@ class RequestScheduler:
         self._in_flight: dict[EtcdRequest, float] = {}
         self._sleeps: dict[EtcdRequest, float] = {}
         self._backoff_until = 0.0
+        self._etcd_term = 0
+        """The highest Raft term that etcd has reported, or 0 before its first response."""
         self.timeout = TIMEOUT_SECONDS_MIN
         """How long etcd may currently take to respond, in seconds."""
         self.heard_at = 0.0
@@ -167,7 +170,21 @@ class RequestScheduler:
         if request.path != WATCH_PATH:
             elapsed = now - self._in_flight.pop(request)
             self.timeout = min(TIMEOUT_SECONDS_MAX, max(self.timeout, TIMEOUT_FACTOR * elapsed))
+        self._resend_after_election(int((result or response).get("header", {}).get("raft_term", 0)))
         self.run(request.task, response if reason is None else RequestRejected())
+
+    def _resend_after_election(self, term: int) -> None:
+        """Send the unanswered requests again if ``term`` shows that etcd has elected a new leader.
+
+        etcd silently drops the writes that its old leader had not committed. Their timeout comes too late for
+        the board's clients, because the slow responses during an election have raised it.
+        """
+        if 0 < self._etcd_term < term:
+            for request in self._in_flight:
+                if request.path != WATCH_PATH and request not in self._outbox:
+                    self._in_flight[request] = self.now
+                    self._outbox.append(request)
+        self._etcd_term = max(self._etcd_term, term)
 
     def fail_over(self, reason: str) -> None:
         """Abandon the current etcd member: all requests to it fail, and later ones go to the next member."""

@@ -38,6 +38,24 @@ class RequestSchedulerTests(SynchronousTestCase):
         self.assertEqual(self.results, [{"good": 1}])
         self.assertEqual(self.scheduler.heard_at, 10.1)
 
+    def test_unanswered_requests_are_resent_once_after_an_election_in_etcd(self) -> None:
+        def resent_after_response_in(term: int) -> list[object]:
+            self.start_request()
+            (poll,) = self.scheduler.drain_outbox()
+            self.scheduler.handle_response(poll, {"header": {"raft_term": str(term)}}, 10.1)
+            return self.scheduler.drain_outbox()
+
+        self.start_request()
+        self.scheduler.run(self.wait(WATCH_PATH))
+        write, _ = self.scheduler.drain_outbox()
+        resent = [resent_after_response_in(term) for term in (2, 2, 3, 2, 3)]
+        self.assertEqual(resent, [[], [], [write], [], []])
+
+        self.results.clear()
+        self.scheduler.handle_response(write, {"succeeded": True}, 10.2)
+        self.scheduler.handle_response(write, {"error": "x", "message": "timed out", "code": 14}, 17)
+        self.assertEqual(self.results, [{"succeeded": True}])
+
     def test_timeout_fails_all_requests_and_moves_on_to_the_next_member(self) -> None:
         """The watch fails, too, and late responses from the old member are ignored."""
         self.start_request()
