@@ -119,6 +119,7 @@ class BotOperations(ConversationOperations):
                     self._reply_counts.pop(post.clock, None)
                     self.cursor = after = page.cursor_after(post)
                     yield post
+                    self.link.check_usable()  # after closing, another process may own the file
                     save(after)
                 self.cursor = cursor = page.cursor
                 save(cursor)

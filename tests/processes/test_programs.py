@@ -87,6 +87,27 @@ class ProgramTests(SynchronousTestCase):
         wrong = self.python(*BULLETIN, "--timeout=2", "--broker", f"{self.web.address}/x", "users", status=3)
         self.assertIn("404", wrong.stderr)
 
+    def test_loop_that_outlives_its_connection_leaves_the_cursor_file_alone(self):
+        self.start_board()
+        job = f"""
+import asyncio
+from bulletin.client import connect
+async def main():
+    async with connect(user="robo", broker={self.web.address!r}) as board:
+        updates = board.updates(cursor_file="job.cursor", wait=False)
+        post = await anext(updates, None)
+    if post:
+        try:
+            await anext(updates)
+        except RuntimeError:
+            print(post.message)
+asyncio.run(main())
+"""
+        self.python("-c", job)
+        self.web.write("login", user="ana")
+        self.web.write("publish", user="ana", channel="geral", message="!deploy")
+        self.assertEqual([self.python("-c", job).stdout for _ in range(2)], ["!deploy\n"] * 2)
+
     def test_overlapping_runs_take_turns_at_a_cursor_file(self):
         self.start_board()
         job = f"""
