@@ -132,6 +132,20 @@ class OfflineTests(BrowserCase):
         self.wait_for_storage(lacks=["geral", "api/file"])
         self.assertFalse(ana.run(IS_IN_HTTP_CACHE, address))
 
+    def test_login_screen_deletes_the_files_that_an_interrupted_logout_has_left(self):
+        self.log_in()
+        self.relay.cut()
+        self.send_photo()
+        self.wait_for_storage(has=["a blob"])
+        self.ana.run("IDBObjectStore.prototype.clear = () => { throw new Error('the tab is closing'); }")
+        self.ana.menu_entry("#leave").click()
+        self.ana.find("#question button:not(.plain)").click()
+        self.ana.find("#left")
+        self.wait_for_storage(has=["a blob"])
+        self.relay.restore()
+        self.ana.find("#login-name")
+        self.wait_for_storage(lacks=["a blob"])
+
     def test_outage_alerts_once_and_needs_no_storage(self):
         ana = self.ana
         self.log_in(

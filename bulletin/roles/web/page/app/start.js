@@ -18,7 +18,7 @@ import { offerSound } from '../features/inbox/chime.js';
 import { offerPush } from '../features/push/menu.js';
 import { unsubscribe } from '../features/push/subscription.js';
 import { startWelcome } from '../features/welcome/welcome.js';
-import { isKnown, markKnown } from '../state/known-users.js';
+import { isAnybodyKnown, isKnown, markKnown } from '../state/known-users.js';
 import { wipeCopy } from '../state/offline/copy.js';
 import { savePositions } from '../state/unread/requests.js';
 import { closeNotifications, closeOutdatedNotifications, offerNotifications } from '../widgets/attention.js';
@@ -83,6 +83,7 @@ async function start() {
 
   const known = [session.get(NAME), local.get(NAME)].find((name) => name !== null && isKnown(name));
   if (!known) wipeCopy(); // the page may have been closed during a logout
+  if (!isAnybodyKnown()) database.clear(); // unsent files stay for a user who only has to log in again
   const { user, isChecked } = await identify(known, session.get(AGAIN) ?? '');
   const previous = session.get(NAME) ?? session.get(AGAIN) ?? user;
   if (previous !== user) for (const key of session.keys()) session.remove(key);

@@ -57,9 +57,11 @@ export const database = {
   set: async (key, value) => Boolean(await transact('readwrite', (table) => table.put(value, key))),
   /** @type {(key: string) => Promise<unknown>} */
   remove: (key) => transact('readwrite', (table) => table.delete(key)),
+  /** @type {() => Promise<unknown>} */
+  clear: () => transact('readwrite', (table) => table.clear()),
   /** Removes everything, and ignores later writes of this page. */
   async wipe() {
-    const clearing = transact('readwrite', (table) => table.clear());
+    const clearing = database.clear();
     isClosed = true;
     // Chromium keeps cleared values in its files until the database is deleted.
     if (await clearing) indexedDB.deleteDatabase(NAME);

@@ -6,6 +6,8 @@ import { local, session } from '../basics/storage.js';
 /** @param {string} user */
 export const isKnown = (user) => local.get(`read/${user}`) !== null;
 
+export const isAnybodyKnown = () => local.keys('read/').length > 0;
+
 /** @param {string} user Is known from now on, until they log out. */
 export const markKnown = (user) => isKnown(user) || local.set(`read/${user}`, 'null');
 
