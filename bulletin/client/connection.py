@@ -112,7 +112,7 @@ class ConnectionSettings:
     brokers: tuple[str, ...]
     proxies: tuple[str, ...]
     timeout: float
-    token: str | None = None
+    token: str | None = attrs.field(default=None, repr=False)
     state: Path | None = None
 
     @property
