@@ -136,7 +136,7 @@ class OtherDeviceTests(UnreadTestCase):
         self.type("/status", seconds=11)
         self.assertEqual(self.position("prova"), 4)
 
-    def test_poll_for_positions_gets_no_other_events(self):
+    def test_changes_with_only_read_has_no_other_events(self):
         cursor = self.board.do("changes", **self.ana)["cursor"]
         self.write("prova", "ab")
         self.board.do("set", **self.bia, setting="apelido", value="Beatriz")
