@@ -210,7 +210,8 @@ def _choose_backup(admin: Admin, path: Path) -> Path:
     best, skipped = compare_renamed(numbered)
     for file in skipped:
         template = N_(
-            "{file} was not considered: it is unreadable, or of another board. To restore it, specify that file."
+            "{file} was not considered: it is unreadable, is of another board, or has a conflicting history. "
+            "To restore it, specify that file."
         )
         admin.show.notice(template, file=file)
     template = N_("Restoring the newest backup, {file}.")

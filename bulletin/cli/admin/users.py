@@ -53,7 +53,9 @@ def new_secret() -> str:
 def _parse_value(action: str | None, argument: str | None) -> Value:
     """Parse the argument of an action such as ``mute`` or ``admin`` into the setting's new value."""
     if action == "mute":
-        return None if argument == "no" else parse_duration(argument or "")
+        if argument is None:
+            raise UsageError(N_("mute needs a duration such as 2h, or no to unmute"))
+        return None if argument == "no" else parse_duration(argument)
     if action == "name":
         if argument is None:
             raise UsageError(N_("name needs the new display name, or - to remove it"))

@@ -124,7 +124,8 @@ def most_complete(backups: Sequence[Path]) -> Path:
 def compare_renamed(best: Path) -> tuple[Path, list[Path]]:
     """Compare a backup with the renamed ones next to it, which have no number to order them by.
 
-    :returns: the one that reaches furthest, and those that can't be compared: unreadable, or of another board.
+    :returns: the one that reaches furthest, and those that can't be compared: unreadable, of another board,
+        or with a conflicting history.
     """
     board, skipped = _board_of(best), []
     for file in sorted(best.parent.iterdir(), reverse=True):
@@ -133,9 +134,10 @@ def compare_renamed(best: Path) -> tuple[Path, list[Path]]:
                 if _NAME.fullmatch(file.name) or not _may_be_backup(file):
                     continue
             with _reading(best) as reached, _reading(file) as renamed:
-                if renamed.document.cluster != board:
+                relation = compare(_history_of(reached.connection), _history_of(renamed.connection))
+                if renamed.document.cluster != board or relation is Relation.FORKED:
                     skipped.append(file)
-                elif _is_behind(reached.connection, renamed.connection):
+                elif relation is Relation.ANCESTOR:
                     best = file
         except UserError:
             skipped.append(file)
