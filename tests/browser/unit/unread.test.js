@@ -196,6 +196,16 @@ test('a hundred replies to posts that the page never saw share one request', asy
   assert.deepEqual([await requestsAfter('post', []), notified, counts(store)], [1, [NAME], [200, 1]]);
 });
 
+test('watching a thread while others are active causes no request', async (t) => {
+  const { store, requestsAfter } = watch(t, { fios: ['geral'] });
+  await requestsAfter('post', [post(1), post(2), post(3)]);
+  for (let seq = 4; seq < 10; seq += 2) {
+    await requestsAfter('post', [reply(seq, 2), reply(seq + 1, 3)]);
+    store.unread.see(NAME, seq + 1, 3);
+  }
+  assert.deepEqual([await requestsAfter('post', []), counts(store)], [0, [5, 0]]);
+});
+
 test('a private message whose event was lost notifies once', async (t) => {
   const { loader, notified, requestsAfter } = watch(
     t,

@@ -34,7 +34,7 @@ export class Positions {
   /**
    * @param {string} user
    * @param {Storage} storage
-   * @param {(key: string, hasFallen: boolean) => void} moved Called for each position whose `seq` changes.
+   * @param {(key: string, before: number) => void} moved Called for each position whose `seq` changes.
    */
   constructor(user, storage, moved) {
     this.key = `positions/${user}`;
@@ -121,7 +121,7 @@ export class Positions {
       const before = this.seq(key);
       this.all.delete(key);
       if (position) this.all.set(key, position);
-      if (this.seq(key) !== before) this.moved(key, this.seq(key) < before);
+      if (this.seq(key) !== before) this.moved(key, before);
     }
   }
 }

@@ -10,6 +10,7 @@ import { Positions } from './positions.js';
 
 /** How many unsaved positions in threads a browser keeps: as many as the board keeps saved ones. */
 export const THREAD_POSITIONS_MAX = 500;
+const LIVE_ROOTS_MAX = 2000;
 
 /**
  * @typedef {object} UnreadPosts
@@ -31,6 +32,8 @@ export class Unread {
   hasReadNotification = false;
   /** @type {Set<string>} The `placeKey` of new replies of which only the board knows whom they are for. */
   #undecided = new Set();
+  /** @type {Map<string, number | undefined>} The thread roots of the latest live posts, by `placeKey`. */
+  #liveRoots = new Map();
 
   /**
    * @param {import('../store.js').Store} store
@@ -38,7 +41,7 @@ export class Unread {
    */
   constructor(store, storage) {
     this.store = store;
-    this.positions = new Positions(store.user, storage, (key, hasFallen) => this.#moved(key, hasFallen));
+    this.positions = new Positions(store.user, storage, (key, before) => this.#moved(key, before));
   }
 
   // Replies and events
@@ -76,7 +79,8 @@ export class Unread {
     );
     for (const name of this.posts.keys()) this.#prune(name);
     for (const [key, [, seq]] of this.positions.all) {
-      if (parsePlace(key).root && seq !== asked.get(key)?.[1]) this.#moved(key, false);
+      const counted = asked.get(key)?.[1] ?? 0;
+      if (parsePlace(key).root && seq !== counted) this.#moved(key, counted);
     }
     return [...this.posts.keys()].filter((name) => this.#hasNews(name, before.get(name)?.newest ?? 0));
   }
@@ -150,6 +154,9 @@ export class Unread {
     const isForUser = this.isForUser(post, quoted);
     const isMention = isForUser ?? unread.mentions.has(seq);
     const root = rootOf(post) ?? unread.mentions.get(seq);
+    this.#liveRoots.set(placeKey(name, seq), root);
+    const [oldest] = this.#liveRoots.keys();
+    if (this.#liveRoots.size > LIVE_ROOTS_MAX) this.#liveRoots.delete(oldest);
     this.#remove(name, seq, seq);
     if (!post.deleted && !post.imported && !this.#isCovered(name, seq, root)) {
       if (isMention) unread.mentions.set(seq, root);
@@ -251,16 +258,33 @@ export class Unread {
     this.store.signal({ event: 'unread', name });
   }
 
-  /** @type {(key: string, hasFallen: boolean) => void} */
-  #moved = (key, hasFallen) => {
+  /** @type {(key: string, before: number) => void} */
+  #moved = (key, before) => {
     const { name, root } = parsePlace(key);
+    const seq = this.positions.seq(key);
+    const hasFallen = seq < before;
     this.#prune(name);
     if (!this.store.ready || !this.store.exists(name)) return;
     if (hasFallen && root === undefined) this.store.signal({ event: 'unread', name });
-    // Only the board knows the threads of the unread posts, and which posts there are below the old position.
-    if (hasFallen || (root && overlaps(this.#of(name).others, root, this.positions.seq(key))))
+    // Only the board knows which posts there are below the old position.
+    if (hasFallen || (root && !this.#pruneRange(name, Math.max(root, before + 1), seq)))
       this.#recount();
     else this.store.signal({ event: 'counts' });
+  };
+
+  /**
+   * Drops the covered posts in a range. Returns false at a post whose thread only the board knows.
+   * @type {(name: string, first: number, last: number) => boolean}
+   */
+  #pruneRange = (name, first, last) => {
+    for (const [low, high] of this.#of(name).others) {
+      for (let seq = Math.max(low, first); seq <= Math.min(high, last); seq += 1) {
+        const ownRoot = this.#liveRoots.get(placeKey(name, seq));
+        if (ownRoot === undefined) return false;
+        if (this.#isCovered(name, seq, ownRoot)) this.#remove(name, seq, seq);
+      }
+    }
+    return true;
   };
 
   #recount() {
