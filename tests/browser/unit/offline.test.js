@@ -6,7 +6,9 @@ import { setImmediate as settled } from 'node:timers/promises';
 
 import { load, newStore, post } from './page.js';
 
-const { OfflineCopy, database } = await load('basics/database', 'state/offline/copy');
+const { Follower, OfflineCopy, database } = await load(
+  'basics/database', 'state/follower', 'state/offline/copy',
+);
 
 /** Stands in for IndexedDB. It has only what `database` uses. */
 const browser = {
@@ -57,12 +59,13 @@ function setUp(t, events = []) {
   };
 }
 
-function openTab(t, { hidden = false } = {}) {
+function openTab(t, { hidden = false, cursor = 'a:1' } = {}) {
   const { document } = globalThis;
   const store = newStore(9);
   const { mock } = t.mock.method(document, 'addEventListener');
   document.hidden = hidden;
-  new OfflineCopy(store, { cursor: 'a:1', inTurn: (job) => job() });
+  const follower = Object.assign(new Follower(store, assert.fail), { cursor });
+  new OfflineCopy(store, follower);
   document.hidden = false;
   const comeToFront = mock.calls[0].arguments[1];
   mock.restore();
@@ -71,7 +74,7 @@ function openTab(t, { hidden = false } = {}) {
     store.recent.keep(key, { items: [post(seq)], atEnd: true });
     store.signal({ event: 'counts' });
   };
-  return { store, read, comeToFront };
+  return { store, follower, read, comeToFront };
 }
 
 /** Returns the texts or deletions of the saved posts, by their numbers. */
@@ -112,6 +115,29 @@ test('a page that wakes up behind too many posts fills its copy again', async (t
   await wait();
   await wait();
   assert.deepEqual(saved(), { 9: 'text' });
+});
+
+test('a copy that is far behind is refilled without a request for its changes', async (t) => {
+  const wait = setUp(t);
+  openTab(t).read('#geral', 1);
+  await wait();
+  openTab(t, { cursor: 'a:15000' });
+  await wait();
+  await wait();
+  assert.deepEqual(saved(), { 9: 'text' });
+  assert.deepEqual(fetch.mock.calls.filter(({ arguments: [url] }) => url.includes('changes')), []);
+});
+
+test('while the request for its changes fails, the copy stays and live posts arrive', async (t) => {
+  const wait = setUp(t);
+  openTab(t).read('#geral', 1);
+  await wait();
+  fetch.mock.mockImplementation(async () => new Response('', { status: 503 }));
+  const { store, follower } = openTab(t);
+  await wait();
+  follower.receive({ since: 'a:1', cursor: 'a:2', events: [{ event: 'post', post: post(10) }] });
+  await wait();
+  assert.deepEqual([store.channels.get('geral'), saved()], [10, { 1: 'text' }]);
 });
 
 test('a file is stored and found although the browser has dropped the connection', async (t) => {

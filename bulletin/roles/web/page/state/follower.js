@@ -8,6 +8,7 @@ import { backOff } from '../api/backoff.js';
 const RELOAD_SECONDS = 2;
 
 const boardOf = (/** @type {string} */ cursor) => cursor.split(':')[0];
+export const logIndexOf = (/** @type {string} */ cursor) => Number(cursor.split(':')[1]);
 
 /**
  * Whether a cursor is later than another, or of another board.
@@ -15,7 +16,7 @@ const boardOf = (/** @type {string} */ cursor) => cursor.split(':')[0];
  * @param {string} other
  */
 function isAhead(cursor, other) {
-  return boardOf(cursor) !== boardOf(other) || Number(cursor.split(':')[1]) > Number(other.split(':')[1]);
+  return boardOf(cursor) !== boardOf(other) || logIndexOf(cursor) > logIndexOf(other);
 }
 
 export class Follower {

@@ -6,6 +6,7 @@ import { ignoreRefusal, insist, random, read } from '../../api/ask.js';
 import { coalesced } from '../../basics/coalesced.js';
 import { database } from '../../basics/database.js';
 import { local } from '../../basics/storage.js';
+import { logIndexOf } from '../follower.js';
 import { cachePage, clearPrivateCaches, keepOnlyPictures } from './caches.js';
 import { AGE_MAX_MS, RecentPosts } from './recent-posts.js';
 import { refill } from './refill.js';
@@ -15,6 +16,8 @@ const WRITER = 'copy-writer';
 const FORMAT = 1; // raise it when `Store.snapshot` changes
 const SAVE_DELAY_MS = 10_000; // a page that goes into the background saves at once
 const CHARACTERS_MAX = 4_000_000; // of the posts, as JSON
+/** A copy that is more log entries behind is refilled slowly. Its changes would cost more than the load. */
+const LAG_MAX = 1000;
 
 /**
  * @typedef {object} Copy
@@ -89,7 +92,8 @@ export class OfflineCopy {
 
   async #update() {
     const copy = await this.#stored; // not in turn, or a database that hangs would hold up all events
-    await this.follower.inTurn(async () => this.#maySave || this.#adopt(copy));
+    // Each attempt takes a turn of its own, so that live events pass between retries.
+    await insist(() => this.follower.inTurn(async () => this.#maySave || this.#adopt(copy)));
     this.#refill();
   }
 
@@ -98,13 +102,12 @@ export class OfflineCopy {
   /** @param {Copy | null} copy Its posts are brought up to date, and added to those of this tab. */
   async #adopt(copy) {
     const { store } = this;
-    /** @type {{complete: boolean, deliveries: {events: BoardEvent[]}[]} | undefined} */
-    const changes =
-      copy?.places.size &&
-      (await insist(() => read('changes', { cursor: copy.cursor, reaction_counts: true })).catch(
-        ignoreRefusal,
-      ));
     if (copy?.places.size) {
+      const { cursor } = copy;
+      /** @type {{complete: boolean, deliveries: {events: BoardEvent[]}[]} | undefined} */
+      const changes = logIndexOf(this.follower.cursor) - logIndexOf(cursor) > LAG_MAX
+        ? undefined
+        : await read('changes', { cursor, reaction_counts: true }).catch(ignoreRefusal);
       const old = Object.assign(new RecentPosts(store.user), { places: copy.places });
       if (!changes?.complete) old.invalidate();
       else for (const event of changes.deliveries.flatMap(({ events }) => events)) old.apply(event);
