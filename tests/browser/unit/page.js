@@ -45,3 +45,6 @@ export const post = (seq, more = {}) => ({
 export const reply = (seq, thread, more = {}) => post(seq, { responde: thread, thread, ...more });
 export const message = (seq, src = 'bia') =>
   post(seq, { type: 'user', channel: undefined, user: src, src, dst: 'ana' });
+
+/** The event that brings 1,000 people online. */
+export const CROWD = { event: 'present', here: Array.from({ length: 1000 }, (_, n) => `u${n}`), gone: [] };

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import test from 'node:test';
 import { setImmediate as settled } from 'node:timers/promises';
 
-import { load, newStore, post, reply } from './page.js';
+import { CROWD, load, newStore, post, reply } from './page.js';
 
 const { ThreadList } = await load('state/thread-list');
 
@@ -79,7 +79,7 @@ test('an own reply is no news, and leaves earlier replies unread', async (t) => 
   assert.deepEqual([1, 2].map((root) => board.unread.readTo('#geral', root)), [3, 0]);
 });
 
-test('somebody who keeps deleting replies causes fewer and fewer reloads, until they stop', async (t) => {
+test('repeated reloads slow down only in a crowd, and only while their cause lasts', async (t) => {
   const { list, asked } = await openList(t, 3);
   const reloadsIn = async (seconds, isDeleting) => {
     asked.length = 0;
@@ -91,6 +91,8 @@ test('somebody who keeps deleting replies causes fewer and fewer reloads, until 
     await settled();
     return asked.filter((operation) => operation === 'threads').length;
   };
+  assert.ok((await reloadsIn(60, true)) > 10);
+  list.board.apply(CROWD);
   assert.ok((await reloadsIn(600, true)) < 30);
   await reloadsIn(300, false);
   assert.ok((await reloadsIn(5, true)) >= 1);

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import test from 'node:test';
 import { setImmediate as settled } from 'node:timers/promises';
 
-import { load, message, newStorage, newStore, post, reply } from './page.js';
+import { CROWD, load, message, newStorage, newStore, post, reply } from './page.js';
 
 const { LIST, Loader, THREAD_POSITIONS_MAX, savePositions } = await load(
   'model/places', 'state/loader', 'state/unread/unread', 'state/unread/requests',
@@ -204,6 +204,21 @@ test('watching a thread while others are active causes no request', async (t) =>
     store.unread.see(NAME, seq + 1, 3);
   }
   assert.deepEqual([await requestsAfter('post', []), counts(store)], [0, [5, 0]]);
+});
+
+test('a crowd spreads the recount after a shared gap, but a page that was away recounts soon', async (t) => {
+  const { store } = watch(t, {}, { conversations: [] });
+  t.mock.method(Math, 'random', () => 0.5);
+  const requestsIn = async (seconds) => {
+    fetch.mock.resetCalls();
+    for (let second = 0; second < seconds; second += 1) await settled(t.mock.timers.tick(1000));
+    return fetch.mock.callCount();
+  };
+  const stale = { event: 'stale', channel: 'geral', seq: 200 };
+  store.applyAll([CROWD, stale], true);
+  assert.equal(await requestsIn(2), 1);
+  store.apply(stale);
+  assert.deepEqual([await requestsIn(10), await requestsIn(10)], [0, 1]);
 });
 
 test('a private message whose event was lost notifies once', async (t) => {

@@ -20,6 +20,8 @@ export class Loader {
   #stale = new Set();
   #staleDelay = STALE_MS_MIN;
   #staleAt = -Infinity;
+  /** Whether one of them is stale for this user alone, so that no crowd recounts at the same time. */
+  #hasOwnGap = false;
 
   /**
    * @param {import('./store.js').Store} store
@@ -34,7 +36,7 @@ export class Loader {
     this.follower = new Follower(store, (board, hasGoneBack) => this.#loadAll(board, hasGoneBack));
     /** Asks which posts are unread. On a new board, the user may not be registered yet. */
     this.recount = coalesced(() => insist(() => store.count(() => fetchUnread(store))).catch(ignoreRefusal));
-    this.recountSoon = spread(this.recount);
+    this.recountSoon = spread(this.recount, () => store.here.size);
     /** Reads the user's settings and the channels again. */
     this.reloadLists = coalesced(() => this.follower.inTurn(() => this.#loadLists()).catch(ignoreRefusal));
     this.reloadSettings = coalesced(() => this.follower.inTurn(() => this.#loadSettings()).catch(ignoreRefusal));
@@ -106,15 +108,17 @@ export class Loader {
     if (change.event === 'account') this.reloadSettings();
     else if (change.event === 'recount' && !change.isShared) this.recount();
     else if (change.event === 'recount' || (change.event === 'post' && change.hasGap)) this.recountSoon();
-    else if (change.event === 'stale') this.#expire(change.channel ?? '');
-    else if (change.event === 'channel' && change.hasGap) this.#expire(change.channel);
+    else if (change.event === 'stale') this.#expire(change.channel ?? '', change.missed || !change.channel);
+    else if (change.event === 'channel' && change.hasGap) this.#expire(change.channel, true);
   }
 
   /**
    * Has a stream read again. While a flood goes on, the delay grows, since every page does the same.
    * @param {string} channel
+   * @param {boolean} isOwnGap
    */
-  #expire(channel) {
+  #expire(channel, isOwnGap) {
+    this.#hasOwnGap ||= isOwnGap;
     const isScheduled = this.#stale.size > 0;
     this.#stale.add(channel);
     if (isScheduled) return;
@@ -123,11 +127,13 @@ export class Loader {
     setTimeout(() => this.#reloadStale(), this.#staleDelay * (0.5 + Math.random()));
   }
 
-  async #reloadStale() {
+  #reloadStale() {
     const stale = [...this.#stale];
     this.#stale.clear();
     this.#staleAt = Date.now();
     this.store.signal({ event: 'reloaded', streams: stale });
-    await this.recount();
+    if (this.#hasOwnGap) this.recount();
+    else this.recountSoon();
+    this.#hasOwnGap = false;
   }
 }

@@ -3,6 +3,7 @@
 
 import { ignoreRefusal, insist, read } from '../api/ask.js';
 import { retryDelay } from '../api/backoff.js';
+import { spreadWindow } from '../basics/spread.js';
 import { LIST, placeKey } from '../model/places.js';
 
 const PAGE = 50;
@@ -10,7 +11,7 @@ const PAGE_MAX = 500;
 const GROWTH_MAX = 200; // new threads that are added before old ones are dropped, since the page may be open for weeks
 const PARTICIPANTS_MAX = 5; // as in the board's summaries
 const RELOAD_SECONDS = 3; // the mean delay of a reload, which every page that shows the list makes
-const RELOAD_SECONDS_MAX = 60; // the same while reloads follow each other, since any member can cause them
+const RELOAD_REQUESTS = 2;
 
 /**
  * @typedef {{replies: number, last: number, participants: string[], answered: boolean}} Summary
@@ -184,7 +185,9 @@ export class ThreadList {
     if (this.#isExpired) return;
     const last = this.#lastExpiry;
     const isRepeated = (Date.now() - last.time) / 1000 < 3 * last.seconds;
-    const seconds = isRepeated ? Math.min(2 * last.seconds, RELOAD_SECONDS_MAX) : RELOAD_SECONDS;
+    // Any member can cause reloads, so repeated ones slow down to what the board can serve for all pages.
+    const secondsMax = spreadWindow(RELOAD_REQUESTS * this.board.here.size) / 1000;
+    const seconds = isRepeated ? Math.min(2 * last.seconds, secondsMax) : RELOAD_SECONDS;
     this.#lastExpiry = { time: Date.now(), seconds };
     this.#isExpired = true;
     setTimeout(() => this.#inTurn(() => this.#isExpired && this.#load()), retryDelay(seconds, 0));
