@@ -215,7 +215,7 @@ def _choose_backup(admin: Admin, path: Path) -> Path:
         )
         admin.show.notice(template, file=file)
     template = N_("Restoring the newest backup, {file}.")
-    if numbered != backups[-1]:
+    if numbered != backups[-1] or numbered in skipped:
         template = N_("Restoring {file}. The newer backups are empty, or may lack posts.")
     admin.show.say(template, file=best)
     if (larger := find_larger_board(best, backups)) is not None:

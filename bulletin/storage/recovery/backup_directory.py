@@ -125,7 +125,7 @@ def compare_renamed(best: Path) -> tuple[Path, list[Path]]:
     """Compare a backup with the renamed ones next to it, which have no number to order them by.
 
     :returns: the one that reaches furthest, and those that can't be compared: unreadable, of another board,
-        or with a conflicting history.
+        or with a conflicting history. In a conflict, a complete backup is preferred, and then ``best``.
     """
     board, skipped = _board_of(best), []
     for file in sorted(best.parent.iterdir(), reverse=True):
@@ -135,8 +135,12 @@ def compare_renamed(best: Path) -> tuple[Path, list[Path]]:
                     continue
             with _reading(best) as reached, _reading(file) as renamed:
                 relation = compare(_history_of(reached.connection), _history_of(renamed.connection))
-                if renamed.document.cluster != board or relation is Relation.FORKED:
+                if renamed.document.cluster != board:
                     skipped.append(file)
+                elif relation is Relation.FORKED:
+                    wins = may_be_incomplete(reached.connection) and not may_be_incomplete(renamed.connection)
+                    skipped.append(best if wins else file)
+                    best = file if wins else best
                 elif relation is Relation.ANCESTOR:
                     best = file
         except UserError:
