@@ -45,7 +45,7 @@ class LoginLane(Enum):
 class Derive(Step[bytes]):
     """A step that derives the key of a password (see :mod:`bulletin.core.server.auth.passwords`)."""
 
-    password: str
+    password: str = attrs.field(repr=False)
     salt: bytes
     lane: LoginLane = attrs.field(eq=False)
 
