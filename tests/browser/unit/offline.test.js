@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import test from 'node:test';
 import { setImmediate as settled } from 'node:timers/promises';
 
-import { load, newStore, post } from './page.js';
+import { CROWD, load, newStore, post } from './page.js';
 
 const { Follower, OfflineCopy, database } = await load(
   'basics/database', 'state/follower', 'state/offline/copy',
@@ -117,11 +117,15 @@ test('a page that wakes up behind too many posts fills its copy again', async (t
   assert.deepEqual(saved(), { 9: 'text' });
 });
 
-test('a copy that is far behind is refilled without a request for its changes', async (t) => {
+test('a copy that is far behind is refilled in a crowd, and otherwise kept', async (t) => {
   const wait = setUp(t);
   openTab(t).read('#geral', 1);
   await wait();
   openTab(t, { cursor: 'a:15000' });
+  await wait();
+  assert.deepEqual(saved(), { 1: 'text' });
+  fetch.mock.resetCalls();
+  openTab(t, { cursor: 'a:30000' }).store.apply(CROWD);
   await wait();
   await wait();
   assert.deepEqual(saved(), { 9: 'text' });

@@ -206,6 +206,20 @@ test('watching a thread while others are active causes no request', async (t) =>
   assert.deepEqual([await requestsAfter('post', []), counts(store)], [0, [5, 0]]);
 });
 
+test('reading a thread past posts of unknown threads causes one request, even during the load', async (t) => {
+  const { store, loader, requestsAfter } = watch(
+    t, { fios: ['geral'] }, { conversations: [{ name: 'geral', read: 0, ranges: [3, 3] }] },
+  );
+  await loader.recount();
+  store.channels.set('geral', 4);
+  store.ready = false;
+  store.unread.positions.advance('2#geral', 4); // in another tab
+  store.ready = true;
+  assert.equal(await requestsAfter('post', [reply(5, 2)]), 2);
+  store.unread.see(NAME, 5, 2);
+  assert.deepEqual([await requestsAfter('post', []), counts(store)], [2, [1, 0]]);
+});
+
 test('a crowd spreads the recount after a shared gap, but a page that was away recounts soon', async (t) => {
   const { store } = watch(t, {}, { conversations: [] });
   t.mock.method(Math, 'random', () => 0.5);

@@ -20,7 +20,7 @@ export class Loader {
   #stale = new Set();
   #staleDelay = STALE_MS_MIN;
   #staleAt = -Infinity;
-  /** Whether one of them is stale for this user alone, so that no crowd recounts at the same time. */
+  /** Whether one of them is probably stale for this user alone, who then needn't wait for a crowd. */
   #hasOwnGap = false;
 
   /**

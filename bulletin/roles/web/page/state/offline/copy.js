@@ -16,8 +16,9 @@ const WRITER = 'copy-writer';
 const FORMAT = 1; // raise it when `Store.snapshot` changes
 const SAVE_DELAY_MS = 10_000; // a page that goes into the background saves at once
 const CHARACTERS_MAX = 4_000_000; // of the posts, as JSON
-/** A copy that is more log entries behind is refilled slowly. Its changes would cost more than the load. */
-const LAG_MAX = 1000;
+// A day's changes cost more than the page's load, so a crowd drops its old copies and refills them slowly.
+const CROWD_PEOPLE = 100;
+const CROWD_LAG_MAX = 1000; // log entries
 
 /**
  * @typedef {object} Copy
@@ -91,9 +92,11 @@ export class OfflineCopy {
   }
 
   async #update() {
-    const copy = await this.#stored; // not in turn, or a database that hangs would hold up all events
     // Each attempt takes a turn of its own, so that live events pass between retries.
-    await insist(() => this.follower.inTurn(async () => this.#maySave || this.#adopt(copy)));
+    await insist(async () => {
+      const copy = await this.#stored; // not in turn, or a database that hangs would hold up all events
+      await this.follower.inTurn(async () => this.#maySave || this.#adopt(copy));
+    });
     this.#refill();
   }
 
@@ -104,8 +107,9 @@ export class OfflineCopy {
     const { store } = this;
     if (copy?.places.size) {
       const { cursor } = copy;
+      const lag = logIndexOf(this.follower.cursor) - logIndexOf(cursor);
       /** @type {{complete: boolean, deliveries: {events: BoardEvent[]}[]} | undefined} */
-      const changes = logIndexOf(this.follower.cursor) - logIndexOf(cursor) > LAG_MAX
+      const changes = store.here.size > CROWD_PEOPLE && lag > CROWD_LAG_MAX
         ? undefined
         : await read('changes', { cursor, reaction_counts: true }).catch(ignoreRefusal);
       const old = Object.assign(new RecentPosts(store.user), { places: copy.places });

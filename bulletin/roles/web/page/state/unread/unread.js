@@ -193,6 +193,7 @@ export class Unread {
   drop(name) {
     this.positions.remove((key) => parsePlace(key).name === name);
     this.posts.delete(name);
+    this.#liveRoots.clear();
   }
 
   // Reading
@@ -264,11 +265,11 @@ export class Unread {
     const seq = this.positions.seq(key);
     const hasFallen = seq < before;
     this.#prune(name);
+    if (root && !this.#pruneRange(name, Math.max(root, before + 1), seq)) return this.#recount();
     if (!this.store.ready || !this.store.exists(name)) return;
     if (hasFallen && root === undefined) this.store.signal({ event: 'unread', name });
     // Only the board knows which posts there are below the old position.
-    if (hasFallen || (root && !this.#pruneRange(name, Math.max(root, before + 1), seq)))
-      this.#recount();
+    if (hasFallen) this.#recount();
     else this.store.signal({ event: 'counts' });
   };
 
