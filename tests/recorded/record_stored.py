@@ -76,6 +76,8 @@ class Recorder:
             people.add_group_data()
             if people.supports("changes"):
                 self.import_chat(board)
+            if people.supports("bots"):
+                self.admin(board, "users", people.add_user_to_erase(), "erase", "--yes")
             self.replace(board)
             backup = self.scratch / "backup"
             backup.mkdir()

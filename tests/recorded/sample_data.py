@@ -205,6 +205,14 @@ class SampleUsers:
             self.write("bia", "add_bot", name="ajudante", key=token)
             self.write("ajudante", "publish", channel=GENERAL, message="de um bot")
             self.set(ADMINISTRATOR, "robos_reservados", True)
+            self.notes["generations"] = True
+            self.write("eva", "set", setting="lido", which=GENERAL, value=5, generation=1)
+
+    def add_user_to_erase(self):
+        """Add a user with a post, and return the name. The requests can't be repeated, so none is noted."""
+        self.notes["tokens"]["ivo"] = self.call("ivo", "login", password="senha do ivo")["token"]
+        assert self.call("ivo", "publish", channel=GENERAL, message="vai sumir")["seq"]
+        return "ivo"
 
     def add_threads_and_polls(self):
         self.notes["threads"] = True
@@ -293,6 +301,8 @@ class SampleUsers:
             seen["attachments"] = {file: self.attachment_hash(file) for file in self.notes["attachments"]}
         if "group" in self.notes:
             seen["group"] = self.observe_group_data()
+        if "generations" in self.notes:
+            seen["unread"] = self.call("eva", "unread", final=True)["conversations"]
         # A repeated request must get its original reply, with the same receipt and sequence number.
         seen["answered anew"] = [
             [fields["id"], reply, again]
