@@ -210,12 +210,11 @@ def _choose_backup(admin: Admin, path: Path) -> Path:
     best, skipped = compare_renamed(numbered)
     for file in skipped:
         template = N_(
-            "{file} was not considered: it is unreadable, is of another board, or has a conflicting history. "
-            "To restore it, specify that file."
+            "{file} was not considered: it is unreadable, or of another board. To restore it, specify that file."
         )
         admin.show.notice(template, file=file)
     template = N_("Restoring the newest backup, {file}.")
-    if numbered != backups[-1] or numbered in skipped:
+    if numbered != backups[-1]:
         template = N_("Restoring {file}. The newer backups are empty, or may lack posts.")
     admin.show.say(template, file=best)
     if (larger := find_larger_board(best, backups)) is not None:

@@ -124,8 +124,8 @@ def most_complete(backups: Sequence[Path]) -> Path:
 def compare_renamed(best: Path) -> tuple[Path, list[Path]]:
     """Compare a backup with the renamed ones next to it, which have no number to order them by.
 
-    :returns: the one that reaches furthest, and those that can't be compared: unreadable, of another board,
-        or with a conflicting history. In a conflict, a complete backup is preferred, and then ``best``.
+    :returns: the one that reaches furthest, and those that can't be compared: unreadable, or of another board.
+    :raises UserError: two of them have conflicting histories, so that either choice would lose posts.
     """
     board, skipped = _board_of(best), []
     for file in sorted(best.parent.iterdir(), reverse=True):
@@ -134,17 +134,18 @@ def compare_renamed(best: Path) -> tuple[Path, list[Path]]:
                 if _NAME.fullmatch(file.name) or not _may_be_backup(file):
                     continue
             with _reading(best) as reached, _reading(file) as renamed:
-                relation = compare(_history_of(reached.connection), _history_of(renamed.connection))
                 if renamed.document.cluster != board:
                     skipped.append(file)
-                elif relation is Relation.FORKED:
-                    wins = may_be_incomplete(reached.connection) and not may_be_incomplete(renamed.connection)
-                    skipped.append(best if wins else file)
-                    best = file if wins else best
-                elif relation is Relation.ANCESTOR:
-                    best = file
+                    continue
+                relation = compare(_history_of(reached.connection), _history_of(renamed.connection))
         except UserError:
             skipped.append(file)
+            continue
+        if relation is Relation.FORKED:
+            message = N_("{file} and {other} have conflicting histories. Specify the file to restore.")
+            raise UserError(message, file=best, other=file)
+        if relation is Relation.ANCESTOR:
+            best = file
     return best, skipped
 
 

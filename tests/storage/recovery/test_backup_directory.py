@@ -192,16 +192,16 @@ class IncrementalBackupTests(SynchronousTestCase):
         newest = self.back_up().file
         self.assertEqual(compare_renamed(newest), (newest, [foreign]))
 
-    def test_renamed_backup_with_a_conflicting_history_wins_only_over_an_incomplete_one(self):
+    def test_renamed_backup_with_a_conflicting_history_leaves_the_choice_to_the_operator(self):
         clone = BoardWithFiles.new(self, "a.pdf", "b.pdf")  # the harness gives all new boards the same id
         elsewhere = Path(self.mktemp()).absolute()
         fork = back_up_to(clone.directory, elsewhere, ignore_progress, freshness=Freshness.CURRENT).file
         self.board.attach("c.pdf")
         newest = self.back_up().file
-        fork = fork.rename(self.target / "from the other machine")
-        self.assertEqual(compare_renamed(newest), (newest, [fork]))
+        fork.rename(self.target / "from the other machine")
         incomplete = self.back_up().file  # it lacks the fork's post
-        self.assertEqual(compare_renamed(incomplete), (fork, [incomplete]))
+        for numbered in (newest, incomplete):
+            self.assertRaises(UserError, compare_renamed, numbered)
 
     def test_directory_with_other_contents_or_a_running_backup_is_refused(self):
         self.assertRaises(UserError, self.back_up, keep=1, target=self.board.directory)
