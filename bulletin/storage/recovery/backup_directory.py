@@ -125,7 +125,7 @@ def compare_renamed(best: Path) -> tuple[Path, list[Path]]:
     """Compare a backup with the renamed ones next to it, which have no number to order them by.
 
     :returns: the one that reaches furthest, and those that can't be compared: unreadable, or of another board.
-    :raises UserError: two of them have conflicting histories, so that either choice would lose posts.
+    :raises UserError: a renamed one conflicts with a complete backup, so either choice would lose posts.
     """
     board, skipped = _board_of(best), []
     for file in sorted(best.parent.iterdir(), reverse=True):
@@ -136,16 +136,16 @@ def compare_renamed(best: Path) -> tuple[Path, list[Path]]:
             with _reading(best) as reached, _reading(file) as renamed:
                 if renamed.document.cluster != board:
                     skipped.append(file)
-                    continue
-                relation = compare(_history_of(reached.connection), _history_of(renamed.connection))
+                elif _is_behind(reached.connection, renamed.connection):
+                    best = file
         except UserError:
             skipped.append(file)
-            continue
-        if relation is Relation.FORKED:
-            message = N_("{file} and {other} have conflicting histories. Specify the file to restore.")
-            raise UserError(message, file=best, other=file)
-        if relation is Relation.ANCESTOR:
-            best = file
+    if not _NAME.fullmatch(best.name):
+        with _reading(best) as chosen:
+            rival = _find_ahead(best.parent, chosen.connection)
+        if rival is not None:
+            message = N_("{other} has changes that {file} lacks. Specify the file to restore.")
+            raise UserError(message, file=best, other=rival)
     return best, skipped
 
 
