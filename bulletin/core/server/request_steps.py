@@ -10,6 +10,7 @@ from bulletin.core.board.commands import (
     AuthMethod,
 )
 from bulletin.core.board.reading.search import SearchQuery
+from bulletin.core.board.settings import PURGED
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.value_class import value
 from bulletin.core.wire.envelope import Dialect, Encoding, Header
@@ -146,7 +147,7 @@ class Request:
 
 def internal_request(deadline: float = 0.0) -> Request:
     """Return a request with all permissions, for steps that a server runs on its own behalf."""
-    # Any write without a user will do, because the steps draft the commands.
-    operation = SetSetting("", "", "", "", None)
+    # The steps draft the commands. This write must still be valid, because refusals are explained from it.
+    operation = SetSetting("", PURGED, "", "", None)
     incoming = DecodedRequest(Header(Dialect.SERVICE, Encoding.MSGPACK, ""), None, None, None, operation)
     return Request(b"", 1, deadline, incoming, operation, AuthMethod.ADMINISTRATOR)

@@ -50,6 +50,21 @@ class RetentionTests(AccountsTestCase):
         self.cluster.settle()
         self.assertEqual(len(self.cluster.digests()), 1)
 
+    def test_leader_survives_the_deletion_of_a_channel_during_a_scan(self):
+        cluster, leader = self.cluster, self.cluster.leader
+        self.keep("guardar_posts", 1)
+        cluster.until(lambda: leader.replica.board.settings.purged_seq("geral"))
+        next_scan = cluster.time + retention.SCAN_INTERVAL_SECONDS
+        self.done("publish", user="caio", channel="geral", message="12")
+        cluster.run(next_scan - cluster.time - 0.1)
+        # The deletion stays uncommitted until the scan has proposed its removal behind it.
+        cluster.blocked |= {server.name for server in cluster.servers if server is not leader}
+        cluster.after(0.3, cluster.blocked.clear)
+        self.keep("removido", value=True)
+        cluster.run(1)
+        self.assertIs(cluster.leader, leader)
+        self.refused("canal_inexistente", "history", channel="geral")
+
     def test_one_retention_scan_covers_all_channels(self):
         names = [f"canal {number}" for number in range(40)]
         for name in names:
