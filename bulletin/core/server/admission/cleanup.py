@@ -26,7 +26,7 @@ def full_disk_refusal(request: Request, settings: SettingsStore, time: float) ->
     login = request.operation
     if isinstance(login, Login) and request.incoming.token is None:
         code = check_permission(settings, LOGIN, login.user, request.auth_method, "", time)
-        if code is not None:
+        if code is Code.NOT_AUTHORIZED:
             return Refusal(code, "user")
     return request.refusal(Code.DISK_FULL)
 

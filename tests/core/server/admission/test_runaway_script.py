@@ -150,6 +150,12 @@ class CleanupTests(BotCase):
             server.input(server.core.update_disk_space, free * MIB, 0)
         self.cluster.run(3)
 
+    def test_full_disk_gives_no_verdict_on_a_name_without_the_log(self):
+        self.done("create_webhook", **self.ana, channel="geral", name="alertas", key="bib_" + "k" * 32)
+        self.refused("nome_em_uso", "login", user="alertas")
+        self.set_disks(60)
+        self.refused("disco_cheio", "login", user="alertas")
+
     def test_staff_clean_up_a_full_disk_and_posting_resumes(self):
         self.change(self.ana, "papel", "moderador", channel="geral", which="bia")
         self.token("dora")
