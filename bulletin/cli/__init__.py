@@ -20,6 +20,13 @@
 import atexit
 import gc
 
+_USUAL_THRESHOLDS = gc.get_threshold()
+
 # A command mostly imports modules and exits, and collecting their objects would take a fifth of its time.
 gc.set_threshold(20_000, 50, 100)
 atexit.register(gc.freeze)
+
+
+def resume_garbage_collection() -> None:
+    """Collect at the usual rate after startup: closed connections keep their buffers in reference cycles."""
+    gc.set_threshold(*_USUAL_THRESHOLDS)

@@ -11,6 +11,7 @@ from twisted.internet.defer import CancelledError, Deferred
 from twisted.logger import Logger
 
 from bulletin import invocation
+from bulletin.cli import resume_garbage_collection
 from bulletin.cli.output import Console, Printer, crash_message
 from bulletin.cli.parser import EXIT_INTERRUPTED, EXIT_OK, EXIT_REFUSED, EXIT_USAGE
 from bulletin.core.errors import N_
@@ -143,6 +144,7 @@ class ForegroundService(Service):
         done.addCallback(self._on_done)
 
     def startService(self) -> None:
+        resume_garbage_collection()
         super().startService()
         self.reactor = self.reactor or monotonic_reactor()
         shutdown.stop_on_signals(self.reactor, timeout_status=EXIT_INTERRUPTED)

@@ -15,7 +15,7 @@ from typing import ClassVar, Final
 from twisted.logger import globalLogBeginner, textFileLogObserver
 
 from bulletin import invocation
-from bulletin.cli import parser as table
+from bulletin.cli import parser as table, resume_garbage_collection
 from bulletin.cli.command_runner import CommandRunner
 from bulletin.cli.commands import COMMANDS, Options as ClientOptions
 from bulletin.cli.connect_address import broker_address
@@ -218,6 +218,7 @@ def main() -> None:
     if name == START:
         # The supervisor is a long-running role, so twistd runs it.
         sys.argv[1:] = ["--nodaemon", *log, invocation.BOARD, *before, *after]
+        resume_garbage_collection()
         import_module("twisted.scripts.twistd").run()
         return
     program = parser_for(name)
