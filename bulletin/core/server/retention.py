@@ -14,7 +14,7 @@ from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.clocks import CorrectedClock, Instant
 from bulletin.core.limits import PAGE_POSTS_MAX
 from bulletin.core.server.auth.login import DAY
-from bulletin.core.server.request_steps import Read, Request, internal_request
+from bulletin.core.server.request_steps import CATCH_UP, Read, Request, internal_request
 from bulletin.core.server.requests import Requests
 from bulletin.core.wire.operations import ReadLevel
 from bulletin.core.wire.replies import Noted, Result
@@ -63,9 +63,11 @@ class Retention:
                 waiting = board.settings.files.unattached
                 for file in [file for file, begun in waiting.items() if begun < begun_before]:
                     await self._set(request, draft_change(FILE, file, "", None))
-            for channel in sorted(
-                {*board.settings.by_subject(KEEP_DAYS), *board.settings.by_subject(KEEP_POSTS)}
-            ):
+            channels = {*board.settings.by_subject(KEEP_DAYS), *board.settings.by_subject(KEEP_POSTS)}
+            if channels:
+                self._start_step(request)
+                await CATCH_UP  # A new leader may not have applied a limit that its predecessor raised.
+            for channel in sorted(channels):
                 while last := await self._last_expired_seq(request, board, channel):
                     await self._set(request, draft_change(PURGED, channel, "", last))
         finally:

@@ -65,6 +65,25 @@ class RetentionTests(AccountsTestCase):
         self.assertIs(cluster.leader, leader)
         self.refused("canal_inexistente", "history", channel="geral")
 
+    def test_new_leader_obeys_a_limit_that_its_predecessor_has_just_raised(self):
+        cluster, leader = self.cluster, self.cluster.leader
+        self.keep("guardar_posts", 11)
+        cluster.until(lambda: leader.replica.board.settings.purged_seq("geral"))
+        cluster.peer_delay = 0.03  # so that a tick falls between the election and the first commit
+        self.keep("guardar_posts", 1)
+        cluster.run(0.5)
+        committed, send = leader.replica.applied, cluster.to_peer
+
+        def lose_the_commit_index(sender, *message):
+            if sender is not leader or leader.replica.log.status().commit == committed:
+                send(sender, *message)
+
+        self.patch(cluster, "to_peer", lose_the_commit_index)
+        self.keep("guardar_posts", 100)
+        leader.kill()
+        cluster.run(4)
+        self.assertEqual(len(self.texts(channel="geral")), 11)
+
     def test_one_retention_scan_covers_all_channels(self):
         names = [f"canal {number}" for number in range(40)]
         for name in names:
