@@ -8,7 +8,8 @@ the command is                         it is recorded under              a retry
 authenticated as a user                the user's protected namespace    an accepted open record
 authenticated by a webhook's key       that key                          an accepted open record
 not authenticated                      the name's open namespace
-sent with a token that is not valid    nothing                           a record that was made with that token
+sent with a token that is not valid    nothing                           a record that was made with that token,
+                                                                         or an accepted open record
 =====================================  ================================  =====================================
 
 A record from another namespace matches only if its content is the same, and never causes a refusal. So nobody can

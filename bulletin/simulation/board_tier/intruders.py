@@ -1,6 +1,6 @@
 """A malicious visitor, member and administrator, and the checks that they gain nothing, and affect nobody."""
 
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from typing import Final
 
 from bulletin.core.board.commands import AuthMethod, decode
@@ -116,22 +116,17 @@ class MaliciousVisitor(SimulatedClient):
         self._cluster.count_event("attacks")
         self.ask(request, id_, self._schedule_request, reader, token)
 
-    def check_replays(self) -> None:
+    def check_replays(self, log: Sequence[tuple[int, bytes]], document: BootstrapDocument) -> None:
         """Check that no replay of an authenticated write got its reply."""
         by_others = [call for call in self._cluster.calls if call.reader in PASSWORD_USERS]
         accepted = {(call.id, call.request.user) for call in by_others if isinstance(call.outcome, Posted)}  # type: ignore[union-attr]
-        # A write that was accepted before its name had a password may be retried by anybody.
-        accepted -= {
-            (call.id, getattr(call.request, "user", ""))
-            for client in self._cluster.clients
-            for call in client.completed
-            if isinstance(call.outcome, Posted) and not (call.token or isinstance(client, MaliciousVisitor))
-        }
         for call in self.completed:
-            is_replay = call.reader != MEMBER and (call.id, getattr(call.request, "user", "")) in accepted
-            assert not (is_replay and isinstance(call.outcome, Posted)), (
-                f"S18: a replay of {call.id} got its reply"
-            )
+            write = (call.id, getattr(call.request, "user", ""))
+            if call.reader != MEMBER and write in accepted and isinstance(call.outcome, Posted):
+                # Only the log shows how a write was first accepted: that attempt's reply may have been lost.
+                assert write in _unprotected_writes(log, document), (
+                    f"S18: a replay of {call.id} got its reply"
+                )
 
     def check_groups_are_hidden(self) -> None:
         """Check that every request about a group conversation was refused, and that no reply named one."""
@@ -214,6 +209,22 @@ class MaliciousAdministrator(MaliciousVisitor):
         ):
             appointment = SetSetting("", ADMINISTRATOR, "", SNOOP, value=True)
             self.administer(self.rng.choice(self._cluster.servers), appointment)
+
+
+def _unprotected_writes(
+    log: Sequence[tuple[int, bytes]], document: BootstrapDocument
+) -> Iterator[tuple[str, str]]:
+    """Yield the id and user of each write that was accepted without a token, while its name had no password.
+
+    Anybody may retry such a write.
+    """
+    machine = StateMachine.empty(document.users_max, document.channels_max)
+    for position, encoded in log:
+        command, outcome = decode(encoded), machine.apply(position, 1, encoded)
+        is_accepted = not (outcome.answer.code or outcome.duplicate)
+        has_password = machine.settings.has_password(command.user)
+        if is_accepted and command.auth is AuthMethod.UNAUTHENTICATED and not has_password:
+            yield command.id, command.user
 
 
 def check_non_interference(log: Sequence[tuple[int, bytes]], document: BootstrapDocument) -> None:

@@ -85,7 +85,7 @@ class BoardSafety:
         self._cluster.count_event("resent", sum(client.caller.resent for client in self._cluster.clients))
         check_non_interference(log, document)
         for intruder in self._cluster.intruders:
-            intruder.check_replays()
+            intruder.check_replays(log, document)
             intruder.check_groups_are_hidden()
         anomalies = check_log_order(
             [(position, decode(command)) for position, command in log],
