@@ -74,5 +74,7 @@ class Gate:
     REFUSED_TEXT_OMITTED: Final = 8
     CORRECTED_TIME: Final = 8
     READ_GENERATIONS: Final = 8
+    CONDITIONAL_EXPIRY: Final = 8
+    """A removal of expired posts names the retention limits, and has no effect if they have changed."""
     BUSIEST_DEVICE_EVICTED: Final = 8
     """A script that logs in again and again evicts its own tokens, not those of the user's other devices."""

@@ -6,7 +6,8 @@ The leader decides what to remove. Its commands go through the log, so all serve
 from typing import Final
 
 from bulletin.core.board.command_rules import Draft
-from bulletin.core.board.handlers.setting_changes import draft_change
+from bulletin.core.board.gates import REVISION_OF_LEVEL, Gate
+from bulletin.core.board.handlers.setting_changes import draft_change, retention_limits
 from bulletin.core.board.model import StreamKind
 from bulletin.core.board.reading.history import HistoryPage, PageQuery
 from bulletin.core.board.settings import FILE, KEEP_DAYS, KEEP_POSTS, PURGED
@@ -68,8 +69,8 @@ class Retention:
                 self._start_step(request)
                 await CATCH_UP  # A new leader may not have applied a limit that its predecessor raised.
             for channel in sorted(channels):
-                while last := await self._last_expired_seq(request, board, channel):
-                    await self._set(request, draft_change(PURGED, channel, "", last))
+                while removal := await self._next_removal(request, board, channel):
+                    await self._set(request, removal)
         finally:
             self._current_scan = None
             self._ended_at = self._requests.now().monotonic
@@ -91,14 +92,21 @@ class Retention:
             return None
         return self._time.read(now) - bound
 
+    async def _next_removal(self, request: Request, board: StateMachine, channel: str) -> Draft | None:
+        """Return the command that removes a channel's next batch of expired posts, if it has any."""
+        is_conditional = REVISION_OF_LEVEL[board.level] >= Gate.CONDITIONAL_EXPIRY
+        # Read before the await, during which the limits can change.
+        limits = retention_limits(board.settings, channel) if is_conditional else None
+        last = await self._last_expired_seq(request, board, channel)
+        return draft_change(PURGED, channel, "", last, limits=limits) if last else None
+
     async def _last_expired_seq(self, request: Request, board: StateMachine, channel: str) -> int:
         """Return the ``seq`` of the last post to remove from a channel now, or 0 if there is none."""
         head = board.head(StreamKind.CHANNEL, channel)
         if head is None:
             return 0  # The channel was deleted after the scan began.
         gone = board.settings.purged_seq(channel)
-        posts_max: int | None = board.settings.get(KEEP_POSTS, channel)
-        days: int | None = board.settings.get(KEEP_DAYS, channel)
+        days, posts_max = retention_limits(board.settings, channel)
         if posts_max is not None and head.seq - posts_max > gone:
             return min(head.seq - posts_max, gone + REMOVAL_BATCH_POSTS)
         time = self._trusted_time(self._start_step(request))

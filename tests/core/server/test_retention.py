@@ -1,5 +1,7 @@
 """Tests of the removal of old posts."""
 
+from unittest.mock import Mock
+
 import attrs
 
 from bulletin.core.server import retention
@@ -50,20 +52,38 @@ class RetentionTests(AccountsTestCase):
         self.cluster.settle()
         self.assertEqual(len(self.cluster.digests()), 1)
 
-    def test_leader_survives_the_deletion_of_a_channel_during_a_scan(self):
+    def change_during_scan(self, setting, value):
+        """Wait for a removal, make another post, and commit a change while the next scan is under way."""
         cluster, leader = self.cluster, self.cluster.leader
-        self.keep("guardar_posts", 1)
         cluster.until(lambda: leader.replica.board.settings.purged_seq("geral"))
-        next_scan = cluster.time + retention.SCAN_INTERVAL_SECONDS
         self.done("publish", user="caio", channel="geral", message="12")
-        cluster.run(next_scan - cluster.time - 0.1)
-        # The deletion stays uncommitted until the scan has proposed its removal behind it.
-        cluster.blocked |= {server.name for server in cluster.servers if server is not leader}
-        cluster.after(0.3, cluster.blocked.clear)
-        self.keep("removido", value=True)
+        start_scan = Mock(wraps=retention.internal_request)
+        self.patch(retention, "internal_request", start_scan)
+        cluster.peer_delay = 0.1
+        cluster.until(lambda: start_scan.called)
+        # The change enters the log while the scan waits to catch up, and so before the scan's removal.
+        cluster.run(0.1)
+        self.keep(setting, value)
         cluster.run(1)
         self.assertIs(cluster.leader, leader)
+
+    def test_leader_survives_the_deletion_of_a_channel_during_a_scan(self):
+        self.keep("guardar_posts", 1)
+        self.change_during_scan("removido", value=True)
         self.refused("canal_inexistente", "history", channel="geral")
+
+    def test_count_limit_that_is_raised_during_a_scan_keeps_its_posts(self):
+        self.keep("guardar_posts", 1)
+        self.change_during_scan("guardar_posts", 100)
+        self.assertEqual(self.texts(channel="geral"), ["11", "12"])
+
+    def test_age_limit_that_is_removed_during_a_scan_keeps_its_posts(self):
+        self.patch(retention, "DAY", 1.0)
+        self.patch(retention, "CLOCK_STABLE_SECONDS", 0.0)
+        self.cluster.run(2)
+        self.keep("guardar_dias", 1)
+        self.change_during_scan("guardar_dias", None)
+        self.assertEqual(self.texts(channel="geral"), ["12"])
 
     def test_new_leader_obeys_a_limit_that_its_predecessor_has_just_raised(self):
         cluster, leader = self.cluster, self.cluster.leader

@@ -39,6 +39,8 @@ from bulletin.core.board.settings import (
     DISPLAY_NAME,
     FILE,
     GROUP_CREATOR,
+    KEEP_DAYS,
+    KEEP_POSTS,
     MODERATOR,
     MUTED,
     NOTIFY,
@@ -82,6 +84,7 @@ class SettingChange(Payload):
     :param keeps_webhooks: whether the removal of a user leaves the webhooks that they created.
     :param only_higher: whether a stored number stays if the new one is lower.
     :param generation: the generation of a read position, or None if the client knows none.
+    :param limits: for a removal of expired posts, the :func:`retention_limits` under which they expired.
     """
 
     setting: str
@@ -91,6 +94,7 @@ class SettingChange(Payload):
     keeps_webhooks: bool = False
     only_higher: bool = False
     generation: int | None = None
+    limits: list[int | None] | None = None
 
     @classmethod
     def unpack(cls, data: bytes) -> Self:
@@ -205,13 +209,25 @@ def _is_stopped_by_mute(settings: SettingsStore, actor: Actor, change: SettingCh
     )
 
 
+def retention_limits(settings: SettingsStore, channel: str) -> list[int | None]:
+    """Return a channel's limits in days and in posts."""
+    return [settings.get(KEEP_DAYS, channel), settings.get(KEEP_POSTS, channel)]
+
+
+def _remove_expired_posts(board: BoardState, change: SettingChange) -> None:
+    channel, last = change.subject, change.value
+    stream = board.streams.by_name[channel]
+    if not isinstance(last, int) or not board.settings.purged_seq(channel) < last <= stream.seq:
+        raise Refusal(Code.NO_SUCH_POST, "valor")
+    # A limit may have been raised since the leader chose the posts. The leader then chooses again.
+    if change.limits in (None, retention_limits(board.settings, channel)):
+        purge_posts(board, stream, last)
+
+
 def _apply_change(board: BoardState, actor: Actor, change: SettingChange) -> None:
     settings, setting, subject, value = board.settings, change.setting, change.subject, change.value
     if setting == PURGED:
-        stream = board.streams.by_name[subject]
-        if not isinstance(value, int) or not settings.purged_seq(subject) < value <= stream.seq:
-            raise Refusal(Code.NO_SUCH_POST, "valor")
-        purge_posts(board, stream, value)
+        _remove_expired_posts(board, change)
     elif setting == FILE:
         if subject in settings.files.unattached:
             drop_file(board, subject)
