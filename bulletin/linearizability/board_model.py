@@ -624,6 +624,9 @@ class BoardModel:
         refused = self._setting_refusal(requester, change, command)
         if refused is not None:
             return WriteOutcome(refused)
+        limits = [self.accounts.get(limit, change.subject) for limit in ("guardar_dias", "guardar_posts")]
+        if change.limits not in (None, limits):
+            return WriteOutcome()
         self.accounts.set(change, command.time)
         if change.setting == "guardar_posts":
             self.ephemeral.add(change.subject)

@@ -85,6 +85,7 @@ class SettingChange(Payload):
     :param only_higher: whether a stored number stays if the new one is lower.
     :param generation: the generation of a read position, or None if the client knows none.
     :param limits: for a removal of expired posts, the :func:`retention_limits` under which they expired.
+        It is None before `Gate.CONDITIONAL_EXPIRY`, and the removal is then unconditional.
     """
 
     setting: str
