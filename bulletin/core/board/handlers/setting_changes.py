@@ -3,6 +3,8 @@
 from collections.abc import Iterable
 from typing import Any, Final, Self
 
+import attrs
+
 from bulletin.core.board.access.audit_log import audit
 from bulletin.core.board.access.links import LinkKind, drop_links, drop_unused_links
 from bulletin.core.board.access.permissions import (
@@ -95,7 +97,7 @@ class SettingChange(Payload):
     keeps_webhooks: bool = False
     only_higher: bool = False
     generation: int | None = None
-    limits: list[int | None] | None = None
+    limits: list[int | None] | None = attrs.field(default=None, hash=False)  # a list is unhashable
 
     @classmethod
     def unpack(cls, data: bytes) -> Self:
