@@ -10,6 +10,7 @@ import apsw
 
 from bulletin.core.board.commands import token_id
 from bulletin.core.wire.replies import TOKEN_PREFIX
+from bulletin.torture.waiting import until
 from tests.recorded.sample_data import ADMINISTRATOR, SampleUsers
 from tests.support.optional import commit, require
 
@@ -119,6 +120,15 @@ class Workload(SampleUsers):
         chat = self.folder / "chat.txt"
         chat.write_text(f"25/12/2024 19:02 - Gabi {self.rounds}: Feliz Natal, @bia\n")
         self.administer("import", str(chat), "--channel", f"importado-{self.rounds}", "--yes")
+
+    def expire_post(self):
+        """Exceed a retention limit, and wait for the removal, which the leader itself writes to the log."""
+        channel = f"curta-{self.rounds}"
+        self.write("ana", "channel", channel=channel)
+        for message in ("antiga", "nova"):
+            self.call("ana", "publish", channel=channel, message=message)
+        self.set("ana", "guardar_posts", 1, channel)
+        until(lambda: self.call("ana", "history", channel=channel).get("apagado_ate"), "the removal", 60)
 
     def check_nothing_is_lost(self):
         """Repeat every write with its id. Only one that the board has kept gets its original reply."""

@@ -37,6 +37,7 @@ LOG_ADDITIONS = {
     "22": "raises the level",
     "findings.content": "only with Gate.REFUSED_TEXT_OMITTED",
     "6.generation": "see SetSetting.first_level",
+    "6.limits": "only with Gate.CONDITIONAL_EXPIRY",
     "21.everything": "see DeleteRecent.first_level",
     "23": "only from add_bot",
     "24": "only from revoke_bot",
@@ -116,6 +117,7 @@ class RollingUpgradeTests(SynchronousTestCase):
         two.start()
         two.wait_ready()
         self.assertIs(board.leader(), one)
+        workload.expire_post()
         write_and_compare(NEWEST_LEVEL - 1)
         restart(one, old)
         write_and_compare(NEWEST_LEVEL - 1)
