@@ -14,8 +14,8 @@ from bulletin.torture.waiting import until
 from tests.recorded.sample_data import ADMINISTRATOR, SampleUsers
 from tests.support.optional import commit, require
 
-PREVIOUS_RELEASE = "b3dc2e5d"
-PREVIOUS_VERSION = "0.1.dev1"
+PREVIOUS_RELEASE = "2b77133f"
+PREVIOUS_VERSION = "0.1.1.dev2194"
 
 
 def install_previous_release(folder):

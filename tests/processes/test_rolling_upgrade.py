@@ -33,18 +33,7 @@ for kind, payload in {"findings": Findings, **{k: rule.payload for k, rule in CO
     print(kind, *(f"{kind}.{field.name}" for field in (attrs.fields(payload) if payload else ())))
 """
 
-LOG_ADDITIONS = {
-    "22": "raises the level",
-    "findings.content": "only with Gate.REFUSED_TEXT_OMITTED",
-    "6.generation": "see SetSetting.first_level",
-    "6.limits": "only with Gate.CONDITIONAL_EXPIRY",
-    "21.everything": "see DeleteRecent.first_level",
-    "23": "only from add_bot",
-    "24": "only from revoke_bot",
-    "25": "only from erase_user",
-    "26": "only from audit_export",
-    "findings.already_deleted": "only with 21.everything",
-}
+LOG_ADDITIONS = {}
 """The command kinds and payload fields that would crash the previous release, and why it never gets them."""
 
 
