@@ -9,23 +9,25 @@ from pathlib import Path
 import apsw
 
 from bulletin.core.board.commands import token_id
+from bulletin.core.levels import NEWEST_LEVEL
 from bulletin.core.wire.replies import TOKEN_PREFIX
 from bulletin.torture.waiting import until
 from tests.recorded.sample_data import ADMINISTRATOR, SampleUsers
 from tests.support.optional import commit, require
 
-PREVIOUS_RELEASE = "2b77133f"
+RELEASE_OF_LEVEL = {18: "b3dc2e5d", 19: "2b77133f"}
+PREVIOUS_LEVEL = NEWEST_LEVEL - 1
 PREVIOUS_VERSION = "0.1.1.dev2194"
 
 
-def install_previous_release(folder):
-    """Install the previous release with pip, and return the directory to put into ``PYTHONPATH``."""
-    require(commit(PREVIOUS_RELEASE))
+def install_previous_release(folder, level=PREVIOUS_LEVEL):
+    """Install a level's release with pip, and return the directory to put into ``PYTHONPATH``."""
+    require(commit(RELEASE_OF_LEVEL[level]))
     source, target = folder / "source", folder / "installed"
     source.mkdir(parents=True)
     paths = "bulletin", "twisted", "setup.cfg", "pyproject.toml", "README.md"
     archive = subprocess.check_output(
-        ["git", "archive", PREVIOUS_RELEASE, *paths], cwd=Path(__file__).parents[2]
+        ["git", "archive", RELEASE_OF_LEVEL[level], *paths], cwd=Path(__file__).parents[2]
     )
     subprocess.run(["tar", "-xC", source], input=archive, check=True)
     subprocess.run(
@@ -49,14 +51,14 @@ def read_tables(server_directory):
 
 
 class Workload(SampleUsers):
-    """Users who make every kind of write that the previous release has, any number of times.
+    """Users who make every kind of write that the release of ``level`` has, any number of times.
 
     :param administer: runs an administration command.
     """
 
-    def __init__(self, board, administer, folder):
+    def __init__(self, board, administer, folder, level=PREVIOUS_LEVEL):
         super().__init__(board)
-        self.administer, self.folder, self.rounds = administer, folder, 0
+        self.administer, self.folder, self.level, self.rounds = administer, folder, level, 0
         for user in ("ana", "bia", ADMINISTRATOR):
             self.log_in(user)
         administer("user", ADMINISTRATOR, "admin")
@@ -72,6 +74,21 @@ class Workload(SampleUsers):
         self._converse(guest, channel=channel)
         self._attach(channel)
         self._manage(guest, channel)
+        if self.level >= 19:
+            self._write_level_19(channel)
+
+    def _write_level_19(self, channel):
+        bot, leaver = f"robo-{self.rounds}", f"egresso-{self.rounds}"
+        self.notes["tokens"][bot] = key = f"{TOKEN_PREFIX}b{self.rounds:031}"
+        self.log_in(leaver)
+        assert self.call(leaver, "add_bot", name=bot, key=key)["status"] != "erro"
+        for user in (bot, leaver):
+            assert self.call(user, "publish", channel=channel, message="@ana, até logo")["seq"]
+        assert self.call(leaver, "message", dst="ana", message="adeus")["seq"]
+        self.write("bia", "set", setting="lido", which=channel, value=1, generation=1)
+        self.write(ADMINISTRATOR, "revoke_bot", name=bot)
+        self.write(ADMINISTRATOR, "delete_recent", which=bot, everything=True)
+        self.administer("user", leaver, "erase", "--yes")
 
     def _converse(self, guest, **here):
         self.write("ana", "poll", question="Quando?", options=["sexta", "sábado"], **here)

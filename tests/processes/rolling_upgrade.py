@@ -32,10 +32,16 @@ from tests.processes.machines import (
     longest_pause,
     wait_for,
 )
-from tests.processes.mixed_versions import PREVIOUS_VERSION, Workload, install_previous_release, read_tables
+from tests.processes.mixed_versions import (
+    PREVIOUS_LEVEL,
+    PREVIOUS_VERSION,
+    RELEASE_OF_LEVEL,
+    Workload,
+    install_previous_release,
+    read_tables,
+)
 
 HOLD = "--hold-upgrade"
-PREVIOUS_LEVEL = NEWEST_LEVEL - 1
 
 
 def server_directory(machine):
@@ -69,10 +75,11 @@ class Operator:
     """Runs the scenario on three machines.
 
     :param previous: the directory in which the previous release is installed.
+    :param level: that release's level.
     """
 
-    def __init__(self, site, previous):
-        self.site = site
+    def __init__(self, site, previous, level):
+        self.site, self.level = site, level
         self.old = ["env", f"PYTHONPATH={previous}", sys.executable, str(previous / "bin" / "bulletin")]
         self.new = [BULLETIN]
         self.pauses = {}
@@ -84,7 +91,7 @@ class Operator:
         site.join(three, one)
         wait_for(lambda: "any 1 machine" in one.command("servers", status=None), "three voters")
         broker = SimpleNamespace(broker_endpoint=f"tcp://{one.address}:5555")
-        self.workload = Workload(broker, one.command, site.directory)
+        self.workload = Workload(broker, one.command, site.directory, level)
 
     def install(self, machine, program):
         machine.program = [*self.site.network.prefix(machine.name), *program]
@@ -124,7 +131,7 @@ class Operator:
         assert metric(leader, "server_snapshot_bytes_sent_total")
 
     @contextmanager
-    def phase(self, name, level=PREVIOUS_LEVEL):
+    def phase(self, name, level=None):
         """Run a step, then write, and compare the tables before a snapshot can hide a difference."""
         first = len(self.site.acknowledged_at)
         yield
@@ -134,7 +141,7 @@ class Operator:
             tables = [read_tables(server_directory(machine)) for machine in self.machines]
             return tables[0] if tables[0] == tables[1] == tables[2] else None
 
-        assert wait_for(equal_tables, f"equal tables after: {name}")["format"] == level, name
+        assert wait_for(equal_tables, f"equal tables after: {name}")["format"] == (level or self.level), name
         # Each machine has its own broker, so posts get through even if old and new roles can't talk.
         wait_for(lambda: doctor_codes(self.machines[1]) <= {"versions"}, f"a healthy board after: {name}")
         self.pauses[name] = longest_pause(self.site.acknowledged_at[first - 1 :])
@@ -171,8 +178,8 @@ class Operator:
         self.workload.check_nothing_is_lost()
 
 
-def scenario(site, previous):
-    operator = Operator(site, previous)
+def scenario(site, previous, level):
+    operator = Operator(site, previous, level)
     with ThreadPoolExecutor() as threads:
         work = threads.submit(operator.operate)
         work.add_done_callback(lambda _: site.is_over.set())
@@ -191,16 +198,19 @@ def scenario(site, previous):
 def main():
     parser = argparse.ArgumentParser(description=__doc__.partition("\n")[0])
     parser.add_argument("--limit", type=float, default=2.0, help="the longest acceptable pause, in seconds")
+    parser.add_argument(
+        "--level", type=int, choices=RELEASE_OF_LEVEL, default=PREVIOUS_LEVEL, help="the level to start from"
+    )
     parser.add_argument("--inside", type=Path, help=argparse.SUPPRESS)
     arguments = parser.parse_args()
     with tempfile.TemporaryDirectory(ignore_cleanup_errors=True) as directory:
         if arguments.inside is None:  # pip needs the network, which the namespaces lack
-            previous = install_previous_release(Path(directory))
+            previous = install_previous_release(Path(directory), arguments.level)
             sys.exit(subprocess.call(in_own_namespaces(__spec__.name, f"--inside={previous}", *sys.argv[1:])))
         isolate_clients(directory)
         site = Site(Path(directory), arguments.limit, post_interval=0.2)
         with site.logs_on_failure():
-            scenario(site, arguments.inside)
+            scenario(site, arguments.inside, arguments.level)
 
 
 if __name__ == "__main__":

@@ -21,7 +21,7 @@ from tests.transport.namespaces import run_in_namespaces
 PRINT_DECLARATIONS = """
 import json
 from bulletin.core.board.settings import RULES
-from bulletin.core.wire.requests import OPERATIONS_BY_NAME
+from bulletin.core.wire.operations import OPERATIONS_BY_NAME
 print(json.dumps([list(RULES), list(OPERATIONS_BY_NAME)]))
 """
 
