@@ -4,10 +4,10 @@ import assert from 'node:assert/strict';
 import test from 'node:test';
 import { setImmediate as settled } from 'node:timers/promises';
 
-import { CROWD, load, newStore, post } from './page.js';
+import { CROWD, load, message, newStorage, newStore, post, reply } from './page.js';
 
-const { Follower, OfflineCopy, database } = await load(
-  'basics/database', 'state/follower', 'state/offline/copy',
+const { Follower, OfflineCopy, Store, database } = await load(
+  'basics/database', 'state/follower', 'state/offline/copy', 'state/store',
 );
 
 /** Stands in for IndexedDB. It has only what `database` uses. */
@@ -142,6 +142,67 @@ test('while the request for its changes fails, the copy stays and live posts arr
   follower.receive({ since: 'a:1', cursor: 'a:2', events: [{ event: 'post', post: post(10) }] });
   await wait();
   assert.deepEqual([store.channels.get('geral'), saved()], [10, { 1: 'text' }]);
+});
+
+const receive = (store, ...posts) => store.applyAll(posts.map((each) => ({ event: 'post', post: each })));
+const readable = (store, ...where) => store.recent.find(...where)?.items.map(({ seq }) => seq);
+
+test('the copy replaces no answer, wherever it interrupts the load', async () => {
+  const old = newStore(9);
+  old.setChannels({ channels: ['geral', 'lost'], seqs: [9, 1] });
+  receive(old, message(1));
+  const answers = [
+    (store) => store.setSettings({ privados: ['geral', 'lost'], canais: { geral: 9 }, fios: ['geral'] }),
+    (store) => store.count(async () => ({ conversations: [], latest: [message(2)] })),
+  ];
+  for (const position of [0, 1, 2]) {
+    const store = new Store('ana', newStorage());
+    const restore = () => store.restore(structuredClone(old.snapshot([])));
+    for (const step of [...answers.slice(0, position), restore, ...answers.slice(position)]) await step(store);
+    assert.deepEqual(
+      [store.secret.has('geral'), store.isThreaded('#geral'), store.exists('#lost'), store.latest.get('@bia').seq],
+      [true, true, false, 2],
+    );
+  }
+});
+
+test('the messages of an unopened conversation are saved, and follow deletions', async (t) => {
+  const wait = setUp(t);
+  const { store } = openTab(t);
+  await store.count(async () => ({ conversations: [], latest: [message(1)] }));
+  receive(store, message(2), message(3), message(4));
+  store.apply({ event: 'edit', post: { ...message(3), deleted: true } });
+  await wait();
+  openTab(t).store.apply({ event: 'people', people: [{ name: 'bia' }] });
+  await wait();
+  assert.deepEqual(saved(), { 1: 'text', 2: 'text', 3: 'deleted', 4: 'text' });
+});
+
+test('busy channels evict neither opened conversations nor private messages', () => {
+  const store = newStore(9);
+  store.recent.keep('#geral', { items: [post(9)], atEnd: true });
+  receive(store, message(1));
+  for (let n = 10; n < 500; n += 1) receive(store, post(n), post(1, { channel: `c${n}` }));
+  assert.deepEqual([store.recent.places.size, readable(store, '@bia')], [31, [1]]);
+  assert.deepEqual([readable(store, '#geral').length, readable(store, '#geral').at(-1)], [320, 499]);
+});
+
+test('after lost events, only the posts received since are readable', () => {
+  const store = newStore(9);
+  store.recent.keep('#geral', { items: [post(9)], atEnd: true });
+  receive(store, message(1));
+  store.applyAll([{ event: 'stale' }, { event: 'stale', channel: 'geral', seq: 20 }]);
+  receive(store, message(7), post(21), post(22));
+  assert.deepEqual([readable(store, '@bia'), readable(store, '#geral')], [[7], [21, 22]]);
+});
+
+test('received threads and replies are listed and readable, without a hidden gap', () => {
+  const store = newStore(9);
+  const listed = [post(8, { summary: { replies: 1, last: 9 } }), post(7, { summary: { replies: 0, last: 0 } })];
+  store.recent.keep('0#geral', { items: listed });
+  receive(store, post(10), reply(11, 10), reply(12, 8), reply(13, 7));
+  const threads = store.recent.threads('#geral').map((root) => readable(store, '#geral', root.seq, root));
+  assert.deepEqual(threads, [[10, 11], [12], [7, 13]]);
 });
 
 test('a file is stored and found although the browser has dropped the connection', async (t) => {

@@ -211,9 +211,9 @@ test('the offline copy is read again after lost events, and an old post does not
   assert.equal(recent.find('#geral').items.at(-1).seq, 200);
 });
 
-test('a conversation that was never opened shows its last message offline, and stays unread', async (t) => {
+test('a conversation that was never opened shows the received messages offline, and stays unread', async (t) => {
   const { store, network, open, counts } = setUp(t, 3, [], message);
   network.isUp = false;
   store.isOffline = true;
-  assert.deepEqual([(await open()).log.keys.length, counts()[0]], [1, 3]);
+  assert.deepEqual([(await open()).log.keys.length, counts()[0]], [3, 3]);
 });

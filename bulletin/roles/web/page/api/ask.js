@@ -51,6 +51,13 @@ export function askAs(user, doubt) {
   addEventListener('unhandledrejection', (event) => event.reason?.doubtsLogin && event.preventDefault());
 }
 
+let prepare = () => {};
+
+/** From now on, `hook(answer)` is awaited before a successful answer is returned. */
+export function beforeReply(hook) {
+  prepare = hook;
+}
+
 let expectedBoard = '';
 
 /** From now on, writes take effect only on the board with this id. */
@@ -73,7 +80,10 @@ async function ask(name, request) {
     // This is not the board's answer. A proxy's other errors can pass, even a 404 while the web role restarts.
     throw [413, 414, 431].includes(response?.status) ? new TooLargeForProxy() : new Unavailable(1);
   }
-  if (response.ok) return answer;
+  if (response.ok) {
+    await prepare(answer);
+    return answer;
+  }
   const removed = answer.erro === 'usuario_removido' && answer.campo === 'user';
   const doubtsLogin = (response.status === 401 || removed) && name !== 'login';
   if (doubtsLogin) doubted();

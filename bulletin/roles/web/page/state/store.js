@@ -64,6 +64,9 @@ export class Store {
    */
   #sinceCount = null;
   #isCounted = false;
+  #hasSettings = false;
+  /** Whether `latest` has missed events since the last count. */
+  #isLatestStale = false;
   /** @type {((change: Change) => void)[]} */
   #listeners = [];
   /** @type {ReturnType<typeof groupTitler> | undefined} Cached until the next change. */
@@ -101,6 +104,7 @@ export class Store {
   setSettings(settings) {
     const kinds = this.#kinds();
     this.settings = settings;
+    this.#hasSettings = true;
     this.secret = new Set(settings.privados);
     this.announcements = new Set(settings.anuncios);
     this.threaded = new Set(settings.fios);
@@ -145,6 +149,7 @@ export class Store {
     const [asked, wasReady] = [new Map(this.unread.positions.all), this.ready];
     const reply = await request().finally(() => (this.#sinceCount = null));
     this.#isCounted = true;
+    this.#isLatestStale = events.some(({ event }) => event === 'stale');
     const news = this.unread.load(reply, asked);
     this.latest = new Map(reply.latest?.map((post) => [placeOf(post, this.user), post]));
     for (const event of events) {
@@ -170,12 +175,15 @@ export class Store {
     };
   }
 
-  /** @param {ReturnType<Store['snapshot']>} snapshot */
+  /** @param {ReturnType<Store['snapshot']>} snapshot Fills in only what a slow load has not brought yet. */
   restore({ fields, people, unread }) {
-    Object.assign(this, fields, { ready: true });
-    // A slow load may have brought these already.
+    const { settings, latest } = this;
+    Object.assign(this, fields);
     if (!this.people.size) this.#updatePeople(people);
-    if (!this.#isCounted) this.unread.restore(unread);
+    if (this.#isCounted) this.latest = latest;
+    else this.unread.restore(unread);
+    if (this.#hasSettings) this.setSettings(settings); // also hides the channels that the user has lost since
+    this.ready = true;
     for (const event of /** @type {const} */ (['settings', 'channels'])) this.signal({ event });
   }
 
@@ -199,7 +207,8 @@ export class Store {
   apply(event, missed = false) {
     const hasGap = Boolean(this.#update(event));
     this.#sinceCount?.push(event);
-    this.recent.apply(event);
+    this.#isLatestStale ||= event.event === 'stale';
+    this.recent.apply(event, this.#isLatestStale ? undefined : this.latest);
     if ('post' in event) this.#updateLatest(event);
     this.signal({ ...event, hasGap, isNew: this.unread.apply(event), missed });
   }

@@ -73,8 +73,7 @@ export class ThreadList {
 
   /** @returns {Thread[]} */
   #copied() {
-    /** @type {(Post & {summary?: Summary})[]} */
-    const posts = this.board.recent.places.get(placeKey(`#${this.channel}`, LIST))?.items ?? [];
+    const posts = this.board.recent.threads(`#${this.channel}`);
     return posts.map((post) => ({ ...NO_REPLIES, ...post.summary, post }));
   }
 

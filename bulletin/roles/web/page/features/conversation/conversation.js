@@ -351,6 +351,7 @@ export class Conversation {
     const single = board.isOffline ? (chain ? chain.root : board.latest.get(this.name)) : undefined;
     const copy = board.recent.find(this.name, chain?.seq, single);
     if (!copy || !this.open || this.isCopy || posts.items.length || posts.atEnd) return;
+    if (copy.isUnopened && !board.isOffline) return; // the board's answer opens at the first unread post
     Object.assign(posts, { items: [...copy.items], atStart: copy.atStart, atEnd: copy.atEnd });
     if (chain) chain.root ??= copy.items[0];
     this.isCopy = this.isOutdated = true;

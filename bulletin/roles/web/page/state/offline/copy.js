@@ -134,9 +134,7 @@ export class OfflineCopy {
     if (!cursor || this.#isWiped || !this.#maySave || !this.#isWriter()) return;
     store.recent.trim();
     let room = CHARACTERS_MAX;
-    const fitting = [...store.recent.places]
-      .reverse()
-      .filter(([, { items }]) => (room -= JSON.stringify(items).length) > 0);
+    const fitting = store.recent.ranked().filter(([, { items }]) => (room -= JSON.stringify(items).length) > 0);
     const posts = fitting.flatMap(([, { items }]) => items);
     keepOnlyPictures(new Set(posts.flatMap(({ arquivos = [] }) => arquivos.map(({ id }) => id))));
     /** @type {Copy} */

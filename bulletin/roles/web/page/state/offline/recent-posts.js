@@ -1,18 +1,31 @@
 // @ts-check
-// The posts of recently opened conversations and threads, for reading without a connection.
+// The posts that the page has recently shown or received, for reading without a connection.
 // Events keep them current. Where events are lost, the posts are dropped, since some may have been deleted.
 
-import { LIST, parsePlace, placeOf } from '../../model/places.js';
+import { hasGroupName } from '../../model/names/group-title.js';
+import { LIST, parsePlace, placeKey, placeOf, rootOf } from '../../model/places.js';
 import { place } from '../../model/posts.js';
 import { fromBounds, overlaps } from '../../model/ranges.js';
 import { withReactions } from '../../model/reactions.js';
 import { withVotes } from '../../model/votes.js';
 
-export const PLACES_MAX = 30;
+export const PLACES_MAX = 30; // opened ones, and as many unopened ones
 export const AGE_MAX_MS = 7 * 24 * 3600 * 1000;
 const POSTS_MAX = 320; // as many as a conversation loads
+const UNOPENED_POSTS_MAX = 80;
 
-/** @typedef {{items: Post[], atStart: boolean, atEnd: boolean}} Excerpt Consecutive posts of one place. */
+/**
+ * @typedef {object} Excerpt Consecutive posts of one place.
+ * @property {(Post & {summary?: {replies: number, last: number}})[]} items
+ * @property {boolean} atStart
+ * @property {boolean} atEnd
+ * @property {boolean} [isUnopened] Its posts came as events. `openedAt` is the time of the last one.
+ * @property {boolean} [needsRefill] Its earlier posts were dropped.
+ */
+
+/** @type {(entry: [string, Excerpt]) => number} Busy channels must not evict private messages. */
+const priority = ([key, { isUnopened }]) =>
+  (isUnopened ? Number(key[0] === '@' || hasGroupName(key.slice(1))) : 2);
 
 export class RecentPosts {
   /** @type {Map<string, Excerpt & {openedAt: number}>} By `placeKey`, the least recently opened first. */
@@ -51,23 +64,64 @@ export class RecentPosts {
         : root === undefined;
       if (saved === name && matches && excerpt.items.length) return excerpt;
     }
-    return single && { items: [single], atStart: Boolean(inThread), atEnd: true };
+    const thread = inThread ? this.#receivedThread(name, inThread, single) : undefined;
+    return thread ?? (single && { items: [single], atStart: Boolean(inThread), atEnd: true });
+  }
+
+  /**
+   * Picks an unopened thread out of its channel's posts.
+   * @type {(name: string, inThread: number, root?: Excerpt['items'][0]) => Excerpt | undefined}
+   */
+  #receivedThread = (name, inThread, root) => {
+    const { items: posts = [], atEnd = false } = this.places.get(name) ?? {};
+    const first = posts.find(({ seq }) => seq === inThread)?.thread ?? inThread;
+    const items = posts.filter((post) => rootOf(post) === first);
+    if (!items.length) return undefined;
+    // Show the root above the replies only if none is missing in between, or those would count as read.
+    const hasAllReplies = root?.summary?.replies === items.length && posts.length < UNOPENED_POSTS_MAX;
+    if (hasAllReplies && items[0].seq !== first) items.unshift(root);
+    const atStart = items[0].seq === first;
+    return atStart || root ? { items, atStart, atEnd, isUnopened: true } : undefined;
+  };
+
+  /**
+   * Returns a channel's saved list of threads, newest first, with the threads and replies received since.
+   * @param {string} name
+   */
+  threads(name) {
+    const listed = this.places.get(placeKey(name, LIST))?.items ?? [];
+    const received = this.places.get(name)?.items ?? [];
+    const added = received.filter(({ seq, responde }) => !responde && seq > (listed[0]?.seq ?? 0));
+    return [...added.reverse(), ...listed].map((root) => {
+      const { replies = 0, last = 0 } = root.summary ?? {};
+      const newer = received.filter(({ thread, seq }) => thread === root.seq && seq > last);
+      const summary = { ...root.summary, replies: replies + newer.length, last: newer.at(-1)?.seq ?? last };
+      return { ...root, summary };
+    });
   }
 
   /** @param {RecentPosts['places']} others Where both have posts of a place, the later visit wins. */
   merge(others) {
-    const all = [...others, ...this.places].sort(([, a], [, b]) => a.openedAt - b.openedAt);
-    this.places = new Map();
-    for (const [key, excerpt] of all) {
-      if (!excerpt.items.length && this.places.get(key)?.items.length) continue;
-      this.places.delete(key);
-      this.places.set(key, excerpt);
+    for (const [key, other] of others) {
+      const own = this.places.get(key) ?? other;
+      const isOwnLater = !own.isUnopened && (other.isUnopened || own.openedAt >= other.openedAt);
+      const [winner, loser] = isOwnLater ? [own, other] : [other, own];
+      const { items, atStart, atEnd, needsRefill } = winner.items.length ? winner : loser;
+      if (!loser.isUnopened) winner.needsRefill = needsRefill;
+      this.places.set(key, Object.assign(winner, { items, atStart, atEnd }));
     }
+    this.places = new Map([...this.places].sort(([, a], [, b]) => a.openedAt - b.openedAt));
   }
 
+  /** Returns the places, those most worth keeping first. */
+  ranked = () =>
+    [...this.places].reverse().sort((a, b) => priority(b) - priority(a) || b[1].openedAt - a[1].openedAt);
+
   trim() {
-    for (const [key, { openedAt }] of this.places) {
-      if (this.places.size > PLACES_MAX || Date.now() - openedAt > AGE_MAX_MS) this.places.delete(key);
+    const counts = { opened: 0, unopened: 0 };
+    for (const [key, { openedAt, isUnopened }] of this.ranked()) {
+      const count = ++counts[isUnopened ? 'unopened' : 'opened'];
+      if (count > PLACES_MAX || Date.now() - openedAt > AGE_MAX_MS) this.places.delete(key);
     }
   }
 
@@ -77,17 +131,38 @@ export class RecentPosts {
   }
 
   /**
-   * @param {(name: string) => boolean} selects These places have missed events. They stay listed for
-   *   `refill`.
+   * @param {(name: string) => boolean} selects These places have missed events. Opened ones stay listed
+   *   for `refill`.
    */
   invalidate(selects = () => true) {
     for (const [key, excerpt] of this.places) {
-      if (selects(parsePlace(key).name)) Object.assign(excerpt, { items: [], atEnd: false });
+      if (!selects(parsePlace(key).name)) continue;
+      if (excerpt.isUnopened) this.places.delete(key);
+      else Object.assign(excerpt, { items: [], atEnd: false, needsRefill: true });
     }
   }
 
-  /** @param {BoardEvent} event */
-  apply(event) {
+  /**
+   * Makes sure that a new post's conversation has an excerpt.
+   * @param {Post} post
+   * @param {Map<string, Post>} [latest]
+   */
+  #track(post, latest) {
+    const name = placeOf(post, this.user);
+    const [excerpt, previous] = [this.places.get(name), latest?.get(name)];
+    if (excerpt?.isUnopened) excerpt.openedAt = Date.now();
+    if (excerpt) return;
+    const items = previous && place(previous) < place(post) ? [previous] : [];
+    this.places.set(name, { items, atStart: false, atEnd: true, isUnopened: true, openedAt: Date.now() });
+    this.trim();
+  }
+
+  /**
+   * @param {BoardEvent} event
+   * @param {Map<string, Post>} [latest] The last post of each private conversation before this event.
+   */
+  apply(event, latest) {
+    if (event.event === 'post') this.#track(event.post, latest);
     if (event.event === 'stale') {
       this.invalidate((name) => (event.channel ? name === `#${event.channel}` : name[0] === '@'));
     }
@@ -107,8 +182,13 @@ const append = (excerpt, post, root) => {
   const last = excerpt.items.at(-1);
   if (root === LIST || (root && post.thread !== root) || (last && place(post) <= place(last))) return;
   const followsLast = Boolean(root) || !post.channel || post.seq === (last?.seq ?? 0) + 1;
-  excerpt.atEnd &&= followsLast && excerpt.items.length < POSTS_MAX;
-  if (excerpt.atEnd) excerpt.items.push(post);
+  if (excerpt.atEnd && followsLast) {
+    const items = [...excerpt.items, post];
+    excerpt.items = items.slice(excerpt.isUnopened ? -UNOPENED_POSTS_MAX : -POSTS_MAX);
+    excerpt.atStart &&= excerpt.items.length === items.length;
+  } else if (!root && (!last || excerpt.isUnopened)) {
+    Object.assign(excerpt, { items: [post], atStart: false, atEnd: true });
+  } else excerpt.atEnd = false; // after a gap, the posts where the reader stopped are worth more
 };
 
 /** @type {(post: Post, event: BoardEvent) => Post | []} */

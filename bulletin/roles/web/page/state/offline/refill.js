@@ -17,7 +17,7 @@ const readNewest = async (key) => {
     const { messages, more } = await read('history', { ...fields, skip_bulk_deleted: true });
     return { items: messages, atStart: !more, atEnd: true };
   }
-  /** @type {PostPage & {threads: object[]}} */
+  /** @type {PostPage & {threads: {replies: number, last: number}[]}} */
   const { messages, threads } = await read('threads', fields);
   const items = messages.map((post, index) => ({ ...post, summary: threads[index] }));
   return { items, atStart: false, atEnd: false };
@@ -27,15 +27,15 @@ const readNewest = async (key) => {
  * @param {import('./recent-posts.js').RecentPosts} recent
  */
 export async function refill(recent) {
-  const empty = [...recent.places].filter(([key, { items }]) => !items.length && !parsePlace(key).root);
+  const empty = [...recent.places].filter(([key, { needsRefill }]) => needsRefill && !parsePlace(key).root);
   for (const [key, excerpt] of empty.slice(-PLACES_MAX).reverse()) {
     await backOff(PAUSE_SECONDS, 0);
-    if (recent.places.get(key) !== excerpt || excerpt.items.length) continue;
+    if (recent.places.get(key) !== excerpt || !excerpt.needsRefill) continue;
     try {
       const { items } = excerpt;
       const newest = await readNewest(key);
-      // An edit or a deletion replaces `items`, and the reply may predate it.
-      if (excerpt.items === items) Object.assign(excerpt, newest);
+      // Every event replaces `items`, and the reply may predate it.
+      if (excerpt.items === items) Object.assign(excerpt, newest, { needsRefill: false });
     } catch (error) {
       if (error instanceof Unavailable) return; // the next load tries again
       if (!(error instanceof Refused)) throw error;
