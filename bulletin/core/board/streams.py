@@ -103,6 +103,9 @@ class StreamIndex:
                 return other
         return None
 
+    def count(self, kind: StreamKind) -> int:
+        return len(self._listings[kind].streams)
+
     def by_number(self, number: int) -> StreamHead:
         return self._in_order[number - 1]
 

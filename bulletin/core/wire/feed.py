@@ -80,6 +80,7 @@ class ListChanges(Query):
     :param present: how many of the first listeners are announced as online.
     :param only_read: whether only ``read`` events are wanted, so that no post has to be read.
     :param reaction_counts: whether ``reactions`` events have the counts, which keep a summary of reactions exact.
+    :param caches_people: whether the listeners look people up on demand, instead of holding the whole list.
     """
 
     user: Annotated[str, OPTIONAL_USER] = ""
@@ -90,3 +91,4 @@ class ListChanges(Query):
     reaction_counts: Annotated[bool, Field("contagens_reacoes reaction_counts", is_true, default=False)] = (
         False
     )
+    caches_people: Annotated[bool, Field("cache_pessoas caches_people", is_true, default=False)] = False

@@ -87,21 +87,26 @@ class ChangeFeed:
         self._timer: Any = None
         self._is_polling = self._is_stopped = False
 
-    async def admit(self, credential: str) -> str | None:
+    async def admit(self, credential: str, *, is_urgent: bool = True) -> str | None:
         """Return the user of a credential, or None if the board refuses it. Many streams share one poll for that.
 
+        :param is_urgent: if false, the check may wait up to :data:`MERGE_SECONDS` for a poll.
         :raises Refusal: the board did not answer.
         """
         if len(self._admissions) >= STREAMS_MAX:
             raise Refusal(Code.OVERLOADED)
         admitted: Deferred[str | None] = Deferred()
         self._admissions.append((credential, admitted))
-        self._poll_at(self._seconds())
+        self._poll_at(self._seconds() + (0 if is_urgent else MERGE_SECONDS))
         return await admitted
 
     def confirms_board(self, board_id: str) -> bool:
         """Return whether this board has answered a poll just now."""
         return board_of(self._cursor) == board_id and self._seconds() - self._answered_at <= IDLE_POLL_SECONDS
+
+    def is_subscribed(self, credential: str) -> bool:
+        """Return whether a page's stream has this credential, which the latest poll has then accepted."""
+        return any(one.credential == credential and one.consumer is None for one in self._subscriptions)
 
     def add(self, subscription: Subscription) -> None:
         self._subscriptions[subscription] = None
@@ -168,7 +173,15 @@ class ChangeFeed:
             *(credential for credential, _ in admissions),
         )
         cursor = self._cursor if subscriptions else ""
-        request = ListChanges(ReadLevel.LINEARIZABLE, "", cursor, credentials, len(due), reaction_counts=True)
+        request = ListChanges(
+            ReadLevel.LINEARIZABLE,
+            "",
+            cursor,
+            credentials,
+            len(due),
+            reaction_counts=True,
+            caches_people=True,
+        )
         self._link.call(
             request, partial(self._polled, subscriptions, [admitted for _, admitted in admissions])
         )
@@ -209,9 +222,13 @@ class ChangeFeed:
         for number, delivery in enumerate(changes.deliveries):
             for position in range(len(events)) if delivery.to is None else delivery.to:
                 events[position].append(number)
-        encoded = [pack_json(delivery.events)[1:-1] for delivery in changes.deliveries]
+        # A page looks up a large board's newcomer when it first shows them.
+        encoded = [
+            pack_json([event for event in delivery.events if event["event"] != "joined"])[1:-1]
+            for delivery in changes.deliveries
+        ]
         # Streams with the same events share one copy.
-        join = cache(lambda numbers: b",".join([encoded[number] for number in numbers]))
+        join = cache(lambda numbers: b",".join([encoded[number] for number in numbers if encoded[number]]))
         for subscription, user, own in zip(subscriptions, changes.users, events, strict=False):
             if subscription not in self._subscriptions:
                 continue
@@ -228,8 +245,8 @@ class ChangeFeed:
                 consumer(batch if is_complete else None)
             elif not changes.is_complete:
                 self._send(subscription, changes.cursor, b"")  # the page sees the gap
-            elif own or now - subscription.written_at >= CURSOR_SECONDS:
-                self._send(subscription, subscription.cursor, join(tuple(own)))
+            elif (body := join(tuple(own))) or now - subscription.written_at >= CURSOR_SECONDS:
+                self._send(subscription, subscription.cursor, body)
 
     def _send(self, subscription: Subscription, since: str, events: bytes) -> None:
         """Send all events of a page between the cursor ``since`` and the current one."""

@@ -116,9 +116,9 @@ class MemberEvents:
             case {"channel": channel}:
                 if self._follows(channel):
                     await self._convert_change(channel, event)
-            case {"event": "stale"}:
+            case {"event": "stale" | "erased"}:
                 self._has_gap = True
-            case {"event": "people", "people": people}:
+            case {"event": "people" | "joined", "people": people}:
                 for person in people:
                     await self._send("person", {"user": person["name"]})
             case {"event": "account"}:

@@ -1,6 +1,6 @@
 """Keeps track of who is online, from the presence announcements that the servers publish."""
 
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
 from typing import Final
 
 from bulletin.core.wire.requests import PRESENCE_INTERVAL_SECONDS
@@ -10,7 +10,10 @@ PRESENCE_TIMEOUT_SECONDS: Final = 3 * PRESENCE_INTERVAL_SECONDS
 """A user is shown as away after this long without a presence announcement."""
 
 ONLINE_USERS_MAX: Final = 2 * STREAMS_MAX
-"""Further users are not shown as online. Every stream gets all names, and on an open board anybody can announce any name."""
+"""Further users are not shown as online. Scripts get all names, and on an open board anybody can announce any name."""
+
+PUSHED_USERS_MAX: Final = 100
+"""With more users online, pages are told only their number, and poll for those whom they show."""
 
 
 class OnlineUsers:
@@ -24,6 +27,28 @@ class OnlineUsers:
         self._announced_at: Final[dict[str, float]] = {}
         self._arrived: Final[set[str]] = set()
         """The online users whom no event has named yet."""
+        self._crowd = 0
+        """The number of online users that pages were last told, or 0 while they get the names."""
+
+    def among(self, users: Iterable[str]) -> list[str]:
+        """Return those of some users who are online."""
+        return [user for user in users if user in self._announced_at]
+
+    def initial_page_event(self) -> bytes:
+        """Return the event that replaces what a page knows."""
+        here = [] if self._crowd else sorted(self._announced_at.keys() - self._arrived)
+        return encode_event("present", {"here": here, "gone": [], "crowd": self._crowd})
+
+    def page_event(self, change: bytes) -> bytes:
+        """Return what pages get in place of the latest :meth:`change_event`."""
+        count = len(self._announced_at)
+        if not self._crowd and count <= PUSHED_USERS_MAX:
+            return change
+        # Pages use the number only to spread their requests, so it may be off by a quarter.
+        if abs(count - self._crowd) <= self._crowd / 4:
+            return b""
+        self._crowd = count if count > PUSHED_USERS_MAX else 0
+        return self.initial_page_event()
 
     def note(self, user: str) -> None:
         if user not in self._announced_at:

@@ -129,6 +129,7 @@ class RootResource(Resource):
             "/remember": Route(WRITE_METHODS, self._store_read_positions),
             "/api/events": Route(("GET",), streams.open_events),
             "/api/feed": Route(("GET",), streams.open_feed),
+            "/api/online": Route(("GET",), streams.serve_online),
             "/api/health": Route(READ_METHODS, partial(serve_health, link), skip_origin_check=True),
             "/api/reload": Route(READ_METHODS, reload_advice.serve),
             "/api/openapi.json": Route(READ_METHODS, serve_openapi),

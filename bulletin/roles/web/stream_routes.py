@@ -5,6 +5,7 @@ from typing import Any, Final
 
 from bulletin.client.connection import ALL_TOPICS, BoardConnection, NoAnswer, Refused
 from bulletin.core.board.text import validation
+from bulletin.core.codec import pack_json
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.wire import publications
 from bulletin.core.wire.bot_requests import ListUpdates, Updates, valid_cursor
@@ -70,7 +71,20 @@ class StreamRoutes:
         stream = self._open(request, account or "")
         if stream is not None:
             self._subscribe(request, Subscription(credential, stream))
-            stream.write(self._online.initial_event(), self.build_event)
+            stream.write(self._online.initial_page_event(), self.build_event)
+
+    async def serve_online(self, request: StreamingRequest) -> HttpResponse:
+        """Tell a page which of the users in the lines of ``names`` are online."""
+        user, token = _credentials(request)
+        credential = token or NAME_PREFIX + user
+        # Behind a load balancer, another web role may have the page's stream.
+        if (
+            not self.feed.is_subscribed(credential)
+            and await self.feed.admit(credential, is_urgent=False) is None
+        ):
+            raise Refusal(Code.NOT_AUTHORIZED)
+        names = dict(query_fields(request)).get("names", "").split("\n")
+        return HttpResponse(200, pack_json({"here": self._online.among(names)}) + b"\n")
 
     async def open_events(self, request: StreamingRequest) -> HttpResponse | None:
         user, token = _credentials(request)
@@ -171,7 +185,8 @@ class StreamRoutes:
     def broadcast_presence(self) -> None:
         if event := self._online.change_event():
             self.events.broadcast(event)
-            self.feed.broadcast(event)
+            if page_event := self._online.page_event(event):
+                self.feed.broadcast(page_event)
             for listener in tuple(self._members):
                 if listener.has_heads:
                     listener.write(event)

@@ -51,6 +51,7 @@ class Kind(Enum):
     THREAD = auto()  # the user; the key of a thread that they follow or read
     CHANNEL = auto()  # the channel, whose settings changed
     LISTING = auto()  # the channel, which was created or deleted, or became private or public
+    JOINED = auto()  # the user, who was registered
     PERSON = auto()  # the user, as everybody sees them
     ACCOUNT = auto()  # the user, whose own settings or permissions changed
     READ = auto()  # the user; the conversation
@@ -108,18 +109,25 @@ class Journal:
                 return  # the post has registered nobody and follows no thread, which is the common case
         elif post is not None:
             self._put(Change(Kind.MESSAGE, post.stream, post.seq, post.user), index)
+        self._record_rows(index, outcome)
+
+    def _record_rows(self, index: int, outcome: Outcome) -> None:
+        rows = outcome.rows
         # A post takes its reactions with it. There may be more of them than the journal holds.
         removes_posts = any(isinstance(row, EditRow | PurgeRow) for row in rows)
+        # The settings that an account starts with are part of its registration.
+        initial = {Change(Kind.PERSON, row.name) for row in rows if isinstance(row, StreamRow)}
         for row in rows:
             if isinstance(row, StreamRow) and row.kind is not StreamKind.FILE:
-                self._put(Change(Kind.LISTING if row.kind is _CHANNEL else Kind.PERSON, row.name), index)
+                self._put(Change(Kind.LISTING if row.kind is _CHANNEL else Kind.JOINED, row.name), index)
             elif isinstance(row, EditRow):
                 self._put(Change(Kind.EDIT, self._streams.by_number(row.number).name, row.seq, row.by), index)
             elif isinstance(row, SettingRow) and not (
                 removes_posts and (RULES[row.setting].scope is Scope.POST or row.setting == RESOLVED)
             ):
                 for change in self._changes_of(row):
-                    self._put(change, index)
+                    if change not in initial:
+                        self._put(change, index)
 
     def _changes_of(self, row: SettingRow) -> list[Change]:
         rule, setting, subject, which = RULES[row.setting], row.setting, row.subject, row.which

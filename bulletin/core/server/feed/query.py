@@ -35,8 +35,8 @@ from bulletin.core.errors import Code, Refusal
 from bulletin.core.limits import MIB, PAGE_BYTES_MAX
 from bulletin.core.server.feed.audience import Audience, Listeners
 from bulletin.core.server.feed.journal import COUNTED_POSTS_MAX, Change, Journal, Kind
+from bulletin.core.server.feed.people import erased_users, people_events, with_profiles
 from bulletin.core.server.feed.selection import select_changes
-from bulletin.core.server.reading.people_queries import describe_person
 from bulletin.core.server.reading.queries import declared_settings, shared_channel_settings
 from bulletin.core.server.reading.thread_queries import one_thread
 from bulletin.core.server.request_steps import IndexQuery, Read, Request
@@ -101,9 +101,8 @@ async def list_changes(
     if query.only_read:
         changes = [change for change in changes if change.kind is Kind.READ]
     changes, stale_channels = select_changes(board, changes, listeners)
-    # No event makes a listener forget a person.
-    has_erasure = any(one.kind is Kind.PERSON and board.settings.is_erased(one.name) for one in changes)
-    if has_erasure or len(changes) > REPLY_CHANGES_MAX:
+    # Only listeners that cache people understand the event of an erasure.
+    if len(changes) > REPLY_CHANGES_MAX or (not query.caches_people and erased_users(board, changes)):
         return incomplete
     posts = _ChangedPosts(board, seconds, stale_channels)
     posts_max = inf if query.listeners else OWN_POSTS_MAX
@@ -111,7 +110,7 @@ async def list_changes(
         # Table reads finish in batches, so wait for a reactor turn that no other slow operation has.
         await Read(Query(ReadLevel.LOCAL), trusted=True)
         listeners = Listeners(board.settings, credentials, request.time)
-    events = _events(board, changes, posts, listeners, request.time, reaction_counts=query.reaction_counts)
+    events = _events(board, changes, posts, listeners, request.time, query)
     deliveries = _group(events) if listeners else ()
     return Changes(cursor, listeners.users, deliveries is not None, deliveries or ())
 
@@ -263,35 +262,33 @@ def _events(
     posts: _ChangedPosts,
     listeners: Listeners,
     time: float,
-    *,
-    reaction_counts: bool,
+    query: ListChanges,
 ) -> Iterator[tuple[Audience, Event]]:
     """Yield each event with its audience. People and followed threads come before their posts, and posts before their channel's head."""
 
     def names(*kinds: Kind) -> list[str]:
         return list(dict.fromkeys(change.name for change in changes if change.kind in kinds))
 
-    people = [name for name in names(Kind.PERSON) if board.has_user(name)]
-    if people:
-        described = [to_fields(describe_person(board, name, time), aliases=True) for name in people]
-        yield None, {"event": "people", "people": described}
+    for event in people_events(board, changes, time, is_cached=query.caches_people):
+        yield None, event
     if names(Kind.BOARD):
         yield (
             None,
             {"event": "board", "settings": declared_settings(board, Reader.MEMBERS, {Scope.BOARD: ""})},
         )
     yield from _thread_events(board, changes, listeners)
-    yield from _post_events(board, posts, listeners)
+    for audience, event in _post_events(board, posts, listeners):
+        yield audience, with_profiles(board, event, time) if query.caches_people else event
     yield from _vote_events(board, changes, listeners)
     reactions = [one for one in changes if one.kind is Kind.REACTION]
-    yield from _reaction_events(board, reactions, listeners, with_counts=reaction_counts)
+    yield from _reaction_events(board, reactions, listeners, with_counts=query.reaction_counts)
     listed = set(names(Kind.LISTING))
     for channel in names(Kind.CHANNEL, Kind.LISTING):
         yield from _channel_events(board, channel, listeners, is_listed=channel in listed)
     for user in names(Kind.ACCOUNT):
         yield listeners.of_users([user]), {"event": "account"}
     for kind, user, _, conversation in changes:
-        if kind is Kind.READ and user in listeners:
+        if kind is Kind.READ and user in listeners and not board.settings.is_erased(conversation):
             generation, seq = stored_position(board.settings, user, conversation) or (0, 0)
             event = {"event": "read", "conversation": conversation, "seq": seq}
             yield listeners.of_users([user]), event | ({"generation": generation} if generation else {})
@@ -340,9 +337,9 @@ def _reaction_events(
             empty = {"event": "reactions", "channel": channel, "seq": seq, "added": {}, "removed": {}}
             exists = board.settings.get(REACTION, post_key(channel, seq), which) is not None
             emoji, user = which.split(" ", 1)
-            events.setdefault((channel, seq), empty)["added" if exists else "removed"].setdefault(
-                emoji, []
-            ).append(user)
+            event = events.setdefault((channel, seq), empty)
+            if not board.settings.is_erased(user):
+                event["added" if exists else "removed"].setdefault(emoji, []).append(user)
     for (channel, seq), event in events.items():
         if with_counts:
             event["counts"] = dict(board.settings.reaction_counts(post_key(channel, seq)))
@@ -362,7 +359,7 @@ def _vote_events(
         if stored := board.settings.get(POLL, key):
             votes = board.settings.get_all(VOTE, key)
             result = {"counts": list(count_votes(StoredPoll(*stored), votes)), "voters": len(votes)}
-            changed = {user: votes.get(user, []) for user in users}
+            changed = {user: votes.get(user, []) for user in users if not board.settings.is_erased(user)}
             yield (
                 listeners.of_channel(channel),
                 {"event": "votes", "channel": channel, "seq": seq, **result, "votes": changed},

@@ -1,0 +1,87 @@
+"""Tests what pages and scripts hear of other people: newcomers, erasures and presence."""
+
+import json
+
+from bulletin.core.server.feed import people
+from bulletin.core.server.feed.people import fingerprint
+from bulletin.roles.web import presence
+from bulletin.roles.web.feed import IDLE_POLL_SECONDS, MERGE_SECONDS
+from bulletin.roles.web.presence import PRESENCE_TIMEOUT_SECONDS
+from tests.roles.web.test_feed import FeedTestCase
+
+
+class LargeBoardTests(FeedTestCase):
+    def setUp(self):
+        super().setUp()
+        self.patch(people, "SMALL_BOARD_PEOPLE", 3)
+
+    def described(self, page, kind="people"):
+        return [person["name"] for event in self.events(page, kind) for person in event["people"]]
+
+    def test_pages_hear_of_newcomers_until_the_board_is_large_and_scripts_always(self):
+        page, script = self.open(self.bia), self.open(self.bia, "/api/events")
+        for name in ("dora", "edu"):
+            self.done("login", user=name, password="a long password")
+            self.relay(IDLE_POLL_SECONDS)
+        self.assertEqual(self.described(page), ["dora"])
+        self.assertNotIn(b"edu", page.body)
+        self.assertEqual([data["user"] for name, data in script.events if name == "person"], ["dora", "edu"])
+
+    def test_post_brings_the_profiles_of_its_author_and_of_those_it_mentions(self):
+        self.done("login", user="dora")
+        page = self.open(self.bia)
+        self.say(self.ana, "@dora oi")
+        self.relay()
+        self.assertEqual(self.described(page, "post"), ["ana", "dora"])
+
+
+class ErasureTests(FeedTestCase):
+    def test_erasure_is_an_event_without_the_name_and_released_requests_reload(self):
+        seq = self.say(self.ana, "aviso")
+        cursor = self.done("changes", **self.bia)["cursor"]
+        self.done("react", **self.caio, channel="geral", seq=seq, emoji="👍")
+        page = self.open(self.bia)
+        while self.administer("erase_user", which="caio").get("more"):
+            pass
+        self.relay(IDLE_POLL_SECONDS)
+        self.assertEqual(
+            self.events(page, "erased"), [{"event": "erased", "fingerprints": [fingerprint("caio")]}]
+        )
+        self.assertNotIn(b"caio", page.body)
+        self.assertFalse(self.done("changes", **self.bia, cursor=cursor)["complete"])
+
+
+class CrowdTests(FeedTestCase):
+    def setUp(self):
+        super().setUp()
+        self.patch(presence, "PUSHED_USERS_MAX", 1)
+
+    def poll(self, token):
+        response = self.request("/api/online?names=bia%0Adora", Authorization=f"Bearer {token}")
+        self.pass_time(MERGE_SECONDS + 0.1)
+        return response
+
+    def test_pages_get_only_the_size_of_a_crowd_and_poll_for_names(self):
+        page, _ = self.open(self.bia), self.open(self.caio)
+        self.relay(1.1)
+        self.assertEqual([data["crowd"] for name, data in page.events if name == "present"], [0, 2])
+        self.assertEqual(self.online(page), [])
+        for who in (self.bia, self.ana):  # with and without a stream at this web role
+            self.assertEqual(json.loads(self.poll(who["token"]).body), {"here": ["bia"]})
+
+    def test_poll_needs_the_permission_to_read_the_board(self):
+        self.change(self.ana, "politica", "convite")
+        self.assertEqual(
+            [self.poll(token).status for token in ("x", self.ana["token"][:-2] + "xx")], [401] * 2
+        )
+
+    def test_names_are_pushed_again_when_the_crowd_has_left(self):
+        now = 0.0
+        online = presence.OnlineUsers(lambda: now)
+        for user in ("ana", "bia"):
+            online.note(user)
+        online.page_event(online.change_event())
+        now += PRESENCE_TIMEOUT_SECONDS + 1
+        online.note("ana")
+        data = online.page_event(online.change_event()).partition(b"data: ")[2]
+        self.assertEqual(json.loads(data), {"here": ["ana"], "gone": [], "crowd": 0})
