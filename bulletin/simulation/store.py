@@ -30,6 +30,7 @@ from bulletin.storage.sql import blob_tables, tables
 from bulletin.storage.sql.history import read_page
 from bulletin.storage.sql.inline_pieces import move_inline_pieces
 from bulletin.storage.sql.legacy_mentions import LegacyMentions
+from bulletin.storage.sql.parent_authors import with_parent_authors
 
 
 class SimulatedDisk:
@@ -185,14 +186,17 @@ class SimulatedStore:
         )
         numbers = {name: self._numbers[name] for name in names if name in self._numbers}
         database = self.disk.database
-        self._call(done, LegacyMentions(database).resolve_page(read_page(database, query, numbers)))
+        self._call(done, self._complete(read_page(database, query, numbers), LegacyMentions(database)))
+
+    def _complete(self, page: HistoryPage, legacy: LegacyMentions) -> HistoryPage:
+        return with_parent_authors(self.disk.database, legacy.resolve_page(page), self._numbers)
 
     def search(self, query: SearchQuery, done: Callable[[HistoryPage], object]) -> None:
         database = self.disk.database
         legacy = LegacyMentions(database)
         legacy.refresh()
         if not needs_index(query):
-            self._call(done, legacy.resolve_page(run_without_index(database, query)))
+            self._call(done, self._complete(run_without_index(database, query), legacy))
             return
         files = {
             stream.number
@@ -203,7 +207,7 @@ class SimulatedStore:
         with closing(SearchIndex.create(apsw.Connection(":memory:"), b"")) as index:
             index.put(index_entries(database, keys, legacy), {})
             hidden = frozenset(self._numbers[name] for name in query.hidden if name in self._numbers)
-            self._call(done, legacy.resolve_page(run_query(index, database, query, hidden, legacy)))
+            self._call(done, self._complete(run_query(index, database, query, hidden, legacy), legacy))
 
     def read_snapshot_chunk(
         self, offset: int, done: Callable[[SnapshotChunk | None], object], min_index: int = 0

@@ -47,6 +47,7 @@ from bulletin.storage.sql import blob_tables, database, inline_pieces
 from bulletin.storage.sql.history import read_page
 from bulletin.storage.sql.legacy_mentions import LegacyMentions
 from bulletin.storage.sql.migrations import import_legacy_log, load_legacy_log, remove_legacy_log, upgrade
+from bulletin.storage.sql.parent_authors import with_parent_authors
 from bulletin.storage.sql.snapshots import (
     SnapshotReceiver,
     SnapshotSource,
@@ -517,16 +518,19 @@ class SqliteStore:
             [query.stream] if query.partner is None else [side.inbox for side in conversation_sides(query)]
         )
         numbers = {name: self._stream_numbers[name] for name in names if name in self._stream_numbers}
-        self._reader.submit(
-            lambda: self._legacy_mentions.resolve_page(read_page(self._read_connection, query, numbers)), done
-        )
+
+        def read() -> HistoryPage:
+            page = self._legacy_mentions.resolve_page(read_page(self._read_connection, query, numbers))
+            return with_parent_authors(self._read_connection, page, numbers)
+
+        self._reader.submit(read, done)
 
     def search(self, query: SearchQuery, done: Callable[[HistoryPage], object]) -> None:
         if self._searcher is None:
             self._call_from_thread(done, HistoryPage((), more=False))
             return
         hidden = [self._stream_numbers[name] for name in query.hidden if name in self._stream_numbers]
-        self._searcher.search(query, hidden, done)
+        self._searcher.search(query, hidden, self._stream_numbers, done)
 
     def blob_users(self, hashes: Sequence[bytes], done: Callable[[BlobUsers], object]) -> None:
         self._reader.submit(lambda: blob_tables.blob_users(self._read_connection, hashes), done)

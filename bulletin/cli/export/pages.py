@@ -10,13 +10,15 @@ from string import Template
 from typing import Final
 from urllib.parse import quote
 
+import attrs
+
 from bulletin.cli.export.directory import CHANNELS, INDEX, PRIVATE, Conversation
 from bulletin.cli.export.markup import Html, element, escaped, format_text, start_tag
 from bulletin.cli.output import Printer, describe_poll, format_time, poll_results
 from bulletin.client.attachments import format_size
 from bulletin.core.board.model import File, Poll
+from bulletin.core.board.text.reply_mention import reply_mention
 from bulletin.core.errors import N_, PORTUGUESE
-from bulletin.core.formatting.captions import split_attachment_lines
 from bulletin.core.formatting.names import delimited
 from bulletin.core.formatting.plain import plain_preview
 from bulletin.core.wire.publications import Published
@@ -101,8 +103,7 @@ class ConversationPage:
         heading = "" if day == self._day else element("h2", day, class_="day")
         self._day = day
         cursor, author = self._conversation.cursor(post), self._name(post.user)
-        text, _ = split_attachment_lines(post.poll.question if post.poll else post.message or "", post.files)
-        text = self._without_reply_mention(post, text)
+        text = self._text(post)
         if post.deleted:
             text = self._show.translate(N_("(deleted)"))
         article = element(
@@ -129,22 +130,12 @@ class ConversationPage:
     def _name_list(self, users: Sequence[str]) -> Html:
         return element("small", ", ".join(delimited(self._name(user)) for user in users))
 
-    def _without_reply_mention(self, post: Published, text: str) -> str:
-        """Drop the mention with which a reply begins, if the quotation above it names that user anyway."""
-        if not post.reply or post.reply not in self._excerpts:
-            return text
-        user, _ = self._excerpts[post.reply]
-        names = (user, self._name(user))
-        rest = min((text.removeprefix(f"@{name}{gap}") for name in names for gap in " \n"), key=len)
-        others = (
-            name for other in post.mentions or () for name in (other, self._name(other)) if other != user
-        )
-        hidden = text[: len(text) - len(rest)]
-        # The text may begin with somebody else's longer name, such as "ana maria" in a reply to ana.
-        is_longer = any(
-            len(name) >= len(hidden) and text.lower().startswith(f"@{name.lower()}") for name in others
-        )
-        return text if is_longer else rest
+    def _text(self, post: Published) -> str:
+        if post.channel and post.reply in self._excerpts and not post.reply_mention:  # older servers omit it
+            author, _ = self._excerpts[post.reply]
+            hidden = reply_mention(post.message or "", author, post.mentions or (), self._name)
+            post = attrs.evolve(post, reply_mention=hidden)
+        return post.text
 
     def _header(self, post: Published, time: str) -> Html:
         details = [f"@{delimited(post.user)}"] if self._name(post.user) != post.user else []

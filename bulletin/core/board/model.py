@@ -104,6 +104,9 @@ class Post:
     :param reaction_counts: empty, unless ``reactions`` is a summary with only a few names.
     :param owner: the owner of the bot that wrote it, or empty.
     :param bulk_deleted: whether ``delete_recent`` has deleted it. Clients show nothing in its place.
+    :param parent_author: the author of the post that it replies to, if its text begins with ``@``. It is
+        neither stored nor sent.
+    :param reply_mention: the text's leading mention of that author, which clients hide; or empty.
     """
 
     kind: StreamKind
@@ -137,6 +140,8 @@ class Post:
     reaction_counts: ReactionCounts = ()
     owner: str = ""
     bulk_deleted: bool = False
+    parent_author: str = ""
+    reply_mention: str = ""
 
     @property
     def time(self) -> float:

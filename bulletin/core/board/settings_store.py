@@ -50,6 +50,7 @@ from bulletin.core.board.settings import (
     WEBHOOK,
 )
 from bulletin.core.board.text.names import NameIndex
+from bulletin.core.board.text.reply_mention import reply_mention
 from bulletin.core.board.text.validation import ERASED_NAME
 
 _EMPTY: Final[Mapping[str, Any]] = {}
@@ -436,6 +437,9 @@ class SettingsStore:
         """
         if post.deleted and self.is_erased(post.user):
             return attrs.evolve(post, user=ERASED_NAME, bulk_deleted=True)
+        if post.parent_author and post.reply > self.purged_seq(post.stream):
+            hidden = reply_mention(post.message, post.parent_author, post.mentions or (), self.display_name)
+            post = attrs.evolve(post, parent_author="", reply_mention=hidden)
         if post.mentions and any(map(self.is_erased, post.mentions)):
             # The text may have only a display name, where the user name is a phone number.
             post = attrs.evolve(post, mentions=tuple(filterfalse(self.is_erased, post.mentions)))

@@ -46,11 +46,13 @@ _UNSTORED_FIELDS: Final = frozenset(
         "resolved",
         "owner",
         "bulk_deleted",
+        "parent_author",
+        "reply_mention",
     )
 )
 """The fields of `Post` that are not stored in the post's database row.
 
-Kind, stream and ``seq`` follow from the row's key. The others are stored in the settings table.
+Kind, stream and ``seq`` follow from the row's key. The others come from the settings or the parent post.
 """
 
 POST_FIELDS: Final = tuple(field.name for field in attrs.fields(Post) if field.name not in _UNSTORED_FIELDS)

@@ -31,7 +31,7 @@ FIELDS: Final = {
     "contagens_reacoes": "reaction_counts", "nome": "name", "tipo": "type", "tamanho": "size",
     "largura": "width", "altura": "height", "enquete": "poll", "pergunta": "question", "opcoes": "options",
     "varias": "multiple", "contagens": "counts", "votantes": "voters", "votos": "votes",
-    "em_massa": "bulk_deleted", "hora_corrigida": "corrected_time",
+    "em_massa": "bulk_deleted", "hora_corrigida": "corrected_time", "mencao_resposta": "reply_mention",
     # errors
     "erro": "error", "definitivo": "definite", "tente_em": "retry_after",
     "campo": "field", "motivo": "reason",

@@ -19,6 +19,7 @@ from bulletin.core.board.model import File, Poll, Post, ReactionCounts, Reaction
 from bulletin.core.board.text import validation
 from bulletin.core.codec import pack, unpack
 from bulletin.core.errors import Code, Reason, Refusal
+from bulletin.core.formatting.captions import split_attachment_lines
 from bulletin.core.limits import (
     CLOCK_MAX,
     HEADS_PER_FRAME_MAX,
@@ -200,6 +201,19 @@ class Published:
     owner: Annotated[str, Field("dono", validation.name, "")] = ""
     bulk_deleted: Annotated[bool, Field("em_massa", FLAG, default=False)] = False
     corrected_time: Annotated[float | None, Field("hora_corrigida", _TIME, None)] = None
+    reply_mention: Annotated[str, Field("mencao_resposta", string, "")] = ""
+
+    @property
+    def text(self) -> str:
+        """The text that people see: `message` without attachment lines and `reply_mention`.
+
+        Of a poll, it is the question. Of a deleted post, it is empty.
+        """
+        if self.deleted:
+            return ""
+        typed, _ = split_attachment_lines(self.poll.question if self.poll else self.message or "", self.files)
+        rest = typed.removeprefix(self.reply_mention)
+        return rest if rest.strip() or self.files else typed
 
     @property
     def channel(self) -> str | None:
@@ -347,6 +361,7 @@ def write_post(post: Post | Published, *, flat_only: bool = False, bell: bool = 
     fields = to_flat_fields(post)
     if bell:
         fields.pop("message", None)
+        fields.pop("mencao_resposta", None)
     if not flat_only:
         in_channel = post.kind is StreamKind.CHANNEL
         names = _DATA_OF_CHANNEL if in_channel else _DATA_OF_USER

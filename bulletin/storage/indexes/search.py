@@ -9,7 +9,7 @@ batch, so that a server that rebuilds its index still has CPU time for posts.
 import contextlib
 import time
 from collections import deque
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator, Mapping
 from functools import partial
 from itertools import islice
 from typing import Any, Final
@@ -30,6 +30,7 @@ from bulletin.storage.disk.worker import Worker
 from bulletin.storage.indexes.search_index import IndexUnusable, QueryInterrupted, SearchIndex, remove_index
 from bulletin.storage.indexes.search_queries import index_entries, needs_index, run_query, run_without_index
 from bulletin.storage.sql.legacy_mentions import LegacyMentions
+from bulletin.storage.sql.parent_authors import with_parent_authors
 from bulletin.storage.sql.tables import read_removed, read_stream
 
 INDEX_INTERVAL_SECONDS: Final = 5.0
@@ -155,13 +156,18 @@ class Searcher:
         self._written.append((streams, keys))
 
     def search(
-        self, query: SearchQuery, hidden: Iterable[int], done: Callable[[HistoryPage], object]
+        self,
+        query: SearchQuery,
+        hidden: Iterable[int],
+        numbers: Mapping[str, int],
+        done: Callable[[HistoryPage], object],
     ) -> None:
         """Find posts, newest first.
 
         :param hidden: the numbers of the query's hidden channels.
+        :param numbers: maps the names of all streams to their numbers.
         """
-        self.worker.submit(partial(self._search, query, frozenset(hidden)), done)
+        self.worker.submit(partial(self._search, query, frozenset(hidden), numbers), done)
 
     # Called in the worker thread
 
@@ -334,9 +340,10 @@ class Searcher:
             self._active_notice = notice
             self._call_from_thread(self._notify, notice)
 
-    def _search(self, query: SearchQuery, hidden: frozenset[int]) -> HistoryPage:
+    def _search(self, query: SearchQuery, hidden: frozenset[int], numbers: Mapping[str, int]) -> HistoryPage:
         try:
-            return self._legacy_mentions.resolve_page(self._run(query, hidden))
+            page = self._legacy_mentions.resolve_page(self._run(query, hidden))
+            return with_parent_authors(self._tables, page, numbers)
         except QueryInterrupted:
             return InterruptedSearch((), more=False)
 

@@ -120,7 +120,10 @@ def _post(board: BoardState, actor: Actor, command: Command, extras: PostExtras 
     if extras.poll_options:
         poll = StoredPoll(extras.poll_options, extras.poll_multiple)
         settings.set(POLL, post_key(stream.name, post.seq), "", list(poll))
-    return settings.complete_post(post) if extras.files or extras.poll_options or is_bot else post
+    if actor.findings.thread_authors and post.message.startswith("@"):
+        post = attrs.evolve(post, parent_author=actor.findings.thread_authors[0])
+    is_incomplete = extras.files or extras.poll_options or is_bot or post.parent_author
+    return settings.complete_post(post) if is_incomplete else post
 
 
 PUBLISH: Final[CommandRule[PostExtras | None]] = CommandRule(

@@ -277,6 +277,8 @@ def post_bytes(post: Post) -> int:
     Any two posts fit. Otherwise a client that begins each page with the last post that it has would never advance.
     """
     size = len(post.message.encode()) + len(post.user.encode()) + len(post.stream.encode())
+    if post.reply_mention:
+        size += len(post.reply_mention.encode())
     for user in post.mentions or ():
         size += len(user.encode())
     for file in post.files:

@@ -26,6 +26,8 @@ CHANGES = {
 NOT_COVERED = {
     "owner",
     "bulk_deleted",
+    "parent_author",
+    "reply_mention",
     "kind",
     "stream",
     "position",

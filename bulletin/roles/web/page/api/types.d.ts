@@ -45,6 +45,7 @@ interface Post {
   todos?: boolean;
   /** The users whom the text mentions by name. Missing in a private message, without an @, and from an earlier server. */
   mencoes?: string[];
+  mencao_resposta?: string;
   responde?: number;
   /** The first post of a reply's thread. Missing in imported and old replies. */
   thread?: number;

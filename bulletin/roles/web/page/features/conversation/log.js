@@ -221,7 +221,7 @@ function content(row, context, shown, oldText) {
   const number = post ? post.responde : row.entry.reply;
   const typed = post ? (post.enquete?.pergunta ?? captionOf(post)) : row.entry.text;
   const answered = number && context.isChannel ? context.answered(number) : undefined;
-  const [, rest] = splitMention(typed, answered?.user);
+  const [, rest] = splitMention(typed, answered?.user, post);
   const text = rest.trim() || files.length ? rest : typed;
   const time = new Date(row.time * 1000);
   const name = displayName(row.author);

@@ -123,8 +123,8 @@ export class PostActions {
   #edit = (post, conversation) => {
     const quoted =
       post.type === 'channel' && post.responde ? conversation.answered(post.responde) : undefined;
-    const [mention, text] = splitMention(captionOf(post), quoted?.user);
-    const answered = mention ? { type: quoted.type, user: quoted.user, bot: quoted.bot } : undefined;
+    const [mention, text] = splitMention(captionOf(post), quoted?.user, post);
+    const answered = mention ? { type: post.type, user: mention.slice(1, -1) } : undefined;
     this.composer.edit({ target: targetOf(post), text, original: text, files: post.arquivos ?? [], answered });
   };
 

@@ -117,7 +117,7 @@ export class ForMe {
   #item({ post, name, place }) {
     const { user: me } = this.board;
     const href = postAddress({ name, post: post.seq }, (each) => this.board.exists(each));
-    const message = post.responde ? splitMention(post.message, me)[1] : post.message;
+    const message = post.responde ? splitMention(post.message, me, post)[1] : post.message;
     const open = () => {
       uncover(this.dialog);
       this.open(post);

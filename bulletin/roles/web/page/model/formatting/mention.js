@@ -12,25 +12,30 @@ const LINE_START = new RegExp(`^(?:\\s|> |/\\*|${LIST_MARK})`);
  * @param {string} text
  * @param {string} name
  * @param {string} author The user who has that name.
+ * @param {string[]} users The users whom the text may mention.
  */
-function beginsWithLongerName(text, name, author) {
+function beginsWithLongerName(text, name, author, users = knownUsers()) {
   const typed = text.slice(1, 100).toLowerCase();
   const isLonger = (/** @type {string} */ other) =>
     other.length > name.length && typed.startsWith(other.toLowerCase()) && !/^[\p{L}\p{N}]/u.test(typed.slice(other.length));
-  return knownUsers().some((user) => user !== author && namesOf(user).some(isLonger));
+  return users.some((user) => user !== author && namesOf(user).some(isLonger));
 }
 
 /**
  * Splits a reply's text into the leading mention of `author`, if it has one, and the rest.
  * @param {string} text
  * @param {string | undefined} author
+ * @param {Pick<Post, 'mencoes' | 'mencao_resposta'>} [post] The reply, if it came from the board.
  * @returns {[string, string]}
  */
-export function splitMention(text, author) {
-  if (!author) return ['', text];
+export function splitMention(text, author, post) {
+  const { mencoes: mentions, mencao_resposta: hidden } = post ?? {};
+  if (hidden && text.startsWith(hidden)) return [hidden, text.slice(hidden.length)];
+  // Unsent posts, and those of older servers, get the rule of reply_mention.py here.
+  if (!author || (mentions?.length && !mentions.includes(author))) return ['', text];
   const names = namesOf(author).sort((a, b) => b.length - a.length);
   const name = names.find((each) => text.startsWith(`@${each} `) || text.startsWith(`@${each}\n`));
-  const end = name === undefined || beginsWithLongerName(text, name, author) ? 0 : name.length + 2;
+  const end = name === undefined || beginsWithLongerName(text, name, author, mentions) ? 0 : name.length + 2;
   return [text.slice(0, end), text.slice(end)];
 }
 
