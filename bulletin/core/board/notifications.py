@@ -14,7 +14,6 @@ from bulletin.core.board.settings import (
     OWNER,
     PUSH,
     READ_POSITION,
-    ROLE,
     THREADED,
 )
 from bulletin.core.board.settings_store import SettingsStore
@@ -60,7 +59,7 @@ def notification_level(settings: SettingsStore, user: str, channel: str) -> str:
 
 def watches_new_threads(settings: SettingsStore, user: str, channel: str) -> bool:
     """Return whether a user's default level includes new threads: for a threaded channel's moderators."""
-    return bool(settings.get(THREADED, channel)) and settings.get(ROLE, channel, user) in (OWNER, MODERATOR)
+    return bool(settings.get(THREADED, channel)) and settings.role_in(channel, user) in (OWNER, MODERATOR)
 
 
 def recipients(board: StateMachine, post: Post, replied_to: str) -> set[str]:

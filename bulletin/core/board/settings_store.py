@@ -31,10 +31,12 @@ from bulletin.core.board.settings import (
     LEGACY_WEBHOOK_DEVICE,
     MUTED,
     OPEN,
+    OWNER,
     PASSWORD,
     PINNED,
     POLICY,
     POLL,
+    PRIVATE,
     PURGED,
     PUSH,
     REACTION,
@@ -105,6 +107,9 @@ class SettingsStore:
         self._channels_by_title: Final[dict[str, str]] = {}
         """Maps the display title that a channel's owner has set to the channel's name."""
         self._channels_by_user: Final[defaultdict[str, set[str]]] = defaultdict(set)
+        self._public_channels: Final[set[str]] = set()
+        self.ownerless_channels: Final[set[str]] = set()
+        """The private channels without an owner, except group conversations."""
         self._webhook_names: Final[Counter[str]] = Counter()
         """The number of webhooks that post under each name."""
         self._bots_by_owner: Final[defaultdict[str, set[str]]] = defaultdict(set)
@@ -116,7 +121,10 @@ class SettingsStore:
     def set(self, setting: str, subject: str, which: str, value: Any) -> None:
         """Set a value, or remove it if ``value`` is None."""
         row, size = SettingRow(setting, subject, which, value), self.size
+        changes_owner = setting == ROLE and OWNER in (value, self.get(ROLE, subject, which))
         self._put(row)
+        if changes_owner or setting in (PRIVATE, REMOVED, GROUP):
+            self.index_channel(subject)
         if self.size != size:
             self.added_or_removed.append(row)
         self._rows.append(row)
@@ -211,6 +219,17 @@ class SettingsStore:
         elif row.setting == WEBHOOK:
             self._count_webhook(values.get(row.which), -1)
             self._count_webhook(row.value, 1)
+
+    def index_channel(self, channel: str) -> None:
+        """Update the sets of public and ownerless channels. A new channel may have no setting that would."""
+        self._public_channels.discard(channel)
+        self.ownerless_channels.discard(channel)
+        if self.is_deleted(channel) or self.is_group(channel):
+            return
+        if channel not in self.by_subject(PRIVATE):
+            self._public_channels.add(channel)
+        elif OWNER not in self.roles_in(channel).values():
+            self.ownerless_channels.add(channel)
 
     def _index_token(self, row: SettingRow) -> None:
         if row.value is None:
@@ -373,6 +392,20 @@ class SettingsStore:
         """
         removed = self.get_all(BANNED)
         return sum(values[""] in removed for values in self.by_subject(GROUP_CREATOR).values())
+
+    def roles_in(self, channel: str) -> Mapping[str, str]:
+        """Return the role of each member of a channel. The result is a live view, so do not keep it.
+
+        This method and its inverse, `channels_of`, define membership. Don't read the setting directly.
+        """
+        return self._values.get(ROLE, _EMPTY).get(channel, _EMPTY)
+
+    def role_in(self, channel: str, user: str) -> str | None:
+        return self.roles_in(channel).get(user)
+
+    def readable_by(self, user: str) -> frozenset[str]:
+        """Return the names of the public channels, and of an authenticated user's private ones."""
+        return frozenset((*self._public_channels, *self.channels_of(user)))
 
     def channels_of(self, user: str) -> AbstractSet[str]:
         """Return the channels in which a user has a role. The result is a live view, so do not keep it."""

@@ -1,6 +1,7 @@
 """The streams and settings of a board: what handlers change, and what queries read."""
 
 from collections.abc import Iterator
+from operator import attrgetter
 from typing import Final
 
 import attrs
@@ -39,6 +40,8 @@ class BoardState:
             restored.users_max, restored.channels_max, restored.streams, self.names
         )
         self.settings: Final = SettingsStore(restored.settings, self.rows, self.names)
+        for head in self.heads():
+            self.settings.index_channel(head.name)
 
     # Queries
 
@@ -88,10 +91,10 @@ class BoardState:
         skipped = {*self.settings.by_subject(REMOVED), *self.settings.groups_without(user)}
         return self.streams.names(StreamKind.CHANNEL, after, bytes_max, skipped)
 
-    def channels_since(self, user: str, limit: int) -> list[str]:
-        """Return the newest channels that were created after a user registered, up to ``limit``."""
-        deleted = self.settings.by_subject(REMOVED)
-        return [name for name in self.streams.channels_since(user, limit) if name not in deleted]
+    def readable_channels(self, user: str) -> list[StreamHead]:
+        """Return the public channels and an authenticated user's private ones, in order of creation."""
+        heads = map(self.streams.by_name.__getitem__, self.settings.readable_by(user))
+        return sorted(heads, key=attrgetter("number"))
 
     def head(self, kind: StreamKind, name: str) -> StreamHead | None:
         """Return the head (last ``seq``) of a channel or an inbox, or None if it doesn't exist."""
@@ -137,6 +140,8 @@ class BoardState:
         """Create a user or a channel unless it exists, and return whether it did exist."""
         if name not in self.streams.by_name:
             self.rows.append(self.streams.create(kind, name, position))
+            if kind is _CHANNEL:
+                self.settings.index_channel(name)
         elif kind is _CHANNEL and self.settings.is_deleted(name):
             # Continue the old numbering: readers would take lower numbers for a reset of the board.
             self.settings.set(REMOVED, name, "", None)

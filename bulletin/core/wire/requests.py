@@ -47,11 +47,13 @@ from bulletin.core.wire.request_fields import (
     CHANNEL,
     LIMIT,
     MESSAGE,
+    MINE,
     OPTIONAL_CHANNEL,
     OPTIONAL_USER,
     SEQ,
     SINCE,
     USER,
+    WHICH,
     is_true,
     multiline,
     number_field,
@@ -206,9 +208,15 @@ class CreateChannel(Write):
 )
 @value
 class ListChannels(Query):
-    """A request for the channels in order of creation, starting after the name ``after`` if it is given."""
+    """A request for the channels in order of creation, starting after the name ``after`` if it is given.
+
+    :param mine: whether to list only the channels that the user may read.
+    :param which: list only the channel with this name, or else one whose name differs only in case.
+    """
 
     after: Annotated[str | None, _AFTER] = None
+    mine: Annotated[bool, MINE] = False
+    which: Annotated[str, WHICH] = ""
 
 
 @operation("publicar mensagem", "publish", result=Posted, budget=budgets.WRITE)

@@ -34,6 +34,7 @@ from bulletin.core.wire.replies import (
 )
 from bulletin.core.wire.request_fields import (
     CHANNEL,
+    MINE,
     ONLY_HIGHER,
     OPTIONAL_CHANNEL,
     OPTIONAL_USER,
@@ -143,8 +144,10 @@ class ShowSettings(Query):
     """A request for a channel's settings, or for those of the board and the user if ``channel`` is empty.
 
     :param audit_log: whether to return only the audit log, which is for administrators.
+    :param mine: whether to leave out the private channels that the user may not read.
     """
 
     user: Annotated[str, OPTIONAL_USER]
     channel: Annotated[str, OPTIONAL_CHANNEL]
     audit_log: Annotated[bool, Field("registro log", is_true, default=False)] = False
+    mine: Annotated[bool, MINE] = False

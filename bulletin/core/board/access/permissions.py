@@ -25,7 +25,6 @@ from bulletin.core.board.settings import (
     OWNER,
     OWNER_ERASED,
     PRIVATE,
-    ROLE,
 )
 from bulletin.core.board.settings_store import SettingsStore
 from bulletin.core.errors import Code, Refusal
@@ -51,7 +50,7 @@ def has_admin_rights(settings: SettingsStore, user: str, auth: AuthMethod) -> bo
 def role_of(settings: SettingsStore, user: str, auth: AuthMethod, channel: str) -> str | None:
     if has_admin_rights(settings, user, auth) and not settings.is_group(channel):
         return OWNER
-    return None if auth is _UNAUTHENTICATED else settings.get(ROLE, channel, user)
+    return None if auth is _UNAUTHENTICATED else settings.role_in(channel, user)
 
 
 def is_moderator(settings: SettingsStore, user: str, auth: AuthMethod, channel: str) -> bool:
@@ -166,7 +165,7 @@ def _is_managed_by_everybody(settings: SettingsStore, channel: str) -> bool:
 
 
 def has_owner(settings: SettingsStore, channel: str) -> bool:
-    return OWNER in settings.get_all(ROLE, channel).values()
+    return OWNER in settings.roles_in(channel).values()
 
 
 def is_claimed(settings: SettingsStore, channel: str) -> bool:
@@ -203,4 +202,4 @@ def may_read(settings: SettingsStore, reader: str, auth: AuthMethod, kind: Strea
         return not is_read_restricted(settings, kind, stream)
     if kind is StreamKind.INBOX:
         return not _is_inbox_protected(settings, stream) or reader == stream
-    return not is_private(settings, stream) or settings.get(ROLE, stream, reader) is not None
+    return not is_private(settings, stream) or settings.role_in(stream, reader) is not None

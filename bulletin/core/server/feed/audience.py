@@ -6,7 +6,6 @@ from typing import Final
 from bulletin.core.board.access.permissions import is_private, is_read_restricted
 from bulletin.core.board.commands import token_id
 from bulletin.core.board.model import StreamKind
-from bulletin.core.board.settings import ROLE
 from bulletin.core.board.settings_store import SettingsStore
 from bulletin.core.wire.feed import NAME_PREFIX
 
@@ -55,5 +54,5 @@ class Listeners:
         if not is_private(self._settings, channel):
             return None
         if channel not in self._readers:
-            self._readers[channel] = self.of_users(self._settings.get_all(ROLE, channel))
+            self._readers[channel] = self.of_users(self._settings.roles_in(channel))
         return self._readers[channel]

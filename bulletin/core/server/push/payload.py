@@ -8,7 +8,7 @@ from typing import Any, Final
 from urllib.parse import quote
 
 from bulletin.core.board.model import Post, StreamKind
-from bulletin.core.board.settings import ROLE, TITLE
+from bulletin.core.board.settings import TITLE
 from bulletin.core.board.settings_store import SettingsStore
 from bulletin.core.board.text.chosen_text import LAYOUT_CONTROLS, SHIELD
 from bulletin.core.board.text.lookalikes import search_form
@@ -58,7 +58,7 @@ def _channel_label(settings: SettingsStore, post: Post, user: str) -> str:
     """Return a channel's name, or for a group conversation the first few of its other members."""
     if not settings.is_group(post.stream):
         return f"\u2068#{_in_title(settings.get(TITLE, post.stream) or post.stream)}\u2069"
-    others = sorted(settings.get_all(ROLE, post.stream).keys() - {user, post.user})
+    others = sorted(settings.roles_in(post.stream).keys() - {user, post.user})
     names = [f"\u2068{_in_title(settings.display_name(other))}\u2069" for other in others[:GROUP_NAMES_MAX]]
     return "👥 " + ", ".join(names + ["…"] * (len(others) > GROUP_NAMES_MAX))
 

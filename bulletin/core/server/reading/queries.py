@@ -7,8 +7,8 @@ import attrs
 from bulletin.core.board.access.permissions import (
     check_permission,
     has_admin_rights,
-    has_owner,
     is_moderator,
+    is_private,
     may_manage_webhooks,
     may_mention_all,
     may_pin,
@@ -22,7 +22,7 @@ from bulletin.core.board.handlers.marks import PIN
 from bulletin.core.board.handlers.posts import PUBLISH
 from bulletin.core.board.handlers.threads import thread_values
 from bulletin.core.board.handlers.webhooks import CHANGE_WEBHOOK
-from bulletin.core.board.model import StreamKind
+from bulletin.core.board.model import StreamHead, StreamKind
 from bulletin.core.board.notifications import watches_new_threads
 from bulletin.core.board.reading.history import PageQuery, conversation_sides, take_within_size
 from bulletin.core.board.reading.search import SearchQuery
@@ -196,13 +196,42 @@ def _list_users(board: StateMachine, request: Request, query: ListUsers) -> User
 
 @resolves(ListChannels, Askers.MEMBERS)
 def _list_channels(board: StateMachine, request: Request, query: ListChannels) -> ChannelNames:
-    names, more = board.channels(query.after, _list_bytes_max(request), request.user)
+    names, more = _channel_names(board, request, query)
     settings = board.settings
-    hidden = hidden_channels(board, request)
-    seqs = tuple(None if name in hidden else board.last_seq(name) for name in names)
-    readable = [name for name in names if name not in hidden]
+    readable = {
+        name: board.last_seq(name) for name in names if _may_read(board, request, StreamKind.CHANNEL, name)
+    }
+    seqs = tuple(map(readable.get, names))
     titles = {name: title for name in readable if (title := settings.get(TITLE, name)) is not None}
     return ChannelNames(names, more, seqs, titles, tuple(filter(settings.is_archived, readable)))
+
+
+def _channel_names(
+    board: StateMachine, request: Request, query: ListChannels
+) -> tuple[tuple[str, ...], bool]:
+    """Return one page of the requested channels, and whether more follow."""
+    if name := query.which:
+        if not board.has_channel(name):
+            name = board.streams.similar_name(StreamKind.CHANNEL, name) or ""
+        needs_access = query.mine or board.settings.is_group(name)
+        is_hidden = needs_access and not _may_read(board, request, StreamKind.CHANNEL, name)
+        return (name,) if board.has_channel(name) and not is_hidden else (), False
+    if not query.mine:
+        return board.channels(query.after, _list_bytes_max(request), request.user)
+    heads = board.readable_channels(request.user)
+    if query.after is not None:
+        last = board.streams.by_name.get(query.after)  # It may have been deleted since the previous page.
+        if last is None or last.kind is not StreamKind.CHANNEL:
+            return (), False
+        heads = [head for head in heads if head.number > last.number]
+    return _fitting_names(heads, _list_bytes_max(request))
+
+
+def _fitting_names(heads: list[StreamHead], bytes_max: int) -> tuple[tuple[str, ...], bool]:
+    names, more = take_within_size(
+        (head.name for head in heads), lambda name: len(name.encode()) + NAME_OVERHEAD_BYTES, bytes_max
+    )
+    return tuple(names), more
 
 
 @resolves(ListWebhooks, Askers.MEMBERS)
@@ -244,7 +273,7 @@ def _show_settings(board: StateMachine, request: Request, query: ShowSettings) -
         return SettingsShown({AUDIT_LOG: [_audit_entry(board, request, entry) for _, entry in entries]})
     if query.channel:
         return _channel_settings(board, request, query.user, query.channel)
-    return _user_settings(board, request, query.user)
+    return _user_settings(board, request, query)
 
 
 def _audit_entry(board: StateMachine, request: Request, stored: list[Any]) -> dict[str, Any]:
@@ -276,7 +305,8 @@ def shared_channel_settings(board: StateMachine, channel: str) -> dict[str, Any]
     """Return the settings of a channel that are the same for all its readers."""
     subjects = {Scope.CHANNEL: channel, Scope.CHANNEL_OR_BOARD: channel}
     return declared_settings(board, Reader.MEMBERS, subjects) | {
-        "fixados": list(board.settings.pinned(channel))
+        ROLE: dict(board.settings.roles_in(channel)),
+        "fixados": list(board.settings.pinned(channel)),
     }
 
 
@@ -299,40 +329,34 @@ def _channel_settings(board: StateMachine, request: Request, named_user: str, ch
     )
 
 
-def _user_settings(board: StateMachine, request: Request, named_user: str) -> SettingsShown:
-    settings, user = board.settings, named_user or request.user
+def _user_settings(board: StateMachine, request: Request, query: ShowSettings) -> SettingsShown:
+    settings, user = board.settings, query.user or request.user
     if request.auth_method is AuthMethod.ADMINISTRATOR and user and not board.has_user(user):
         raise unknown_name_refusal(board, StreamKind.INBOX, user, "user")
     if settings.is_banned(user) and request.auth_method is not AuthMethod.ADMINISTRATOR:
         raise Refusal(Code.USER_REMOVED, "user")
     subjects = {Scope.BOARD: "", Scope.CHANNEL_OR_BOARD: "", Scope.OWN: user, Scope.USER: user}
-    others_groups = settings.groups_without(request.user)
+    readable = board.readable_channels(request.user)
+
+    def readable_with(setting: str) -> list[str]:
+        channels = settings.by_subject(setting)
+        return [head.name for head in readable if head.name in channels]
+
     shown = declared_settings(board, Reader.MEMBERS, subjects) | {
         PASSWORD: settings.has_password(user),
         ADMINISTRATOR: request.auth_method is not AuthMethod.UNAUTHENTICATED
         and settings.is_administrator(user),
-        "privados": [name for name in settings.by_subject(PRIVATE) if name not in others_groups],
+        "privados": readable_with(PRIVATE) if query.mine else _all_private_channels(board, request.user),
         "grupos": _members_of_groups(board, request.user),
     }
     if times := {
         name: head.received for name in shown["grupos"] if (head := board.streams.by_name[name]).seq
     }:
         shown["grupos_recebido"] = times
-    for kind in (ANNOUNCEMENTS, THREADED):
-        shown[kind] = sorted(
-            name for name in settings.by_subject(kind) if _may_read(board, request, StreamKind.CHANNEL, name)
-        )
+    shown |= {kind: sorted(readable_with(kind)) for kind in (ANNOUNCEMENTS, THREADED)}
     if has_admin_rights(settings, request.user, request.auth_method):
-        shown["sem_dono"] = sorted(
-            name
-            for name in settings.by_subject(PRIVATE)
-            if not (settings.is_group(name) or has_owner(settings, name))
-        )
-    if imported := {
-        name: last_imported_seq(settings, name)
-        for name in settings.by_subject(IMPORTED_CHANNEL)
-        if _may_read(board, request, StreamKind.CHANNEL, name)
-    }:
+        shown["sem_dono"] = sorted(settings.ownerless_channels)
+    if imported := {name: last_imported_seq(settings, name) for name in readable_with(IMPORTED_CHANNEL)}:
         shown["importados"] = imported
     if request.user == user or not settings.has_password(user):
         shown |= declared_settings(board, Reader.SELF, subjects)
@@ -349,22 +373,23 @@ def _user_settings(board: StateMachine, request: Request, named_user: str) -> Se
         }
     if request.user == user != "":
         # Posts in restricted channels are not published, so the client needs their heads.
-        restricted = (
-            board.channels(None, LIST_BYTES_MAX, user)[0]
-            if settings.policy == INVITE_ONLY
-            else settings.by_subject(PRIVATE)
-        )
-        hidden = hidden_channels(board, request)
-        shown["canais"] = {name: board.last_seq(name) for name in restricted if name not in hidden}
+        is_closed = settings.policy == INVITE_ONLY
+        restricted = _fitting_names(readable, LIST_BYTES_MAX)[0] if is_closed else readable_with(PRIVATE)
+        shown["canais"] = {name: board.last_seq(name) for name in restricted}
         if moderated := [name for name in shown[THREADED] if watches_new_threads(settings, user, name)]:
             shown["fios_moderados"] = moderated
-        shown["novos"] = _unopened_channels(board, request)
+        shown["novos"] = _unopened_channels(board, user, readable)
     return SettingsShown(shown)
+
+
+def _all_private_channels(board: StateMachine, user: str) -> list[str]:
+    others_groups = board.settings.groups_without(user)
+    return [name for name in board.settings.by_subject(PRIVATE) if name not in others_groups]
 
 
 def _members_of_groups(board: StateMachine, user: str) -> dict[str, list[str]]:
     """Return the members of a user's group conversations. If they don't all fit, the largest groups are left out."""
-    groups = {name: sorted(board.settings.get_all(ROLE, name)) for name in board.settings.groups_of(user)}
+    groups = {name: sorted(board.settings.roles_in(name)) for name in board.settings.groups_of(user)}
 
     def size(name: str) -> int:
         return len("".join([name, *groups[name]]).encode()) + NAME_OVERHEAD_BYTES * len(groups[name])
@@ -373,16 +398,12 @@ def _members_of_groups(board: StateMachine, user: str) -> dict[str, list[str]]:
     return {name: groups[name] for name in listed}
 
 
-def _unopened_channels(board: StateMachine, request: Request) -> list[str]:
+def _unopened_channels(board: StateMachine, user: str, readable: list[StreamHead]) -> list[str]:
     """Return the names of the channels that the user may read but has never marked as read.
 
     Only private channels and channels created after the user registered are considered.
     """
-    settings = board.settings
-    read = settings.get_all(READ_POSITION, request.user)
-    names = [
-        *settings.by_subject(PRIVATE),
-        *board.channels_since(request.user, VALUES_PER_SETTING_MAX),
-    ]
-    hidden = hidden_channels(board, request)
-    return [name for name in dict.fromkeys(names) if name not in read and name not in hidden]
+    read, joined = board.settings.get_all(READ_POSITION, user), board.streams.by_name[user].number
+    private = [head.name for head in readable if is_private(board.settings, head.name)]
+    newer = [head.name for head in readable[-VALUES_PER_SETTING_MAX:] if head.number > joined]
+    return [name for name in dict.fromkeys(private + newer) if name not in read]
