@@ -154,12 +154,20 @@ class _HeadsField(Field):
 
 @value
 class Published:
-    """A post as a client receives it. :class:`~bulletin.core.board.model.Post` describes the fields.
+    """A post as a client receives it. :class:`~bulletin.core.board.model.Post` describes the other fields.
 
+    :param kind: whether it is in a channel or in an inbox.
+    :param id: the id of the request that created it.
     :param message: the text, or None if the client has to fetch the post by its ``seq``.
     :param deleted: whether the post was deleted, in which case the text is a placeholder.
     :param mentions: the users whom the text mentions by name. It is None in a private message, in a text without
         ``@``, and from a server of an earlier version.
+    :param edited: the time of the last edit, or None.
+    :param files: the attachments.
+    :param reactions: pairs of an emoji and the users who reacted with it.
+    :param bot: whether a bot or a webhook posted it.
+    :param imported: whether it was imported from another service.
+    :param poll: its poll, or None.
     """
 
     kind: StreamKind

@@ -218,9 +218,14 @@ def refusal_response(
     elif refusal.code is not Code.UNSPECIFIED or not message:  # otherwise keep a newer server's message
         field = _DOCUMENTED_FIELD_NAMES.get(refusal.field or "", refusal.field)
         message = attrs.evolve(refusal, field=field).sentence(language)
-    status = _STATUS_BY_CODE.get(refusal.code, 400 if refusal.retry_after is None else 503)
-    status = 429 if refusal.reason is Reason.RATE_LIMITED else status
+    status = http_status(refusal)
     headers = {"WWW-Authenticate": "Bearer"} if status == 401 else {}
     if refusal.retry_after is not None:
         headers["Retry-After"] = str(max(1, round(refusal.retry_after)))
     return HttpResponse(status, _error_json(refusal, message, id_), headers=headers)
+
+
+def http_status(refusal: Refusal) -> int:
+    if refusal.reason is Reason.RATE_LIMITED:
+        return 429
+    return _STATUS_BY_CODE.get(refusal.code, 400 if refusal.retry_after is None else 503)

@@ -1,0 +1,27 @@
+"""Regenerate the files that derive from the source: ``python -m tools.generate [PART…]``.
+
+pages         the generated pages in docs/reference
+translations  the gettext catalogues
+commands      tests/recorded/commands.txt, which is recorded on a temporary board
+"""
+
+import subprocess
+import sys
+
+MODULES = {
+    "pages": "tools.reference",
+    "translations": "tools.translations",
+    "commands": "tests.recorded.commands",  # last, because it records translated output
+}
+
+
+def main(parts: list[str]) -> None:
+    if not set(parts) <= MODULES.keys():
+        sys.exit(__doc__)
+    for part, module in MODULES.items():
+        if (not parts or part in parts) and subprocess.call([sys.executable, "-m", module]):
+            sys.exit(f"Could not generate the {part}.")
+
+
+if __name__ == "__main__":
+    main(sys.argv[1:])
