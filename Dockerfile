@@ -3,10 +3,10 @@
 FROM python:3.11-slim AS build
 WORKDIR /src
 # Install the dependencies first, so that their layer stays cached when the source changes.
-COPY pyproject.toml setup.cfg ./
+COPY pyproject.toml setup.cfg constraints.txt ./
 RUN touch README.md \
     && python -m venv --without-pip /opt/bulletin \
-    && pip --python /opt/bulletin/bin/python install --no-cache-dir '.[s3]'
+    && pip --python /opt/bulletin/bin/python install --no-cache-dir --constraint constraints.txt '.[s3]'
 COPY README.md ./
 COPY bulletin bulletin
 COPY twisted twisted
