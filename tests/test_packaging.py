@@ -2,19 +2,23 @@
 
 import importlib
 import json
+import os
 import shutil
 import subprocess
 import sys
 from configparser import ConfigParser
 from fnmatch import fnmatchcase
+from importlib.metadata import Distribution
 from pathlib import Path
 
-from packaging.version import Version
+from packaging.requirements import Requirement
+from packaging.utils import canonicalize_name
 from twisted.application.service import IServiceMaker
 from twisted.plugin import getPlugins
 from twisted.trial.unittest import SynchronousTestCase
 
 from tests.support.optional import GIT, require
+from tools import lock
 
 ROOT = Path(__file__).parent.parent
 COMMANDS = {
@@ -68,6 +72,18 @@ class PackagingTests(SynchronousTestCase):
         excluded = {name for name in folders if not any(fnmatchcase(name, pattern) for pattern in patterns)}
         self.assertEqual(excluded, set())
         self.assertFalse([pattern for pattern in patterns if fnmatchcase("tests.core", pattern)])
+
+    def test_every_data_file_is_in_the_wheel(self):
+        config = ConfigParser()
+        config.read(ROOT / "setup.cfg")
+        declared = {
+            path
+            for package, patterns in config["options.package_data"].items()
+            for pattern in patterns.split()
+            for path in ROOT.glob(f"{package.replace('.', '/').replace('*', 'bulletin/**')}/{pattern}")
+        }
+        data = {path for path in ROOT.glob("bulletin/**/[!.]*.*") if path.suffix != ".py"}
+        self.assertEqual({path for path in data - declared if path.parent.name != "__pycache__"}, set())
 
     def test_every_source_folder_has_an_init_file(self):
         """A folder without ``__init__.py`` works in a checkout, but is easily left out of a wheel."""
@@ -124,32 +140,72 @@ class PackagingTests(SynchronousTestCase):
             importlib.import_module(name.removesuffix(".__init__"))
 
 
+class LockTests(SynchronousTestCase):
+    """If one of these fails, run ``python -m tools.lock``."""
+
+    def test_constraints_pin_every_requirement_of_the_image(self):
+        pins = dict(line.split("==") for line in lock.CONSTRAINTS.read_text().splitlines()[1:])
+        for requirement in map(Requirement, lock.image_requirements()):
+            name = canonicalize_name(requirement.name)
+            is_pinned = name in pins and pins[name] in requirement.specifier
+            self.assertTrue(is_pinned, f"{requirement}: run python -m tools.lock")
+
+    def test_npm_locks_are_current_and_name_no_registry(self):
+        for project in lock.NPM_PROJECTS:
+            manifest = json.loads((project / "package.json").read_text())
+            locked = json.loads((project / "package-lock.json").read_text())["packages"]
+            for kind in ("dependencies", "devDependencies"):
+                self.assertEqual(locked[""].get(kind), manifest.get(kind))
+            self.assertEqual([name for name in locked if "resolved" in locked[name]], [])
+
+
 class VersionTests(SynchronousTestCase):
     """``pip install --upgrade git+URL`` replaces an installation only if the version differs."""
 
     def setUp(self):
-        self.tree = Path(self.mktemp())
-        self.tree.mkdir()
-        shutil.copy(ROOT / "pyproject.toml", self.tree)
+        self.tree = self.unpack(Path(self.mktemp()).resolve())
+        config = ConfigParser()
+        config.read(ROOT / "setup.cfg")
+        self.release = config["metadata"]["version"]
 
-    def version(self):
-        command = [sys.executable, "-m", "setuptools_scm"]
-        return Version(
-            subprocess.run(command, cwd=self.tree, check=True, capture_output=True, text=True).stdout
-        )
+    def unpack(self, tree):
+        tree.mkdir()
+        for name in ("setup.py", "setup.cfg", "README.md"):
+            shutil.copy(ROOT / name, tree)
+        return tree
+
+    def version(self, tree, **options):
+        command = [sys.executable, "setup.py", "egg_info"]
+        subprocess.run(command, cwd=tree, check=True, capture_output=True, **options)
+        return Distribution.at(tree / "bulletinboard.egg-info").version
 
     def git(self, *arguments):
         require(GIT)
         identity = ("-c", "user.name=test", "-c", "user.email=test@example.org")
-        subprocess.run(["git", *identity, *arguments], cwd=self.tree, check=True, capture_output=True)
+        command = ["git", *identity, *arguments]
+        return subprocess.run(command, cwd=self.tree, check=True, capture_output=True, text=True).stdout
 
-    def test_version_increases_with_each_commit_in_an_untagged_repository(self):
+    def commit(self):
         self.git("init")
-        versions = [Version("0.1.0")]
-        for _ in range(2):
-            self.git("commit", "--allow-empty", "-m", "a change")
-            versions.append(self.version())
-        self.assertEqual(versions, sorted(set(versions)))
+        self.git("add", ".")
+        self.git("commit", "--allow-empty", "-m", "a change")
+        return self.git("rev-parse", "HEAD")[:8]
 
-    def test_archive_without_git_metadata_gets_the_fallback_version(self):
-        self.assertEqual(self.version(), Version("0.1.0"))
+    def test_version_counts_the_commits(self):
+        for count in (1, 2):
+            commit = self.commit()
+            self.assertEqual(self.version(self.tree), f"{self.release}+{count}.g{commit}")
+
+    def test_shallow_clone_has_no_count(self):
+        self.commit()
+        commit = self.commit()
+        self.git("clone", "--depth=1", self.tree.as_uri(), "shallow")
+        self.assertEqual(self.version(self.tree / "shallow"), f"{self.release}+0.g{commit}")
+
+    def test_archive_ignores_a_repository_around_it(self):
+        self.commit()
+        self.assertEqual(self.version(self.unpack(self.tree / "archive")), self.release)
+
+    def test_clone_builds_without_git(self):
+        (self.tree / ".git").mkdir()
+        self.assertEqual(self.version(self.tree, env={**os.environ, "PATH": ""}), self.release)

@@ -1,5 +1,6 @@
 """Works out the next step of a rolling upgrade, for ``upgrade`` and ``doctor``."""
 
+from collections.abc import Sequence
 from enum import Enum
 
 from bulletin.cli.admin.cluster_view import ClusterView, ServerRow
@@ -8,7 +9,7 @@ from bulletin.cli.admin.tolerance import LAG_ENTRIES_MAX
 from bulletin.core.errors import N_
 from bulletin.core.levels import FIRST_LEVEL
 from bulletin.runtime.escape import escape_controls
-from bulletin.runtime.version import version_order
+from bulletin.runtime.version import BuildVersion, are_different_builds
 
 
 class Step(Enum):
@@ -20,6 +21,10 @@ class Step(Enum):
     )
     RESTART = N_("{machine} runs version {running}, but has {installed} installed. Restart the board there.")
     INSTALL = N_("Next, upgrade {machine}: stop the board there, install the new version, and start it.")
+    MIXED = N_(
+        "The machines run different builds, and their versions do not show which is newer. Install the same "
+        "commit on all of them, one machine at a time."
+    )
     REFERENCE = N_(
         "The upgrade waits for the reference service, which is outdated or does not answer. Run the new "
         "version of it; with 'start', that means on every machine."
@@ -42,10 +47,8 @@ def next_step(cluster: ClusterView) -> tuple[Step, ServerRow | None]:
     replaced = [server for server in servers if server.installed not in (None, server.version)]
     outdated = [server for server in servers if (server.level or newest_level) < newest_level]
     can_finish = cluster.level < newest_level and all(server.level == newest_level for server in servers)
-    if not outdated and not can_finish:  # levels come first: a build without git has no useful version
-        versions = {server.name: version_order(server.version) for server in servers if server.version}
-        newest = max(versions.values(), default=None)
-        outdated = [server for server in servers if versions.get(server.name, newest) != newest]
+    if not outdated and not can_finish:  # levels come first, because they are always comparable
+        outdated = _with_older_build(servers)
     for step, concerned in (
         (Step.WAIT, [server for server in servers if not _is_ready(server)]),
         (Step.RESTART, replaced),
@@ -54,10 +57,16 @@ def next_step(cluster: ClusterView) -> tuple[Step, ServerRow | None]:
         if concerned:
             return step, concerned[0]
     if cluster.level >= newest_level:
-        return Step.NONE, None
+        is_mixed = are_different_builds(server.version for server in servers if server.version)
+        return Step.MIXED if is_mixed else Step.NONE, None
     if not cluster.reference_knows_levels:
         return Step.REFERENCE, None
     return Step.FINISH if any(server.holds_upgrade for server in servers) else Step.FINISHING, None
+
+
+def _with_older_build(servers: Sequence[ServerRow]) -> list[ServerRow]:
+    builds = [(server, BuildVersion.parse(server.version)) for server in servers if server.version]
+    return [server for server, build in builds if any(build.is_older_than(other) for _, other in builds)]
 
 
 def _is_ready(server: ServerRow) -> bool:

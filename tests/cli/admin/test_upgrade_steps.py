@@ -34,3 +34,22 @@ class NextStepTests(SynchronousTestCase):
             cluster = ClusterView([{"board_level": level}], "", CLOCKS, servers, reference_knows_levels=knows)
             step, server = next_step(cluster)
             self.assertEqual((step, server and server.name), expected, states)
+
+    def test_only_comparable_builds_are_ranked(self):
+        clone, later_clone = "1.0.0+99.gbbbbbbbb", "1.0.0+100.gaaaaaaaa"
+        for versions, expected in (
+            ((clone, "1.0.0+0.gbbbbbbbb", "1.0.0"), (Step.NONE, None)),
+            (("1.0.0", later_clone, clone), (Step.INSTALL, "c")),
+            (("1.0.1", later_clone, "1.0.1"), (Step.INSTALL, "b")),
+            (("1.0.0", "1.0.0", "1.0.0.dev0+98.gcccccccc"), (Step.INSTALL, "c")),
+            ((clone, clone, "1.0.0+0.gaaaaaaaa"), (Step.MIXED, None)),
+            ((clone, clone, "1.0.0+99.gaaaaaaaa"), (Step.MIXED, None)),
+            (("0.1.1.dev2194+g2b77133f0", "0.1.1.dev1+g2b77133", "0.1.0"), (Step.NONE, None)),
+            (("1.0.0.dev0", "0.1.1.dev2194+g2b77133f0", "0.1.0"), (Step.INSTALL, "b")),
+        ):
+            servers = [
+                attrs.evolve(server, version=version, level=20)
+                for server, version in zip(SERVERS, versions, strict=True)
+            ]
+            step, server = next_step(ClusterView([{"board_level": 20}], "", CLOCKS, servers))
+            self.assertEqual((step, server and server.name), expected, versions)

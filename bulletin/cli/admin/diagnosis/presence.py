@@ -13,6 +13,7 @@ from bulletin.core.errors import N_
 from bulletin.core.server.cluster.placement import FAULT_TOLERANT_VOTERS
 from bulletin.roles.machine.roster import Port, Stage
 from bulletin.roles.supervisor.identity import has_address
+from bulletin.runtime.version import are_different_builds
 
 _NO_CONNECTION: Final = {
     "broker": N_(
@@ -269,7 +270,7 @@ def _check_versions(roles: Iterable[HealthReport | ServerRow]) -> Iterator[Findi
     for role in roles:
         if role.version is not None:
             running.setdefault(role.version, set()).add(role.name)
-    if len(running) > 1:
+    if are_different_builds(running):
         versions = "; ".join(
             f"{version}: {', '.join(sorted(names))}" for version, names in sorted(running.items())
         )
