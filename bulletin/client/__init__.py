@@ -5,9 +5,12 @@
     from bulletin.client import connect
 
     async with connect("https://board.example.org", token=TOKEN) as board:
-        async for post in board.updates(cursor_file="robo.cursor"):
-            if post.message == "!hora":
+
+        async def handle(post):
+            if post.text == "!hora":
                 await board.reply(post, "12:00")
+
+        await board.serve(handle, cursor_file="robo.cursor")
 
 This package also exports the exceptions of `Board`, the types that it returns or yields, and the types of
 their fields. Its modules are internal:
@@ -17,7 +20,8 @@ their fields. Its modules are internal:
     api, runner               `Board`; `connect` and `run`
     program, loop_reactor     a connection inside another program's event loop
     bots, cursor_file         the methods of `Board` for bots; ``activity`` wakes their stream
-    mistakes                  warnings
+    dispatcher, outages       the tasks of `Board.serve`; retries during an outage
+    arguments, mistakes       checks of arguments; warnings
     web                       the transport over HTTP
     community, links          the methods of `Board` for setup, people and pins; the keys and URLs of links
     conversations, polls      its methods for threads, votes, group conversations and read positions;
@@ -25,7 +29,8 @@ their fields. Its modules are internal:
     connection, reactor       sockets and timers; Twisted on asyncio
     broker_pool               the connections to brokers; ``known_machines`` remembers their addresses
     config, options           saved settings and tokens; the connection options
-    attachments, downloads    uploading files; saving them
+    attachments, downloads    transferring files; saving them
+    outgoing_files            the resumable uploads of a post
     request_window            limits the requests of one kind that are in flight
     suggestions               known names, for completion and corrections
     cluster_status            queries to the reference

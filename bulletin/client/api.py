@@ -4,29 +4,35 @@ Requests are retried until they are answered or time out, and a retried write ta
 name differs from an existing one only in case, accents or whitespace, the existing spelling is used.
 """
 
-import asyncio
 import os
 import re
 import socket
 import time
-from collections.abc import AsyncGenerator, AsyncIterator, Callable, Sequence
+from collections.abc import AsyncGenerator, AsyncIterator, Awaitable, Callable
 from functools import partial
-from hashlib import sha256
 from itertools import chain, zip_longest
+from math import inf
 from pathlib import Path
 from secrets import token_urlsafe
-from typing import Any, Final, TypedDict, Unpack
+from typing import Any, Final, TypedDict, Unpack, overload
 from urllib.parse import quote
 
 import attrs
-from twisted.internet.defer import CancelledError, DeferredQueue
+from twisted.internet.defer import DeferredQueue
 
+from bulletin.client.arguments import (
+    NUMBER_AFTER_POST,
+    argument_after_post,
+    check_name,
+    check_seq,
+    clean_text,
+    locate,
+    wrong_type,
+)
 from bulletin.client.attachments import (
-    async_reader,
     attachment_line,
     cancel_uploads,
     download,
-    upload,
 )
 from bulletin.client.bots import BotOperations
 from bulletin.client.connection import (
@@ -39,34 +45,35 @@ from bulletin.client.connection import (
 )
 from bulletin.client.downloads import save
 from bulletin.client.mistakes import log, warn_of_invalid_reply, warn_of_unknown_arguments
+from bulletin.client.outages import retry_in_handler
+from bulletin.client.outgoing_files import Files, PostUploader, Progress, is_final, sources_of
 from bulletin.client.polls import refused_option
 from bulletin.client.suggestions import closest_match
 from bulletin.core.board.commands import Value
 from bulletin.core.board.model import StreamKind
 from bulletin.core.board.reading.history import PageQuery
-from bulletin.core.board.settings import ADMINISTRATOR, LEGACY_WEBHOOK_DEVICE, PAGE_URL, PASSWORD
-from bulletin.core.board.text.validation import visible_form
+from bulletin.core.board.settings import (
+    ADMINISTRATOR,
+    FILE_SIZE_LIMIT,
+    LEGACY_WEBHOOK_DEVICE,
+    PAGE_URL,
+    PASSWORD,
+)
+from bulletin.core.board.text.validation import is_blank, visible_form
 from bulletin.core.client.reader import Delivered, Event, Failed, WasReset
 from bulletin.core.client.streams import Stream
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.formatting.captions import split_attachment_lines
 from bulletin.core.limits import CHANNELS_MAX, NAME_BYTES_MAX, PAGE_POSTS_DEFAULT, USERS_MAX
-from bulletin.core.wire import file_requests, replies, requests, setting_requests, webhook_requests
+from bulletin.core.wire import replies, requests, setting_requests, webhook_requests
 from bulletin.core.wire.english import english_settings, wire_setting
 from bulletin.core.wire.operations import Query, ReadLevel, Write
 from bulletin.core.wire.poll_requests import CreatePoll
 from bulletin.core.wire.publications import Published
 from bulletin.core.wire.replies import LoggedIn, Posted, PublishedPage
-from bulletin.runtime.media_types import guess_media_type
 
 LOGIN_ATTEMPTS_MAX: Final = 20
 """Maximum login attempts while the board is overloaded, as it is when a whole class logs in at once."""
-
-UPLOAD_IDS_MAX: Final = 32
-"""The maximum number of upload ids to try for one attachment.
-
-An id cannot be used again once its upload has been cancelled or evicted by the board.
-"""
 
 _GENERATED_ID: Final = re.compile(f"[0-9a-f]{{{2 * SESSION_BYTES}}}:[0-9]+")
 """Matches the request ids that the client generates, as opposed to ids that the caller supplies."""
@@ -89,8 +96,8 @@ class PostOptions(TypedDict, total=False):
     """The optional keyword arguments of `Board.publish` and `Board.send`."""
 
     id: str | None
-    files: Sequence[str | Path]
-    progress: Callable[[str, int, int], object]
+    files: Files
+    progress: Progress
 
 
 class PageOptions(TypedDict, total=False):
@@ -326,17 +333,19 @@ class Board(BotOperations):
     # Posts
 
     async def publish(
-        self, channel: str, text: str = "", *, reply: int = 0, **extras: Unpack[PostOptions]
+        self, channel: str, text: str | bytes = "", *, reply: int = 0, **extras: Unpack[PostOptions]
     ) -> Posted:
         """Publish a post in a channel.
 
         :param reply: the number of the post that this one replies to.
-        :param extras: ``files=["plano.pdf"]`` attaches files. ``id="…"`` makes the post idempotent: posts
-            with the same id take effect once. ``progress=…`` is called with a file's name, its size, and the
-            number of bytes sent so far.
+        :param extras: ``files=["plano.pdf", ("notas.csv", data)]`` attaches files from disk and from memory.
+            ``id="…"`` makes the post idempotent: posts with the same id take effect once. ``progress=…`` is
+            called with a file's name, its size, and the number of bytes sent so far.
         """
         warn_of_unknown_arguments(extras, {"reply", *PostOptions.__annotations__})
         warn_of_invalid_reply(reply)
+        check_name(channel, "channel")
+        text = "" if text is None else clean_text(text)
         if "files" in extras:
             await self._check_channel(channel)
         request = requests.Publish(self.user, channel, text, self._careful, reply)
@@ -352,7 +361,7 @@ class Board(BotOperations):
                 raise
 
     async def send(
-        self, user: str, text: str = "", *, reply: int = 0, **extras: Unpack[PostOptions]
+        self, user: str, text: str | bytes = "", *, reply: int = 0, **extras: Unpack[PostOptions]
     ) -> Posted:
         """Send a private message.
 
@@ -360,6 +369,8 @@ class Board(BotOperations):
         :param extras: as for `publish`.
         """
         warn_of_unknown_arguments(extras, {"reply", *PostOptions.__annotations__})
+        check_name(user, "user")
+        text = "" if text is None else clean_text(text)
         if "files" in extras:
             await self.inbox(user, limit=1)
         clock = (await self.received(user, reply)).clock if reply else 0
@@ -382,7 +393,15 @@ class Board(BotOperations):
         request = CreatePoll(
             self.user, channel, question, options, multiple, self._careful, reply, self._secret_for(id)
         )
-        return await self.ask(request, Posted, id=id)
+        return await self._ask_to_post(request, id)
+
+    async def _ask_to_post(
+        self, request: requests.Publish | requests.Send | CreatePoll, id_: str | None
+    ) -> Posted:
+        posted = await self.ask(request, Posted, id=id_)
+        if isinstance(request, requests.Send):
+            return attrs.evolve(posted, kind=StreamKind.INBOX, stream=self.spelled(request.receiver))
+        return attrs.evolve(posted, stream=self.spelled(request.channel))
 
     def _secret_for(self, id_: str | None) -> str:
         is_callers_id = id_ is not None and _GENERATED_ID.fullmatch(id_) is None
@@ -391,72 +410,35 @@ class Board(BotOperations):
     async def _post(self, request: requests.Publish | requests.Send, **extras: Unpack[PostOptions]) -> Posted:
         id_ = extras.get("id")
         request = attrs.evolve(request, secret=self._secret_for(id_))
-        if not extras.get("files"):
-            return await self.ask(request, Posted, id=id_)
+        if not (sources := sources_of(extras.get("files"))):
+            return await self._ask_to_post(request, id_)
         self.last_id = id_ = id_ or self.link.caller.next_id()
-        page = (await self.settings()).get(PAGE_URL) or ""
-        files: Any = extras["files"]
-        paths = [files] if isinstance(files, str | Path) else files
-        attached = await self._upload_all(id_, paths, extras.get("progress", lambda *_: None))
+        settings, progress = await self.settings(), extras.get("progress", lambda *_: None)
+        uploader = PostUploader(self.link, self.user, id_, settings.get(FILE_SIZE_LIMIT, inf), progress)
+        attached, page = await uploader.upload_all(sources), settings.get(PAGE_URL) or ""
         lines = (attachment_line(page, file.id, file.name) for file in attached)
         request = attrs.evolve(
             request, message="\n".join(filter(None, (request.message, *lines))), files=attached
         )
         try:
-            return await self.ask(request, Posted, id=id_)
+            return await self._ask_to_post(request, id_)
         except Refused as refused:
-            if _is_final(refused):
+            if is_final(refused):
                 await cancel_uploads(self.link, self.user, (file.id for file in attached))
             raise
 
-    async def _upload_all(
-        self, post_id: str, paths: Sequence[str | Path], progress: Callable[[str, int, int], object]
-    ) -> tuple[file_requests.Attachment, ...]:
-        """Upload the attachments of a post.
-
-        A cancellation or a permanent failure frees the uploaded data. An outage keeps it, so that a retry can
-        resume the upload.
-        """
-        started: dict[int, file_requests.Attachment] = {}
-        ask = partial(self.link.ask, expected=replies.PieceStored)
-        try:
-            for number, path in enumerate(map(Path, paths)):
-                media_type = guess_media_type(path.name) or file_requests.UNKNOWN_TYPE
-                ids = _upload_ids(f"{self.user} {post_id} {number}")
-                for file_id in ids:
-                    with path.open("rb") as source:
-                        started[number] = file_requests.Attachment(file_id, path.name, media_type)
-                        size = os.fstat(source.fileno()).st_size
-                        try:
-                            await upload(
-                                ask,
-                                self.user,
-                                file_id,
-                                async_reader(source),
-                                size,
-                                partial(progress, path.name, size),
-                            )
-                            break
-                        except Refused as refused:
-                            if refused.refusal.code is not Code.NO_SUCH_FILE or file_id == ids[-1]:
-                                raise
-        except (Refused, OSError, CancelledError, asyncio.CancelledError) as error:
-            if not isinstance(error, Refused) or _is_final(error):
-                await cancel_uploads(self.link, self.user, (file.id for file in started.values()))
-            raise
-        return tuple(started.values())
-
     async def download(
         self,
-        channel: str,
-        seq: int,
-        folder: str | Path = ".",
+        channel: str | Published | Posted,
+        seq: int | str | Path | None = None,
+        folder: str | Path | None = None,
         *,
         renamed: Callable[[str, Path], object] = lambda _name, _path: None,
-        progress: Callable[[str, int, int], object] = lambda *_: None,
+        progress: Progress = lambda *_: None,
     ) -> list[Path]:
         """Save the attachments of a post under their own names, and return their paths.
 
+        Call it as ``download(post, folder)`` or ``download(channel, seq, folder)``. The folder is optional.
         An unsafe name is sanitized, and a name that is already taken gets a number.
 
         :param channel: as for `find_post`.
@@ -464,11 +446,17 @@ class Board(BotOperations):
             name.
         :param progress: called with a file's name, its size, and the number of bytes received so far.
         """
-        post = await self.find_post(channel, seq)
+        if isinstance(channel, str):
+            post = await self.find_post(channel, check_seq(seq))
+        else:
+            folder = argument_after_post(seq, folder)
+            post = channel if isinstance(channel, Published) else await self.fetch(*locate(channel))
+        if not isinstance(folder, str | os.PathLike | None):
+            raise wrong_type("the folder as a path", folder)
         paths = []
         for file in post.files if post else ():
             received = partial(progress, file.name, file.size)
-            paths.append(await save(self.read_file(file.id), Path(folder), file.name, received))
+            paths.append(await save(self.read_file(file.id), Path(folder or "."), file.name, received))
             if paths[-1].name != file.name:
                 renamed(file.name, paths[-1])
         return paths
@@ -477,23 +465,55 @@ class Board(BotOperations):
         """Yield the contents of an attachment piece by piece, given its `File.id`."""
         return download(partial(self.ask, expected=replies.FileRead), self.user, file_id)
 
-    async def react(self, channel: str, seq: int, emoji: str, *, remove: bool = False) -> None:
-        """Add an emoji reaction to a post, or remove it.
+    @overload
+    async def react(self, post: Published | Posted, /, emoji: str, *, remove: bool = False) -> None: ...
+    @overload
+    async def react(self, channel: str, seq: int, emoji: str, *, remove: bool = False) -> None: ...
+    async def react(self, channel: Any, seq: Any = None, emoji: Any = None, *, remove: bool = False) -> None:  # type: ignore[misc]
+        """Add a reaction to a post, or remove it: ``react(post, emoji)`` or ``react(channel, seq, emoji)``.
 
         :param channel: a channel, or your own name for a private message to you.
         """
-        in_inbox = channel == self.user
+        if isinstance(channel, str):
+            in_inbox, seq = channel == self.user, check_seq(seq)
+        else:
+            (stream, seq), emoji = locate(channel), argument_after_post(seq, emoji)
+            in_inbox, channel = stream.kind is StreamKind.INBOX, stream.name
+        if not isinstance(emoji, str):
+            raise wrong_type("an emoji", emoji)
         await self.ask(requests.React(self.user, in_inbox, channel, seq, emoji, remove), replies.Amended)
 
-    async def edit(self, channel: str, seq: int, text: str) -> None:
-        """Change the text of a post, and keep its attachments.
+    @overload
+    async def edit(self, post: Published | Posted, /, text: str | bytes) -> None: ...
+    @overload
+    async def edit(self, channel: str, seq: int, text: str | bytes) -> None: ...
+    async def edit(self, channel: Any, seq: Any = None, text: Any = None) -> None:  # type: ignore[misc]
+        """Change a post's text, and keep its attachments: ``edit(post, text)`` or ``edit(channel, seq, text)``.
 
-        Without a password, this works for ten minutes after posting.
+        In the first form, ``post`` may be the result of posting, and an edit that would leave nothing is
+        skipped with a logged warning. In the second, an empty text deletes the post. Without a password,
+        editing works for ten minutes after posting.
 
         :param channel: a channel, or the recipient of a private message.
         """
-        text = await self._with_file_lines(channel, seq, text) if text else ""
-        request = requests.EditPost(self.user, False, channel, seq, text, self.secret or self._default_secret)
+        if isinstance(channel, str):
+            if text == "":
+                await self.delete(channel, seq)
+                return
+            name, seq, in_inbox = channel, check_seq(seq), False
+            # The board refuses a blank text, whereas an empty one would delete the post.
+            text = await self._with_file_lines(clean_text(text) or " ", self.find_post(name, seq))
+        else:
+            (stream, seq), text = locate(channel), clean_text(argument_after_post(seq, text))
+            name, in_inbox = stream.name, stream.kind is StreamKind.INBOX
+            text = await self._with_file_lines(text, self.fetch(stream, seq))
+            if not text or is_blank(text):
+                log.warning("The new text is empty, so post %d of %r stays as it is.", seq, name)
+                return
+        await self._replace_text(name, seq, text, in_inbox=in_inbox)
+
+    async def _replace_text(self, name: str, seq: int, text: str, *, in_inbox: bool = False) -> None:
+        request = requests.EditPost(self.user, in_inbox, name, seq, text, self.secret or self._default_secret)
         try:
             await self.ask(request, replies.Amended)
         except Refused as refused:
@@ -506,13 +526,13 @@ class Board(BotOperations):
                     raise
                 raise refused from None
 
-    async def _with_file_lines(self, channel: str, seq: int, text: str) -> str:
+    async def _with_file_lines(self, text: str, lookup: Awaitable[Published | None]) -> str:
         """Return the edited text of a post, with a line appended for each of the post's attachments.
 
         Old clients rely on these lines to show attachments.
         """
         try:
-            post = await self.find_post(channel, seq)
+            post = await lookup
         except Refused as refused:
             if refused.refusal.retry_after is not None:
                 raise
@@ -525,9 +545,15 @@ class Board(BotOperations):
             filter(None, (body, *(attachment_line(page, file.id, file.name) for file in post.files)))
         )
 
-    async def delete(self, channel: str, seq: int) -> None:
-        """Delete a post; see `edit` for the parameters and the time limit."""
-        await self.edit(channel, seq, "")
+    async def delete(self, channel: str | Published | Posted, seq: int | None = None) -> None:
+        """Delete a post: ``delete(post)`` or ``delete(channel, seq)``. See `edit` for the time limit."""
+        if isinstance(channel, str):
+            await self._replace_text(channel, check_seq(seq), "")
+            return
+        stream, number = locate(channel)
+        if seq is not None:
+            raise TypeError(NUMBER_AFTER_POST)
+        await self._replace_text(stream.name, number, "", in_inbox=stream.kind is StreamKind.INBOX)
 
     async def find_post(self, channel: str, seq: int) -> Published | None:
         """Return the post numbered ``seq``, or None if there is no such post.
@@ -728,10 +754,9 @@ class Board(BotOperations):
             corrected = self._correct_names(request)
             if isinstance(corrected, Write):
                 self.last_id = id or self.link.caller.next_id()
+            id_ = self.last_id if isinstance(corrected, Write) else None
             try:
-                return await self.link.ask(
-                    corrected, expected, id=self.last_id if isinstance(corrected, Write) else None
-                )
+                return await retry_in_handler(self.link, partial(self.link.ask, corrected, expected, id=id_))
             except Refused as refused:
                 refused.name = _refused_name(corrected, refused.refusal.field)
                 if not self._recover_from(refused):
@@ -787,21 +812,6 @@ def default_device_name(suffix: str = "") -> str:
     """
     name = socket.gethostname()[: NAME_BYTES_MAX - len(suffix)] + suffix
     return f"{name} (computer)" if name == LEGACY_WEBHOOK_DEVICE else name
-
-
-def _is_final(refused: Refused) -> bool:
-    """Return whether the request had no effect and a retry would be refused too."""
-    return refused.refusal.definite and refused.refusal.retry_after is None
-
-
-def _upload_ids(prefix: str) -> list[str]:
-    """Return the ids under which to try uploading one attachment, in order.
-
-    The same prefix always gives the same ids. A retried post can therefore reuse the data that an earlier
-    attempt uploaded.
-    """
-    seeds = (f"{prefix} {attempt}" if attempt else prefix for attempt in range(UPLOAD_IDS_MAX))
-    return [sha256(seed.encode()).hexdigest()[:32] for seed in seeds]
 
 
 def _read_level(*, local: bool) -> ReadLevel:

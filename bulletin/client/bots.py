@@ -1,59 +1,54 @@
 """`Board`'s coroutines for bots: their accounts, the stream of new posts, and replies that happen once."""
 
 from abc import abstractmethod
-from collections.abc import AsyncIterator, Awaitable, Callable, Sequence
+from collections.abc import AsyncIterator, Callable
+from contextlib import asynccontextmanager
 from functools import partial
 from hashlib import sha256
+from inspect import signature
 from pathlib import Path
 from secrets import token_urlsafe
-from typing import Final, TypeVar
+from typing import Final
 
-from bulletin.client.connection import NoAnswer, Refused
+import attrs
+
+from bulletin.client.arguments import clean_text, wrong_type
+from bulletin.client.connection import Refused
 from bulletin.client.conversations import ConversationOperations
 from bulletin.client.cursor_file import CursorFile
+from bulletin.client.dispatcher import BACKLOG_MAX, Dispatcher, Feed, Handler, describe, suppress_interrupt
 from bulletin.client.mistakes import log
+from bulletin.client.outages import RETRY_SECONDS, outlast_outage
+from bulletin.client.outgoing_files import Files, sources_of
+from bulletin.core.board.model import StreamKind
+from bulletin.core.board.reading.history import PageQuery
 from bulletin.core.errors import Code
-from bulletin.core.limits import USERS_MAX
+from bulletin.core.limits import PAGE_POSTS_MAX, USERS_MAX
 from bulletin.core.wire.bot_requests import AddBot, Bot, BotList, ListBots, ListUpdates, RevokeBot, Updates
 from bulletin.core.wire.operations import ReadLevel
 from bulletin.core.wire.publications import Published
-from bulletin.core.wire.replies import TOKEN_PREFIX, Noted, Posted
-from bulletin.core.wire.requests import Publish, Send
-
-T = TypeVar("T")
-
-RETRY_SECONDS: Final = 1.0
+from bulletin.core.wire.replies import TOKEN_PREFIX, Noted, Posted, PublishedPage, Receipt
+from bulletin.core.wire.requests import History, Publish, Send
 
 COUNTED_POSTS_MAX: Final = 10_000
 """For how many posts a client remembers the number of its replies."""
 
 _LEVEL: Final = ReadLevel.LINEARIZABLE
 
-_UNANSWERABLE: Final = frozenset(
-    {
-        Code.FORBIDDEN,
-        Code.MUTED,
-        Code.NO_SUCH_POST,
-        Code.NO_SUCH_CHANNEL,
-        Code.NO_SUCH_USER,
-        Code.USER_REMOVED,
-    }
-)
-"""Others can cause these refusals. An exception would stop a bot at the same post after each restart."""
-
 
 class BotOperations(ConversationOperations):
     """A base class of `bulletin.client.Board`, which implements the abstract members."""
 
     _user: str
+    _has_invalid_token: bool
     _reply_counts: dict[int, int]
     """The number of replies so far, by the post's clock."""
 
     cursor = ""
-    """The position after the post that `updates` yielded last, for programs that store it themselves."""
+    """The position after the last post that `updates` yielded or `serve` finished, for programs that store it."""
 
     @abstractmethod
-    async def _post(self, request: Publish | Send, *, id: str, files: Sequence[str | Path]) -> Posted: ...  # noqa: A002
+    async def _post(self, request: Publish | Send, *, id: str, files: Files) -> Posted: ...  # noqa: A002
 
     async def identify(self) -> str:
         """Set `user` to the holder of the token, and return that name."""
@@ -94,41 +89,102 @@ class BotOperations(ConversationOperations):
         :param wait: False ends the loop when it has caught up.
         :raises Refused: the user may no longer read the board.
         """
-        file = None if cursor_file is None else CursorFile(cursor_file, self.user)
-        save: Callable[[str], None] = (lambda _: None) if file is None else file.save
-        if file:
-            if not await self._lock(file, wait=wait):
+        async with self._open_cursor(cursor_file, cursor, wait=wait) as (start, save):
+            if start is None:
                 return
-            self.link.on_close.add(file.unlock)  # after a `break`, this generator may never be resumed
-        try:
-            cursor = (file and file.load()) or cursor
-            if not (cursor or file or wait):
-                log.warning(
-                    "With wait=False and no cursor, updates() yields nothing. It only sets board.cursor."
-                )
-            while True:
-                seen = self.link.activity.count
-                page = await self._outlast_outage(
-                    partial(self.ask, ListUpdates(_LEVEL, self.user, cursor), Updates)
-                )
-                if page.was_reset:
-                    log.warning(
-                        "The cursor is from another board, or from before a restore. Continuing from now."
-                    )
-                for post in page.posts:
-                    self._reply_counts.pop(post.clock, None)
-                    self.cursor = after = page.cursor_after(post)
+            async for post, after in self._feed(start, wait=wait):
+                self.cursor = after
+                if post is not None:
                     yield post
-                    self.link.check_usable()  # after closing, another process may own the file
-                    save(after)
-                self.cursor = cursor = page.cursor
-                save(cursor)
-                if not page.more:
-                    if not wait:
-                        return
-                    await self.link.wait_for_activity(seen)
-        finally:
+                save(after)
+
+    async def serve(
+        self,
+        handler: Handler,
+        *,
+        cursor_file: str | Path | None = None,
+        concurrency: int = 1,
+        include_bots: bool = False,
+        cursor: str = "",
+        wait: bool = True,
+    ) -> None:
+        """Call ``await handler(post)`` for each post of `updates`, until Ctrl-C or a cancellation.
+
+        The cursor passes a post when its handler and all earlier ones have ended, so a restart skips none. A
+        handler's exception is logged, and its post counts as handled. In a handler, every request to the
+        board waits out an outage.
+
+        :param cursor_file: like ``cursor`` and ``wait``, as for `updates`.
+        :param concurrency: the number of handlers that may run at once. They start in the order of the posts.
+        :param include_bots: whether to handle the posts of other bots and of webhooks.
+        :raises Refused: the token was rejected. Unfinished posts are left to the next run.
+        """
+        try:
+            signature(handler).bind(None)
+        except TypeError:
+            raise TypeError("serve() takes a function of one argument: async def handle(post).") from None
+        except ValueError:  # some built-in functions have no signature
+            pass
+        if not isinstance(concurrency, int) or not 1 <= concurrency <= BACKLOG_MAX:
+            raise ValueError(f"The concurrency must be a whole number from 1 to {BACKLOG_MAX}.")
+        with suppress_interrupt():
+            async with self._open_cursor(cursor_file, cursor, wait=wait) as (start, save):
+                if start is not None:
+                    dispatcher = Dispatcher(self.link, handler, concurrency, save, self._check_login)
+                    await dispatcher.run(self._feed(start, wait=wait, include_bots=include_bots))
+
+    async def _check_login(self, has_handler_failed: bool) -> None:
+        """Raise `Refused` if the user has lost access. A handler may have caught or wrapped that refusal."""
+        if has_handler_failed or self._has_invalid_token:
+            await self._list_updates("")
+
+    async def _list_updates(self, cursor: str) -> Updates:
+        request = ListUpdates(_LEVEL, self.user, cursor)
+        return await outlast_outage(self.link, partial(self.ask, request, Updates))
+
+    async def _feed(self, cursor: str, *, wait: bool, include_bots: bool = True) -> Feed:
+        while True:
+            seen = self.link.activity.count
+            page = await self._list_updates(cursor)
+            if page.was_reset:
+                log.warning(
+                    "The cursor is from another board, or from before a restore. Continuing from now."
+                )
+            for post in page.posts:
+                self._reply_counts.pop(post.clock, None)
+                if include_bots or not post.bot:
+                    yield post, page.cursor_after(post)
+            cursor = page.cursor
+            yield None, cursor
+            if not page.more:
+                if not wait:
+                    return
+                await self.link.wait_for_activity(seen)
+
+    @asynccontextmanager
+    async def _open_cursor(
+        self, path: str | Path | None, cursor: str, *, wait: bool
+    ) -> AsyncIterator[tuple[str | None, Callable[[str], None]]]:
+        """Lock the cursor file. Yield the cursor (None if the file is busy), and a function that saves one."""
+        file = None if path is None else CursorFile(path, self.user)
+
+        def save(position: str) -> None:
+            self.link.check_usable()  # after closing, another process may own the file
+            self.cursor = position
             if file:
+                file.save(position)
+
+        if file is None:
+            if not (cursor or wait):
+                log.warning("With wait=False and no cursor, there are no posts. This only sets board.cursor.")
+            yield cursor, save
+        elif not await self._lock(file, wait=wait):
+            yield None, save
+        else:
+            self.link.on_close.add(file.unlock)  # after a `break`, `updates` may never be resumed
+            try:
+                yield file.load() or cursor, save
+            finally:
                 self.link.on_close.discard(file.unlock)
                 file.unlock()
 
@@ -145,58 +201,82 @@ class BotOperations(ConversationOperations):
         return True
 
     async def reply(
-        self, post: Published, text: str = "", *, files: Sequence[str | Path] = ()
+        self, post: Published, text: str | bytes = "", *, files: Files = (), key: str | None = None
     ) -> Posted | None:
         """Reply to a post in its channel, or privately to a private message. This waits out an outage.
 
-        The request's id is derived from the post and from the number of earlier replies to it. So a program
-        that handles the post again after a restart does not reply twice, even with another text.
+        A program that handles the post again after a restart does not reply twice, even with another text.
 
-        :returns: the reply; or None, with a logged warning, if it was made before with another text, if the
-            user may not reply there, or if the board refuses the text.
+        :param files: as for `publish`.
+        :param key: identifies this reply among the user's replies to the post. If one with this key exists,
+            it is returned unchanged; with an empty receipt if its content differs. Replies without a key are
+            identified by their order within a run.
+        :returns: the reply; or None, with a logged warning, if the board refuses it, or if it has no key and
+            was made before with other content.
+        :raises Refused: the token was rejected.
         """
-        if not (isinstance(post, Published) and isinstance(text, str)):
-            raise TypeError("reply() takes the post itself, and then the text as a str.")
-        counts = self._reply_counts
-        ordinal = counts[post.clock] = counts.pop(post.clock, 0) + 1
-        if len(counts) > COUNTED_POSTS_MAX:
-            del counts[next(iter(counts))]
-        seed = "\0".join((self.user, post.stream, str(post.seq), post.id, str(ordinal)))
+        if not isinstance(post, Published):
+            raise wrong_type("the post to reply to", post)
+        if not isinstance(key, str | None):
+            raise wrong_type("the key as a str", key)
+        text, sources = clean_text(text), sources_of(files)
+        label = self._count_reply(post) if key is None else f"key {key}"
+        seed = "\0".join((self.user, post.stream, str(post.seq), post.id, str(label)))
+        id_ = sha256(seed.encode()).hexdigest()[:32]
         request: Publish | Send = Publish(self.user, post.stream, text, reply=post.seq)
         if post.channel is None:
             partner = post.stream if post.user == self.user else post.user
             request = Send(self.user, partner, text, reply=post.clock)
         try:
-            id_ = sha256(seed.encode()).hexdigest()[:32]
-            return await self._outlast_outage(partial(self._post, request, id=id_, files=files))
+            return await outlast_outage(self.link, partial(self._post, request, id=id_, files=sources))
         except OSError:
-            if (
-                counts.get(post.clock) == ordinal
-            ):  # a reply that apologizes for the file takes this one's place
-                counts[post.clock] -= 1
+            if self._reply_counts.get(post.clock) == label:
+                self._reply_counts[post.clock] -= 1  # an apology for the file takes this reply's place
             raise
         except Refused as refused:
-            if refused.refusal.code is Code.ID_REUSED:
-                log.warning("An earlier run has already replied to post %d of %r.", post.seq, post.stream)
-            elif refused.refusal.code in _UNANSWERABLE or refused.refusal.field == "message":
-                log.warning("No reply to post %d of %r was posted. %s", post.seq, post.stream, refused)
-            else:
+            code = refused.refusal.code
+            if code is Code.NOT_AUTHORIZED:
                 raise
+            # Content is checked before the id, so any refusal may hide an earlier reply.
+            if key is not None and (earlier := await self._find_reply(request, id_)):
+                return earlier
+            # Others can cause most refusals. An exception would stop a bot at the same post in every run.
+            if code is Code.ID_REUSED:
+                log.warning(
+                    "An earlier run has already replied to %s. If this is another reply, give it a key.",
+                    describe(post),
+                )
+            else:
+                log.warning("No reply to %s was posted. %s", describe(post), refused)
             return None
 
-    async def _outlast_outage(self, request: Callable[[], Awaitable[T]]) -> T:
-        has_warned = False
+    def _count_reply(self, post: Published) -> int:
+        counts = self._reply_counts
+        ordinal = counts[post.clock] = counts.pop(post.clock, 0) + 1
+        if len(counts) > COUNTED_POSTS_MAX:
+            del counts[next(iter(counts))]
+        return ordinal
+
+    async def _find_reply(self, request: Publish | Send, id_: str) -> Posted | None:
+        """Find the user's post with an id, among those after the post that a request replies to."""
+        if isinstance(request, Send):
+            query = PageQuery(
+                StreamKind.INBOX, self.user, request.receiver, request.reply, None, PAGE_POSTS_MAX
+            )
+        else:
+            query = PageQuery(StreamKind.CHANNEL, request.channel, None, request.reply, None, PAGE_POSTS_MAX)
         while True:
             try:
-                result = await request()
-            except (Refused, NoAnswer) as error:
-                if isinstance(error, Refused) and error.refusal.retry_after is None:
+                page = await outlast_outage(
+                    self.link, partial(self.ask, History(_LEVEL, query), PublishedPage)
+                )
+            except Refused as refused:
+                if refused.refusal.code is Code.NOT_AUTHORIZED:
                     raise
-                if not has_warned:
-                    log.warning("%s Retrying until the board answers.", error)
-                has_warned = True
-                await self.link.sleep(RETRY_SECONDS)
-            else:
-                if has_warned:
-                    log.warning("The board answers again.")
-                return result
+                return None  # the conversation is gone, or closed to the user
+            for post in page.posts:
+                if (post.id, post.user) == (id_, self.user):
+                    return Posted(id_, post.seq, Receipt(0, 0, b""), post.kind, post.stream)
+            if not (page.more and page.posts):
+                return None
+            query = attrs.evolve(query, since=page.posts[-1].clock if query.partner else page.posts[-1].seq)

@@ -217,7 +217,10 @@ class CommunityOperations(ABC):
         return await self.ask(channel_requests.ListLeftPosts(_LEVEL, self.user, before, limit), PublishedPage)
 
     async def unread(self) -> tuple[channel_replies.Unread, ...]:
-        """Return the user's unread posts and mentions in each channel that they have not muted."""
+        """Return the user's unread posts and mentions in each channel that they have not muted.
+
+        The counts include the user's own posts. For the counts that people see, use `unread_state`.
+        """
         return (
             await self.ask(channel_requests.CountUnread(_LEVEL, self.user), channel_replies.UnreadChannels)
         ).channels

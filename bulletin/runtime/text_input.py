@@ -58,6 +58,11 @@ def decode(data: bytes) -> str:
     return normalize_line_breaks(text.replace("\r\n", "\n").replace("\r", "\n"))
 
 
+def strip_terminal_sequences(text: str) -> str:
+    """Remove the colours, cursor movements and hyperlinks from a program's output."""
+    return _TERMINAL_SEQUENCE.sub("", text)
+
+
 def is_utf_16(file: io.BufferedReader) -> bool:
     """Return whether an unread file begins with the byte order mark of UTF-16."""
     return file.peek(2).startswith(_UTF_16)
@@ -115,7 +120,7 @@ def read_standard_input() -> str:
         raise stdin_closed_error()
     data = sys.stdin.buffer.read(STDIN_BYTES_MAX)
     try:
-        text = _TERMINAL_SEQUENCE.sub("", decode(data))
+        text = strip_terminal_sequences(decode(data))
     except UnicodeDecodeError as error:
         raise UsageError(
             N_("standard input is not valid {encoding}. Save the text as UTF-8"),

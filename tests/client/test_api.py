@@ -5,16 +5,21 @@ from types import SimpleNamespace
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.client.api import Board
+from bulletin.core.wire.replies import Posted, Receipt
 
 
 class SecretTests(SynchronousTestCase):
     def test_post_carries_the_default_edit_secret_only_if_its_id_looks_library_generated(self):
-        async def echo(request, _expected, **_options):
-            return request
+        sent = []
+
+        async def echo(request, _expected, **options):
+            sent.append(request)
+            return Posted(options["id"], 1, Receipt(1, 1, b""))
 
         board = Board(SimpleNamespace(ask=echo), "robo", default_secret="of this machine")
         for id_, secret in (("job 7", ""), ("42:7", ""), ("1b2c3d4e5f607182:3", "of this machine")):
-            self.assertEqual(self.successResultOf(board.publish("geral", "oi", id=id_)).secret, secret)
+            self.successResultOf(board.publish("geral", "oi", id=id_))
+            self.assertEqual(sent.pop().secret, secret)
 
 
 class ListTests(SynchronousTestCase):

@@ -14,6 +14,7 @@ from typing import Annotated, Any, Final
 
 import attrs
 
+from bulletin.core.board.model import StreamKind
 from bulletin.core.board.reading.history import HistoryPage
 from bulletin.core.board.reading.search import TypedFilter
 from bulletin.core.board.text import validation
@@ -211,11 +212,14 @@ class Posted(Reply):
     """The result of publishing a post or sending a private message.
 
     :param seq: the post's number in its channel or inbox.
+    :param stream: that channel, or the recipient. Like ``kind``, the client library fills it in.
     """
 
     id: Annotated[str, Field("id", validation.operation_id)]
     seq: Annotated[int, _SEQ]
     receipt: Annotated[Receipt, Field("recibo", object_of(Receipt), pack=to_fields)]
+    kind: StreamKind = attrs.field(default=StreamKind.CHANNEL, eq=False, repr=False)
+    stream: str = attrs.field(default="", eq=False, repr=False)
 
 
 TYPED_FILTER_FIELDS: Final = (("text", Field("filtro", string)), ("problem", Field("problema", string, "")))

@@ -1,0 +1,55 @@
+"""Checks and normalizes the arguments of `Board`'s methods."""
+
+from inspect import isawaitable
+from typing import Any, Final
+
+from bulletin.core.client.streams import Stream
+from bulletin.core.wire.publications import Published
+from bulletin.core.wire.replies import Posted
+from bulletin.runtime.text_input import decode, strip_terminal_sequences
+
+NUMBER_AFTER_POST: Final = "A post already has its number. Leave that argument out."
+
+
+def wrong_type(expected: str, given: object) -> TypeError:
+    """Return the error for an argument of the wrong type."""
+    found = "None" if given is None else type(given).__name__
+    return TypeError(f"Expected {expected}, not {found}." + (" Add 'await'." if isawaitable(given) else ""))
+
+
+def check_name(name: object, kind: str) -> None:
+    if isinstance(name, Published | Posted):
+        raise TypeError(f"Expected the name of a {kind}. To answer a post, use board.reply(post, text).")
+
+
+def clean_text(text: object) -> str:
+    """Prepare a text as the command does with its standard input: decode it, and strip terminal colours."""
+    if isinstance(text, bytes):
+        try:
+            text = decode(text)
+        except UnicodeDecodeError:
+            raise ValueError("The bytes are not text. Decode them, or attach them as a file.") from None
+    if not isinstance(text, str):
+        raise wrong_type("the text as a str", text)
+    return strip_terminal_sequences(text)
+
+
+def locate(post: object) -> tuple[Stream, int]:
+    """Return the stream and the number of a post, or of the result of posting."""
+    if not (isinstance(post, Published | Posted) and post.stream):
+        raise wrong_type("a post, the result of posting one, or a channel and a post's number", post)
+    return Stream(post.kind, post.stream), post.seq
+
+
+def check_seq(seq: Any) -> Any:
+    """Return a post's number as it is. The board validates it further, and also accepts digits as text."""
+    if not (isinstance(seq, int | float) or (isinstance(seq, str) and seq.isdecimal())):
+        raise wrong_type("the post's number after its channel", seq)
+    return seq
+
+
+def argument_after_post(positional: object, keyword: object) -> Any:
+    """Return the argument that follows a post. Passed by position, it arrives in the place of ``seq``."""
+    if positional is not None and keyword is not None:
+        raise TypeError(NUMBER_AFTER_POST)
+    return keyword if positional is None else positional

@@ -1,0 +1,39 @@
+"""Retries a bot's requests until the board answers."""
+
+from collections.abc import Awaitable, Callable
+from contextvars import ContextVar
+from typing import Final, TypeVar
+
+from bulletin.client.connection import BoardConnection, NoAnswer, Refused
+from bulletin.client.mistakes import log
+
+T = TypeVar("T")
+
+RETRY_SECONDS: Final = 1.0
+
+IN_HANDLER: Final = ContextVar("in_handler", default=False)
+"""True in a handler of `Board.serve`, and in the tasks that it starts."""
+
+
+async def outlast_outage(link: BoardConnection, request: Callable[[], Awaitable[T]]) -> T:
+    """Repeat an idempotent request until it succeeds, or is refused for good."""
+    has_warned = False
+    while True:
+        try:
+            result = await request()
+        except (Refused, NoAnswer) as error:
+            if isinstance(error, Refused) and error.refusal.retry_after is None:
+                raise
+            if not has_warned:
+                log.warning("%s Retrying until the board answers.", error)
+            has_warned = True
+            await link.sleep(RETRY_SECONDS)
+        else:
+            if has_warned:
+                log.warning("The board answers again.")
+            return result
+
+
+def retry_in_handler(link: BoardConnection, request: Callable[[], Awaitable[T]]) -> Awaitable[T]:
+    """Make an idempotent request. A handler waits out an outage, because an exception would skip its post."""
+    return outlast_outage(link, request) if IN_HANDLER.get() else request()

@@ -1,0 +1,260 @@
+"""Tests of `Board.serve`, keyed replies and the methods that take a post, against the real server logic."""
+
+import asyncio
+import signal
+import tempfile
+from io import BytesIO
+from pathlib import Path
+from secrets import token_hex
+from types import SimpleNamespace
+
+from twisted.internet.defer import CancelledError, Deferred
+from twisted.trial.unittest import SynchronousTestCase
+
+from bulletin.client import Board, NoAnswer, Refused, bots, dispatcher
+from bulletin.core.board.settings import FILE_SIZE_LIMIT
+from bulletin.core.limits import PIECE_BYTES
+from tests.client.test_community import DirectLink
+from tests.support.core_backed_board import CoreBoard
+
+
+class BotLink(DirectLink):
+    """Also waits, without any delay, and can lose the answers to requests."""
+
+    is_closed = False
+
+    def __init__(self, core, token=None):
+        super().__init__(core)
+        self.caller = SimpleNamespace(token=token, next_id=lambda: token_hex(8))
+        self.activity, self.on_close, self.answers_to_lose = SimpleNamespace(count=0), set(), 0
+        self.wait = lambda deferred: deferred
+        self.check_usable = lambda: None
+
+    async def ask(self, *arguments, **options):
+        result = await super().ask(*arguments, **options)
+        if self.answers_to_lose:
+            self.answers_to_lose -= 1
+            raise NoAnswer(write=True)
+        return result
+
+    async def sleep(self, _seconds):
+        pass
+
+    async def send_best_effort(self, _requests, _seconds, token):
+        pass
+
+
+class BotCase(SynchronousTestCase):
+    def setUp(self):
+        self.core, self.now = CoreBoard().with_page(), self.successResultOf
+        self.folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        self.ana = Board(BotLink(self.core), "ana")
+        self.now(self.ana.login("segredo"))
+        self.now(self.ana.create("geral"))
+        self.token = self.now(self.ana.add_bot("robo"))
+        self.next_run()
+
+    def serve(self, handler, **options):
+        return self.bot.serve(handler, cursor_file=self.folder / "cursor", wait=False, **options)
+
+    def restart(self):
+        self.bot = Board(BotLink(self.core, self.token), "robo")
+
+    def next_run(self, **options):
+        """Restart the bot, and return the posts that it gets."""
+        self.restart()
+        posts = []
+        self.now(self.serve(posts.append, **options))
+        return posts
+
+    def unhandled(self, **options):
+        return "".join(post.text for post in self.next_run(**options))
+
+    def say(self, texts):
+        for text in texts:
+            self.now(self.ana.publish("geral", text))
+
+
+class ServeTests(BotCase):
+    def start(self, **options):
+        """Serve with handlers that end when the test fires their Deferreds."""
+        started = {}
+        serving = self.serve(lambda post: started.setdefault(post.text, Deferred()), **options)
+        return started, Deferred.fromCoroutine(serving)
+
+    def test_cursor_stops_at_the_first_unfinished_handler(self):
+        self.say("abcde")
+        started, serving = self.start(concurrency=2)
+        started["a"].callback(None)
+        started["c"].callback(None)
+        serving.cancel()
+        self.failureResultOf(serving, CancelledError)
+        self.assertEqual(("".join(started), self.unhandled()), ("abcd", "bcde"))
+
+    def test_backlog_behind_a_slow_handler_is_bounded(self):
+        self.patch(dispatcher, "BACKLOG_MAX", 3)
+        self.say("abcd")
+        with self.assertLogs("bulletin.client"):
+            started, serving = self.start(concurrency=2)
+            for text in "bc":
+                started[text].callback(None)
+        self.assertNotIn("d", started)
+        for text in "ad":
+            started[text].callback(None)
+        self.now(serving)
+        self.assertEqual(self.unhandled(), "")
+
+    def test_exception_is_logged_with_its_post_and_the_next_is_handled(self):
+        self.say(["!ruim", "b"])
+        started, serving = self.start()
+        self.assertNotIn("b", started)
+        with self.assertLogs("bulletin.client", "ERROR") as logs:
+            started["!ruim"].errback(KeyError())
+        self.assertRegex(logs.output[0], "(?s)geral.*!ruim.*KeyError")
+        started["b"].callback(None)
+        self.now(serving)
+        self.assertEqual(self.unhandled(), "")
+
+    def test_forbidden_request_is_no_rejected_token(self):
+        self.now(self.ana.create("nosso", private=True))
+        requests = {
+            "a": lambda _: self.bot.history("nosso"),
+            "b": self.bot.delete,
+            "c": lambda _: self.bot.add_bot("outro"),
+            "d": lambda _: self.bot.links(),
+        }
+        self.say(requests)
+        with self.assertLogs("bulletin.client", "ERROR"):
+            self.now(self.serve(lambda post: requests[post.text](post)))
+        self.assertEqual(self.unhandled(), "")
+
+    def test_requests_of_a_handler_outlast_an_outage_and_take_effect_once(self):
+        async def handle(_post):
+            self.bot.link.answers_to_lose = 3
+            await self.bot.edit(await self.bot.publish("geral", "…"), "b")
+
+        self.say("a")
+        with self.assertLogs("bulletin.client"):
+            self.now(self.serve(handle))
+        self.assertEqual([post.text for post in self.now(self.ana.history("geral")).posts], ["a", "b"])
+        self.bot.link.answers_to_lose = 1
+        self.failureResultOf(self.bot.users(), NoAnswer)
+
+    def test_rejected_token_skips_no_post_even_if_the_handler_catches_it(self):
+        async def handle(post):
+            await self.ana.revoke_bot("robo")
+            await self.bot.reply(post, "oi")
+
+        for handler in (handle, lambda post: self.failureResultOf(handle(post), Refused)):
+            self.say("ab")
+            self.failureResultOf(self.serve(handler), Refused)
+            self.token = self.now(self.ana.add_bot("robo"))
+            self.assertEqual(self.unhandled(), "ab")
+
+    def test_other_bots_are_skipped_unless_asked_for(self):
+        other = Board(BotLink(self.core, self.now(self.ana.add_bot("outro"))), "outro")
+        for options, expected in (({}, ""), ({"include_bots": True}, "a")):
+            self.now(other.publish("geral", "a"))
+            self.assertEqual(self.unhandled(**options), expected)
+
+    def test_ctrl_c_returns_and_other_cancellations_propagate_without_skipping_a_post(self):
+        async def main(stop):
+            async def handle(_post):
+                stop(task)
+                await asyncio.gather(asyncio.Event().wait(), return_exceptions=True)
+
+            task = asyncio.current_task()
+            self.bot.link.wait = lambda deferred: deferred.asFuture(task.get_loop())
+            await self.serve(handle)
+
+        self.addCleanup(
+            signal.signal, signal.SIGINT, signal.signal(signal.SIGINT, signal.default_int_handler)
+        )
+        self.say("ab")
+        with asyncio.Runner(loop_factory=asyncio.new_event_loop) as runner, self.assertNoLogs():
+            runner.run(main(lambda _: signal.raise_signal(signal.SIGINT)))
+            self.assertRaises(asyncio.CancelledError, runner.run, main(lambda task: task.cancel()))
+        self.assertEqual(self.unhandled(), "ab")
+
+
+class Killed(Exception):
+    pass
+
+
+class PostTests(BotCase):
+    def setUp(self):
+        super().setUp()
+        self.say("a")
+        self.now(self.ana.send("robo", "b"))
+        self.posts = self.next_run()
+
+    def stored(self, post):
+        return self.now(self.ana.find_post(post.stream, post.seq))
+
+    def contents(self, post):
+        return [path.read_bytes() for path in self.now(self.bot.download(post, self.folder))]
+
+    def test_key_finds_the_earlier_reply_and_another_key_is_another_reply(self):
+        self.patch(bots, "PAGE_POSTS_MAX", 1)
+        for post in self.posts:
+            self.now(self.bot.reply(post, "sem chave"))
+            first = self.now(self.bot.reply(post, "pensando", key="1"))
+            self.restart()
+            self.assertEqual(self.now(self.bot.reply(post, "pensando", key="1")), first)
+            self.now(self.bot.edit(self.now(self.bot.reply(post, "outro texto", key="1")), "42"))
+            self.assertEqual(self.stored(first).text, "42")
+            self.assertEqual(self.now(self.bot.reply(post, "lembrete", key="2")).seq, first.seq + 1)
+
+    def test_refused_content_is_a_warning(self):
+        self.core.configure(FILE_SIZE_LIMIT, 1024)
+        for files in ([("a", bytes(2000))], [("a\0", b"")], [("a", b"")] * 30):
+            with self.assertLogs("bulletin.client"):
+                self.assertIsNone(self.now(self.bot.reply(self.posts[0], "oi", files=files, key="a")))
+
+    def test_methods_take_a_post_or_a_result_in_channels_and_in_private(self):
+        for post in self.posts:
+            self.now(self.bot.react(post, "👀"))
+            self.assertEqual(self.stored(post).reactions, (("👀", ("robo",)),))
+            for form in (lambda posted: posted, self.stored):
+                (written := BytesIO()).write(b"2")
+                answer = form(self.now(self.bot.reply(post, "…", files=[("a.txt", "1"), ("b", written)])))
+                self.now(self.bot.edit(answer, text="\x1b[32mok\x1b[0m"))
+                self.now(self.ana.react(answer, emoji="👍"))
+                self.assertEqual((self.stored(answer).text, self.contents(answer)), ("ok", [b"1", b"2"]))
+                self.now(self.bot.delete(answer))
+                self.assertTrue(self.stored(answer).deleted)
+
+    def test_only_an_empty_text_after_a_number_deletes(self):
+        answer = self.now(self.bot.publish("geral", "olá".encode("utf-16")))
+        with self.assertLogs("bulletin.client"):
+            self.now(self.bot.edit(answer, ""))
+        self.failureResultOf(self.bot.edit("geral", answer.seq, "\x1b[0m"), Refused)
+        self.assertEqual(self.stored(answer).text, "olá")
+        self.now(self.bot.edit(channel="geral", seq=answer.seq, text=""))
+        self.assertTrue(self.stored(answer).deleted)
+
+    def test_wrong_arguments_get_a_sentence(self):
+        bot, post = self.bot, self.posts[0]
+        for call in (
+            bot.edit(None, "a"), bot.edit(post), bot.edit(post, 1, "a"), bot.edit("geral", "a"),
+            bot.edit("geral", 1), bot.delete("geral"), bot.delete(post, 1), bot.react(post),
+            bot.download(post, 1), bot.publish(post, "a"), bot.send("ana", {}), bot.reply("geral", "a"),
+            bot.reply(post, files=[b"a"]), bot.reply(post, files=BytesIO()), bot.reply(post, key=1),
+            bot.serve(None), bot.serve(lambda _board, _post: None),
+        ):  # fmt: skip
+            self.assertRegex(str(self.failureResultOf(call, TypeError).value), r"\.$")
+        self.failureResultOf(bot.serve(print, concurrency=0), ValueError)
+
+    def test_attachment_is_one_whole_version(self):
+        def kill(*_):
+            raise Killed
+
+        def publish(content, **options):
+            path.write_bytes(content)
+            return self.bot.publish("geral", files=[path], id="relatório", **options)
+
+        path, (first, second, third) = self.folder / "a", (bytes([n]) * 3 * PIECE_BYTES for n in range(3))
+        self.failureResultOf(publish(first, progress=kill), Killed)
+        self.failureResultOf(publish(second, progress=lambda *_: path.write_bytes(first)), OSError)
+        posted = self.now(publish(third))
+        self.assertEqual((self.contents(posted), self.now(publish(third))), ([third], posted))
