@@ -80,6 +80,15 @@ class Process(MultiService):
             self._reactor.callWhenRunning(notifier.send, READY=1)
             self._reactor.callWhenRunning(loop.start, notifier.interval_seconds)
 
+    def replace_service(self, role: Role) -> None:
+        """Start a role in place of the service, which the caller has stopped and removed.
+
+        :raises StartError: the role cannot start.
+        """
+        self._service = role
+        role.setServiceParent(self)
+        role.every(WAITING_CHECK_SECONDS, self._log_missing_roles)
+
     def _log_missing_roles(self) -> None:
         before = self._waiting_checks
         self._waiting_checks = {text: before.get(text, 0) + 1 for text in self._service.missing_roles()}

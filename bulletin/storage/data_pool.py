@@ -4,12 +4,14 @@ This lets any number of servers start with the same command line. ::
 
     POOL/lock              held briefly while a process chooses a directory
     POOL/servidor-1        a server's data directory
-    POOL/servidor-1.lock   held by the process that currently runs this server; shared once it is stopping
+    POOL/servidor-1.lock   held by the process that currently runs this server; shared once it is stopping.
+                           It contains that process's host name, or a marker if the server has failed
     POOL/servidor-2 …
 
-Directories of voters are claimed first, then those of learners and of servers waiting to join, then empty
-ones. A new directory is created only if none is free. A process that claims a dead server's directory
-*becomes* that server, wherever it runs.
+A process prefers the directories that were last used on its host, so a restarted container keeps its server.
+Then voters come first, followed by learners, servers waiting to join, and empty directories. A new directory
+is created only if none is free. A process that claims a dead server's directory *becomes* that server,
+wherever it runs. `Vacancies` finds the voters that are left without a process.
 
 Ties go to the least recently claimed directory. Otherwise every restart might choose the same damaged
 directory while intact ones stay unused. A directory that cannot be opened (for example after a start as root)
@@ -20,8 +22,10 @@ server is missing.
 import fcntl
 import os
 import re
+import socket
 import time
-from contextlib import closing
+from contextlib import closing, suppress
+from enum import IntEnum
 from pathlib import Path
 from typing import Final
 
@@ -60,6 +64,17 @@ STOPPING_WAIT_SECONDS: Final = 15.0
 
 _DIRECTORY_NAME: Final = re.compile(re.escape(DIRECTORY_PREFIX) + r"([1-9][0-9]{0,3})\Z")
 
+_FAILED: Final = b"(failed)"
+
+
+class _Priority(IntEnum):
+    """The order in which free directories are claimed."""
+
+    VOTER = 0
+    LEARNER = 1
+    JOINING = 2
+    EMPTY = 3
+
 
 @attrs.frozen
 class PoolSlot:
@@ -85,6 +100,10 @@ class PoolSlot:
     def mark_stopping(self) -> None:
         """Make a starting process wait for this directory, instead of choosing another one."""
         fcntl.flock(self.lock, fcntl.LOCK_SH)
+
+    def mark_failed(self) -> None:
+        """Keep running learners from taking this directory over, and failing on it one after another."""
+        _write_holder(self.lock, _FAILED)
 
     def release(self) -> None:
         """Release the directory. Call this at most once; exiting the process also releases it."""
@@ -112,6 +131,34 @@ def claim_slot(pool: Path) -> PoolSlot:
         ) from error
 
 
+class Vacancies:
+    """Tracks how long each directory of a pool has been without a process."""
+
+    def __init__(self, pool: Path) -> None:
+        self._pool = pool
+        self._since: dict[tuple[Path, int], float] = {}
+        """The key includes the time of the last claim, so a restart between two checks counts too."""
+
+    def claim_voter(self, now: float, grace_seconds: float) -> PoolSlot | None:
+        """Claim an intact voter's directory that has been vacant for the grace period. This blocks."""
+        try:
+            pool_lock = lock_file(self._pool / LOCK_FILE)
+        except StoreBusy:  # another process is choosing
+            return None
+        try:
+            known = _directories(self._pool)
+            vacant = [(each, _last_claim_time(each)) for each in known if _is_vacant(each)]
+            self._since = {key: self._since.get(key, now) for key in vacant}
+            for directory, claimed in vacant:
+                if now - self._since[directory, claimed] >= grace_seconds:
+                    self._since[directory, claimed] = now  # don't read a spare learner's tables at each check
+                    if _read_holder(directory) != _FAILED and _priority(directory) is _Priority.VOTER:
+                        return _try_claim(directory, _next_claim_time(known))
+            return None
+        finally:
+            os.close(pool_lock)
+
+
 def has_board(pool: Path) -> bool:
     """Return whether any server of the pool has a board's data."""
     return find_board_id(path for path in pool.iterdir() if _DIRECTORY_NAME.match(path.name)) is not None
@@ -125,15 +172,39 @@ def has_running_server(pool: Path) -> bool:
         return False
 
 
-def _choose(pool: Path) -> PoolSlot:
-    existing = {int(match[1]): path for path in pool.iterdir() if (match := _DIRECTORY_NAME.match(path.name))}
-    known = [path for _, path in sorted(existing.items()) if is_directory(path)]
-    # The new timestamp must be the latest, even within one clock tick or after the clock was set back.
-    claim_time = max(
+def _entries(pool: Path) -> dict[int, Path]:
+    return {int(match[1]): path for path in pool.iterdir() if (match := _DIRECTORY_NAME.match(path.name))}
+
+
+def _directories(pool: Path) -> list[Path]:
+    return [path for _, path in sorted(_entries(pool).items()) if is_directory(path)]
+
+
+def _next_claim_time(known: list[Path]) -> int:
+    """Return a timestamp after all claims, even within one clock tick or after the clock was set back."""
+    return max(
         [time.time_ns(), *(_last_claim_time(directory) + CLAIM_TIME_STEP_NANOSECONDS for directory in known)]
     )
+
+
+def _claim_order(directories: list[Path]) -> list[Path]:
+    holders = {directory: _read_holder(directory) for directory in directories}
+    # On a single host, a voter that has failed or was restored must still come before the learners.
+    has_other_hosts = not {*holders.values()} <= {_host(), _FAILED, b""}
+
+    def rank(directory: Path) -> tuple[bool, _Priority, int]:
+        priority = _priority(directory) or _Priority.VOTER  # a damaged directory may be a voter's
+        is_own = has_other_hosts and holders[directory] == _host() and priority is not _Priority.EMPTY
+        return not is_own, priority, _last_claim_time(directory)
+
+    return sorted(directories, key=rank)
+
+
+def _choose(pool: Path) -> PoolSlot:
+    existing, known = _entries(pool), _directories(pool)
+    claim_time = _next_claim_time(known)
     unusable: Exception | None = None
-    for directory in sorted(known, key=lambda directory: (_priority(directory), _last_claim_time(directory))):
+    for directory in _claim_order(known):
         try:
             slot = _try_claim(directory, claim_time)
         except (StoreError, OSError) as error:
@@ -168,6 +239,7 @@ def _try_claim(directory: Path, claim_time: int) -> PoolSlot | None:
         # first.
         os.utime(descriptor, ns=(claim_time, claim_time))
         if not exists(directory) or _is_free(directory):
+            _write_holder(descriptor, _host())
             return PoolSlot(directory, descriptor)
     except BaseException:
         os.close(descriptor)
@@ -197,6 +269,35 @@ def _is_locked_exclusively(path: Path) -> bool:
     return False
 
 
+def _is_vacant(directory: Path) -> bool:
+    """Return whether a slot can be claimed at once. The caller must hold the pool's lock."""
+    try:
+        os.close(lock_file(_lock_path(directory)))
+    except StoreError:  # in use, or another user's
+        return False
+    return True
+
+
+def _host() -> bytes:
+    return os.fsencode(socket.gethostname())
+
+
+def _read_holder(directory: Path) -> bytes:
+    try:
+        return _lock_path(directory).read_bytes()
+    except OSError:
+        return b""
+
+
+def _write_holder(lock: int, holder: bytes) -> None:
+    """Replace a lock file's contents, and keep its time of claim."""
+    claim_time = os.fstat(lock).st_mtime_ns
+    with suppress(OSError):  # it is only a hint, and a server must start on a full disk too
+        os.ftruncate(lock, 0)
+        os.pwrite(lock, holder, 0)
+        os.utime(lock, ns=(claim_time, claim_time))
+
+
 def _is_free(directory: Path) -> bool:
     lock = DirectoryLock(directory)
     try:
@@ -207,24 +308,20 @@ def _is_free(directory: Path) -> bool:
     return True
 
 
-def _priority(directory: Path) -> int:
-    """Return a directory's priority for being claimed, lowest first.
-
-    It is 0 if the directory is a voter's or is damaged, 1 if it is a learner's, 2 if its server is waiting to
-    join, and 3 if it is empty.
-    """
+def _priority(directory: Path) -> _Priority | None:
+    """Return a directory's priority for being claimed, or None if it is damaged."""
     if not exists(directory / DATABASE_FILE):
-        return 3
+        return _Priority.EMPTY
     try:
         with closing(open_reader(directory / DATABASE_FILE, SYSTEM_FILES)) as connection:
             document = read_bootstrap_document(connection)
             if document is None:
-                return 2
+                return _Priority.JOINING
             membership = Membership.from_stored(document, read_applied_state(connection).membership)
             is_learner = membership.voters and not membership.is_voter(read_member(connection))
-            return 1 if is_learner else 0  # with etcd, there are no voters to prefer
+            return _Priority.LEARNER if is_learner else _Priority.VOTER  # with etcd, all servers are equal
     except (*DAMAGE_ERRORS, apsw.Error, ValueError):
-        return 0
+        return None
 
 
 def _last_claim_time(directory: Path) -> int:

@@ -1,6 +1,7 @@
 import multiprocessing
 import os
 import re
+import socket
 import threading
 from contextlib import closing
 from pathlib import Path
@@ -9,7 +10,7 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.store.errors import StoreError
 from bulletin.storage import data_pool as pool_module
-from bulletin.storage.data_pool import claim_slot
+from bulletin.storage.data_pool import Vacancies, claim_slot
 from bulletin.storage.disk.directory_lock import DirectoryLock
 from bulletin.storage.disk.filesystem import SYSTEM_FILES
 from bulletin.storage.disk.server_directory import DATABASE_FILE
@@ -49,6 +50,55 @@ class PoolTests(SynchronousTestCase):
         if cluster:
             with closing(open_writer(path)) as connection:
                 write_bootstrap(connection, bootstrap_document(voter))
+
+    def claim_on(self, host):
+        self.patch(socket, "gethostname", lambda: host)
+        return self.claim().name
+
+    def start_five(self):
+        """Claim three voters and two learners, on the hosts a to e."""
+        names = [self.claim_on(host) for host in "abcde"]
+        for name in names:
+            self.create_database(name, b"c", voter=(b"m" if name in names[:3] else b"x") * 16)
+        return names
+
+    def take_over(self, vacancies, now):
+        if (slot := vacancies.claim_voter(now, 10)) is None:
+            return None
+        self.claimed.append(slot)
+        return slot.name
+
+    def test_restarted_containers_keep_their_servers_and_new_ones_take_the_voters(self):
+        names = self.start_five()
+        self.release_slots(*names)
+        self.assertEqual([self.claim_on(host) for host in "edcba"], names[::-1])
+        self.release_slots(*names)
+        self.assertCountEqual([self.claim_on(host) for host in "xyz"], names[:3])
+
+    def test_each_vacant_voter_is_taken_over_once_after_the_grace_period(self):
+        self.start_five()
+        self.release_slots("servidor-2", "servidor-3", "servidor-4")
+        learners = [Vacancies(self.pool) for _ in range(3)]
+        for now in (0, 9):
+            self.assertEqual([self.take_over(each, now) for each in learners], [None] * 3)
+        self.assertEqual([self.take_over(each, 10) for each in learners], ["servidor-2", "servidor-3", None])
+
+    def test_stopping_or_restarting_voter_is_not_taken_over(self):
+        self.start_five()
+        self.claimed[0].mark_stopping()
+        vacancies = Vacancies(self.pool)
+        for now in (0, 20, 40):
+            self.release_slots("servidor-2")
+            self.assertIsNone(self.take_over(vacancies, now))
+            self.claim_on("b")
+
+    def test_failed_or_damaged_voter_is_not_taken_over(self):
+        self.start_five()
+        self.claimed[0].mark_failed()
+        (self.pool / "servidor-2" / DATABASE_FILE).write_bytes(b"x" * 4096)
+        self.release_slots("servidor-1", "servidor-2")
+        vacancies = Vacancies(self.pool)
+        self.assertEqual([self.take_over(vacancies, now) for now in (0, 60)], [None, None])
 
     def test_each_process_gets_its_own_directory_and_name(self):
         slots = [self.claim() for _ in range(3)]

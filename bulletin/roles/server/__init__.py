@@ -22,6 +22,7 @@ def makeService(options: Options) -> "Process":
     # These modules install a reactor, which must not happen before the options are parsed.
     from bulletin.roles.server.control import ControlService  # noqa: PLC0415
     from bulletin.roles.server.service import ServerRole  # noqa: PLC0415
+    from bulletin.roles.server.takeover import VoterTakeover  # noqa: PLC0415
     from bulletin.runtime.process import make_process_service  # noqa: PLC0415
 
     # With the default of 5 ms, the writer thread waits longer for the GIL than for the disk.
@@ -31,5 +32,8 @@ def makeService(options: Options) -> "Process":
     reuse_large_buffers()
     server = ServerRole(options)
     process = make_process_service(server, options)
-    ControlService(server, options["data"]).setServiceParent(process)
+    control = ControlService(server, options["data"])
+    control.setServiceParent(process)
+    if options.place is not None and options["log"] is None:  # with etcd, there are no voters
+        VoterTakeover(process, server, control).setServiceParent(process)
     return process

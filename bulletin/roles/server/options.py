@@ -169,7 +169,7 @@ class Options(ProgramOptions):
 
     etcd_tls: Any = None
     place: PoolSlot | None = None
-    """The directory claimed from ``--data-pool``. It stays locked until the process exits."""
+    """The directory claimed from ``--data-pool``. It stays locked while its server runs."""
     _port_reservation: socket.socket | None = None
     _given: set[str]
     """The options that were set on the command line or by a variable."""
@@ -307,12 +307,18 @@ class Options(ProgramOptions):
         if self._port_reservation is not None:
             self._port_reservation.close()
 
+    def use_slot(self, place: PoolSlot) -> None:
+        """Take the name and the directory of a pool's slot, and release the previous one."""
+        if self.place is not None:
+            self.place.release()
+        self.place, self["name"], self["data"] = place, place.name, place.directory
+
     def _claim_slot(self, pool: Path) -> PoolSlot:
         try:
-            self.place = place = claim_slot(pool)
+            place = claim_slot(pool)
         except StoreError as error:
             raise UsageError(str(error).rstrip(".")) from None
-        self["name"], self["data"] = place.name, place.directory
+        self.use_slot(place)
         if has_board(pool):
             self["expect"] = JOIN_ONLY
         return place

@@ -157,6 +157,7 @@ class ServerRole(Role):
             self._schedule_open_retry()
             return
         except StoreError as error:
+            self._mark_failed()
             raise StartError(str(error)) from None
         for note in opened.notes:
             _warn(note)
@@ -191,6 +192,7 @@ class ServerRole(Role):
         options, address = self.options, self.options["log"]
         mismatch = check_identity(opened, options["name"])
         if mismatch is not None:
+            self._mark_failed()
             raise StartError(mismatch)
         try:
             self.holds_upgrade = remember_hold(options["data"], is_requested=options["hold-upgrade"])
@@ -245,6 +247,8 @@ class ServerRole(Role):
         server.transport = self.links = links = ServerSockets(self, options, server)
         server.bootstrap.endpoint = with_bound_port(options["advertise"], links.router.endpoint)
         _log.info("The name of this server is {name}.", name=options["name"])
+        if not options["trace"]:
+            _log.info("To log each request and clock round, start with --trace or BULLETIN_TRACE=1.")
         self._last_tick = self.now().monotonic
         self.every(FREE_SPACE_INTERVAL_SECONDS, self._measure_disk)
         self.every(DISK_CHECK_INTERVAL_SECONDS, lambda: server.update_installed_version(installed_version()))
@@ -334,7 +338,12 @@ class ServerRole(Role):
         _log.failure("Internal error")
 
     def stop_with_error(self, message: str) -> None:
+        self._mark_failed()
         shutdown.fail(self.reactor, f"server: {message}")
+
+    def _mark_failed(self) -> None:
+        if self.options.place is not None:
+            self.options.place.mark_failed()
 
     # Timers, threads and the disk
 

@@ -1,0 +1,166 @@
+"""Scales a Compose board from three servers to five and back, with restarts, while a client posts.
+
+    python -m tests.deployment.scaling [ROUNDS]
+
+Every acknowledged post must be in the history once, and the three containers must end up running the voters.
+"""
+
+import json
+import os
+import re
+import secrets
+import sys
+import tempfile
+import time
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import contextmanager
+from itertools import cycle, islice, pairwise
+from pathlib import Path
+from threading import Event
+from urllib.error import HTTPError
+from urllib.request import Request, urlopen
+
+from bulletin.torture.waiting import until
+from tests.deployment.docker_engine import ROOT, run
+
+ADDRESS = "127.0.0.1"
+CHANNEL = "escala"
+TIMEOUT_SECONDS = 120
+POST_INTERVAL_SECONDS = 0.2
+VOTERS = ["servidor-1", "servidor-2", "servidor-3"]
+
+
+class ComposeBoard:
+    """A running Compose project.
+
+    :param sh: runs a shell command for this project, and returns its output.
+    """
+
+    def __init__(self, sh):
+        self.sh = sh
+        self.url = "http://" + sh("docker compose port web 5559").strip()
+
+    def names(self):
+        """Return the names of the servers that each container has run, oldest first."""
+        containers = self.sh("docker compose ps --quiet servidor").split()
+        pattern = re.compile(r"The name of this server is (\S+)\.")
+        return {each: pattern.findall(self.sh(f"docker logs {each}")) for each in containers}
+
+    def servers(self):
+        return {container: names[-1] for container, names in self.names().items()}
+
+    def scale_up(self, options=""):
+        self.sh(f"docker compose up -d --wait --no-deps --scale servidor=5 {options} servidor")
+
+    def restart(self):
+        before = self.servers()
+        self.sh("docker compose restart servidor")
+        self.scale_up()
+        assert self.servers() == before, f"a restart swapped servers: {self.names()}"
+
+    def upgrade(self):
+        self.scale_up("--force-recreate")
+        names = self.names()
+        assert all(len(each) == 1 for each in names.values()), f"an upgrade caused a takeover: {names}"
+
+    def remove_two_voters(self):
+        """Make the worst choice that scaling down can make."""
+        voters = " ".join([each for each, name in self.servers().items() if name in VOTERS][:2])
+        self.sh(f"docker stop {voters} && docker rm {voters}")
+
+    def run_round(self, *steps):
+        self.scale_up()
+        for step in steps:
+            step()
+        self.sh("docker compose up -d")
+        until(lambda: sorted(self.servers().values()) == VOTERS, "the voters run", TIMEOUT_SECONDS, every=2)
+
+    def request(self, path, **fields):
+        """Return the reply, or None if the board is unavailable."""
+        body = json.dumps({"user": "ana", "channel": CHANNEL, **fields}).encode() if fields else None
+        request = Request(f"{self.url}/api/{path}", body, {"Content-Type": "application/json"})
+        try:
+            with urlopen(request, timeout=TIMEOUT_SECONDS) as response:
+                return json.load(response)
+        except HTTPError as error:
+            assert error.code in {503, 504}, error.read()
+            return None
+
+    def retry(self, path, **fields):
+        return until(lambda: self.request(path, **fields), f"{path} succeeds", TIMEOUT_SECONDS, every=0.2)
+
+    def history(self):
+        posts = []
+        while page := self.retry(f"history?channel={CHANNEL}&since={len(posts)}")["messages"]:
+            posts += [post["message"] for post in page]
+        return posts
+
+    @contextmanager
+    def posting(self):
+        """Post until the block ends, and then check the history. Yield the times of the acknowledgements."""
+        stopped, times = Event(), []
+
+        def post():
+            while not stopped.wait(POST_INTERVAL_SECONDS):
+                self.retry("publish", message=f"post {len(times)}", id=f"scaling-{len(times)}")
+                times.append(time.monotonic())
+
+        self.retry("login", id="scaling-login")
+        self.retry("channel", id="scaling-channel")
+        with ThreadPoolExecutor(1) as threads:
+            client = threads.submit(post)
+            try:
+                yield times
+            finally:
+                stopped.set()
+                client.result()
+        assert times, "nothing was posted"
+        assert self.history() == [f"post {number}" for number in range(len(times))]
+
+
+def run_rounds(board, rounds):
+    plans = [(board.restart, board.remove_two_voters), (board.restart,), (board.upgrade, board.restart)]
+    with board.posting() as times:
+        for number, steps in enumerate(islice(cycle(plans), rounds), 1):
+            first = max(len(times) - 1, 0)
+            board.run_round(*steps)
+            end = time.monotonic()
+            until(lambda end=end: times[-1] > end, "posting resumes", TIMEOUT_SECONDS)
+            pause = max(later - earlier for earlier, later in pairwise(times[first:]))
+            plan = ", ".join(step.__name__ for step in steps)
+            print(f"Round {number} ({plan}): the longest pause was {pause:.1f} s", flush=True)
+    print(f"Passed: all {len(times)} posts are in the history, once and in order")
+
+
+def isolating_override(project):
+    """Return a Compose file that gives a project its own image, and one free port."""
+    ports = {"broker": "[]", "proxy": "[]", "web": f'["{ADDRESS}::5559"]'}
+    lines = ["services:"]
+    for service in run("docker", "compose", "config", "--services").split():
+        lines.append(f"  {service}: {{image: {project}, ports: !override {ports.get(service, '[]')}}}")
+    return "\n".join(lines)
+
+
+def main(rounds=10):
+    project = f"scaling{secrets.token_hex(4)}"
+    with tempfile.TemporaryDirectory() as folder:
+        override = Path(folder, "override.yml")
+        override.write_text(isolating_override(project))
+        files = f"{ROOT / 'docker-compose.yml'}:{override}"
+        environment = os.environ | {"COMPOSE_FILE": files, "COMPOSE_PROJECT_NAME": project}
+
+        def sh(line):
+            return run("sh", "-ec", line, env=environment)
+
+        try:
+            sh("docker compose up -d --build --wait")
+            run_rounds(ComposeBoard(sh), rounds)
+        except AssertionError:
+            print(sh("docker compose logs --tail 30 servidor"))
+            raise
+        finally:
+            sh("docker compose down --volumes --rmi all --timeout 0")
+
+
+if __name__ == "__main__":
+    main(*map(int, sys.argv[1:]))
