@@ -28,6 +28,10 @@ class Trace:
         operation = OPERATIONS_BY_NAME.get(request.header.name)
         name = "(unknown)" if operation is None else operation.names[1]
         stamp = "no clock" if request.clock is None else f"clock {request.clock}"
+        # A follower forwards writes undecoded, so it may see this clock here for the first time.
+        self._lamport.receive(request.clock)
+        if request.clock is not None and request.clock > self._lamport.value:
+            stamp += " (ignored: too far ahead)"
         self._log(f"request: {name} with {stamp}, {outcome}")
 
     def frame(self, frame: Frame, direction: str, peer: str | None) -> None:

@@ -23,6 +23,15 @@ class TraceTests(BoardTestCase):
             clocks = [int(re.search(r"\d+", line)[0]) for line in traced(server)]
             self.assertEqual(clocks, sorted(clocks))
 
+    def test_no_line_shows_a_clock_below_the_one_received(self):
+        cluster = self.cluster()
+        for clock in range(10_000, 70_000, 10_000):
+            cluster.ask("channel", channel=f"c{clock}", clock=clock)
+        log = "\n".join(line for server in cluster.servers for line in traced(server))
+        self.assertIn("0000, forwarded", log)
+        for own, received in re.findall(r"lamport=(\d+) .* with clock (\d+)", log):
+            self.assertGreaterEqual(int(own), int(received))
+
     def test_nothing_that_a_client_wrote_is_logged(self):
         cluster = self.cluster()
         token = cluster.ask("login", user="sigilo-nome", password="sigilo-senha")["token"]
