@@ -22,7 +22,7 @@ from bulletin.runtime.option_types import DIRECTORY, Option
 from bulletin.runtime.options import HTTP, ProgramOptions, listening
 from bulletin.runtime.process import Process, make_process_service
 from bulletin.runtime.service import Role, StartError, waiting_for
-from bulletin.storage.reference_state import ReferenceStore
+from bulletin.storage.reference_state import DEFAULT_REFERENCE_DIRECTORY, ReferenceStore
 from bulletin.transport.bounds import INTERNAL_BOUNDS
 from bulletin.transport.rate_limited_log import RateLimitedLog
 
@@ -53,7 +53,7 @@ class Options(ProgramOptions):
 
     table: ClassVar = (
         listening("listen", "servers", 5560),
-        Option("data", DIRECTORY, "the data directory", "bulletin-reference-data"),
+        Option("data", DIRECTORY, "the data directory", DEFAULT_REFERENCE_DIRECTORY),
         MACHINES,
         KEYS,
         HTTP,

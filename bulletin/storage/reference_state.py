@@ -16,6 +16,8 @@ from bulletin.core.store.errors import StoreError
 from bulletin.storage.disk.directory_lock import DirectoryLock
 from bulletin.storage.disk.filesystem import replace_durably
 
+DEFAULT_REFERENCE_DIRECTORY: Final = "bulletin-reference-data"
+
 FILE_NAME: Final = "ranks"
 
 _MAGIC_PREFIX: Final = b"BulletInBoard ranks "

@@ -47,10 +47,10 @@ class ComposeBoard:
         return {each: pattern.findall(self.sh(f"docker logs {each}")) for each in containers}
 
     def servers(self):
-        return {container: names[-1] for container, names in self.names().items()}
+        return {container: names[-1] for container, names in self.names().items() if names}
 
     def scale_up(self, options=""):
-        self.sh(f"docker compose up -d --wait --no-deps --scale servidor=5 {options} servidor")
+        self.sh(f"docker compose up -d --wait --scale servidor=5 {options}")
 
     def restart(self):
         before = self.servers()
@@ -59,7 +59,7 @@ class ComposeBoard:
         assert self.servers() == before, f"a restart swapped servers: {self.names()}"
 
     def upgrade(self):
-        self.scale_up("--force-recreate")
+        self.scale_up("--force-recreate servidor")
         names = self.names()
         assert all(len(each) == 1 for each in names.values()), f"an upgrade caused a takeover: {names}"
 
@@ -67,12 +67,16 @@ class ComposeBoard:
         """Make the worst choice that scaling down can make."""
         voters = " ".join([each for each, name in self.servers().items() if name in VOTERS][:2])
         self.sh(f"docker stop {voters} && docker rm {voters}")
+        self.wait_for_voters()
 
     def run_round(self, *steps):
         self.scale_up()
         for step in steps:
             step()
         self.sh("docker compose up -d")
+        self.wait_for_voters()
+
+    def wait_for_voters(self):
         until(lambda: sorted(self.servers().values()) == VOTERS, "the voters run", TIMEOUT_SECONDS, every=2)
 
     def request(self, path, **fields):
@@ -135,10 +139,10 @@ def run_rounds(board, rounds):
 def isolating_override(project):
     """Return a Compose file that gives a project its own image, and one free port."""
     ports = {"broker": "[]", "proxy": "[]", "web": f'["{ADDRESS}::5559"]'}
-    lines = ["services:"]
-    for service in run("docker", "compose", "config", "--services").split():
-        lines.append(f"  {service}: {{image: {project}, ports: !override {ports.get(service, '[]')}}}")
-    return "\n".join(lines)
+    return "services:\n" + "".join(
+        f"  {service}: {{image: {project}, ports: !override {ports.get(service, '[]')}}}\n"
+        for service in run("docker", "compose", "config", "--services").split()
+    )
 
 
 def main(rounds=10):

@@ -7,13 +7,13 @@ from pathlib import Path
 from threading import Event
 from typing import Any, ClassVar, Final, TypeVar
 
-import attrs
 import wcwidth
 from twisted.internet.defer import CancelledError
 from twisted.internet.threads import deferToThread
 
 from bulletin import invocation
 from bulletin.cli import parser
+from bulletin.cli.admin.default_board import DEFAULT_DATA, find_default_boards
 from bulletin.cli.foreground_job import ForegroundService, Job, standard_console
 from bulletin.cli.output import Printer
 from bulletin.cli.parser import EXIT_NO_ANSWER, EXIT_REFUSED, JSON, Command, CommandParser
@@ -24,11 +24,8 @@ from bulletin.core.store.errors import StoreError
 from bulletin.i18n import UserError
 from bulletin.runtime.escape import escape_controls
 from bulletin.runtime.option_types import DIRECTORY, Option, real
-from bulletin.storage.data_pool import DEFAULT_POOL, has_running_server
+from bulletin.runtime.options import read_variable
 from bulletin.storage.offline.offline_copy import ProgressCallback
-from bulletin.storage.offline.offline_reader import is_in_use
-
-DEFAULT_DATA: Final = "bulletin-data"
 
 COMMANDS: Final[list[Command]] = []
 """The registered commands, in the order of the help.
@@ -58,20 +55,15 @@ class Options(CommandParser):
         "--help for details."
     )
 
+    boards: Sequence[Path] = ()
+    """The boards in the working directory, unless ``--data`` was given."""
+
     def store_values(self, values: Mapping[str, str], table: Sequence[Option]) -> None:
-        """Parse options. ``--data`` defaults to the pool of unnamed servers, if that is the board here."""
-        assert self.command is not None, "the command line has been parsed"
-        if self.command.name != "restore" and _is_pool_the_board():
-            table = [
-                attrs.evolve(each, default=DEFAULT_POOL) if each.name == "data" else each for each in table
-            ]
+        """Parse options. ``--data`` defaults to the board in the working directory, preferably a running one."""
         super().store_values(values, table)
-
-
-def _is_pool_the_board() -> bool:
-    """Return whether the default pool is the only board in this directory, or the only one running."""
-    pool, data = Path(DEFAULT_POOL), Path(DEFAULT_DATA)
-    return pool.is_dir() and (not data.exists() or (has_running_server(pool) and not is_in_use(data)))
+        if "data" not in values and not read_variable(self.environment, "BULLETIN_DATA"):
+            self.boards = find_default_boards()
+            self["data"] = next(iter(self.boards), self["data"])
 
 
 class UnavailableError(UserError):
@@ -87,7 +79,7 @@ class Admin(Job):
     label = "command"
     program = invocation.ADMIN
 
-    def __init__(self, options: CommandParser, show: Printer, **arguments: Any) -> None:
+    def __init__(self, options: Options, show: Printer, **arguments: Any) -> None:
         super().__init__(show, **arguments)
         self.options = options
 
@@ -106,6 +98,16 @@ class Admin(Job):
     def command(self, *words: str) -> str:
         """Return the command line that runs another admin command on the same data directory."""
         return invocation.command(invocation.ADMIN, *map(shlex.quote, words), data=self.options["data"])
+
+    def require_unambiguous_board(self) -> None:
+        """Refuse to replace or erase data if ``--data`` was omitted, and could mean several boards."""
+        if len(self.options.boards) > 1:
+            template = N_(
+                "There are several boards here, so nothing was changed. Add one of these: {options}"
+            )
+            raise UserError(
+                template, options=", ".join(f"--data {each.name}" for each in self.options.boards)
+            )
 
     def print_item(self, template: str, **values: object) -> None:
         """Translate a message, and print it as a list item."""

@@ -18,6 +18,7 @@ from bulletin.cli.admin.backup import (
 )
 from bulletin.cli.admin.command_runner import Admin, command
 from bulletin.cli.admin.recovery_steps import print_next_steps
+from bulletin.cli.admin.restore_checks import check_attachments, choose_backup, choose_board
 from bulletin.cli.parser import YES, Argument
 from bulletin.core.errors import N_
 from bulletin.core.log.membership import ID_BYTES
@@ -27,15 +28,13 @@ from bulletin.roles.supervisor.layout import LAYOUT_FILE
 from bulletin.runtime.option_types import DIRECTORY, FLAG, NAME, Option, OptionType
 from bulletin.storage.blobs.s3_address import S3Address
 from bulletin.storage.blobs.s3_bucket import Bucket
-from bulletin.storage.data_pool import DIRECTORY_PREFIX
+from bulletin.storage.data_pool import DEFAULT_POOL, DIRECTORY_PREFIX
 from bulletin.storage.disk.server_directory import QUARANTINE_DIRECTORY
-from bulletin.storage.offline.backup_file import open_backup
+from bulletin.storage.offline.backup_file import reading_backup
 from bulletin.storage.offline.offline_copy import ProgressCallback
 from bulletin.storage.offline.offline_errors import (
-    DAMAGED_BACKUP_MESSAGE,
     DataDamaged,
     no_data_error,
-    report_damage,
     report_io_errors,
 )
 from bulletin.storage.offline.offline_reader import (
@@ -44,16 +43,11 @@ from bulletin.storage.offline.offline_reader import (
     require_one_board,
 )
 from bulletin.storage.offline.siblings import find_board_id
-from bulletin.storage.recovery.backup_directory import (
-    compare_renamed,
-    find_larger_board,
-    list_backups,
-    most_complete,
-)
 from bulletin.storage.recovery.replacement import (
     REFERENCE_DIRECTORY,
     DirectoryInUse,
     RecoveryReport,
+    find_references,
     replace_board,
     require_stopped,
     resume_replacement,
@@ -99,7 +93,7 @@ _FILES: Final = Option(
     N_("create a new board from a backup"),
     N_(
         "Creates a board in --data from the backup FILE, and prints how to start it. If FILE is a directory "
-        "of incremental backups, the newest complete one is used. If --data holds a board, stop that first: "
+        "of incremental backups, the one that supersedes all others is used. If --data holds a board, stop that first: "
         "after confirmation, its data is moved aside."
     ),
     Argument(N_("FILE"), "file"),
@@ -107,13 +101,23 @@ _FILES: Final = Option(
         _SERVER_NAME,
         _FILES,
         Option("into-pool", FLAG, N_("--data is the --data-pool of the servers, even if it is empty")),
+        Option("allow-missing", FLAG, N_("replace a board even if the backup lacks attachments")),
         YES,
     ),
 )
 async def restore(
-    admin: Admin, file: str, name: str | None, files: S3Address | None, *, into_pool: bool, yes: bool
+    admin: Admin,
+    file: str,
+    name: str | None,
+    files: S3Address | None,
+    *,
+    into_pool: bool,
+    allow_missing: bool,
+    yes: bool,
 ) -> int:
-    show, path = admin.show, _choose_backup(admin, parse_path(file))
+    show, chosen = admin.show, await choose_backup(admin, parse_path(file))
+    path = chosen.file
+    choose_board(admin, chosen)
     data, uses_etcd = _machine_directory(admin.options["data"]), _used_etcd(path)
     if (resumed := await deferToThread(resume_replacement, data)) is not None:
         _print_moved(admin, resumed[1])
@@ -123,10 +127,14 @@ async def restore(
         directory = data / name  # no server is replaced, so the operator may choose any
     else:
         directory, name = _restore_target(data, old, name, into_pool=into_pool)
+    if not chosen.is_complete:
+        show.notice(N_("This backup may be incomplete. Another one may have more posts."))
+    if old and not allow_missing:
+        await check_attachments(admin, path)
     if old and not yes:
         question = N_("Replace the board in {directory} with this backup? Its data is moved aside. [y/N]")
         await admin.confirm(question, directory=data)
-    if old or exists(data / LAYOUT_FILE) or exists(data / REFERENCE_DIRECTORY):
+    if old or exists(data / LAYOUT_FILE) or exists(data / REFERENCE_DIRECTORY) or find_references(data, data):
         _record_old_cluster(directory.parent, find_board_id(old) or bytes(ID_BYTES))
         work = partial(_restore_in_place, path, data, directory, name, _bucket(files))
         contents, aside = await admin.run_in_thread(work)
@@ -134,8 +142,6 @@ async def restore(
         create = partial(restore_backup, path, directory, name, bucket=_bucket(files))
         contents, aside = await admin.run_in_thread(create), []
     show.say(N_("The new board has {contents}."), contents=describe_contents(admin, contents))
-    if contents.may_be_incomplete:
-        show.notice(N_("This backup may be incomplete. Another one may have more posts."))
     _print_moved(admin, aside)
     print_next_steps(admin, directory, name, files, uses_etcd=uses_etcd)
     missing, fields = contents.missing_files, json_fields(contents)
@@ -144,7 +150,7 @@ async def restore(
 
 
 def _used_etcd(file: Path) -> bool:
-    with open_backup(file) as backup, report_io_errors(file), report_damage(file, DAMAGED_BACKUP_MESSAGE):
+    with reading_backup(file) as backup:
         return not read_membership(backup).voters
 
 
@@ -161,7 +167,7 @@ def _restore_target(
     if exists(home / LAYOUT_FILE):
         roster = load_roster(home)
         expected = FIRST_SERVER_NAME if roster is None else roster.own.server_names[0]
-    elif into_pool or any(home.glob(f"{DIRECTORY_PREFIX}*.lock")):
+    elif into_pool or home.name == DEFAULT_POOL or any(home.glob(f"{DIRECTORY_PREFIX}*.lock")):
         expected = f"{DIRECTORY_PREFIX}1"
     elif not old:
         return _first_server(data, name)
@@ -198,34 +204,6 @@ def _print_moved(admin: Admin, aside: Sequence[Path]) -> None:
         )
 
 
-def _choose_backup(admin: Admin, path: Path) -> Path:
-    """Return the best backup in a directory, or the path itself if it is no directory."""
-    with report_io_errors(path):
-        if not path.is_dir():
-            return path
-        backups = list_backups(path)
-    if not backups:
-        raise UserError(N_("{file} is a directory. Specify the backup file."), file=path)
-    numbered = most_complete(backups)
-    best, skipped = compare_renamed(numbered)
-    for file in skipped:
-        template = N_(
-            "{file} was not considered: it is unreadable, or of another board. To restore it, specify that file."
-        )
-        admin.show.notice(template, file=file)
-    template = N_("Restoring the newest backup, {file}.")
-    if numbered != backups[-1]:
-        template = N_("Restoring {file}. The newer backups are empty, or may lack posts.")
-    admin.show.say(template, file=best)
-    if (larger := find_larger_board(best, backups)) is not None:
-        template = N_(
-            "{file} has more posts, but is of an earlier board, as before a reinstallation or a restore. If "
-            "that is the board you want, specify that file."
-        )
-        admin.show.notice(template, file=larger)
-    return best
-
-
 def _bucket(files: S3Address | None) -> Bucket | None:
     return None if files is None else Bucket(files, is_patient=True)
 
@@ -256,6 +234,7 @@ async def rescue(
     *,
     yes: bool,
 ) -> int:
+    admin.require_unambiguous_board()
     data = _machine_directory(admin.options["data"])
     if (resumed := await deferToThread(resume_rescue, data)) is not None:
         disk, aside, report = resumed

@@ -14,7 +14,7 @@ from bulletin.roles.machine.roster import server_name
 from bulletin.roles.machine.roster_file import ROSTER_FILE
 from bulletin.roles.supervisor.layout import LAYOUT_FILE
 from bulletin.storage.blobs.s3_address import S3Address
-from bulletin.storage.data_pool import DIRECTORY_PREFIX
+from bulletin.storage.data_pool import DEFAULT_POOL, DIRECTORY_PREFIX
 from bulletin.storage.recovery.backup_room import space_lacking_for_copies
 from bulletin.storage.recovery.replacement import REFERENCE_DIRECTORY
 
@@ -36,6 +36,8 @@ def print_next_steps(
     show, data = admin.show, admin.options["data"]
     if (server.parent / LAYOUT_FILE).exists() or server == data / server_name(1):
         _print_board_steps(admin, server.parent, files)
+    elif data.name == DEFAULT_POOL:
+        show.say(N_("Start all roles again, with the same commands as before."))
     else:
         if not (data / REFERENCE_DIRECTORY).exists():
             show.say(

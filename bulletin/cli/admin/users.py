@@ -118,6 +118,8 @@ async def users(
         raise UsageError(N_("--delete-recent works only when you mute, ban or remove one user"))
     if everything and not delete_recent:
         raise UsageError(N_("--everything works only with --delete-recent"))
+    if action in {"erase", "remove"} or delete_recent:
+        admin.require_unambiguous_board()
     if not name:
         await _list_users(admin)
     elif action == "erase":

@@ -9,12 +9,14 @@ from typing import Final
 import apsw
 
 from bulletin.core.errors import N_
+from bulletin.core.log.lineage import History
 from bulletin.core.store.records import RowDamaged
 from bulletin.i18n import UserError
 from bulletin.storage.offline.offline_errors import DAMAGED_BACKUP_MESSAGE, report_damage, report_io_errors
 from bulletin.storage.offline.offline_reader import OfflineData, open_immutable
 from bulletin.storage.sql import database
 from bulletin.storage.sql.migrations import last_entry
+from bulletin.storage.sql.stored_history import read_history
 from bulletin.storage.sql.tables import read_bootstrap_document
 
 INCREMENTAL_APPLICATION_ID: Final = 0x42756C44
@@ -44,6 +46,17 @@ def open_backup(file: Path) -> Iterator[OfflineData]:
             offline_data = OfflineData(connection, document, last_entry(connection))
     with closing(connection):
         yield offline_data
+
+
+@contextmanager
+def reading_backup(file: Path) -> Iterator[OfflineData]:
+    """Open a backup, and report the block's database errors as damage of that file."""
+    with open_backup(file) as backup, report_io_errors(file), report_damage(file, DAMAGED_BACKUP_MESSAGE):
+        yield backup
+
+
+def read_backup_history(tables: apsw.Connection) -> History:
+    return read_history(tables, read_committed(tables))
 
 
 def set_incomplete(tables: apsw.Connection, *, is_incomplete: bool) -> None:

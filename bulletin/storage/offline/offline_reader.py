@@ -40,6 +40,7 @@ from bulletin.storage.offline.offline_errors import (
     report_damage,
     report_io_errors,
 )
+from bulletin.storage.offline.provenance import read_provenance
 from bulletin.storage.sql import database
 from bulletin.storage.sql.migrations import last_entry, load_legacy_log
 from bulletin.storage.sql.snapshots import STAGED_FILE
@@ -163,6 +164,12 @@ def read_board_id(directory: Path) -> bytes:
     """
     with closing(_open_tables(directory)) as connection:
         return _require_document(directory, connection).cluster
+
+
+def read_origin(directory: Path) -> bytes:
+    """Return the cluster id that a server's board had before its first recovery."""
+    with closing(_open_tables(directory)) as connection:
+        return read_provenance(connection, _require_document(directory, connection).cluster).origin
 
 
 def read_membership(data: OfflineData) -> Membership:

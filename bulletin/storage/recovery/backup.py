@@ -5,6 +5,7 @@ the contents of the files (see :mod:`bulletin.storage.recovery.backup_blobs`).
 """
 
 import os
+import time
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import closing, contextmanager, suppress
 from enum import Enum, auto
@@ -37,6 +38,7 @@ from bulletin.storage.offline.offline_errors import (
     require_free_space,
 )
 from bulletin.storage.offline.offline_reader import open_offline_data
+from bulletin.storage.offline.provenance import record_backup
 from bulletin.storage.recovery.backup_blobs import FETCH_WAIT_SECONDS, Batch, BlobAppender, copy_blobs
 from bulletin.storage.recovery.backup_room import space_to_leave
 from bulletin.storage.sql import database
@@ -135,6 +137,7 @@ def copy_server(
                 contents = attrs.evolve(contents, migrated_from=format_)
         with closing(connection):
             set_committed(connection, offline_data.last[0])
+            record_backup(connection, time.time_ns())
             has_started = freshness is Freshness.STOPPED and offline_data.is_running
             if has_started or freshness is Freshness.UNCONFIRMED:
                 set_incomplete(connection, is_incomplete=True)

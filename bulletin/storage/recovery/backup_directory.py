@@ -22,7 +22,7 @@ import apsw
 import attrs
 
 from bulletin.core.errors import N_
-from bulletin.core.log.lineage import History, Relation, compare
+from bulletin.core.log.lineage import Relation, compare
 from bulletin.core.store.blobs import FIRST_HASH, LAST_HASH, BlobsUnavailable, NoRoomForBlobs
 from bulletin.core.store.errors import StoreBusy
 from bulletin.i18n import UserError
@@ -34,17 +34,15 @@ from bulletin.storage.offline.backup_file import (
     has_database_header,
     may_be_incomplete,
     open_backup,
-    read_committed,
+    read_backup_history,
+    reading_backup,
     set_incomplete,
 )
 from bulletin.storage.offline.offline_copy import ProgressCallback
 from bulletin.storage.offline.offline_errors import (
-    DAMAGED_BACKUP_MESSAGE,
-    report_damage,
     report_io_errors,
     require_free_space,
 )
-from bulletin.storage.offline.offline_reader import OfflineData
 from bulletin.storage.recovery.backup import (
     PARTIAL_SUFFIX,
     Freshness,
@@ -56,11 +54,10 @@ from bulletin.storage.recovery.backup_blobs import named_blobs
 from bulletin.storage.recovery.backup_room import space_to_leave
 from bulletin.storage.sql import database
 from bulletin.storage.sql.log_replay import PostSummary
-from bulletin.storage.sql.stored_history import read_history
 
 MARKER_FILE: Final = "bulletin-backups"
 
-_SUFFIX: Final = ".backup"
+BACKUP_SUFFIX: Final = ".backup"
 _NAME: Final = re.compile(r"(?P<number>\d+)-\d{4}-\d\d-\d\dT\d{6}Z\.backup", re.ASCII)
 """The number orders the backups even if the clock was set back."""
 
@@ -87,88 +84,6 @@ def list_backups(target: Path) -> list[Path]:
     return [path for _, path in sorted((int(match["number"]), path) for match, path in matches if match)]
 
 
-def most_complete(backups: Sequence[Path]) -> Path:
-    """Return the newest complete backup, unless a later one of its board has more although it may be incomplete.
-
-    Backups without users and channels are the last resort: a board that has lost its data starts over empty, and
-    is backed up like that.
-
-    :param backups: as `list_backups` returns them, at least one.
-    """
-    candidates: list[Path] = []
-    is_complete = False
-    for file in reversed(backups):
-        try:
-            with _reading(file) as backup:
-                if backup.connection.execute("SELECT 1 FROM streams LIMIT 1").get is None:
-                    continue
-                _check_last_posts(backup.connection)
-                is_complete = not may_be_incomplete(backup.connection)
-                candidates.append(file)
-        except UserError:
-            if not candidates:
-                raise
-            continue  # an older backup that is damaged can't be the better one
-        if is_complete:
-            break
-    if not candidates:
-        return backups[-1]
-    best = candidates.pop(-1 if is_complete else 0)
-    for file in candidates:
-        with _reading(best) as known, _reading(file) as backup:
-            if _is_behind(known.connection, backup.connection):
-                best = file
-    return best
-
-
-def compare_renamed(best: Path) -> tuple[Path, list[Path]]:
-    """Compare a backup with the renamed ones next to it, which have no number to order them by.
-
-    :returns: the one that reaches furthest, and those that can't be compared: unreadable, or of another board.
-    :raises UserError: a renamed one conflicts with a complete backup, so either choice would lose posts.
-    """
-    board, skipped = _board_of(best), []
-    for file in sorted(best.parent.iterdir(), reverse=True):
-        try:
-            with report_io_errors(file):
-                if _NAME.fullmatch(file.name) or not _may_be_backup(file):
-                    continue
-            with _reading(best) as reached, _reading(file) as renamed:
-                if renamed.document.cluster != board:
-                    skipped.append(file)
-                elif _is_behind(reached.connection, renamed.connection):
-                    best = file
-        except UserError:
-            skipped.append(file)
-    if not _NAME.fullmatch(best.name):
-        with _reading(best) as chosen:
-            rival = _find_ahead(best.parent, chosen.connection)
-        if rival is not None:
-            message = N_("{other} has changes that {file} lacks. Specify the file to restore.")
-            raise UserError(message, file=best, other=rival)
-    return best, skipped
-
-
-def find_larger_board(chosen: Path, backups: Sequence[Path]) -> Path | None:
-    """Return the newest backup of another board that has had more posts than the chosen one.
-
-    The directory can't tell a restored board, which supersedes that one, from a reinstalled machine's.
-    """
-    board, size = _board_and_size(chosen)
-    for file in reversed(backups):
-        with suppress(UserError):  # an unreadable backup is no alternative
-            other_board, other_size = _board_and_size(file)
-            if other_board != board and other_size > size:
-                return file
-    return None
-
-
-def _board_and_size(file: Path) -> tuple[bytes, int]:
-    with _reading(file) as backup:
-        history = _history_of(backup.connection)
-    return history.cluster, sum(seq for seq, _ in history.heads.values())
-
-
 def back_up_to(
     directory: Path,
     target: Path,
@@ -189,7 +104,7 @@ def back_up_to(
         reserve = space_to_leave(target, (directory, *others))
         blobs = BlobDirectory(target / BLOBS_DIRECTORY, reserve=reserve)
         blobs.remove_drafts()
-        for draft in target.glob(f"*{_SUFFIX}{PARTIAL_SUFFIX}*"):
+        for draft in target.glob(f"*{BACKUP_SUFFIX}{PARTIAL_SUFFIX}*"):
             draft.unlink()
         file, cleanup_error = _next_file(target), None
         with (
@@ -256,7 +171,7 @@ def _claimed(target: Path) -> Iterator[None]:
 
 def _next_file(target: Path) -> Path:
     number = max((int(path.name.partition("-")[0]) for path in list_backups(target)), default=0) + 1
-    return target / f"{number:04}-{datetime.now(UTC):%Y-%m-%dT%H%M%SZ}{_SUFFIX}"
+    return target / f"{number:04}-{datetime.now(UTC):%Y-%m-%dT%H%M%SZ}{BACKUP_SUFFIX}"
 
 
 def _board_of(file: Path) -> bytes:
@@ -273,39 +188,22 @@ def _expired(target: Path, board: bytes, keep: int) -> list[Path]:
     return backups
 
 
-def _history_of(backup: apsw.Connection) -> History:
-    return read_history(backup, read_committed(backup))
-
-
 def _is_behind(own: apsw.Connection, other: apsw.Connection) -> bool:
     """Return whether another backup has changes that this one should have too."""
-    relation = compare(_history_of(own), _history_of(other))
+    relation = compare(read_backup_history(own), read_backup_history(other))
     # An incomplete backup may itself be of the copy that has forked.
     return relation is Relation.ANCESTOR or (relation is Relation.FORKED and not may_be_incomplete(other))
-
-
-def _check_last_posts(backup: apsw.Connection) -> None:
-    """Read the last post of each stream, so that a damaged backup is not preferred to an intact one."""
-    history = _history_of(backup)
-    for number in history.heads if history.committed else ():
-        history.committed_head(number)
 
 
 def _find_ahead(target: Path, own: apsw.Connection) -> Path | None:
     """Return a backup of the same board, whatever its name, that has changes which these tables lack."""
     for file in sorted(target.iterdir(), reverse=True):
         with suppress(UserError), report_io_errors(file):  # `_remove_unused` reports unreadable backups
-            if _may_be_backup(file):
-                with _reading(file) as backup:
+            if may_be_backup(file):
+                with reading_backup(file) as backup:
                     if _is_behind(own, backup.connection):
                         return file
     return None
-
-
-@contextmanager
-def _reading(file: Path) -> Iterator[OfflineData]:
-    with open_backup(file) as backup, report_io_errors(file), report_damage(file, DAMAGED_BACKUP_MESSAGE):
-        yield backup
 
 
 def _remove_unused(
@@ -320,8 +218,8 @@ def _remove_unused(
     unused.difference_update(*needed)
     try:
         for file in target.iterdir():
-            if _may_be_backup(file):
-                with _reading(file) as backup:
+            if may_be_backup(file):
+                with reading_backup(file) as backup:
                     if backup.connection.pragma("application_id") != database.BACKUP_APPLICATION_ID:
                         unused.difference_update(*named_blobs(backup.connection))
         blobs.remove(sorted(unused))
@@ -332,10 +230,10 @@ def _remove_unused(
     return None
 
 
-def _may_be_backup(file: Path) -> bool:
+def may_be_backup(file: Path) -> bool:
     """Return whether a file is a backup, even if it has been renamed, compressed or damaged."""
     return (
         file.is_file()
         and file.suffix != PARTIAL_SUFFIX
-        and (_SUFFIX in file.name or has_database_header(file))
+        and (BACKUP_SUFFIX in file.name or has_database_header(file))
     )

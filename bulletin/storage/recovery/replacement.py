@@ -16,6 +16,7 @@ import attrs
 from bulletin.core.errors import N_
 from bulletin.core.reference.registration import ReferenceRecord
 from bulletin.i18n import UserError
+from bulletin.storage.data_pool import DEFAULT_POOL
 from bulletin.storage.disk.directory_lock import (
     sync_parent,
 )
@@ -31,7 +32,11 @@ from bulletin.storage.offline.offline_reader import (
     read_board_id,
 )
 from bulletin.storage.recovery.restore import change_owner
-from bulletin.storage.reference_state import FILE_NAME as REFERENCE_FILE, ReferenceStore
+from bulletin.storage.reference_state import (
+    DEFAULT_REFERENCE_DIRECTORY,
+    FILE_NAME as REFERENCE_FILE,
+    ReferenceStore,
+)
 from bulletin.system.paths import exists, is_directory
 
 REFERENCE_DIRECTORY: Final = "reference"
@@ -155,17 +160,18 @@ def _replace_old_board(complete: Path, data: Path) -> list[Path]:
 
 
 def find_references(data: Path, server: Path) -> list[Path]:
-    """Return the references' directories in a data directory: at its top, and next to a server."""
+    """Return the references' directories: in ``data``, next to a server, or next to the default pool."""
     parents = dict.fromkeys(each for each in (data, server.parent) if each.is_relative_to(data))
-    return [
-        each / REFERENCE_DIRECTORY for each in parents if exists(each / REFERENCE_DIRECTORY / REFERENCE_FILE)
-    ]
+    places = [each / REFERENCE_DIRECTORY for each in parents]
+    if data.name == DEFAULT_POOL:
+        places.append(data.with_name(DEFAULT_REFERENCE_DIRECTORY))
+    return [each for each in places if exists(each / REFERENCE_FILE)]
 
 
 def require_stopped(data: Path) -> None:
     servers = find_server_directories(data)
     supervisors = (server.parent for server in servers if server != data)
-    for directory in (*servers, *supervisors, data, data / REFERENCE_DIRECTORY):
+    for directory in (*servers, *supervisors, data, data / REFERENCE_DIRECTORY, *find_references(data, data)):
         if is_in_use(directory):
             raise in_use_error(directory)
 

@@ -5,8 +5,9 @@ The new board gets a new cluster id, so the old board's servers cannot join it, 
 
 import os
 import shutil
+import time
 from collections.abc import Callable, Iterable, Iterator
-from contextlib import contextmanager, suppress
+from contextlib import AbstractContextManager, contextmanager, suppress
 from pathlib import Path
 from typing import Final
 
@@ -37,6 +38,7 @@ from bulletin.storage.offline.backup_file import (
     INCREMENTAL_APPLICATION_ID,
     may_be_incomplete,
     open_backup,
+    reading_backup,
     set_incomplete,
 )
 from bulletin.storage.offline.offline_copy import ProgressCallback, copy_and_verify
@@ -48,8 +50,10 @@ from bulletin.storage.offline.offline_errors import (
 )
 from bulletin.storage.offline.offline_moves import is_mount_point, live_entries
 from bulletin.storage.offline.offline_reader import OfflineData
+from bulletin.storage.offline.provenance import record_recovery
 from bulletin.storage.recovery.backup_blobs import (
     BackupTruncated,
+    Batch,
     copy_blobs,
     describe_files,
     named_blobs,
@@ -70,6 +74,9 @@ _DRAFT: Final = DATABASE_FILE + ".new"
 CopyBlobs = Callable[[apsw.Connection, Blobs], tuple[str, ...]]
 """Fills a new server's blobs, given its tables, and returns the files that stay incomplete."""
 
+_ReadBlobs = Callable[[apsw.Connection, Callable[[Batch], object]], tuple[str, ...]]
+"""Like `CopyBlobs`, but passes the blobs to a function."""
+
 
 def restore(
     file: Path, directory: Path, name: str, progress: ProgressCallback, bucket: Bucket | None = None
@@ -85,38 +92,60 @@ def restore(
         report_io_errors(directory),
         report_damage(file, DAMAGED_BACKUP_MESSAGE),
         open_backup(file) as offline_data,
+        _blobs_of(file, offline_data.connection, progress) as (read, size),
     ):
-        is_incremental = offline_data.connection.pragma("application_id") == INCREMENTAL_APPLICATION_ID
-        blobs = _blobs_next_to if is_incremental else _blobs_appended_to
-        with blobs(file, offline_data.connection, progress) as (copy, size):
-            return bootstrap_from(offline_data, directory, name, progress, copy, size, bucket)
+        return bootstrap_from(
+            offline_data,
+            directory,
+            name,
+            progress,
+            lambda tables, blobs: read(tables, blobs.put),
+            size,
+            bucket,
+        )
+
+
+def find_missing_files(file: Path, progress: ProgressCallback) -> tuple[str, ...]:
+    """Read and verify a backup's blobs, and return the attachments that a restore would lack."""
+    with reading_backup(file) as backup:
+        if backup.connection.pragma("user_version") < FIRST_VERSION_WITH_BLOBS:
+            return ()  # they are in the tables, which the restore verifies
+        with _blobs_of(file, backup.connection, progress) as (read, _):
+            return read(backup.connection, lambda _batch: None)
+
+
+def _blobs_of(
+    file: Path, backup: apsw.Connection, progress: ProgressCallback
+) -> AbstractContextManager[tuple[_ReadBlobs, int]]:
+    is_incremental = backup.pragma("application_id") == INCREMENTAL_APPLICATION_ID
+    return (_blobs_next_to if is_incremental else _blobs_appended_to)(file, backup, progress)
 
 
 @contextmanager
 def _blobs_next_to(
     file: Path, backup: apsw.Connection, progress: ProgressCallback
-) -> Iterator[tuple[CopyBlobs, int]]:
+) -> Iterator[tuple[_ReadBlobs, int]]:
     """Yield the function that copies the blobs of an incremental backup, and their size."""
     source = BlobDirectory(file.resolve().with_name(BLOBS_DIRECTORY))
     with prevent_removal(source.path.parent):
         present = (hash_ for hashes in named_blobs(backup) for hash_ in source.present(hashes))
         size = sum(source.path_of(hash_).stat().st_size for hash_ in present)
-        yield lambda tables, blobs: copy_blobs(tables, [source], blobs.put, progress), size
+        yield lambda tables, write: copy_blobs(tables, [source], write, progress), size
 
 
 @contextmanager
 def _blobs_appended_to(
     file: Path, backup: apsw.Connection, progress: ProgressCallback
-) -> Iterator[tuple[CopyBlobs, int]]:
+) -> Iterator[tuple[_ReadBlobs, int]]:
     """Yield the function that copies the blobs of a single-file backup, and their size."""
     start = backup.pragma("page_count") * backup.pragma("page_size")
 
-    def copy(tables: apsw.Connection, blobs: Blobs) -> tuple[str, ...]:
+    def copy(tables: apsw.Connection, write: Callable[[Batch], object]) -> tuple[str, ...]:
         absent = {hash_ for hashes in named_blobs(tables) for hash_ in hashes}
         # An older backup has its files in the tables, and the server's first start moves them out.
         if backup.pragma("user_version") >= FIRST_VERSION_WITH_BLOBS:
             for batch in read_appended_blobs(file, start, absent, progress):
-                blobs.put(batch)
+                write(batch)
                 absent.difference_update(batch)
         return describe_files(tables, sorted(absent))
 
@@ -166,6 +195,7 @@ def bootstrap_from(
                     missing = fill(connection, blobs)
                     if bucket is not None:
                         record_address(directory, bucket.address)
+                    record_recovery(connection, offline_data.document.cluster, time.time_ns())
                     _write_identity(connection, document)
                     connection.pragma("application_id", database.APPLICATION_ID)
                     connection.pragma("journal_mode", "wal")

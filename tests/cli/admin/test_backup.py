@@ -23,6 +23,7 @@ from bulletin.cli.output import Console, Printer
 from bulletin.core.board.gates import REVISION
 from bulletin.core.limits import MIB
 from bulletin.core.log.membership import Member, Membership
+from bulletin.core.reference.registration import ReferenceRecord
 from bulletin.i18n import Language
 from bulletin.monitoring.control_socket import CONTROL_SOCKET_NAME
 from bulletin.roles.machine.roster import Machine, Roster
@@ -32,6 +33,8 @@ from bulletin.storage.disk.directory_lock import DirectoryLock
 from bulletin.storage.disk.filesystem import SystemFiles
 from bulletin.storage.offline.offline_moves import find_moved_aside
 from bulletin.storage.offline.offline_reader import find_server_directories
+from bulletin.storage.recovery.backup_directory import back_up_to
+from bulletin.storage.reference_state import ReferenceStore
 from tests.storage.board_with_files import BoardWithFiles
 from tests.storage.harness import SqliteHarness
 from tests.storage.recovery.test_backup_history import write_server
@@ -97,13 +100,10 @@ class BackupCommandTests(TestCase):
 
     async def test_backup_without_a_quorum_fails_prunes_nothing_and_is_not_preferred(self):
         stale, backups = Path(self.mktemp()), self.data / "backups"
-        shutil.copytree(self.data / "server2", stale)
-        board = BoardWithFiles.new(self)
-        for number in range(3):
-            board.attach(f"{number}.pdf")
-        board.stop()
+        write_server(self, stale, "a")
+        current = write_server(self, Path(self.mktemp()), "abc")
         to = ("--timeout", "0.1", "backup", "--to", backups, "--keep", "1")
-        _, (good,) = await self.run_command("--data", board.directory, *to)
+        _, (good,) = await self.run_command("--data", current, *to)
         running = DirectoryLock(stale)  # like a server that is cut off, it passes no barrier
         running.acquire()
         self.addCleanup(running.release)
@@ -343,16 +343,56 @@ class BackupCommandTests(TestCase):
             _, (restored,) = await self.run_command("--data", empty.parent / str(number), "restore", backups)
             self.assertEqual(restored["posts"], posts)
 
-    async def test_restore_names_the_backup_of_an_earlier_board_that_has_more_posts(self):
-        other, backups = Path(self.mktemp()), self.data / "backups"
-        await self.run_command("--data", self.data, "backup", self.file)
-        await self.run_command("--data", other, "restore", self.file)
-        larger = write_server(self, Path(self.mktemp()), "abc")
-        _, (earlier,) = await self.run_command("--data", larger, "backup", "--to", backups)
-        for is_named in (False, True):
-            await self.run_command("--data", self.mktemp(), "restore", backups)
-            self.assertEqual(earlier["file"].encode() in self.err.getvalue(), is_named)
-            await self.run_command("--data", other, "backup", "--to", backups)
+    async def test_restore_lists_the_candidates_among_forks(self):
+        new, backups, files = Path(self.mktemp()), self.data / "backups", []
+        for data in (self.data, write_server(self, Path(self.mktemp()), "abc")):
+            _, (result,) = await self.run_command("--data", data, "backup", "--to", backups)
+            files.append(result["file"])
+        self.assertEqual(await self.run_command("--data", new, "restore", backups), (1, []))
+        self.assertFalse(find_server_directories(new))
+        for file in files:
+            self.assertIn(file.encode(), self.err.getvalue())
+
+    async def test_backup_without_its_attachments_replaces_a_board_only_on_request(self):
+        board, backups = BoardWithFiles.new(self, "a.pdf"), Path(self.mktemp())
+        back_up_to(board.directory, backups, lambda *_: None)
+        shutil.rmtree(backups / "files")
+        words = ("--data", self.data, "restore", "--yes", backups)
+        self.assertEqual(await self.run_command(*words), (1, []))
+        self.assertIn(b"a.pdf", self.err.getvalue())
+        self.assertEqual([*self.data.iterdir()], [self.data / "server2"])
+        status, (result,) = await self.run_command(*words, "--allow-missing")
+        self.assertEqual((status, len(result["missing"])), (1, 1))
+
+    async def enter_directory_with_pool(self):
+        """Change to a directory in which the roles were started without options, and back that board up."""
+        self.data = self.data.absolute()
+        self.addCleanup(os.chdir, Path.cwd())
+        os.chdir(self.data)
+        shutil.copytree("server2", "bulletin-servers/servidor-1")
+        with closing(ReferenceStore(Path("bulletin-reference-data"))) as reference:
+            reference.open()
+            reference.write(ReferenceRecord(cluster=b"c" * 16))
+        await self.run_command("backup", "pool.backup")
+
+    async def test_restore_replaces_the_only_board_and_its_reference(self):
+        await self.enter_directory_with_pool()
+        _, (result,) = await self.run_command("restore", "--yes", "pool.backup")
+        aside = [Path(each).name for each in result["aside"]]
+        self.assertEqual(aside, ["servidor-1.old", "bulletin-reference-data.old"])
+        self.assertFalse(find_server_directories(Path("bulletin-data")))
+
+    async def test_among_two_boards_only_the_backup_or_the_operator_chooses_what_is_replaced(self):
+        await self.enter_directory_with_pool()
+        await self.run_command("--data", "bulletin-data", "restore", "pool.backup")
+        await self.run_command("backup", "other.backup")
+        self.assertIn(b"bulletin-data", self.err.getvalue())
+        _, (result,) = await self.run_command("restore", "--yes", "pool.backup")
+        self.assertEqual(result["name"], "servidor-1")
+        # Both boards now descend from that backup.
+        for words in (("restore", "pool.backup"), ("rescue",), ("users", "ana", "erase")):
+            self.assertEqual(await self.run_command(*words, "--yes"), (1, []))
+            self.assertIn(b"--data bulletin-servers", self.err.getvalue())
 
     async def test_restore_that_was_killed_can_be_repeated(self):
         await self.run_command("--data", self.data, "backup", self.file)

@@ -2,9 +2,11 @@
 
 import os
 import shutil
+from contextlib import closing
 from itertools import count
 from pathlib import Path
 
+import apsw
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.board.content.attachments import blob_hash
@@ -16,16 +18,16 @@ from bulletin.storage.disk.filesystem import SystemFiles
 from bulletin.storage.offline.offline_reader import rank_servers
 from bulletin.storage.recovery import backup_blobs
 from bulletin.storage.recovery.backup import Freshness, back_up
+from bulletin.storage.recovery.backup_choice import survey_backups
 from bulletin.storage.recovery.backup_directory import (
     MARKER_FILE,
     back_up_to,
-    compare_renamed,
     list_backups,
-    most_complete,
 )
 from bulletin.storage.sql.snapshots import STAGED_FILE
 from tests.storage.board_with_files import BoardWithFiles, contents_of
 from tests.storage.recovery.test_backup import ignore_progress
+from tests.storage.recovery.test_backup_history import candidates
 
 
 def first_blob(directory, name):
@@ -165,13 +167,11 @@ class IncrementalBackupTests(SynchronousTestCase):
                 board.directory, self.target, ignore_progress, freshness=Freshness.UNCONFIRMED
             ).file
 
-        other = BoardWithFiles.restored(self, self.first)
-        for board in (self.board, other):
-            unconfirmed(board)
-            self.assertEqual(most_complete(list_backups(self.target)), self.first)
+        unconfirmed(self.board)
+        self.assertEqual(candidates(self.target), [self.first])
         self.board.attach("b.pdf")
         fuller = unconfirmed(self.board)
-        self.assertEqual(most_complete(list_backups(self.target)), fuller)
+        self.assertEqual(candidates(self.target), [fuller])
 
     def test_backup_that_is_behind_an_earlier_one_is_incomplete_and_displaces_none(self):
         frozen = shutil.copytree(self.board.directory, Path(self.mktemp()))
@@ -179,18 +179,44 @@ class IncrementalBackupTests(SynchronousTestCase):
         good = self.back_up().file
         stale = back_up_to(frozen, self.target, ignore_progress, keep=1)
         self.assertEqual((stale.contents.may_be_incomplete, stale.behind, stale.dropped), (True, good, ()))
-        self.assertEqual(most_complete(list_backups(self.target)), good)
+        self.assertEqual(candidates(self.target), [good])
         self.assertEqual(self.back_up(keep=2).dropped, [self.first])
         self.assertEqual(self.back_up(keep=2).dropped, [good, stale.file])
 
-    def test_renamed_backup_is_chosen_if_it_is_the_newest_and_listed_if_it_is_of_another_board(self):
-        other = BoardWithFiles.restored(self, self.first)
-        foreign = back_up_to(other.directory, self.target, ignore_progress).file.rename(self.target / "other")
+    def test_renaming_changes_no_choice(self):
         self.board.attach("b.pdf")
-        kept = self.back_up().file.rename(self.target / "before the upgrade")
-        self.assertEqual(compare_renamed(self.first), (kept, [foreign]))
         newest = self.back_up().file
-        self.assertEqual(compare_renamed(newest), (newest, [foreign]))
+        kept = newest.rename(self.target / "before the upgrade")
+        for name in (newest.name, "z"):
+            self.first = self.first.rename(self.target / name)
+            self.assertEqual(candidates(self.target), [kept])
+
+    def test_restored_board_supersedes_the_backups_from_before_its_restore_only(self):
+        self.board.attach("b.pdf")
+        self.back_up()
+        for _attempt in range(2):
+            restored = BoardWithFiles.restored(self, self.first)
+            newest = back_up_to(restored.directory, self.target, ignore_progress).file
+            self.assertEqual(candidates(self.target), [newest])
+        rival = self.back_up().file  # the old board has gone on
+        self.assertEqual(candidates(self.target), [newest, rival])
+
+    def test_restore_by_an_earlier_version_is_recognized_by_its_posts(self):
+        self.board.attach("b.pdf")
+        restored = BoardWithFiles.restored(self, self.back_up(target=Path(self.mktemp()).absolute()).file)
+        newest = back_up_to(restored.directory, self.target, ignore_progress).file
+        for file in (self.first, newest):
+            with closing(apsw.Connection(str(file))) as tables:
+                tables.execute("DELETE FROM meta WHERE key IN ('origin', 'recovered', 'backed_up')")
+        self.assertEqual(candidates(self.target), [newest])
+
+    def test_truncated_backup_leaves_the_choice_in_doubt_only_if_it_is_the_newest(self):
+        second, third = self.back_up().file, self.back_up().file
+        third.with_suffix(".backup.sha256").write_text("a checksum")
+        for file, best, is_in_doubt in ((self.first, third, False), (third, second, True)):
+            os.truncate(file, file.stat().st_size // 2)
+            self.assertEqual(candidates(self.target), [best])
+            self.assertEqual(survey_backups(self.target).is_in_doubt, is_in_doubt)
 
     def test_renamed_backup_with_a_conflicting_history_leaves_the_choice_to_the_operator(self):
         clone = BoardWithFiles.new(self, "a.pdf", "b.pdf")  # the harness gives all new boards the same id
@@ -198,10 +224,9 @@ class IncrementalBackupTests(SynchronousTestCase):
         fork = back_up_to(clone.directory, elsewhere, ignore_progress, freshness=Freshness.CURRENT).file
         self.board.attach("c.pdf")
         newest = self.back_up().file
-        fork.rename(self.target / "from the other machine")
-        incomplete = self.back_up().file  # it lacks the fork's post
-        for numbered in (newest, incomplete):
-            self.assertRaises(UserError, compare_renamed, numbered)
+        fork = fork.rename(self.target / "from the other machine")
+        self.back_up()  # it is incomplete, since it lacks the fork's post
+        self.assertEqual(candidates(self.target), [fork, newest])
 
     def test_directory_with_other_contents_or_a_running_backup_is_refused(self):
         self.assertRaises(UserError, self.back_up, keep=1, target=self.board.directory)

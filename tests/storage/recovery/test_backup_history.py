@@ -11,11 +11,9 @@ from twisted.trial.unittest import SynchronousTestCase
 from bulletin.core.log.lineage import History, Relation, compare
 from bulletin.storage.offline.backup_file import open_backup, read_committed, set_committed
 from bulletin.storage.offline.offline_reader import open_offline_data
+from bulletin.storage.recovery.backup_choice import survey_backups
 from bulletin.storage.recovery.backup_directory import (
     back_up_to,
-    compare_renamed,
-    list_backups,
-    most_complete,
 )
 from bulletin.storage.sql.stored_history import read_history, read_server_history
 from tests.storage.harness import SqliteHarness
@@ -35,6 +33,10 @@ def write_server(case, directory, *terms, uncommitted=""):
         disk.write(core.persist([core.post("geral", text)]), None)
     disk.stop()
     return directory
+
+
+def candidates(directory):
+    return [backup.file for backup in survey_backups(directory).candidates]
 
 
 class ComparisonTests(SynchronousTestCase):
@@ -85,22 +87,23 @@ class HistoryTests(SynchronousTestCase):
         for posts in ("x", "xyz", "xyzxyz"):
             result = self.back_up("a", posts)
             self.assertEqual((result.behind, result.dropped), (good, ()))
-            self.assertEqual(most_complete(list_backups(self.target)), good)
+            self.assertEqual(candidates(self.target), [good, result.file])
         renamed = good.rename(self.target / "good")
-        self.assertEqual(compare_renamed(result.file), (renamed, []))
+        self.assertEqual(candidates(self.target), [renamed, result.file])
 
     def test_backups_are_complete_again_once_the_newest_data_is_back(self):
         self.back_up("abcd")
         self.back_up("a", "xyzxyz").file.rename(self.target / "diverged")
         result = self.back_up("abcd", "e")
         self.assertIsNone(result.behind)
-        self.assertEqual(compare_renamed(result.file), (result.file, []))
+        self.assertEqual(candidates(self.target), [result.file])
 
     def test_damaged_older_backup_does_not_block_an_intact_one(self):
         old, new = self.back_up("abcd").file, self.back_up("a", "xyzxyz").file
         with closing(apsw.Connection(str(old))) as tables:
             tables.execute("UPDATE posts SET body = zeroblob(length(body))")
-        self.assertEqual(most_complete([old, new]), new)
+        self.assertEqual(candidates(self.target), [new])
+        self.assertFalse(survey_backups(self.target).is_in_doubt)
 
     def test_entries_that_were_never_committed_are_not_missed(self):
         old = self.back_up("a", uncommitted="bcd").file

@@ -1,0 +1,47 @@
+"""Records in the table ``meta`` where a board came from, and when a backup was made.
+
+A restore or a rescue changes the cluster id. These rows relate the new board to the old one. They reach its
+other servers in their first snapshot, and from there every backup.
+"""
+
+from typing import Any
+
+import apsw
+import attrs
+
+
+@attrs.frozen
+class Provenance:
+    """Times are in nanoseconds since the epoch, or 0 if they were not recorded, as by earlier versions.
+
+    :param origin: the cluster id before the first recovery.
+    :param recovered: the time of the latest recovery.
+    :param backed_up: the time of the backup, if the tables are a backup's.
+    """
+
+    origin: bytes
+    recovered: int
+    backed_up: int
+
+
+def read_provenance(tables: apsw.Connection, cluster: bytes) -> Provenance:
+    def read(key: str, kind: str, default: bytes | int) -> Any:
+        query = "SELECT value FROM meta WHERE key = ? AND typeof(value) = ?"
+        return tables.execute(query, (key, kind)).get or default
+
+    return Provenance(
+        read("origin", "blob", cluster), read("recovered", "integer", 0), read("backed_up", "integer", 0)
+    )
+
+
+def record_backup(tables: apsw.Connection, now: int) -> None:
+    tables.execute("INSERT OR REPLACE INTO meta VALUES ('backed_up', ?)", (now,))
+
+
+def record_recovery(tables: apsw.Connection, old_cluster: bytes, now: int) -> None:
+    old = read_provenance(tables, old_cluster)
+    recovered = max(now, old.backed_up + 1, old.recovered + 1)  # a new machine's clock may be behind
+    tables.execute("DELETE FROM meta WHERE key = 'backed_up'")
+    tables.execute(
+        "INSERT OR REPLACE INTO meta VALUES ('origin', ?), ('recovered', ?)", (old.origin, recovered)
+    )
