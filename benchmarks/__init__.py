@@ -5,7 +5,7 @@
     posting               publish, logs, functions_per_post, transport
     size and idle cost    storage, growth, memory, idle, idle_bots
     failures and load     outages, catch_up, overload, request_costs
-    many people           crowd, readers, logins, page_load
+    many people           campus, crowd, readers, logins, page_load
     queries               search, mentions, reply_queries
     attachments           files, browser_upload, slow_upload, shared_downloads
     Web Push              push, push_burst

@@ -8,6 +8,7 @@ from random import Random
 
 from bulletin.core.board.commands import AuthMethod, Command, IdScope, encode
 from bulletin.core.board.state_machine import StateMachine
+from bulletin.core.levels import FIRST_LEVEL
 from bulletin.core.log.interface import EntryKind, encode_batch, position_of
 from bulletin.core.log.membership import BootstrapDocument, Member
 from bulletin.core.raft.write_ahead_log import pack_record
@@ -54,7 +55,7 @@ class DatabaseFiller:
     :param names: all servers of the cluster, this one first.
     """
 
-    def __init__(self, directory, names=("server1",), tuning=None):
+    def __init__(self, directory, names=("server1",), tuning=None, level=FIRST_LEVEL):
         self.loop = Loop()
         self.store = SqliteStore(
             directory, names[0], call_from_thread=self.loop.call_from_thread, failed=fail, tuning=tuning
@@ -66,7 +67,7 @@ class DatabaseFiller:
                 Member(member, name, "tcp://127.0.0.1:9", number)
                 for number, (member, name) in enumerate(zip(ids, names, strict=True), 1)
             )
-            document = BootstrapDocument(os.urandom(16), members)
+            document = BootstrapDocument(os.urandom(16), members, level=level)
             opened = self.wait(lambda done: self.store.bootstrap(document, done))
         self.document = opened.document
         self.board = StateMachine(opened.board)
@@ -146,6 +147,7 @@ class DatabaseFiller:
         if index % RETAINED_ENTRIES == 0:
             self.store.sync(lambda last: raft_log.trim(last - RETAINED_ENTRIES))
         self.loop.run(lambda: self._pending_writes < PENDING_WRITES_MAX)
+        return outcomes
 
     def _stored(self):
         self._pending_writes -= 1

@@ -1,0 +1,1 @@
+"""A university on one board: ``python -m benchmarks.campus --help``."""

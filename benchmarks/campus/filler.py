@@ -1,0 +1,212 @@
+"""Fills three servers' directories with a university's semesters, through the real state machine."""
+
+import os
+import secrets
+import shutil
+import time
+from contextlib import closing
+from itertools import accumulate, count
+from pathlib import Path
+
+import apsw
+
+from benchmarks.campus.population import ADMINISTRATOR, PUBLIC_CHANNELS, STUDENT, Population, display_name
+from benchmarks.database_filler import DatabaseFiller, copy_server_directory
+from bulletin.core.board import settings
+from bulletin.core.board.commands import NO_FINDINGS, AuthMethod, Command, Findings, IdScope, token_id
+from bulletin.core.board.gates import REVISION
+from bulletin.core.board.handlers.accounts import LOGIN, NewToken
+from bulletin.core.board.rows import PostRow
+from bulletin.core.levels import NEWEST_LEVEL
+from bulletin.core.server.auth.passwords import SALT_BYTES, verifier_of
+from bulletin.core.store.records import post_key
+from bulletin.core.wire.people_requests import OpenGroup
+from bulletin.core.wire.requests import CreateChannel, Publish, React, Send
+from bulletin.core.wire.setting_requests import SetSetting
+from bulletin.roles.server.service import derive_key
+from bulletin.storage.disk.filesystem import SystemFiles
+from bulletin.storage.disk.server_directory import DATABASE_FILE, SEARCH_INDEX_FILE
+from bulletin.storage.indexes.search_index import SearchIndex
+from bulletin.storage.indexes.search_queries import index_entries
+from bulletin.storage.sql.legacy_mentions import LegacyMentions
+from bulletin.storage.store import StoreTuning
+
+SERVERS = ("server1", "server2", "server3")
+POSTS_PER_PERSON = 15
+PUBLIC_POSTS = 2000
+GROUPS_PER_PERSON = 0.15
+REACTIONS_PER_POST = 2 / 3
+"""All four are per semester."""
+
+COMMON_WORD = "prova"
+OTHERS_WORD = "laboratorio"
+"""It is in a fifth of the private posts that `STUDENT` may not read, and in no other."""
+
+_WORDS = [COMMON_WORD, *(f"termo{number:04}" for number in range(5000))]
+_ZIPF_WEIGHTS = list(accumulate(1 / rank for rank in range(3, len(_WORDS) + 3)))
+_COMMANDS_PER_ENTRY = 256
+_POSTS_PER_INDEX_BATCH = 5000
+_DAY = 86_400
+
+
+class CampusFiller(DatabaseFiller):
+    def __init__(self, directory: Path, population: Population) -> None:
+        super().__init__(directory, SERVERS, StoreTuning(search=False), level=NEWEST_LEVEL)
+        self._population = population
+        self._commands: list[Command] = []
+        self.post_keys: list[int] = []
+        self._ids = count()
+        self._time = time.time() - (180 * population.semesters - 170) * _DAY
+        salt = os.urandom(SALT_BYTES)
+        self._verifier = verifier_of(salt, derive_key(population.password.encode(), salt))
+
+    def _propose(self, user, draft, findings=NO_FINDINGS, auth=AuthMethod.TOKEN) -> None:
+        self._time += 0.05
+        self._commands.append(
+            Command(
+                draft.rule.kind, IdScope.USER, f"fill-{next(self._ids)}", user, auth, draft.target,
+                draft.message, self._time, None, 1, self._time, 0.001, self._random.randbytes(16),
+                draft.payload.pack() if draft.payload else b"", REVISION,
+                b"" if findings is NO_FINDINGS else findings.pack(),
+            )
+        )  # fmt: skip
+        if len(self._commands) == _COMMANDS_PER_ENTRY:
+            self._flush()
+
+    def _flush(self) -> None:
+        commands, self._commands = self._commands, []
+        for command, outcome in zip(commands, self.write(commands) if commands else (), strict=True):
+            assert not outcome.answer.code, (command, outcome.answer)
+            self.post_keys += [
+                post_key(row.number, row.post.seq) for row in outcome.rows if type(row) is PostRow
+            ]
+
+    def _send(self, request, findings=NO_FINDINGS) -> None:
+        auth = AuthMethod.TOKEN if request.user else AuthMethod.ADMINISTRATOR
+        self._propose(request.user, request.draft(), findings, auth)
+
+    def _register(self, user: str) -> None:
+        token = token_id(self._population.token(user))
+        login = NewToken(b"", self._verifier, token, "benchmark", time.time() + 365 * _DAY, "")
+        self._propose(user, LOGIN.draft("", login), auth=AuthMethod.ADMINISTRATOR)
+
+    def set_up(self) -> None:
+        for user in (ADMINISTRATOR, STUDENT):
+            self._register(user)
+        self._send(SetSetting("", settings.ADMINISTRATOR, "", ADMINISTRATOR, True))
+        self._send(SetSetting("", settings.BOARD_NAME, "", "", "Campus"))
+        self._send(SetSetting("", settings.POLICY, "", "", settings.INVITE_ONLY))
+        for channel in PUBLIC_CHANNELS:
+            self._send(CreateChannel(ADMINISTRATOR, channel))
+
+    def add_semester(self, semester: int) -> None:
+        started = self._time
+        people, courses = self._population.enrolled(semester), self._population.courses(semester)
+        for user in people:
+            if not self.board.has_user(user):
+                self._register(user)
+                self._send(SetSetting(user, settings.DISPLAY_NAME, "", "", display_name(user)))
+        for course, members in courses.items():
+            self._add_course(course, members)
+        groups = self._add_groups(list(courses.values()))
+        self._add_posts(people, courses, groups)
+        for channel, members in (courses | groups).items():
+            for user in members:
+                read = max(0, self.board.last_seq(channel) - self._random.randrange(5))
+                self._send(SetSetting(user, settings.READ_POSITION, "", channel, read))
+        if semester < self._population.semesters:
+            for course, members in courses.items():
+                self._send(SetSetting(members[0], settings.ARCHIVED, course, "", True))
+        self._flush()
+        self._time = started + 180 * _DAY
+
+    def _add_course(self, course: str, members: list[str]) -> None:
+        teacher, *students = members
+        self._send(CreateChannel(teacher, course, private=True))
+        for user in students:
+            self._send(SetSetting(teacher, settings.ROLE, course, user, settings.MEMBER))
+
+    def _add_groups(self, rosters: list[list[str]]) -> dict[str, list[str]]:
+        stored = self.board.settings
+        older = set(stored.by_subject(settings.GROUP))
+        for number in range(int(self._population.people * GROUPS_PER_PERSON)):
+            user, *others = self._random.sample(rosters[number % len(rosters)][:-1], 4)
+            self._send(OpenGroup(STUDENT if number < 2 else user, tuple(others)))
+        self._flush()
+        groups = stored.by_subject(settings.GROUP)
+        return {name: list(stored.roles_in(name)) for name in groups if name not in older}
+
+    def _add_posts(
+        self, people: list[str], courses: dict[str, list[str]], groups: dict[str, list[str]]
+    ) -> None:
+        """Write posts in random order. Of the private ones, 70 % are in courses, and 15 % in groups."""
+        random, private = self._random, len(people) * POSTS_PER_PERSON - PUBLIC_POSTS
+        places = [
+            *random.choices([(name, people) for name in PUBLIC_CHANNELS], k=PUBLIC_POSTS),
+            *random.choices(list(courses.items()), k=private * 70 // 100),
+            *random.choices(list(groups.items()), k=private * 15 // 100),
+            *random.choices([("", members) for members in courses.values()], k=private * 15 // 100),
+        ]
+        random.shuffle(places)
+        for channel, members in places:
+            words = random.choices(_WORDS, cum_weights=_ZIPF_WEIGHTS, k=12)
+            if members is not people and STUDENT not in members and random.random() < 0.2:
+                words.append(OTHERS_WORD)
+            self._add_post(channel, members, " ".join(words), is_course=channel in courses)
+        self._flush()
+        in_channels = [place for place in places if place[0]]
+        for channel, members in random.choices(in_channels, k=int(len(places) * REACTIONS_PER_POST)):
+            seq = random.randint(1, self.board.last_seq(channel))
+            self._send(React(random.choice(members), False, channel, seq, random.choice("👍🎉😂")))
+
+    def _add_post(self, channel: str, members: list[str], text: str, *, is_course: bool) -> None:
+        (user, other), chance = self._random.sample(members, 2), self._random.random()
+        if not channel:
+            self._send(Send(user, other, text))
+        elif is_course and chance < 0.03:
+            self._send(Publish(members[0], channel, f"@todos {text}"), Findings(mentions_all=True))
+        elif chance < 0.1:
+            self._send(Publish(user, channel, f"@{other} {text}"), Findings(mentions=(other,)))
+        else:
+            self._send(Publish(user, channel, text))
+
+    def finish(self) -> None:
+        """Wait for the tables, empty the log, and close the store."""
+        self.wait(self.store.sync)
+        self.raft_log.trim(self.raft_log.last)
+        self.raft_log.sync()
+        self.loop.run(lambda: not self.raft_log.is_syncing)
+        self.close()
+
+
+def _build_index(directory: Path, filler: CampusFiller) -> None:
+    """Index the posts once. Otherwise each server would, and would pause for most of the time."""
+    with closing(apsw.Connection(str(directory / DATABASE_FILE))) as tables:
+        legacy, keys = LegacyMentions(tables), filler.post_keys
+        legacy.refresh()
+        source = filler.document.cluster + legacy.digest
+        with closing(SearchIndex.open(directory / SEARCH_INDEX_FILE, source, SystemFiles())) as index:
+            for first in range(0, len(keys), _POSTS_PER_INDEX_BATCH):
+                index.put(index_entries(tables, keys[first : first + _POSTS_PER_INDEX_BATCH], legacy), {})
+            index.put((), {head.number: head.seq for head in filler.board.streams.by_name.values()})
+
+
+def fill(folder: Path, people: int, semesters: int) -> None:
+    """Create a board in a new folder. The manifest is written last, so it marks a complete one."""
+    folder.mkdir(mode=0o700, parents=True)
+    population, source = Population(people, semesters, secrets.token_urlsafe(12)), folder / SERVERS[0]
+    filler, started = CampusFiller(source, population), time.process_time()
+    filler.set_up()
+    for semester in range(1, semesters + 1):
+        filler.add_semester(semester)
+        print(
+            f"{people:,} people, semester {semester}: {filler.board.settings.size:,} settings, "
+            f"filled after {time.process_time() - started:.0f} s of CPU time",
+            flush=True,
+        )
+    filler.finish()
+    _build_index(source, filler)
+    for member in filler.document.members[1:]:
+        copy_server_directory(source, folder / member.name, member.id)
+        shutil.copy(source / SEARCH_INDEX_FILE, folder / member.name)
+    population.save(folder)
