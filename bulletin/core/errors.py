@@ -375,6 +375,11 @@ class Reason(Enum):
         "As notificações push estão desligadas neste mural. Quem o opera pode ligá-las, iniciando-o sem --no-push.",
         "Push notifications are switched off on this board. Its operator can switch them on by starting it without --no-push.",
     )
+    LIST_TOO_LONG = (
+        "lista_longa",
+        "A lista é longa demais. O limite é de 5.000 pessoas e 768 KiB. Divida-a, ou tire algumas colunas.",
+        "The list is too long. The limit is 5,000 people and 768 KiB. Split it, or remove some columns.",
+    )
     SLOW_SEARCH = (
         "busca_demorada",
         "A busca demorou demais. Use menos palavras ou palavras mais raras, ou busque em um só canal.",

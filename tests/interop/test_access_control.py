@@ -9,7 +9,17 @@ from tests.interop.plain_client import JSON, REQ, SERVICE, WireFormat, unique_na
 
 TEXT = "o cofre abre com 4711"
 ACCESS_ERRORS = {"nao_autorizado", "sem_permissao", "senha_errada", "muitas_tentativas", "link_invalido"}
-PUBLIC_OPERATIONS = {"search", "settings", "users", "channels", "about", "people", "push_key"}
+PUBLIC_OPERATIONS = {
+    "search",
+    "settings",
+    "users",
+    "channels",
+    "about",
+    "people",
+    "find_people",
+    "read_roster",
+    "push_key",
+}
 
 
 class AccessControlTests(BoardTestCase):
@@ -163,6 +173,9 @@ class AccessControlTests(BoardTestCase):
             "about": ({},),
             "push_key": ({},),
             "people": ({},),
+            "find_people": ({"channel": private},),
+            "read_roster": ({"text": ana},),
+            "partners": ({"user": ana},),
             "users": ({},),
             "channels": ({},),
         }

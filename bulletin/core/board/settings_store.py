@@ -1,6 +1,6 @@
 """The current values of all settings, in memory. :mod:`bulletin.core.board.settings` defines the settings."""
 
-from collections import Counter, defaultdict
+from collections import defaultdict
 from collections.abc import Callable, Iterable, Iterator, Mapping, Set as AbstractSet
 from itertools import filterfalse
 from typing import Any, Final, NamedTuple
@@ -110,8 +110,7 @@ class SettingsStore:
         self._public_channels: Final[set[str]] = set()
         self.ownerless_channels: Final[set[str]] = set()
         """The private channels without an owner, except group conversations."""
-        self._webhook_names: Final[Counter[str]] = Counter()
-        """The number of webhooks that post under each name."""
+        self._webhook_names: Final = self._names.webhook_names
         self._bots_by_owner: Final[defaultdict[str, set[str]]] = defaultdict(set)
         self.last_reopening = object()
         """Replaced whenever a thread stops being resolved. Caches of open threads compare it."""

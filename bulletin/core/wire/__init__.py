@@ -39,6 +39,7 @@ Pitfalls:
 from bulletin.core.wire import (  # noqa: F401
     bot_requests,
     channel_requests,
+    directory_requests,
     erasure_requests,
     feed,
     file_requests,

@@ -13,6 +13,7 @@ from bulletin.core.codec import unpack_json
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.limits import ITEMS_MAX, NESTING_MAX, REQUEST_BYTES_MAX
 from bulletin.core.wire import file_requests, replies, request_codec
+from bulletin.core.wire.directory_requests import FindPeople
 from bulletin.core.wire.english import with_wire_names
 from bulletin.core.wire.envelope import Dialect, Encoding, Envelope
 from bulletin.core.wire.file_requests import Upload
@@ -43,6 +44,7 @@ _ANY_RESULT: Final[Any] = replies.Result
 _LIST_FIELDS: Final = {
     CreatePoll.operation: ("opcoes", "options"),
     CastVote.operation: ("opcoes", "options"),
+    FindPeople.operation: ("nomes", "names"),
     OpenGroup.operation: ("membros", "members"),
 }
 """The names of the field that a form repeats for each item of a list."""

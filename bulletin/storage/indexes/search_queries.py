@@ -34,9 +34,11 @@ from bulletin.core.board.reading.search import (
 )
 from bulletin.core.board.reading.selections import (
     ByAuthors,
+    ClassList,
     ClockRange,
     ForUser,
     Listed,
+    PartnersOf,
     ReceivedSince,
     Thread,
     ThreadRoots,
@@ -56,6 +58,7 @@ from bulletin.storage.sql.author_scans import recent_posts, scan_posts
 from bulletin.storage.sql.clock_order import posts_in_range
 from bulletin.storage.sql.history import add_quoted, unread_by_sender
 from bulletin.storage.sql.legacy_mentions import LegacyMentions
+from bulletin.storage.sql.people import find_people
 from bulletin.storage.sql.tables import (
     read_posts,
     read_searchable_text,
@@ -96,7 +99,10 @@ def _has_link(text: str) -> bool:
 
 def needs_index(query: SearchQuery) -> bool:
     """Return whether a query is for :func:`run_query`, rather than for :func:`run_without_index`."""
-    return not isinstance(query.selection, Listed | UnreadMessages | ClockRange | ReceivedSince | ByAuthors)
+    return not isinstance(
+        query.selection,
+        Listed | UnreadMessages | ClockRange | ReceivedSince | ByAuthors | PartnersOf | ClassList,
+    )
 
 
 def run_query(
@@ -143,7 +149,15 @@ def run_query(
             return _counts(tables, dict.fromkeys(uncounted, 0) | mentions)
         case UnreadState():
             return unread_state(index, tables, selection, hidden, query.limit)
-        case Listed() | UnreadMessages() | ClockRange() | ReceivedSince() | ByAuthors():
+        case (
+            Listed()
+            | UnreadMessages()
+            | ClockRange()
+            | ReceivedSince()
+            | ByAuthors()
+            | PartnersOf()
+            | ClassList()
+        ):
             return run_without_index(tables, query)
         case WithFiles() | None:
             return build_search_page(_matching_posts(index, tables, query, hidden), query)
@@ -162,6 +176,8 @@ def run_without_index(tables: apsw.Connection, query: SearchQuery) -> HistoryPag
         case ByAuthors():
             with transaction(tables):
                 return scan_posts(tables, query.selection, query)
+        case PartnersOf() | ClassList():
+            return find_people(tables, query.selection)
         case Listed(listed):
             posts = read_posts(tables, [post_key(stream, seq) for stream, seq in listed])
             return build_search_page((post for _, post in posts if not post.deleted), query)

@@ -134,9 +134,11 @@ def transaction(connection: apsw.Connection) -> Iterator[None]:
 def raise_format(connection: apsw.Connection, level: int) -> None:
     """Bring the tables to the format of a level, inside the transaction that stores that level.
 
-    The format is in the file's header (``user_version``). Level 19 needs no new table.
+    The format is in the file's header (``user_version``). Level 20 indexes private messages by sender.
     """
     if connection.pragma("user_version") < level:
+        if level >= 20:
+            connection.execute("CREATE INDEX IF NOT EXISTS sent_messages ON conversations (sender, inbox)")
         connection.execute("UPDATE meta SET value = ? WHERE key = 'compatible'", (level,))
         connection.pragma("user_version", level)
 

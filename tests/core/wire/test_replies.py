@@ -18,6 +18,7 @@ from bulletin.core.limits import CLOCK_MAX
 from bulletin.core.wire import replies, request_codec, requests
 from bulletin.core.wire.bot_requests import Bot, BotList, Updates
 from bulletin.core.wire.channel_replies import MentionReport, ReplyCounts, Unread, UnreadChannels
+from bulletin.core.wire.directory_requests import Partners, PeopleFound, Profile, RosterEntry, RosterRead
 from bulletin.core.wire.envelope import Dialect, Encoding, Header, fallback_header
 from bulletin.core.wire.erasure_requests import UserPosts
 from bulletin.core.wire.feed import Changes, Delivery
@@ -113,6 +114,9 @@ EXAMPLES = {
     BusiestAccounts: BusiestAccounts((AccountTraffic("robo", 4, 3, 200, 1),)),
     PushKey: PushKey("BAAA"),
     PushTested: PushTested(410, "gone"),
+    PeopleFound: PeopleFound((Profile("ana", "Ana", True, False, False, 0.0),), True, ("ana",), 3, 0, 1),
+    RosterRead: RosterRead((RosterEntry("Ana", (), partial=True),), ()),
+    Partners: Partners(("ana",)),
     MentionReport: MentionReport(("ana",), ("bia",), ("caio",), all_denied=True),
 }
 RESULTS = {name: EXAMPLES[result] for name, result in replies.RESULTS.items()}

@@ -14,6 +14,7 @@ from collections.abc import Container, Mapping
 import attrs
 
 from bulletin.core.board.reading.seq_ranges import Ranges
+from bulletin.core.board.text.names import NameIndex
 from bulletin.core.value_class import value
 
 
@@ -183,6 +184,22 @@ class ClockRange:
     last: int
 
 
+@value
+class PartnersOf:
+    """Finds the users with whom a user, who has this inbox, has exchanged private messages."""
+
+    user: str
+    inbox: int
+
+
+@value
+class ClassList:
+    """Finds the people in a class list. It reads no table, but a long list would block the reactor."""
+
+    text: str
+    names: NameIndex = attrs.field(eq=False)
+
+
 Selection = (
     ClockRange
     | UnreadMessages
@@ -194,5 +211,7 @@ Selection = (
     | ThreadRoots
     | ReceivedSince
     | ByAuthors
+    | PartnersOf
+    | ClassList
     | ForUser
 )

@@ -4,10 +4,12 @@ The index depends on Python's Unicode tables, so it must not influence how the l
 """
 
 import re
+from collections import Counter
 from collections.abc import Iterable, Mapping
 from typing import Final, Self
 
 from bulletin.core.board.text.lookalikes import LookalikeIndex
+from bulletin.core.board.text.name_words import WordIndex, words_of
 
 EVERYONE_NAMES: Final = frozenset({"all", "todos", "channel", "here"})
 """After an ``@``, these words mention every reader of a channel, unless a user has the word as their name."""
@@ -23,10 +25,15 @@ class NameIndex:
         self._by_lowercase: Final[dict[str, tuple[str, ...]]] = {}
         self.users: Final = LookalikeIndex()
         self.display_names: Final = LookalikeIndex()
+        self.words: Final = WordIndex()
+        self.shown: Final[dict[str, str]] = {}
+        """The display names by user name."""
         self.channels: Final = LookalikeIndex()
         """Includes the deleted channels."""
         self.titles: Final = LookalikeIndex()
         self.webhooks: Final = LookalikeIndex()
+        self.webhook_names: Final[Counter[str]] = Counter()
+        """The number of webhooks that post under each name."""
         self.removed: Final[set[str]] = set()
         """The users who were removed from the board."""
         self.erased: Final[set[str]] = set()
@@ -44,11 +51,15 @@ class NameIndex:
 
     def add_user(self, user: str) -> None:
         self.users.add(user, user)
+        self.words.put(user, self.shown.get(user, ""))
         self._add_mention(user, user)
 
     def add(self, display_name: str, user: str) -> None:
         """Record a user's display name."""
         self.display_names.add(display_name, user)
+        self.shown[user] = display_name
+        if user in self.words:
+            self.words.put(user, display_name)
         if _can_be_mentioned(display_name):
             self._add_mention(display_name, user)
 
@@ -58,6 +69,9 @@ class NameIndex:
     def remove(self, display_name: str, user: str) -> None:
         """Undo one call of :meth:`add`."""
         self.display_names.remove(display_name, user)
+        del self.shown[user]
+        if user in self.words:
+            self.words.put(user, "")
         if not _can_be_mentioned(display_name):
             return
         users = list(self._by_lowercase[display_name.lower()])
@@ -93,13 +107,32 @@ class NameIndex:
         entries = (*self.users.matching(name), *self.display_names.matching(name))
         return self._unerased(dict.fromkeys(entry.owner for entry in entries))
 
+    def is_listed(self, user: str) -> bool:
+        """Return whether a user exists, is not erased, and has not lost the name to a webhook."""
+        return user in self.words and user not in self.erased and user not in self.webhook_names
+
+    def meant_by(self, typed: str) -> tuple[str, ...]:
+        """Return the users with this whole name. The closest spelling wins, and then a user name."""
+        if self.is_listed(typed):
+            return (typed,)
+        called = self.called(typed)
+        users = [user for user in called if user.lower() == typed.lower()] or called or self.resembling(typed)
+        return tuple(filter(self.is_listed, dict.fromkeys(users)))
+
     def beginning_with(self, beginning: str) -> set[str]:
-        """Return the users whose name or display name begins like this.
+        """Return users whose name or display name begins like this: at least two, if there are several.
 
         Only the thread that changes the index may call this.
         """
         users = self.users.beginning_with(beginning) | self.display_names.beginning_with(beginning)
-        return users - self.erased
+        # On a large board those scans give up.
+        words, users = words_of(beginning), users - self.erased
+        for user in self.words.with_prefixes(words) if words else ():
+            if len(users) > 1:
+                break
+            if user not in self.erased and self.words.begins(user, words):
+                users.add(user)
+        return users
 
     def _unerased(self, users: Iterable[str]) -> tuple[str, ...]:
         return tuple(user for user in users if user not in self.erased)

@@ -36,6 +36,7 @@ from bulletin.core.board.reading.history import (
     post_bytes,
     take_within_size,
 )
+from bulletin.core.board.reading.people_pages import ClassListPage, PartnerPage
 from bulletin.core.board.reading.search import SearchQuery
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.clocks import Instant
@@ -49,6 +50,7 @@ from bulletin.core.server.reading import (
     people_queries,  # noqa: F401 - they declare resolvers
 )
 from bulletin.core.server.reading.author_queries import authors_page
+from bulletin.core.server.reading.directory_queries import partners_reply, roster_reply
 from bulletin.core.server.reading.queries import resolve
 from bulletin.core.server.reading.read_access import TableQuery
 from bulletin.core.server.reading.read_queue import ReadQueue, WorkerSlots
@@ -227,21 +229,28 @@ class Reads:
             self._finish(reading, Refusal(Code.INVALID_FIELD, "texto", Reason.SLOW_SEARCH))
         elif reading.table_query != table_query or self._has_removed_posts(page):
             self._waiting.append(reading)
-        elif isinstance(reading.query, Download):
+        else:
+            self._finish(reading, self._reply(reading, page))
+
+    def _reply(self, reading: PendingRead, page: HistoryPage) -> Result | Refusal:
+        if isinstance(reading.query, Download):
             stored = self._board.settings.file(reading.query.file)
             assert stored is not None
             pieces = tuple(post.message for post in page.posts)  # References, which the request resolves.
-            self._finish(reading, FileRead(stored.name, stored.type, stored.size, pieces, page.more))
-        elif isinstance(reading.query, ListUserPosts | ListLeftPosts):
-            self._finish(reading, authors_page(self._board, page))
-        elif isinstance(page, PostCounts):
-            self._finish(reading, count_reply(self._board, reading.request, page))
-        elif isinstance(page, UnreadPage):
-            self._finish(reading, unread_reply(self._board, reading.request, self._readable(page, reading)))
-        elif isinstance(page, ThreadPage):
-            self._finish(reading, thread_list(self._board.settings, page, self._decorate(page, reading)))
-        else:
-            self._finish(reading, self._decorate(self._readable(page, reading), reading))
+            return FileRead(stored.name, stored.type, stored.size, pieces, page.more)
+        if isinstance(reading.query, ListUserPosts | ListLeftPosts):
+            return authors_page(self._board, page)
+        if isinstance(page, ClassListPage):
+            return roster_reply(self._board, reading.request, page)
+        if isinstance(page, PartnerPage):
+            return partners_reply(self._board, reading.request, page)
+        if isinstance(page, PostCounts):
+            return count_reply(self._board, reading.request, page)
+        if isinstance(page, UnreadPage):
+            return unread_reply(self._board, reading.request, self._readable(page, reading))
+        if isinstance(page, ThreadPage):
+            return thread_list(self._board.settings, page, self._decorate(page, reading))
+        return self._decorate(self._readable(page, reading), reading)
 
     def _readable(self, page: Page, reading: PendingRead) -> Page:
         """Drop the posts that the user may not read, in case a resolver has selected them."""

@@ -1,0 +1,182 @@
+"""Resolves the queries in :mod:`bulletin.core.wire.directory_requests`."""
+
+from collections.abc import Iterable, Iterator
+from itertools import chain, filterfalse, islice
+from typing import Final
+
+import attrs
+
+from bulletin.core.board.access.permissions import may_read
+from bulletin.core.board.commands import AuthMethod
+from bulletin.core.board.model import StreamKind
+from bulletin.core.board.reading.people_pages import ClassListPage, PartnerPage
+from bulletin.core.board.reading.search import SearchQuery
+from bulletin.core.board.reading.selections import ClassList, PartnersOf
+from bulletin.core.board.settings import ADMINISTRATOR, PASSWORD, READ_POSITION
+from bulletin.core.board.state_machine import StateMachine
+from bulletin.core.board.text.mentions import find_mentions
+from bulletin.core.board.text.name_words import words_of
+from bulletin.core.errors import Code, Reason, Refusal
+from bulletin.core.server.reading.people_queries import describe_person
+from bulletin.core.server.reading.read_access import Askers, forbidden, resolves
+from bulletin.core.server.request_steps import Request
+from bulletin.core.server.similar_names import unknown_name_refusal
+from bulletin.core.wire.directory_requests import (
+    CLASS_LIST_BYTES_MAX,
+    FOUND_MAX,
+    FindPeople,
+    ListPartners,
+    Partners,
+    PeopleFound,
+    Profile,
+    ReadRoster,
+    RosterEntry,
+    RosterRead,
+)
+
+NEIGHBOURS_MAX: Final = 2000
+"""Completion prefers at most this many of the people near a user."""
+
+RANKED_MIN: Final = 100
+"""Of the strangers who match, at least this many are ranked. Ranking them all would grow with the board."""
+
+PARTNERS_PER_PAGE: Final = 5000
+
+
+def neighbours(board: StateMachine, user: str) -> Iterator[str]:
+    """Yield those who share a conversation with a user, small conversations first. Names may repeat."""
+    settings = board.settings
+    yield from settings.bots_of(user)
+    yield from filter(board.has_user, settings.get_all(READ_POSITION, user))
+    channels = sorted(filterfalse(settings.is_archived, settings.channels_of(user)))
+    for members in sorted(map(settings.roles_in, channels), key=len):
+        yield from members
+
+
+def _first(users: Iterable[str], count: int) -> list[str]:
+    """Return the first ``count`` distinct users, without consuming more."""
+    found: dict[str, None] = {}
+    for user in users:
+        found[user] = None
+        if len(found) == count:
+            break
+    return list(found)
+
+
+def _profiles(board: StateMachine, request: Request, users: Iterable[str]) -> tuple[Profile, ...]:
+    listed = filter(board.names.is_listed, dict.fromkeys(users))
+    return tuple(
+        Profile(*attrs.astuple(describe_person(board, user, request.time), recurse=False)) for user in listed
+    )
+
+
+@resolves(FindPeople, Askers.MEMBERS)
+def _find_people(board: StateMachine, request: Request, query: FindPeople) -> PeopleFound:
+    if query.names is not None:
+        return PeopleFound(_profiles(board, request, query.names))
+    if query.mentioned_in:
+        return PeopleFound(_profiles(board, request, find_mentions(query.mentioned_in, board.names).stored))
+    if query.near:
+        return _near(board, request, query)
+    settings = board.settings
+    # The order of the results would reveal the members of somebody else's private channel.
+    is_reader = may_read(settings, request.user, request.auth_method, StreamKind.CHANNEL, query.channel)
+    channel = query.channel if is_reader else ""
+    found = board.names.meant_by(query.called) if query.called else _matching(board, request, query, channel)
+    users = _first(found, query.limit + 1)
+    people = _profiles(board, request, users[: query.limit])
+    outsiders = tuple(
+        person.name
+        for person in people
+        if channel and not may_read(settings, person.name, AuthMethod.TOKEN, StreamKind.CHANNEL, channel)
+    )
+    return PeopleFound(people, len(users) > query.limit, outsiders, *(_totals(board) if query.manage else ()))
+
+
+def _near(board: StateMachine, request: Request, query: FindPeople) -> PeopleFound:
+    users = _first(filter(board.names.is_listed, board.names.words.with_prefixes(())), query.limit + 1)
+    more = len(users) > query.limit
+    if more:
+        administrators = board.settings.get_all(ADMINISTRATOR)
+        near = chain([request.user or query.user], administrators, neighbours(board, request.user))
+        users = _first(filter(board.names.is_listed, near), query.limit)
+    return PeopleFound(_profiles(board, request, users), more)
+
+
+def _matching(board: StateMachine, request: Request, query: FindPeople, channel: str) -> Iterator[str]:
+    """Yield the users who match, the most likely first. Names may repeat."""
+    names, typed = board.names, query.matching.strip().removeprefix("@")
+    prefixes = words_of(typed)
+
+    def is_offered(user: str) -> bool:
+        return names.is_listed(user) and (query.manage or user not in names.removed)
+
+    def ranked(users: Iterable[str]) -> Iterator[str]:
+        return filter(is_offered, sorted(users, key=lambda user: names.words.rank(user, prefixes)))
+
+    near = board.settings.get_all(ADMINISTRATOR) if query.manage else neighbours(board, request.user)
+    yield from filter(is_offered, names.meant_by(typed))
+    for group in (iter(board.settings.roles_in(channel)), islice(near, NEIGHBOURS_MAX)):
+        yield from ranked(_first(names.words.among(group, prefixes), FOUND_MAX))
+    strangers = filter(is_offered, names.words.with_prefixes(prefixes))
+    yield from ranked(_first(strangers, max(query.limit + 1, RANKED_MIN)))
+
+
+def _totals(board: StateMachine) -> tuple[int, int, int]:
+    """Count all people, the removed ones, and the others who have no password."""
+    names, settings = board.names, board.settings
+    unlisted = {user for user in chain(names.erased, settings.webhook_names) if user in names.words}
+    total, removed = len(names.words) - len(unlisted), set(filter(names.is_listed, names.removed))
+    protected = len(settings.by_subject(PASSWORD)) - sum(map(settings.has_password, unlisted | removed))
+    return total, len(removed), total - len(removed) - protected
+
+
+def _list_too_long() -> Refusal:
+    return Refusal(Code.INVALID_FIELD, "texto", Reason.LIST_TOO_LONG)
+
+
+@resolves(ReadRoster, Askers.MEMBERS)
+def _read_roster(board: StateMachine, _request: Request, query: ReadRoster) -> SearchQuery:
+    if len(query.text.encode()) > CLASS_LIST_BYTES_MAX:
+        raise _list_too_long()
+    return SearchQuery("", None, frozenset(), "", None, 0, selection=ClassList(query.text, board.names))
+
+
+def roster_reply(board: StateMachine, request: Request, page: ClassListPage) -> RosterRead | Refusal:
+    if page.more:
+        return _list_too_long()
+    entries = tuple(
+        # Somebody may have been erased while the list was being read.
+        RosterEntry(text, tuple(users) if all(map(board.names.is_listed, users)) else (), is_partial)
+        for text, users, is_partial in page.entries
+    )
+    return RosterRead(entries, _profiles(board, request, (user for each in entries for user in each.users)))
+
+
+@resolves(ListPartners, Askers.MEMBERS)
+def _list_partners(board: StateMachine, request: Request, query: ListPartners) -> SearchQuery:
+    user = query.user or request.user
+    if not user:
+        raise Refusal(Code.INVALID_FIELD, "user", Reason.MISSING)
+    if not board.has_user(user):
+        raise unknown_name_refusal(board, StreamKind.INBOX, user, "user")
+    if not may_read(board.settings, request.user, request.auth_method, StreamKind.INBOX, user):
+        raise forbidden(request)
+    selection = PartnersOf(user, board.streams.by_name[user].number)
+    return SearchQuery("", None, frozenset(), "", None, 0, selection=selection)
+
+
+def partners_reply(board: StateMachine, request: Request, page: PartnerPage) -> Partners:
+    query = request.operation
+    assert isinstance(query, ListPartners)
+    is_proven = request.user == (query.user or request.user)
+    receivers = (
+        name
+        for name in (board.streams.by_number(number).name for number in page.inboxes)
+        # Anybody can act as a name without a password, and must not learn who wrote to a protected inbox.
+        if is_proven or may_read(board.settings, request.user, request.auth_method, StreamKind.INBOX, name)
+    )
+    users = sorted(
+        name for name in {*page.senders, *receivers} if name > query.after and board.has_user(name)
+    )
+    return Partners(tuple(users[:PARTNERS_PER_PAGE]), len(users) > PARTNERS_PER_PAGE)

@@ -1,0 +1,165 @@
+"""Whom the rows of a class list choose."""
+
+from twisted.trial.unittest import SynchronousTestCase
+
+from bulletin.core.board.text.class_lists.reader import ENTRIES_MAX, ListTooLong, read_class_list
+from bulletin.core.board.text.names import NameIndex
+
+CLASS = {
+    "pa": "Pedro Alves", "beatriz": "Beatriz Lima", "mv": "Marcos Vieira", "am": "Ana Maria",
+    "jd": "🌸Júlia D\u2019Ávila🌸", "2": "", "nunes": "", "lk": "Łukasz Søren", "rui.reis": "",
+}  # fmt: skip
+
+PEDRO_AND_A_STRANGER = (
+    "Alves, Pedro\nVieira, Beatriz",
+    "Alves, Pedro\nSilva, Ana Maria",
+    "Pedro Alves\nSilva, Ana Maria",
+    "Pedro Alves\nMarcos Vieira, Ana Maria",
+    "Alves, Pedro; Vieira, Beatriz",
+    "Pedro\tAlves\r\nBeatriz\tVieira\r\n",
+    "Nome\tÚltimo nome\tTurno\nPedro\tAlves\tmanhã\nAna Maria\tSilva\ttarde",
+    "Nome\tApelido\nPedro\tAlves\nBeatriz\tVieira",
+    "Nome\nAlves, Pedro\nAna Maria, Silva",
+    "Nome do responsável\tNome do aluno\nMarcos Vieira\tPedro Alves\nAna Maria\t",
+    "1 Pedro Alves\n2 Beatriz Vieira",
+    "1\tAlves, Pedro\t3B\n2\tVieira, Beatriz\t3B",
+    (
+        "\ufeffNº;Nome;E-mail;Situação\r\n1;PEDRO ALVES;p@example.org;ativo\r\n"
+        ";;;\r\n2;Beatriz Vieira;b@example.org;ativa"
+    ),
+    'id,name,class\n1,"Alves, Pedro",A\n2,"Vieira, Beatriz",A',
+    "Sobrenome\tNome\nAlves\tPedro\nVieira\tBeatriz",
+    "Responsável\tAluno\nMarcos Vieira\tPedro Alves\nAna Maria\tZeca Reis",
+    "Usuário\tTurno\npa\tmanhã\nzeca\ttarde",
+    "First name,Last name,Username\nPedro,Alves,pa\nBeatriz,Lima,mv",
+    "1.Pedro Alves\n2.Beatriz Vieira",
+    "01 \u2013 Pedro Alves\n02 \u2013 Beatriz Vieira",
+    'Nome\tResponsáveis\nPedro Alves\t"Rui ""Ruca"" Alves\r\nMarcos Vieira\nAna Maria"\nZeca Reis\t',
+    'Nome,Obs\nPedro Alves,"mãe; Ana Maria"\nZeca Reis,',
+)
+NOBODY = (
+    "Vieira",
+    "Vieira, Beatriz",
+    "Beatriz\tVieira",
+    "Beatriz\tVieira\tmanhã",
+    "Maria Ana",
+    "Nome\tSobrenome\nAna Maria\tSilva",
+    "Pedro Alves\tMarcos Vieira\nZeca Reis\tAna Maria",
+    "Pedro Alves\tMarcos Vieira",
+    "Pedro Alves,Marcos Vieira\nBeatriz Lima,Ana Maria",
+    "Joana Reis\tMarcos Vieira\nCaio Reis\tRita Reis\n\tAna Maria",
+    "Nome\tAluno\nMarcos Vieira\tPedro Alves",
+    "Nome do responsável\tCriança\nMarcos Vieira\tZeca Reis",
+    "Nome\tResto\nBeatriz\tVieira",
+    "Ana Maria\tSouza\nCaio\tReis",
+    "Vieira, Beatriz, Turma B",
+    "beatriz,vieira,manhã",
+    "Silva, Ana Maria, Turma B",
+    "Silva Santos, Ana Maria",
+    "Professor:\tMarcos Vieira\nNº\tNome\n1\tZeca Reis",
+    '"Silva\nAna Maria"\nZeca Reis',
+    "Nunes, Beatriz",
+    "Nome,Email\nPedro Alves,mv@example.org",
+    "Pedro Alves\tmv@example.org",
+    "Name,Username\nBeatriz Vieira,beatriz",
+    "Name,Email\nRita Nunes,nunes@example.org",
+    "Email\nbeatriz@example.org",
+)
+EXPORTS = {
+    "Moodle's participants": (
+        '\ufeff"First name","Last name","Email address",Groups',
+        '{0},{1},{2}@example.org,"A, B"',
+    ),
+    "Moodle's grades": (
+        'Nome,Sobrenome,"Número de identificação",Instituição,"Endereço de email"',
+        "{0},{1},17,,{2}@example.org",
+    ),
+    "Moodle's users": ("id,username,email,firstname,lastname,city", "7,{2},x@example.org,{0},{1},Recife"),
+    "Blackboard": (
+        '"Last Name"\t"First Name"\t"Username"\t"Student ID"\t"Availability"',
+        '"{1}"\t"{0}"\t"{2}"\t""\t"Yes"',
+    ),
+    "Google's users": (
+        "First Name [Required],Last Name [Required],Email Address [Required],Manager Email",
+        "{0},{1},{2}@example.org,mv@example.org",
+    ),
+    "Google's members": (
+        "Group Email [Required],Member Email,Member Name,Member Role",
+        "am@example.org,{2}@example.org,{0} {1},MEMBER",
+    ),
+    "Google Groups": (
+        "Members for group notas\nEmail address,Nickname,Group status",
+        "{2}@example.org,{0} {1},member",
+    ),
+}
+
+
+def read(text, people=CLASS):
+    return read_class_list(text, NameIndex.of(people))
+
+
+def chosen(text, people=CLASS):
+    return [users[0] if len(users) == 1 else None for _, users, _ in read(text, people)]
+
+
+class ClassListTests(SynchronousTestCase):
+    def test_row_is_one_person_whatever_its_columns(self):
+        self.assertEqual([text for text in PEDRO_AND_A_STRANGER if chosen(text) != ["pa", None]], [])
+        self.assertEqual(chosen("Nunes, Beatriz\nPedro Alves"), [None, "pa"])
+
+    def test_part_of_a_name_or_a_row_with_two_people_chooses_nobody(self):
+        self.assertEqual([text for text in NOBODY if any(chosen(text))], [])
+        self.assertEqual([entry.is_partial for entry in read("Vieira\nZeca")], [True, False])
+
+    def test_exports(self):
+        students = ("Pedro", "Alves", "s17"), ("Rui", "Reis", "rui.reis"), ("Zeca", "Dias", "zd")
+        for source, (header, row) in EXPORTS.items():
+            text = "\r\n".join([header, *(row.format(*student) for student in students)])
+            self.assertEqual(chosen(text), ["pa", "rui.reis", None], source)
+
+    def test_lists_from_mails_and_documents(self):
+        for text in (
+            "pa,jd",
+            "pa, jd",
+            "PA,JD",
+            "pa\tjd",
+            '\ufeff"Pedro Alves";"JULIA\u00a0 D\'AVILA"\r\n',
+            "@pa\t\njd\t\n\n",
+            "1. pa\n- Ju\u0301lia d'Avila",
+        ):
+            self.assertEqual(chosen(text), ["pa", "jd"], text)
+        self.assertEqual(chosen("nunes,beatriz"), ["nunes", "beatriz"])
+        self.assertEqual(chosen("pa, Beatriz Lima,\nLukasz Soren"), ["pa", "beatriz", "lk"])
+        self.assertEqual(chosen("Pedro Alves, Zeca Reis, Ana Maria"), ["pa", None, "am"])
+        self.assertEqual(chosen("zeca, pa, mv, am"), [None, None, "mv", "am"])
+
+    def test_namesake_makes_a_name_uncertain_unless_the_row_tells_them_apart(self):
+        for other in ("Ana Silva (Física)", "Ana Silva 2", "Ana Silva Costa", "[Física] Ana Silva"):
+            people = {"a1": "Ana Silva", "a2": other}
+            for text in ("Ana Silva", "Silva, Ana", "Nome,Sobrenome\nAna,Silva"):
+                self.assertEqual(read(text, people)[0].users, ["a1", "a2"], (other, text))
+            self.assertEqual(chosen(other, people), ["a2"])
+            self.assertEqual(chosen("Name,Email\nAna Silva,a2@example.org", people), ["a2"])
+
+    def test_name_that_imitates_a_list_does_not_replace_its_people(self):
+        people = {"bia": "Bia Souza", "cl": "Caio Lima", "eva": "bia, caio", "Bia Souza;Caio Lima": ""}
+        for text in ("Bia, Caio", "Bia Souza;Caio Lima"):
+            self.assertIn("cl", read(text, people)[0].users)
+        for name in ("1. Vitória Ramos", "- Vitória Ramos", "VITORIA RAMOS"):
+            self.assertCountEqual(read(name, {"vr": "Vitória Ramos", name: ""})[0].users, [name, "vr"])
+
+    def test_name_with_other_marks_is_only_suggested(self):
+        for name, other in (("Văn Hùng", "Văn Hưng"), ("कमल", "कोमल"), ("ハン", "パン")):
+            self.assertEqual(read(f"{name}\n{other}", {"x": name}), [(name, ["x"], False), (other, [], True)])
+
+    def test_suggestion_is_for_the_student(self):
+        self.assertEqual(
+            read("Pedro\tAlves\tmanhã\nBeatriz\tVieira\ttarde"),
+            [("Pedro, Alves", [], True), ("Beatriz, Vieira, tarde", [], False)],
+        )
+        self.assertEqual(read("Responsável\tNome\nMarcos Vieira\tZeca Reis"), [("Zeca Reis", [], False)])
+
+    def test_limit(self):
+        self.assertEqual(chosen("pa\n" * ENTRIES_MAX), ["pa"] * ENTRIES_MAX)
+        for separator in "\n,":
+            self.assertRaises(ListTooLong, read, f"pa{separator}" * (ENTRIES_MAX + 1))

@@ -1,0 +1,78 @@
+"""Finding people without listing the board."""
+
+from bulletin.core.board.text import lookalikes
+from tests.core.server.case import AccountsTestCase
+
+
+class DirectoryTests(AccountsTestCase):
+    def setUp(self):
+        super().setUp()
+        self.logins = {}
+        for user, shown in {"prof": "", "lk": "Łukasz D'Ávila", "lu": "Luana Reis", "zl": "Zé Luís"}.items():
+            self.logins[user] = {"user": user, "token": self.token(user)}
+            self.done("set", **self.logins[user], setting="apelido", value=shown or None)
+        self.prof = self.logins["prof"]
+        self.done("channel", **self.prof, channel="turma", private=True)
+        self.done("set", **self.prof, channel="turma", setting="papel", which="zl", value="membro")
+
+    def found(self, asker="prof", **fields):
+        return [each["name"] for each in self.done("find_people", **self.logins[asker], **fields)["people"]]
+
+    def test_any_word_completes_whatever_its_accents(self):
+        for typed in ("lukasz", "ŁUK", "davila", "d'av", "avila luk", "@lk"):
+            self.assertEqual(self.found(matching=typed), ["lk"], typed)
+        self.assertEqual(self.found(matching="kasz"), [])
+
+    def test_members_come_first_but_only_for_those_who_can_see_them(self):
+        self.assertEqual(self.found(matching="l", channel="turma"), ["zl", "lu", "lk"])
+        self.assertEqual(self.found(matching="lu", channel="turma"), ["lu", "zl", "lk"])
+        reply = self.done("find_people", **self.prof, matching="l", channel="turma", limit=2)
+        self.assertEqual((reply["outsiders"], reply["more"]), (["lu"], True))
+        self.assertEqual(self.found("lk", matching="l", channel="turma"), ["lu", "lk", "zl"])
+        self.assertNotIn("outsiders", self.done("find_people", matching="l", channel="turma"))
+
+    def test_near_is_everybody_if_they_fit(self):
+        self.assertFalse(self.done("find_people", **self.prof, near=True)["more"])
+        self.assertIn("lk", self.found(near=True))
+        self.assertEqual(self.found(near=True, limit=3), ["prof", "zl"])
+        claimed = self.done("find_people", user="prof", near=True, limit=3)
+        self.assertEqual([each["name"] for each in claimed["people"]], ["prof"])
+
+    def test_lookups(self):
+        self.assertEqual(self.found(names=["zl", "nobody", "turma", "LK"]), ["zl"])
+        self.assertEqual(self.found(names=[]), [])
+        self.assertEqual(self.found(called="ze luis"), ["zl"])
+        self.assertEqual(self.found(mentioned_in="oi @Luana Reis e `@zl`"), ["lu"])
+
+    def test_results_follow_renames_removals_and_erasures(self):
+        before = self.done("find_people", manage=True, matching="l")
+        self.done("set", **self.logins["zl"], setting="apelido", value="Zé Novo")
+        self.administer("set", setting="banido", which="lu", value=True)
+        self.administer("erase_user", which="lk")
+        self.done("login", user="visita")
+        self.assertEqual((self.found(matching="l"), self.found(matching="nov")), ([], ["zl"]))
+        self.assertEqual(self.found(matching="l", manage=True), ["lu"])
+        self.assertEqual(self.found(names=["lk", "lu"]), ["lu"])
+        after = self.done("find_people", manage=True)
+        self.assertEqual([after[n] - before[n] for n in ("total", "removed", "without_password")], [0, 1, 1])
+        roster = self.done("read_roster", text="Novo, Zé\nLuana Reis\nlk")
+        self.assertEqual([entry["users"] for entry in roster["entries"]], [["zl"], [], []])
+        self.assertEqual(roster["people"], [{"name": "zl", "display_name": "Zé Novo", "has_password": True}])
+
+    def test_long_list_is_refused(self):
+        for text in ("zl\n" * 6000, "z" * 800_000):
+            self.assertEqual(self.ask("read_roster", text=text)["motivo"], "lista_longa")
+
+    def test_search_finds_an_author_by_a_prefix_on_a_large_board(self):
+        self.patch(lookalikes, "SCANNED_NAMES_MAX", 1)
+        self.done("message", **self.logins["lk"], dst="prof", message="oi")
+        self.assertEqual(len(self.done("search", **self.prof, text="from:luka")["messages"]), 1)
+
+    def test_partners_include_those_who_never_answered(self):
+        self.done("message", **self.prof, dst="zl", message="oi")
+        self.done("message", user="visita", dst="prof", message="oi")
+        self.done("message", **self.logins["lk"], dst="lu", message="oi")
+        self.assertEqual(self.done("partners", **self.prof)["partners"], ["visita", "zl"])
+        self.assertEqual(self.done("partners", **self.prof, since="visita")["partners"], ["zl"])
+        self.assertEqual(self.done("partners", user="visita")["partners"], [])
+        self.assertIn("erro", self.ask("partners", user="prof"))
