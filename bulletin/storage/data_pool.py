@@ -152,7 +152,7 @@ class Vacancies:
             for directory, claimed in vacant:
                 if now - self._since[directory, claimed] >= grace_seconds:
                     self._since[directory, claimed] = now  # don't read a spare learner's tables at each check
-                    if _read_holder(directory) != _FAILED and _priority(directory) is _Priority.VOTER:
+                    if _is_intact_voter(directory):
                         return _try_claim(directory, _next_claim_time(known))
             return None
         finally:
@@ -162,6 +162,12 @@ class Vacancies:
 def has_board(pool: Path) -> bool:
     """Return whether any server of the pool has a board's data."""
     return find_board_id(path for path in pool.iterdir() if _DIRECTORY_NAME.match(path.name)) is not None
+
+
+def intact_voters(pool: Path) -> frozenset[str]:
+    """Return the names of the voters that a process of this pool can run."""
+    slots = (lock.with_suffix("") for lock in pool.glob(f"{DIRECTORY_PREFIX}*.lock"))
+    return frozenset(each.name for each in slots if _is_intact_voter(each))
 
 
 def has_running_server(pool: Path) -> bool:
@@ -276,6 +282,10 @@ def _is_vacant(directory: Path) -> bool:
     except StoreError:  # in use, or another user's
         return False
     return True
+
+
+def _is_intact_voter(directory: Path) -> bool:
+    return _read_holder(directory) != _FAILED and _priority(directory) is _Priority.VOTER
 
 
 def _host() -> bytes:

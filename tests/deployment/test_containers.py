@@ -13,6 +13,7 @@ from twisted.trial.unittest import SynchronousTestCase
 from bulletin.torture.waiting import until
 from tests.deployment import push_probe
 from tests.deployment.docker_engine import ROOT, documented_commands, run, with_retries
+from tests.deployment.scaling import ComposeBoard
 from tests.support.optional import DOCKER, require
 
 ADDRESS = "127.0.0.55"
@@ -78,6 +79,13 @@ class DefinitionTests(ContainerCase):
         self.assertEqual(services["servidor"]["environment"]["BULLETIN_CLOSED_UNTIL_SETUP"], "yes")
         mounts = {volume["target"]: volume["type"] for volume in services["backup"]["volumes"]}
         self.assertEqual(mounts["/var/backups/bulletin"], "bind")
+
+    def test_only_the_course_file_takes_host_wide_names_and_traces(self):
+        self.assertNotIn("container_name", self.sh("docker compose config"))
+        self.environment["COMPOSE_FILE"] += f":{ROOT / 'docker-compose.course.yml'}"
+        services = json.loads(self.sh("docker compose config --format json"))["services"]
+        self.assertEqual(services["cliente"]["container_name"], "cliente")
+        self.assertEqual(services["servidor"]["environment"]["BULLETIN_TRACE"], "1")
 
     def test_servers_and_reference_are_only_on_an_internal_network(self):
         definition = json.loads(self.sh("docker compose config --format json"))
@@ -151,12 +159,15 @@ class BoardTests(ContainerCase):
         self.check_push()
         self.assertEqual(json.loads(self.http_get("api/settings"))["settings"]["pagina"], "http://web:5559")
 
-        self.sh("docker compose up -d --wait --scale servidor=4")  # the fourth server joins the cluster
-        self.sh("docker compose up -d --wait --scale servidor=3")
-
+        # Docker restarts a server that crashes.
         self.sh("docker compose exec -T servidor sh -c 'kill -9 -1'")
         self.post("dois")
         until(lambda: self.restarts() == 1, "the killed server runs again", every=0.5)
+
+        board = ComposeBoard(self.sh)
+        with board.posting():
+            board.run_round(board.remove_two_voters)
+
         self.run_documented("backup /to/board.backup")
         self.sh("docker compose down")
         self.sh("docker compose up -d --wait")

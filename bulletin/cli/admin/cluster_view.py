@@ -19,6 +19,7 @@ from bulletin.roles.machine.roster_file import load_roster
 from bulletin.roles.supervisor.layout import HOST, LAYOUT_FILE
 from bulletin.runtime import key_options
 from bulletin.runtime.version import version
+from bulletin.storage.data_pool import intact_voters
 from bulletin.transport.endpoints import host_of
 
 WRONG_KEYS: Final = N_(
@@ -80,6 +81,7 @@ class ClusterView:
     :param roster: the board's machines, or None if none was ever added.
     :param reference_knows_levels: whether the reference passes on the levels that the servers report.
     :param commits: the commit index in the last heartbeat of each live server, by name.
+    :param pooled: the names of the intact voters in the data pool, if ``directory`` is one.
     """
 
     local_servers: list[ServerState]
@@ -90,6 +92,7 @@ class ClusterView:
     roster: Roster | None = None
     reference_knows_levels: bool = True
     commits: Mapping[str, int] = attrs.Factory(dict)
+    pooled: frozenset[str] = frozenset()
 
     @property
     def uses_etcd(self) -> bool:
@@ -165,7 +168,10 @@ async def inspect_cluster(admin: Admin) -> ClusterView:
     servers.sort(key=lambda server: (server.name, not server.votes))
     knows_levels = any(row.condition and row.condition.level for row in rows)
     commits = {row.name: row.log.commit for row in rows if row.alive and row.log is not None}
-    return ClusterView(local_servers, reference, clocks, servers, directory, roster, knows_levels, commits)
+    pooled = intact_voters(directory)
+    return ClusterView(
+        local_servers, reference, clocks, servers, directory, roster, knows_levels, commits, pooled
+    )
 
 
 def _server_row(

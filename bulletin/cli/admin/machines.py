@@ -191,6 +191,7 @@ async def _wait_until_reachable(admin: Admin, own: Machine) -> CurveKeys:
     Argument(N_("ADDRESS"), "address"),
 )
 async def remove_machine(admin: Admin, address: str) -> None:
+    admin.require_unambiguous_board()
     cluster = await inspect_cluster(admin)
     roster = cluster.roster
     leaving = None if roster is None else find_machine(cluster, address)

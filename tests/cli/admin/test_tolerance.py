@@ -85,6 +85,13 @@ class ToleranceTests(SynchronousTestCase):
         self.assertEqual([each.code for each in findings], ["address_changed", "no_leader"])
         self.assertNotIn("{command}", findings[1].template)
 
+    def test_rescue_is_suggested_only_if_the_pool_lacks_a_quorum(self):
+        for pooled in ({"server1"}, {"server1", "server2"}):
+            view = attrs.evolve(cluster(*"abc"), pooled=frozenset(pooled))
+            view.servers[0] = attrs.evolve(view.servers[0], leads=False)
+            (finding,) = (each for each in diagnose(Evidence(view))[0] if each.code == "no_leader")
+            self.assertEqual("{command}" in finding.template, len(pooled) == 1)
+
     def test_other_board_is_named(self):
         for server in ("", "server4"):
             view = cluster(*"abc")

@@ -145,6 +145,11 @@ def _check_leader(cluster: ClusterView) -> Iterator[Finding]:
     )
     if cluster.uses_etcd or any(_check_address(cluster)):  # a rescue would split a board that is intact
         template = N_("The board has no leader, so nobody can post here.")
+    elif sum(voter.name in cluster.pooled for voter in voters) >= quorum:
+        template = N_(
+            "The board has no leader, so nobody can post. Its data pool has the data of a quorum. Make sure "
+            "that {voters} servers are running, and wait a minute: they take over the voters by themselves."
+        )
     values = {"needed": quorum, "voters": len(voters)}
     yield Finding("no_leader", "board", template, values, ("rescue", "--help"))
 
