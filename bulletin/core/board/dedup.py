@@ -172,7 +172,9 @@ class DedupWindow:
         if record is None:
             return None
         content, code, field, *rest = msgpack.unpackb(record)[:_PLAIN_FIELDS]
-        return content, Answer(code, field, id_, *rest)
+        code, _, reason = code.partition(" ")
+        existing, seq, index, term, chain, clock = rest
+        return content, Answer(code, field, id_, existing, seq, index, term, chain, clock, reason)
 
     def add(self, key: bytes, record: bytes) -> tuple[OperationRow, SessionId | None]:
         """Remember an operation, and evict the oldest one if the capacity is reached.
@@ -213,7 +215,7 @@ def operation_record(content: bytes, answer: Answer, session: SessionId | None) 
     """
     plain = (
         content,
-        answer.code,
+        f"{answer.code} {answer.reason}" if answer.reason else answer.code,
         answer.field,
         answer.existing,
         answer.seq,

@@ -17,6 +17,7 @@ class Answer:
     :param seq: the post's number in its channel or inbox, or 0 if there is no post.
     :param chain: the stream's chain hash after the post (32 bytes), or empty.
     :param clock: the Lamport clock assigned to the command.
+    :param reason: the wire name of the refusal's `Reason`, or empty. The digest doesn't cover it.
     """
 
     code: str
@@ -28,6 +29,7 @@ class Answer:
     term: int
     chain: bytes
     clock: int
+    reason: str = ""
 
     @property
     def more(self) -> bool:

@@ -22,6 +22,7 @@ from hashlib import sha256
 from typing import Any, Final, Self
 
 import msgpack
+from attrs import evolve
 
 from bulletin.core.board.access.permissions import check_permission, may_read
 from bulletin.core.board.access.shares import count_items
@@ -172,7 +173,8 @@ class StateMachine(BoardState):
                 findings.lacks_blobs or findings.content
             ) and answer.code == Code.TIMED_OUT.value.code
             if is_recorded and not needs_retry:
-                self._retries.record(attempt, findings, answer)
+                omits_reason = answer.reason and command.revision < Gate.REASONS_RECORDED
+                self._retries.record(attempt, findings, evolve(answer, reason="") if omits_reason else answer)
             elif findings.rejected_token:
                 self._drop_if_expired(actor, findings.rejected_token.hex())
             if self.settings.added_or_removed:
@@ -265,8 +267,9 @@ class StateMachine(BoardState):
         try:
             effect = self._execute(command, payload, actor)
         except Refusal as error:
+            field, reason = error.field or "", error.reason.word if error.reason else ""
             return Answer(
-                error.word, error.field or "", command.id, False, 0, index, term, b"", actor.clock
+                error.word, field, command.id, False, 0, index, term, b"", actor.clock, reason
             ), None
         if isinstance(effect, Post):
             return Answer(

@@ -10,12 +10,13 @@ from collections.abc import Callable
 
 import attrs
 
+from bulletin.core.board.access.permissions import check_permission
 from bulletin.core.board.commands import Findings
 from bulletin.core.board.content.attachments import blob_hash, referenced_hash, references_to, split_pieces
 from bulletin.core.board.handlers.uploads import UPLOAD, UploadPiece
-from bulletin.core.clocks import Instant
 from bulletin.core.errors import Code, Refusal
-from bulletin.core.server.request_steps import Propose, Read, Request, Step
+from bulletin.core.server.features import RequestContext, handles
+from bulletin.core.server.request_steps import Read, Step
 from bulletin.core.wire.envelope import Encoding
 from bulletin.core.wire.file_requests import Download, Upload
 from bulletin.core.wire.replies import FileRead, Result
@@ -38,39 +39,36 @@ class LoadBlobs(Step[dict[bytes, bytes]]):
     hashes: list[bytes]
 
 
-async def upload(
-    request: Request,
-    operation: Upload,
-    command: Callable[..., Propose],
-    now: Callable[[], Instant],
-    *,
-    seems_permitted: bool,
-) -> Result:
-    """Store consecutive pieces of a file.
-
-    :param command: :meth:`bulletin.core.server.requests.Requests.command`.
-    :param seems_permitted: whether the user may upload, as far as this server has applied the log.
-    """
+@handles(Upload)
+async def upload(context: RequestContext, operation: Upload) -> Result:
+    """Store consecutive pieces of a file."""
+    request, settings = context.request, context.board.settings
+    code = check_permission(
+        settings, UPLOAD, operation.user, request.auth_method, operation.file, context.time()
+    )
+    seems_permitted = code is None  # as far as this server has applied the log
     pieces = split_pieces(operation.content())
     hashes = [blob_hash(piece) for piece in pieces]
     draft = UPLOAD.draft(operation.file, UploadPiece(operation.number, operation.size), references_to(hashes))
     if not seems_permitted:
         # Get the refusal before an outsider's bytes reach any disk. A retry may still get its original answer.
-        await command(request, now(), draft, findings=Findings(lacks_blobs=True))
+        await context.propose(draft, findings=Findings(lacks_blobs=True))
     try:
         is_durable = await ReplicateBlobs(dict(zip(hashes, pieces, strict=True)))
     except Refusal as refusal:
         # If the command above succeeded, an earlier attempt is in the log.
         raise attrs.evolve(refusal, definite=refusal.definite and seems_permitted) from None
-    result = await command(request, now(), draft)
+    result = await context.propose(draft)
     if not is_durable():
         # The commit took very long, or the voters are changing. A retry stores the blobs again.
         raise request.refusal(Code.TIMED_OUT, had_no_effect=False)
     return result
 
 
-async def download(request: Request, operation: Download) -> Result:
+@handles(Download)
+async def download(context: RequestContext, operation: Download) -> Result:
     """Read the next pieces of a file."""
+    request = context.request
     listing = await Read(operation)
     assert isinstance(listing, FileRead)
     if not listing.pieces:

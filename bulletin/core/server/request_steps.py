@@ -79,6 +79,13 @@ class Propose(Step[Result]):
     command: bytes
 
 
+class Suspend(Step[Any]):
+    """A step that waits for I/O which a feature has started itself.
+
+    The feature must end it, also on a timeout, by adding the request and a result to ``ServerContext.finished``.
+    """
+
+
 CATCH_UP: Final = Read(Query(ReadLevel.LINEARIZABLE), trusted=True)
 """Awaiting this waits until this server has applied every write that has been acknowledged so far.
 

@@ -20,9 +20,8 @@ from bulletin.core.server.blobs.service import BlobService
 from bulletin.core.server.cluster.clock_sync import ClockSync
 from bulletin.core.server.context import ServerContext
 from bulletin.core.server.file_requests import LoadBlobs, ReplicateBlobs
-from bulletin.core.server.push.operations import AwaitPushService
 from bulletin.core.server.replica import Replica
-from bulletin.core.server.request_steps import Derive, Propose, Read, Request
+from bulletin.core.server.request_steps import Derive, Propose, Read, Request, Suspend
 from bulletin.core.server.requests import Requests
 from bulletin.core.wire import broker as broker_wire
 from bulletin.core.wire.operations import Query, ReadLevel, Write
@@ -70,12 +69,10 @@ class RequestRouter:
         self.in_progress: Final[dict[bytes, Request]] = {}
         """The brokers' requests that this server is handling, by id."""
         self._brokers.claimed = self._claimed
-        self._traffic: Final = Traffic()
+        self._traffic: Final = Traffic(lambda: len(self.replica.membership.members) if self.replica else 1)
         self._has_write_counts = False
         self._rate_limit: Final = RateLimit()
-        requests.busiest = lambda: self._traffic.busiest(
-            len(self.replica.membership.members) if self.replica else 1
-        )
+        requests.register(self._traffic)
 
     def _claimed(self, now: Instant) -> list[bytes] | None:
         if self.replica is None or self.replica.board.level < broker_wire.CLAIMS_LEVEL:
@@ -221,8 +218,8 @@ class RequestRouter:
                 self._blobs.run_step(request, step)
             case Derive():
                 self.derivations.enqueue(request, step)
-            case AwaitPushService():
-                pass  # the push is on its way, and its answer finishes the step
+            case Suspend():
+                pass  # its feature ends the step
             case _:
                 assert isinstance(step, Result | Refusal)
                 self._answer(request, step, now)

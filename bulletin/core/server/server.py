@@ -25,8 +25,10 @@ from bulletin.core.log.membership import Member, Membership
 from bulletin.core.log.messages import LogMessage
 from bulletin.core.raft.divergence import Diverged, Forked
 from bulletin.core.raft.write_ahead_log import LogDamaged
+from bulletin.core.server import file_requests
 from bulletin.core.server.admission.disk_space import DiskSpace
-from bulletin.core.server.auth.passwords import DeriveKey, derive_at_once
+from bulletin.core.server.auth.login import PasswordLogins
+from bulletin.core.server.auth.passwords import SALT_BYTES, DeriveKey, derive_at_once
 from bulletin.core.server.blobs.service import BlobService
 from bulletin.core.server.cluster.addresses import Addresses
 from bulletin.core.server.cluster.bootstrap import Bootstrap
@@ -40,8 +42,10 @@ from bulletin.core.server.cluster.membership_messages import (
 )
 from bulletin.core.server.cluster.placement import MachineLayout
 from bulletin.core.server.context import ServerContext
+from bulletin.core.server.feed import operations as feed_operations
 from bulletin.core.server.interfaces import OperatorLog, ServerTransport
 from bulletin.core.server.push.gateway import PushGateway
+from bulletin.core.server.push.operations import DisabledPush
 from bulletin.core.server.push.pusher import Pusher
 from bulletin.core.server.reference_client import ReferenceClient
 from bulletin.core.server.replica import Replica
@@ -55,6 +59,7 @@ from bulletin.core.server.router import RequestRouter
 from bulletin.core.server.settings import JOIN_ONLY, ServerSettings
 from bulletin.core.server.status import STALE_DATA_DIRECTORY, ServerStatus, describe_fork
 from bulletin.core.server.upgrades import Upgrades
+from bulletin.core.server.writing import post_inspection
 from bulletin.core.server.writing.proposals import Proposals
 from bulletin.core.server.writing.publisher import Publisher
 from bulletin.core.store.errors import StoreError
@@ -110,7 +115,7 @@ class ServerCore:
     :param transport: sends the server's messages. It may be set later, but before the first turn.
     :param derive: derives keys from passwords. The default is only suitable for simulations.
     :param etcd: the etcd backend that holds the log, or None if the servers replicate it with Raft.
-    :param push: sends Web Push messages, or None in a simulation.
+    :param push: sends Web Push messages, or None to refuse subscriptions.
     """
 
     def __init__(
@@ -155,6 +160,13 @@ class ServerCore:
         self.requests: Final = Requests(
             self.lamport, self.time, now, rng.randbytes, self.publisher, self._trace
         )
+        self.requests.register(
+            PasswordLogins(self.time, now, rng.randbytes(SALT_BYTES), self.requests.command),
+            post_inspection.EditInspector(),
+            post_inspection,
+            file_requests,
+            feed_operations,
+        )
         self.brokers: Final = Brokers(settings.name, settings.brokers)
         self.bootstrap: Final = Bootstrap(
             settings.name,
@@ -193,6 +205,8 @@ class ServerCore:
         self.blobs: Final = BlobService(self._context, self.requests)
         self.router: Final = RequestRouter(self._context, self.requests, self.clock_sync, derive, self.blobs)
         self.pusher: Final = None if push is None else Pusher(self._context, self.time, self.requests, push)
+        if push is None:
+            self.requests.register(DisabledPush())
         self._upgrades: Final = Upgrades(self._context, self.requests)
         self._reference: Final = ReferenceClient(
             self._context,
@@ -560,7 +574,7 @@ class ServerCore:
     def _open_replica(self, opened: OpenedStore) -> Replica:
         replica = Replica(self._context, opened, self._etcd, self._install_snapshot, self.now)
         self.replica = self.router.replica = self._last_replica = replica
-        self.requests.board, self.requests.journal = replica.board, replica.journal
+        self.requests.use_board(replica.board, replica.journal)
         self.brokers.identify(replica.cluster, self.bootstrap.verdict(self.now))
         self.blobs.use_replica(replica)
         self.clock_sync.restart_timeout(self.now)

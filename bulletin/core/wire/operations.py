@@ -148,7 +148,8 @@ def operation(
     :param extra_fields: fields that are not attributes of the request, or that replace an attribute's.
     :param omits: an attribute that this operation doesn't read.
     :param described_by: the class with all of the operation's fields, if it is not the decorated one.
-    :param has_steps: whether it is a write without a ``draft``, which :mod:`bulletin.core.server.requests` runs in steps.
+    :param has_steps: whether it is a write without a ``draft``, which needs a handler
+        (:mod:`bulletin.core.server.features`).
     """
 
     def add(cls: type[Request]) -> type[Request]:

@@ -13,7 +13,7 @@ import attrs
 from bulletin.core.board.model import StreamKind
 from bulletin.core.board.outcome import Answer
 from bulletin.core.board.text import validation
-from bulletin.core.errors import CODE_BY_WIRE_NAME, Code, Reason, Refusal
+from bulletin.core.errors import CODE_BY_WIRE_NAME, REASON_BY_WIRE_NAME, Code, Reason, Refusal
 from bulletin.core.limits import (
     MESSAGE_BYTES_MAX,
     REQUEST_BYTES_MAX,
@@ -35,7 +35,6 @@ from bulletin.core.wire.fields import (
     of_type,
     to_fields,
 )
-from bulletin.core.wire.file_requests import Upload
 from bulletin.core.wire.operations import (
     OPERATIONS_BY_NAME,
     WRITE_NAMES,
@@ -63,9 +62,8 @@ def result_of(request: Write, answer: Answer) -> Result | Refusal:
         if isinstance(request, PublishByWebhook) and code in (Code.NAME_IN_USE, Code.FULL):
             # Without a valid key, the state machine treats the webhook's name as a new user's, and checks
             # that first.
-            code = Code.NOT_AUTHORIZED
-        reason = Reason.FILE_TOO_LARGE if code is Code.TOO_LARGE and isinstance(request, Upload) else None
-        return Refusal(code, answer.field or None, reason)
+            return Refusal(Code.NOT_AUTHORIZED, answer.field or None)
+        return Refusal(code, answer.field or None, REASON_BY_WIRE_NAME.get(answer.reason))
     return request.result(answer)
 
 

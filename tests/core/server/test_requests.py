@@ -11,7 +11,9 @@ from bulletin.core.board.commands import Command, IdScope, OperationId, decode
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.clocks import CorrectedClock, Instant, LamportClock
 from bulletin.core.errors import Code, Refusal
+from bulletin.core.server.auth.login import PasswordLogins
 from bulletin.core.server.auth.passwords import derive_at_once
+from bulletin.core.server.feed.journal import Journal
 from bulletin.core.server.request_steps import Derive, Propose, Read, Request
 from bulletin.core.server.requests import (
     REQUEST_TIMEOUT_SECONDS,
@@ -36,7 +38,9 @@ class RequestsTests(SynchronousTestCase):
         self.requests = Requests(
             self.lamport, clock, lambda: NOW, Random(1).randbytes, Publisher(self.lamport)
         )
-        self.requests.board = StateMachine.empty(9, 9)
+        self.requests.register(PasswordLogins(clock, lambda: NOW, b"key", self.requests.command))
+        board = StateMachine.empty(9, 9)
+        self.requests.use_board(board, Journal(board, bytes(16)))
         Driver(self.requests.board).apply_entry(login("1", "ana"), login("2", "bia"), create("3", "geral"))
 
     def open(self, service: str, /, left: int = 4000, attempt: int = 1, **data: Any) -> Request:

@@ -25,7 +25,7 @@ from bulletin.core.board.settings import (
     VOTE,
 )
 from bulletin.core.board.settings_store import SettingsStore
-from bulletin.core.errors import Code, Refusal
+from bulletin.core.errors import Code, Reason, Refusal
 
 SHARES_WITHOUT_PASSWORD: Final = 5
 """How many shares all names without a password have together. They can't have one each: anybody can invent names."""
@@ -50,10 +50,11 @@ def check_room(
     setting: str = "",
     subject: str = "",
     values_max: int = 1,
+    reason: Reason | None = None,
 ) -> None:
     """Refuse to add a value of a setting if the board or the actor's share is full, or its subject has ``values_max``."""
     if settings.size >= SETTINGS_MAX or len(settings.get_all(setting, subject)) >= values_max:
-        raise Refusal(Code.FULL, field)
+        raise Refusal(Code.FULL, field, reason)
     check_item_share(settings, actor, field)
 
 

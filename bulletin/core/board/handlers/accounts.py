@@ -52,7 +52,7 @@ from bulletin.core.board.settings import (
 )
 from bulletin.core.board.settings_store import SettingsStore
 from bulletin.core.board.state import BoardState
-from bulletin.core.errors import Code, Refusal
+from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.value_class import value
 
 TOKENS_MAX: Final = 32
@@ -297,7 +297,7 @@ def _change_link(board: BoardState, actor: Actor, _command: Command, change: Lin
     if change.kind == LinkKind.RESET and not board.has_user(change.user):
         raise Refusal(Code.NO_SUCH_USER, "qual")
     if settings.owner_of(change.user):
-        raise Refusal(Code.FORBIDDEN, BOT)
+        raise Refusal(Code.FORBIDDEN, BOT, Reason.NOT_FOR_BOTS)
     if settings.is_banned(change.user):
         raise Refusal(Code.USER_REMOVED, "qual")
     current = [id_ for id_, link in stored_links(settings).items() if link.expires_at > actor.time]

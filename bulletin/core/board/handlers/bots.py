@@ -16,7 +16,7 @@ from bulletin.core.board.model import StreamKind
 from bulletin.core.board.settings import BOT, BOT_JOINED, BOTS_RESERVED, PASSWORD, ROLE, TOKEN, USER_SHARE
 from bulletin.core.board.settings_store import SettingsStore
 from bulletin.core.board.state import BoardState
-from bulletin.core.errors import Code, Refusal
+from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.limits import BOTS_PER_OWNER_MAX
 from bulletin.core.value_class import value
 
@@ -41,9 +41,9 @@ def _check_owner(settings: SettingsStore, actor: Actor) -> None:
     if actor.auth is not AuthMethod.TOKEN:
         raise Refusal(Code.NOT_AUTHORIZED, "user")
     if settings.owner_of(actor.user):
-        raise Refusal(Code.FORBIDDEN, BOT)
+        raise Refusal(Code.FORBIDDEN, BOT, Reason.NOT_FOR_BOTS)
     if settings.get(BOTS_RESERVED) and not settings.is_administrator(actor.user):
-        raise Refusal(Code.FORBIDDEN, BOTS_RESERVED)
+        raise Refusal(Code.FORBIDDEN, BOTS_RESERVED, Reason.BOTS_RESERVED)
 
 
 def _check_name(board: BoardState, owner: str, name: str) -> None:
@@ -53,7 +53,7 @@ def _check_name(board: BoardState, owner: str, name: str) -> None:
         if settings.is_banned(name):
             raise Refusal(Code.USER_REMOVED, "nome")
         if settings.get_all(TOKEN, name):
-            raise Refusal(Code.NAME_IN_USE, BOT)
+            raise Refusal(Code.NAME_IN_USE, BOT, Reason.BOT_EXISTS)
     elif (
         name in board.streams.by_name or settings.is_webhook_name(name) or settings.user_by_display_name(name)
     ):
@@ -61,7 +61,7 @@ def _check_name(board: BoardState, owner: str, name: str) -> None:
     elif board.streams.is_full(StreamKind.INBOX):
         raise Refusal(Code.FULL, "nome")
     elif len(settings.bots_of(owner)) >= BOTS_PER_OWNER_MAX and not settings.is_administrator(owner):
-        raise Refusal(Code.FULL, BOT)
+        raise Refusal(Code.FULL, BOT, Reason.TOO_MANY_BOTS)
 
 
 def _add_bot(board: BoardState, actor: Actor, command: Command, token: BotToken) -> Effect:
@@ -107,7 +107,7 @@ def _revoke_bot(board: BoardState, actor: Actor, command: Command, _payload: Non
     settings, name = board.settings, command.target
     owner = settings.owner_of(name)
     if not owner:
-        raise Refusal(Code.NO_SUCH_USER, BOT)
+        raise Refusal(Code.NO_SUCH_USER, BOT, Reason.NO_SUCH_BOT)
     is_owner = actor.auth is AuthMethod.TOKEN and actor.user == owner
     if not (is_owner or has_admin_rights(settings, actor.user, actor.auth)):
         raise Refusal(Code.FORBIDDEN, "nome")

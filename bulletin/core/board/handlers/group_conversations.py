@@ -14,7 +14,7 @@ from bulletin.core.board.gates import Gate
 from bulletin.core.board.model import StreamKind
 from bulletin.core.board.settings import CHANNEL_SHARE, GROUP, GROUP_CREATOR, MEMBER, PRIVATE, ROLE
 from bulletin.core.board.state import BoardState
-from bulletin.core.errors import Code, Refusal
+from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.value_class import value
 
 GROUP_MEMBERS_MIN: Final = 3
@@ -48,7 +48,7 @@ def _check_members(board: BoardState, members: set[str]) -> None:
         if not board.settings.has_password(user):
             raise Refusal(Code.NO_PASSWORD, "membros")
     if not GROUP_MEMBERS_MIN <= len(members) <= GROUP_MEMBERS_MAX:
-        raise Refusal(Code.INVALID_FIELD, "membros")
+        raise Refusal(Code.INVALID_FIELD, "membros", Reason.GROUP_SIZE)
 
 
 def _open_group(board: BoardState, actor: Actor, command: Command, group: GroupMembers) -> Effect:

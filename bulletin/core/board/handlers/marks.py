@@ -23,7 +23,7 @@ from bulletin.core.board.model import post_key
 from bulletin.core.board.settings import BOT, PINNED, POLL, REACTION, SETTINGS_MAX, VOTE
 from bulletin.core.board.settings_store import SettingsStore
 from bulletin.core.board.state import BoardState
-from bulletin.core.errors import Code, Refusal
+from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.value_class import value
 
 PINS_MAX: Final = 100
@@ -103,7 +103,7 @@ def _pin(board: BoardState, actor: Actor, command: Command, pin: Pin) -> None:
     if settings.get(PINNED, channel, which) is None:
         if pin.removes:
             return
-        check_room(settings, actor, "seq", PINNED, channel, PINS_MAX)
+        check_room(settings, actor, "seq", PINNED, channel, PINS_MAX, Reason.TOO_MANY_PINS)
     settings.set(PINNED, channel, which, None if pin.removes else actor.clock)
     if actor.auth is not AuthMethod.UNAUTHENTICATED:
         audit(settings, actor, PINNED, channel, which, None if pin.removes else True)
@@ -127,14 +127,14 @@ def _vote(board: BoardState, actor: Actor, command: Command, vote: Vote) -> Effe
     settings, post = board.settings, post_key(command.target, vote.seq)
     stored = settings.get(POLL, post)
     if stored is None:
-        raise Refusal(Code.NO_SUCH_POST, "enquete")
+        raise Refusal(Code.NO_SUCH_POST, "enquete", Reason.NOT_A_POLL)
     if settings.owner_of(actor.user):
-        raise Refusal(Code.FORBIDDEN, BOT)
+        raise Refusal(Code.FORBIDDEN, BOT, Reason.NOT_FOR_BOTS)
     poll, votes = StoredPoll(*stored), settings.get_all(VOTE, post)
     if not all(1 <= choice <= poll.options for choice in vote.choices):
-        raise Refusal(Code.INVALID_FIELD, "opcoes")
+        raise Refusal(Code.INVALID_FIELD, "opcoes", Reason.NO_SUCH_OPTION)
     if len(vote.choices) > 1 and not poll.multiple:
-        raise Refusal(Code.INVALID_FIELD, "varias")
+        raise Refusal(Code.INVALID_FIELD, "varias", Reason.SINGLE_CHOICE)
     if vote.choices and actor.user not in votes:
         if not actor.owner and len(votes) >= VOTERS_WITHOUT_PASSWORD_MAX:
             raise Refusal(Code.FULL, "opcoes")

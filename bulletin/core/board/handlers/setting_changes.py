@@ -66,7 +66,7 @@ from bulletin.core.board.settings import (
 )
 from bulletin.core.board.settings_store import SettingsStore
 from bulletin.core.board.state import BoardState
-from bulletin.core.errors import Code, Refusal
+from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.value_class import value as value_class
 
 CLAIM_TOKENS_MAX: Final = 16
@@ -173,7 +173,7 @@ def _change_setting(board: BoardState, actor: Actor, _command: Command, change: 
     if change.setting in (ADMINISTRATOR, PASSWORD) and board.settings.owner_of(
         change.which or change.subject
     ):
-        raise Refusal(Code.FORBIDDEN, BOT)
+        raise Refusal(Code.FORBIDDEN, BOT, Reason.NOT_FOR_BOTS)
     _check_an_administrator_remains(board.settings, actor, change)
     _apply_change(board, actor, change)
     if (

@@ -18,7 +18,7 @@ from bulletin.core.board.gates import Gate
 from bulletin.core.board.model import Post, StreamHead, StreamKind
 from bulletin.core.board.settings import FILE, FILE_SIZE_LIMIT, SHARED_QUOTA, USER_QUOTA
 from bulletin.core.board.state import BoardState
-from bulletin.core.errors import Code, Refusal
+from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.value_class import value
 
 UPLOAD_IDLE_SECONDS: Final = 30.0
@@ -79,7 +79,7 @@ def _accept_piece(board: BoardState, actor: Actor, file: str, piece: UploadPiece
     if piece.number > 1:
         raise Refusal(Code.NO_SUCH_FILE, "arquivo")
     if piece.size > settings.get_or_default(FILE_SIZE_LIMIT):
-        raise Refusal(Code.TOO_LARGE, "tamanho")
+        raise Refusal(Code.TOO_LARGE, "tamanho", Reason.FILE_TOO_LARGE)
     space = settings.get_or_default(USER_QUOTA if actor.owner else SHARED_QUOTA)
     account = settings.account_of(actor.owner)
     used = sum(settings.files.bytes_used[each] for each in (account, *settings.bots_of(account)))

@@ -1,5 +1,6 @@
 """Finds out who has sent a request, and counts each sender's recent traffic."""
 
+from collections.abc import Callable
 from heapq import nlargest
 from math import inf
 from typing import Final
@@ -7,9 +8,11 @@ from typing import Final
 from bulletin.core.board.commands import token_id
 from bulletin.core.board.settings_store import SettingsStore
 from bulletin.core.limits import KIB
+from bulletin.core.server.features import RequestContext, handles
+from bulletin.core.server.reading.read_access import check_administrator
 from bulletin.core.server.request_steps import Request
 from bulletin.core.wire.fields import MessageCodec
-from bulletin.core.wire.traffic_requests import AccountTraffic, BusiestAccounts
+from bulletin.core.wire.traffic_requests import AccountTraffic, BusiestAccounts, ListBusiest
 from bulletin.core.wire.webhook_requests import PublishByWebhook
 
 PERIOD_SECONDS: Final = 300.0
@@ -45,9 +48,13 @@ def sender_of(request: Request, settings: SettingsStore, time: float) -> tuple[s
 
 
 class Traffic:
-    """The requests that this server has got, whether or not it has refused them."""
+    """The requests that this server has got, whether or not it has refused them.
 
-    def __init__(self) -> None:
+    :param count_servers: returns the number of servers that share the reads.
+    """
+
+    def __init__(self, count_servers: Callable[[], int] = lambda: 1) -> None:
+        self._count_servers: Final = count_servers
         self._current: dict[str, list[int]] = {}
         """The numbers of `AccountTraffic`, in its order."""
         self._previous: dict[str, list[int]] = {}
@@ -84,6 +91,12 @@ class Traffic:
             counts[0] += each.writes
             counts[2] += each.size
             counts[3] += each.limited
+
+    @handles(ListBusiest)
+    async def list_busiest(self, context: RequestContext, _operation: ListBusiest) -> BusiestAccounts:
+        check_administrator(context.board, context.request)
+        accounts, settings = self.busiest(self._count_servers()).accounts, context.board.settings
+        return BusiestAccounts(tuple(one for one in accounts if not settings.is_erased(one.name)))
 
     def busiest(self, servers: int) -> BusiestAccounts:
         """Return the busiest accounts, given the number of servers that share the reads."""

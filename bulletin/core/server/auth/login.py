@@ -27,8 +27,9 @@ from bulletin.core.server.auth.passwords import (
     verifier_of,
 )
 from bulletin.core.server.auth.throttle import FAILED_GUESSES_MAX, Throttle
+from bulletin.core.server.features import RequestContext, handles
 from bulletin.core.server.request_steps import CATCH_UP, Derive, LoginLane, Propose, Request
-from bulletin.core.wire.people_requests import LinkLogin, SetUp
+from bulletin.core.wire.people_requests import LinkLogin, ResetPassword, SetUp
 from bulletin.core.wire.replies import LoggedIn, Result
 from bulletin.core.wire.requests import (
     PasswordLogin,
@@ -64,7 +65,9 @@ class PasswordLogins:
         """Each known device of a user has a count of its own. All other devices share one."""
         self._invitation_codes = Throttle(FAILED_INVITATIONS_MAX)
 
-    async def log_in(self, request: Request, login: PasswordLogin, board: StateMachine) -> Result:
+    @handles(PasswordLogin, authenticates=True)
+    async def log_in(self, context: RequestContext, login: PasswordLogin) -> Result:
+        request, board = context.request, context.board
         try:
             return await self._try_log_in(request, login, board)
         except Refusal as refusal:
@@ -72,11 +75,12 @@ class PasswordLogins:
                 raise
         return await self._try_log_in(request, login, board)  # The password was changed concurrently.
 
-    async def use_link(self, request: Request, operation: LinkLogin, board: StateMachine) -> Result:
+    @handles(ResetPassword, SetUp, authenticates=True)
+    async def use_link(self, context: RequestContext, operation: LinkLogin) -> Result:
         """Log in with a setup or reset link."""
         await CATCH_UP  # This server may have become the leader just after the link was created.
         login = PasswordLogin(operation.user, operation.password, device=operation.device)
-        return await self.log_in(request, login, board)
+        return await self.log_in(context, login)
 
     def _link_fields(self, request: Request, board: StateMachine) -> tuple[dict[str, Any], bool]:
         """Return the fields of `NewToken` that describe a request's link, and whether it resets the password now.

@@ -6,14 +6,16 @@ import attrs
 
 from bulletin.core.board.commands import AuthMethod
 from bulletin.core.board.handlers.setting_changes import draft_change
-from bulletin.core.board.settings import VAPID_KEY
+from bulletin.core.board.settings import PUSH, VAPID_KEY
 from bulletin.core.clocks import Instant
 from bulletin.core.errors import Code, Reason, Refusal
+from bulletin.core.server.features import RequestContext, handles
 from bulletin.core.server.push.dispatcher import Dispatcher
 from bulletin.core.server.push.gateway import NO_ANSWER, PushResponse
 from bulletin.core.server.push.outbox import Push
-from bulletin.core.server.request_steps import CATCH_UP, Request, Step
+from bulletin.core.server.request_steps import CATCH_UP, Request, Suspend
 from bulletin.core.server.requests import Requests
+from bulletin.core.wire.operations import Write
 from bulletin.core.wire.push_requests import PushKey, PushTested, SendTestPush, ShowPushKey, SubscribePush
 from bulletin.core.wire.replies import Result
 
@@ -21,13 +23,20 @@ REPLY_RESERVE_SECONDS: Final = 0.5
 """A test stops waiting for the push service this long before its deadline, so that the broker doesn't repeat it."""
 
 
-class AwaitPushService(Step[PushResponse]):
-    """A step that waits for a push service's answer. The router has nothing to start for it."""
+def _check_login(request: Request, operation: SubscribePush) -> None:
+    if request.auth_method not in (AuthMethod.TOKEN, AuthMethod.INVALID_TOKEN) or not operation.user:
+        raise Refusal(Code.NOT_AUTHORIZED)
 
 
-async def refuse_push(request: Request) -> None:
-    """Handle the push requests of a server that sends no pushes. A device can still end its subscription."""
-    if not isinstance(request.operation, SubscribePush) or request.operation.subscription is not None:
+class DisabledPush:
+    """Handles the push requests of a server that sends no pushes. A device can still end its subscription."""
+
+    @handles(ShowPushKey, SendTestPush, SubscribePush)
+    async def refuse(self, context: RequestContext, operation: Write) -> Result:
+        if isinstance(operation, SubscribePush):
+            _check_login(context.request, operation)
+            if operation.subscription is None:
+                return await context.propose(draft_change(PUSH, operation.user, context.request.token, None))
         raise Refusal(Code.FORBIDDEN, reason=Reason.PUSH_OFF)
 
 
@@ -44,20 +53,22 @@ class PushOperations:
         self._tests: list[Request] = []
         dispatcher.on_test_answered = self._on_test_answered
 
-    async def handle(self, request: Request) -> Result | None:
-        """Return a request's result, or None if it is a valid subscription that the caller must now store."""
-        match request.operation:
-            case ShowPushKey():
-                return PushKey(await self._public_key(request))
-            case SendTestPush():
-                return await self._test(request)
-            case SubscribePush(subscription=subscription) if subscription is not None:
-                if self._dispatcher.services.resolve(subscription.endpoint) is None:
-                    raise Refusal(Code.INVALID_FIELD, "subscription", Reason.UNKNOWN_PUSH_SERVICE)
-                if not self._dispatcher.gateway.is_device_key(subscription.p256dh, subscription.auth):
-                    raise Refusal(Code.INVALID_FIELD, "keys", Reason.UNKNOWN_VALUE)
-                await self._public_key(request)  # a script may subscribe without having asked for the key
-        return None
+    @handles(ShowPushKey)
+    async def show_key(self, context: RequestContext, _operation: ShowPushKey) -> PushKey:
+        return PushKey(await self._public_key(context.request))
+
+    @handles(SubscribePush)
+    async def subscribe(self, context: RequestContext, operation: SubscribePush) -> Result:
+        request, subscription, stored = context.request, operation.subscription, None
+        _check_login(request, operation)
+        if subscription is not None:
+            if self._dispatcher.services.resolve(subscription.endpoint) is None:
+                raise Refusal(Code.INVALID_FIELD, "subscription", Reason.UNKNOWN_PUSH_SERVICE)
+            if not self._dispatcher.gateway.is_device_key(subscription.p256dh, subscription.auth):
+                raise Refusal(Code.INVALID_FIELD, "keys", Reason.UNKNOWN_VALUE)
+            await self._public_key(request)  # a script may subscribe without having asked for the key
+            stored = [*attrs.astuple(subscription), operation.page, operation.language]
+        return await context.propose(draft_change(PUSH, operation.user, request.token, stored))
 
     def tick(self, now: Instant) -> None:
         """End the tests that have waited too long. Their pushes may still arrive."""
@@ -73,7 +84,9 @@ class PushOperations:
             await self._requests.command(as_server, now, change, deduplicate=False)
         return self._dispatcher.board.settings.vapid_key().public
 
-    async def _test(self, request: Request) -> PushTested:
+    @handles(SendTestPush)
+    async def send_test(self, context: RequestContext, _operation: SendTestPush) -> PushTested:
+        request = context.request
         if request.auth_method is not AuthMethod.TOKEN:
             raise Refusal(Code.NOT_AUTHORIZED)
         await CATCH_UP  # a new leader may not have applied the subscription yet
@@ -87,7 +100,7 @@ class PushOperations:
             raise Refusal(Code.OVERLOADED)
         self._tests.append(request)
         self._dispatcher.send_ready()
-        response = await AwaitPushService()
+        response: PushResponse = await Suspend()
         return PushTested(response.status, response.detail)
 
     def _on_test_answered(self, push: Push, response: PushResponse) -> None:

@@ -73,7 +73,7 @@ class Pusher:
         self._round: Request | None = None
         self._is_hurrying = False
         context.proposals.on_post = self._note
-        requests.push = self._operations.handle
+        requests.register(self._operations)
 
     def _note(self, post: Post, now: Instant) -> None:
         """Remember a new post. This takes constant time, since the post's reply waits for it."""

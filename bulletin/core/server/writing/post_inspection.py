@@ -1,22 +1,21 @@
 """Reads the posts that a command applies to before the command is proposed. The state machine holds no posts."""
 
-from collections.abc import Callable
 from typing import Any, Final
 
 from bulletin.core.board.access.permissions import has_admin_rights
-from bulletin.core.board.command_rules import Draft, stream_kind_of
+from bulletin.core.board.command_rules import POST, Draft, stream_kind_of
 from bulletin.core.board.commands import NO_FINDINGS, AuthMethod, Findings, secret_hash
-from bulletin.core.board.handlers.bulk_deletion import BATCH_POSTS, RECENT_SECONDS
-from bulletin.core.board.handlers.marks import PIN
+from bulletin.core.board.handlers.bulk_deletion import BATCH_POSTS, DELETE_RECENT, RECENT_SECONDS
+from bulletin.core.board.handlers.marks import Pin
+from bulletin.core.board.handlers.posts import EDIT, PUBLISH
 from bulletin.core.board.handlers.threads import FOLLOW, RESOLVE
 from bulletin.core.board.model import Post, StreamKind
 from bulletin.core.board.reading.history import HistoryPage, PageQuery
 from bulletin.core.board.reading.search import SearchQuery
 from bulletin.core.board.reading.selections import ReceivedSince
-from bulletin.core.board.state_machine import StateMachine
-from bulletin.core.clocks import CorrectedClock, Instant
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.server.auth.throttle import FAILED_GUESSES_MAX, UNGUESSABLE_LENGTH, Throttle
+from bulletin.core.server.features import RequestContext, inspects
 from bulletin.core.server.request_steps import CATCH_UP, IndexQuery, Read, Request
 from bulletin.core.wire.operations import Query, ReadLevel
 from bulletin.core.wire.people_requests import DeleteRecent
@@ -66,11 +65,34 @@ async def _find_thread(request: Request, post: Post) -> Findings:
     return Findings(thread=post.thread or post.seq, thread_authors=tuple(authors))
 
 
-async def _inspect_thread(request: Request, post: Post | None, *, needs_first_post: bool) -> Findings:
-    """Return the findings for a command that applies to the thread of a post.
+async def _read_target(request: Request, draft: Draft) -> Post | None:
+    payload: Any = draft.payload
+    return await _read_post(request, stream_kind_of(payload), draft.target, payload.seq)
 
-    :param needs_first_post: whether that must be undeleted. Its author is then among the findings.
+
+async def require_post(request: Request, draft: Draft, *, may_be_deleted: bool = False) -> Post | None:
+    """Read the post that a command applies to, and set the request's ``finding`` if it is gone.
+
+    The state machine gives that refusal only to a user who may know, and never to a retry.
     """
+    post = await _read_target(request, draft)
+    if post is None or (post.deleted and not may_be_deleted):
+        request.finding = request.finding or Refusal(Code.NO_SUCH_POST, "seq")
+    return post
+
+
+@inspects(POST)
+async def _inspect_post(context: RequestContext, draft: Draft) -> Findings:
+    is_unpinning = isinstance(draft.payload, Pin) and draft.payload.removes
+    await require_post(context.request, draft, may_be_deleted=is_unpinning)
+    return NO_FINDINGS
+
+
+@inspects(FOLLOW, RESOLVE)
+async def _inspect_thread(context: RequestContext, draft: Draft) -> Findings:
+    """Find the thread of a post. Resolving also needs its first post undeleted, and that post's author."""
+    request, needs_first_post = context.request, draft.rule is RESOLVE
+    post = await _read_target(request, draft)
     root = 0 if post is None else (await _find_thread(request, post)).thread
     if root and not needs_first_post:
         return Findings(thread=root)
@@ -82,13 +104,19 @@ async def _inspect_thread(request: Request, post: Post | None, *, needs_first_po
     return Findings(author="" if post.by_webhook else post.user, thread=root)
 
 
-async def inspect_reply(request: Request, board: StateMachine, channel: str, parent_seq: int) -> Findings:
+def _replied_seq(draft: Draft) -> int:
+    return getattr(draft.payload, "reply", 0)
+
+
+@inspects(PUBLISH, when=lambda draft: draft.payload is not None and _replied_seq(draft) > 0)
+async def _inspect_reply(context: RequestContext, draft: Draft) -> Findings:
     """Return the findings for a reply in a channel. The state machine refuses one to a post that doesn't exist."""
+    request, board, channel = context.request, context.board, draft.target
     if not board.has_channel(channel):
         await CATCH_UP
     if not board.has_channel(channel):
         return NO_FINDINGS
-    finding, place = request.finding, (StreamKind.CHANNEL, channel, parent_seq)
+    finding, place = request.finding, (StreamKind.CHANNEL, channel, _replied_seq(draft))
     # A post's author and thread never change, so the cheaper local read is enough if it finds the post.
     parent = await _read_post(request, *place, ReadLevel.LOCAL) or await _read_post(request, *place)
     found = NO_FINDINGS if parent is None else await _find_thread(request, parent)
@@ -98,10 +126,12 @@ async def inspect_reply(request: Request, board: StateMachine, channel: str, par
     return found
 
 
-async def find_recent_posts(
-    request: Request, board: StateMachine, operation: DeleteRecent, time: float
-) -> Findings:
+@inspects(DELETE_RECENT)
+async def _find_recent_posts(context: RequestContext, _draft: Draft) -> Findings:
     """Return the findings for the deletion of an author's recent posts. Only an administrator's request costs a search."""
+    request, board, time = context.request, context.board, context.time()
+    operation = request.operation
+    assert isinstance(operation, DeleteRecent)
     await CATCH_UP
     if not has_admin_rights(board.settings, request.user, request.auth_method):
         # An appointment may precede the command in the log, which would then report that nothing is left to delete.
@@ -130,40 +160,28 @@ async def find_recent_posts(
     )
 
 
-class PostInspector:
-    """Finds out whether a post exists, who wrote it, and whether a request has its secret."""
+class EditInspector:
+    """Finds out who wrote the post to edit or delete, and whether the request has its secret."""
 
-    def __init__(self, time: CorrectedClock, now: Callable[[], Instant]) -> None:
-        self._time: Final = time
-        self._now: Final = now
+    def __init__(self) -> None:
         self._throttle: Final = Throttle(FAILED_GUESSES_MAX)
 
-    async def inspect(self, request: Request, draft: Draft) -> Findings:
-        """Return the findings for a command, and set the request's ``finding`` if it is to be refused.
-
-        The state machine gives that refusal only to a user who may know, and never to a retry.
-        """
-        operation = request.operation
-        payload: Any = draft.payload
-        post = await _read_post(request, stream_kind_of(payload), draft.target, payload.seq)
-        if draft.rule in (FOLLOW, RESOLVE):
-            return await _inspect_thread(request, post, needs_first_post=draft.rule is RESOLVE)
-        # A deleted post can be deleted again or unpinned, but not edited.
-        is_deletion = (
-            not draft.message if isinstance(operation, EditPost) else draft.rule is PIN and payload.removes
-        )
-        if post is None or (post.deleted and not is_deletion):
-            request.finding = request.finding or Refusal(Code.NO_SUCH_POST, "seq")
-        if post is None or not isinstance(operation, EditPost):
+    @inspects(EDIT)
+    async def inspect(self, context: RequestContext, draft: Draft) -> Findings:
+        operation = context.request.operation
+        assert isinstance(operation, EditPost)
+        # A deleted post can be deleted again, but not edited.
+        post = await require_post(context.request, draft, may_be_deleted=not draft.message)
+        if post is None:
             return NO_FINDINGS
         # A user who registers the name of a revoked webhook is not the author of its posts.
         author = "" if post.auth == AuthMethod.WEBHOOK and post.user == operation.user else post.user
-        has_secret = self._has_secret(request, operation, post)
+        has_secret = self._has_secret(context, operation, post)
         return Findings(author=author, has_secret=has_secret, by_administrator=post.by_administrator)
 
-    def _has_secret(self, request: Request, edit: EditPost, post: Post) -> bool:
-        now = self._now()
-        is_usable = post.secret and self._time.read(now) - post.time <= SECRET_VALID_SECONDS
+    def _has_secret(self, context: RequestContext, edit: EditPost, post: Post) -> bool:
+        request, now = context.request, context.now()
+        is_usable = post.secret and context.time() - post.time <= SECRET_VALID_SECONDS
         if not is_usable or request.auth_method is not AuthMethod.UNAUTHENTICATED or edit.user != post.user:
             return False
         is_right = secret_hash(edit.secret.encode()) == post.secret

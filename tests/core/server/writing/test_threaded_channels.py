@@ -2,7 +2,6 @@
 
 from bulletin.core.board.commands import NO_FINDINGS
 from bulletin.core.board.handlers import threads
-from bulletin.core.server import requests
 from bulletin.core.server.writing import post_inspection
 from bulletin.simulation.store import SimulatedStore
 from bulletin.storage.indexes import thread_index
@@ -149,7 +148,7 @@ class UnstoredThreadTests(ThreadCase):
         async def no_findings(*_):
             return NO_FINDINGS
 
-        patch = self.patch(requests, "inspect_reply", no_findings)
+        patch = self.patch(post_inspection, "_find_thread", no_findings)
         for who, message in replies:
             parent = self.say(who, message, reply=parent)
         patch.restore()

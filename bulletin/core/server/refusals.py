@@ -1,0 +1,48 @@
+"""Adapts a refusal to what its recipient may know."""
+
+import attrs
+
+from bulletin.core.board.access.permissions import closures_of, may_read
+from bulletin.core.board.commands import (
+    AuthMethod,
+)
+from bulletin.core.board.model import StreamKind
+from bulletin.core.board.settings import TITLE
+from bulletin.core.board.settings_store import SettingsStore
+from bulletin.core.errors import Code, Reason, Refusal
+from bulletin.core.server.request_steps import Request
+from bulletin.core.wire.operations import Write
+from bulletin.core.wire.webhook_requests import PublishByWebhook
+
+
+def adjust_refusal(settings: SettingsStore, request: Request, refusal: Refusal) -> Refusal:
+    """Adjust the details of a refusal to the user's read permissions.
+
+    A suggested similar name is removed if it would reveal a private channel. If a write is forbidden in
+    a channel that the user may read, and the channel is closed for a reason, the refusal gives it.
+    """
+    auth = (
+        AuthMethod.UNAUTHENTICATED if request.auth_method is AuthMethod.INVALID_TOKEN else request.auth_method
+    )
+
+    def is_readable(channel: str) -> bool:
+        return may_read(settings, request.user, auth, StreamKind.CHANNEL, channel)
+
+    similar = refusal.similar
+    if similar is not None and (
+        settings.is_erased(similar) or (settings.get(TITLE, similar) is not None and not is_readable(similar))
+    ):
+        # The suggestion would reveal an erased name, or which private channel has a guessed title.
+        return attrs.evolve(refusal, similar=None)
+    operation = request.operation
+    if refusal.code is Code.NOT_AUTHORIZED and request.token:
+        return attrs.evolve(refusal, reason=Reason.INVALID_TOKEN)
+    if refusal.reason is not None:
+        return refusal
+    draft = operation.draft() if refusal.code is Code.FORBIDDEN and isinstance(operation, Write) else None
+    if draft is None or isinstance(operation, PublishByWebhook) or not is_readable(draft.target):
+        return refusal
+    reasons = [
+        closure.reason for closure in closures_of(settings, draft.target, draft.rule.needs) if closure.reason
+    ]
+    return attrs.evolve(refusal, reason=reasons[0]) if reasons else refusal
