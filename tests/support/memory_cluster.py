@@ -86,7 +86,8 @@ class MemoryServer:
             self.store,
             opened,
             rng=Random(self.cluster.rng.getrandbits(64)),
-            soon=partial(self._soon, self.life),
+            soon=partial(self._later, self.life, 0.0),
+            later=partial(self._later, self.life),
             now=lambda: self.cluster.now,
             operator_log=self,
             transport=self,
@@ -162,15 +163,16 @@ class MemoryServer:
             self.input(self.core.tick)
         self.cluster.after(TICK_SECONDS, self._tick, life)
 
-    def _soon(self, life: int, turn: Callable[[], None]) -> Callable[[], object]:
-        """Schedule a turn after all inputs that arrive at this instant."""
+    def _later(self, life: int, seconds: float, function: Callable[[], None]) -> Callable[[], object]:
+        """Schedule a call. Without a delay, it follows all inputs that arrive at this instant."""
+        pending = [function]
 
         def due() -> None:
-            if life == self.life:
-                self.input(turn)
+            if pending and life == self.life:
+                self.input(function)
 
-        self.cluster.after(0.0, due)
-        return lambda: None
+        self.cluster.after(seconds, due)
+        return pending.clear
 
     # The operator log
 

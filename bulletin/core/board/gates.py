@@ -78,3 +78,6 @@ class Gate:
     """A removal of expired posts names the retention limits, and has no effect if they have changed."""
     BUSIEST_DEVICE_EVICTED: Final = 8
     """A script that logs in again and again evicts its own tokens, not those of the user's other devices."""
+
+    REASONS_RECORDED: Final = 9
+    """The deduplication window keeps a refusal's reason, so that a retry gets it too."""

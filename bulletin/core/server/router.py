@@ -23,6 +23,7 @@ from bulletin.core.server.file_requests import LoadBlobs, ReplicateBlobs
 from bulletin.core.server.replica import Replica
 from bulletin.core.server.request_steps import Derive, Propose, Read, Request, Suspend
 from bulletin.core.server.requests import Requests
+from bulletin.core.server.writing.group_commit import CallLater, GroupCommit
 from bulletin.core.wire import broker as broker_wire
 from bulletin.core.wire.operations import Query, ReadLevel, Write
 from bulletin.core.wire.peers import AdminRequest, ForwardedReplies, ForwardedRequests, TrafficHandover
@@ -52,6 +53,7 @@ class RequestRouter:
         clock_sync: ClockSync,
         derive: DeriveKey,
         blobs: BlobService,
+        later: CallLater,
     ) -> None:
         self._context: Final = context
         self._requests: Final = requests
@@ -72,6 +74,9 @@ class RequestRouter:
         self._traffic: Final = Traffic(lambda: len(self.replica.membership.members) if self.replica else 1)
         self._has_write_counts = False
         self._rate_limit: Final = RateLimit()
+        self.group_commit: Final = GroupCommit(
+            self.in_progress, later, partial(context.dispatch, self._start_group)
+        )
         requests.register(self._traffic)
 
     def _claimed(self, now: Instant) -> list[bytes] | None:
@@ -102,20 +107,29 @@ class RequestRouter:
             return
         request.is_from_broker, request.forwarded_by = True, forwarded_by
         self.in_progress[raw.id] = request
-        if replica is None or self._admit(request, replica, now):
+        if replica is None:
             self._start(request, now)
+        else:
+            for admitted in self._admit(request, replica, now):
+                self._start(admitted, now)
 
-    def _admit(self, request: Request, replica: Replica, now: Instant) -> bool:
-        """Count a request for its sender, and return whether the rate limit lets it start now."""
+    def _admit(self, request: Request, replica: Replica, now: Instant) -> list[Request]:
+        """Count a request for its sender. Return those that the rate limit and group commit let start now."""
         settings = replica.board.settings
         name, is_proven = sender_of(request, settings, now.wall)
         is_admitted = not settings.get(RATE_LIMITED) or self._rate_limit.admit(
             request, name, is_proven, settings, now
         )
-        self._traffic.count(
-            name, is_proven, request.size if isinstance(request.operation, Write) else 0, not is_admitted
-        )
-        return is_admitted
+        is_write = isinstance(request.operation, Write)
+        self._traffic.count(name, is_proven, request.size if is_write else 0, not is_admitted)
+        if not is_admitted:
+            return []
+        return self.group_commit.submit(request, name, now.monotonic) if is_write else [request]
+
+    def _start_group(self) -> None:
+        now = self._context.clock()
+        for request in self.group_commit.release():
+            self._start(request, now)
 
     def tick(self, now: Instant) -> None:
         self.derivations.tick(now)

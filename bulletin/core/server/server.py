@@ -60,6 +60,7 @@ from bulletin.core.server.settings import JOIN_ONLY, ServerSettings
 from bulletin.core.server.status import STALE_DATA_DIRECTORY, ServerStatus, describe_fork
 from bulletin.core.server.upgrades import Upgrades
 from bulletin.core.server.writing import post_inspection
+from bulletin.core.server.writing.group_commit import CallLater
 from bulletin.core.server.writing.proposals import Proposals
 from bulletin.core.server.writing.publisher import Publisher
 from bulletin.core.store.errors import StoreError
@@ -110,6 +111,7 @@ class ServerCore:
     :param opened: the data found on disk at startup.
     :param rng: the system's random generator, or a seeded one in a simulation.
     :param soon: schedules the turns.
+    :param later: schedules timers that are shorter than a tick. Cancelling one that has fired must be harmless.
     :param now: returns the current time.
     :param operator_log: writes the operator's log.
     :param transport: sends the server's messages. It may be set later, but before the first turn.
@@ -126,6 +128,7 @@ class ServerCore:
         *,
         rng: "Random",
         soon: CallSoon,
+        later: CallLater,
         now: Callable[[], Instant],
         operator_log: OperatorLog,
         transport: ServerTransport | None = None,
@@ -203,7 +206,9 @@ class ServerCore:
             trace=self._trace,
         )
         self.blobs: Final = BlobService(self._context, self.requests)
-        self.router: Final = RequestRouter(self._context, self.requests, self.clock_sync, derive, self.blobs)
+        self.router: Final = RequestRouter(
+            self._context, self.requests, self.clock_sync, derive, self.blobs, later
+        )
         self.pusher: Final = None if push is None else Pusher(self._context, self.time, self.requests, push)
         if push is None:
             self.requests.register(DisabledPush())
@@ -683,6 +688,7 @@ class ServerCore:
         if not self.is_stopped and self.pusher is not None and (notice := self.pusher.loss_notice()):
             self._operator_log.log_notice(notice, urgent=True)
         self.is_stopped = True
+        self.router.group_commit.release()  # cancels its timer
         cancel, self._cancel_turn = self._cancel_turn, None
         if cancel is not None:
             cancel()

@@ -181,6 +181,7 @@ class SimulatedServer(ServerMachine):
             opened,
             rng=self._rng,
             soon=self._soon,
+            later=self._call_later,
             now=cluster.now,
             operator_log=self,
             transport=self,
@@ -209,6 +210,11 @@ class SimulatedServer(ServerMachine):
     def _soon(self, turn: Callable[[], None]) -> Callable[[], object]:
         self.later(0.0003 * self._rng.random(), self._turn, turn)
         return lambda: None
+
+    def _call_later(self, seconds: float, function: Callable[[], None]) -> Callable[[], object]:
+        pending = [function]
+        self.later(seconds, lambda: function() if pending else None)
+        return pending.clear
 
     def _turn(self, turn: Callable[[], None]) -> None:
         turn()

@@ -1,0 +1,91 @@
+"""Group commit: delays small writes briefly, so that they share a log entry and its fsyncs.
+
+Writes wait only after those of different accounts have overlapped, so a sequential script never waits,
+however many accounts it uses. They wait before their first step, which lets reactions share a read
+barrier too. Replies follow the commit, as always.
+"""
+
+from collections import deque
+from collections.abc import Callable, Container
+from math import inf
+from typing import Final
+
+from bulletin.core.board.settings import READ_POSITION
+from bulletin.core.server.request_steps import Request
+from bulletin.core.wire.poll_requests import CastVote
+from bulletin.core.wire.requests import React
+from bulletin.core.wire.setting_requests import SetSetting
+from bulletin.core.wire.thread_requests import MarkThread
+
+POSITION_DELAY_SECONDS: Final = 0.25
+VISIBLE_DELAY_SECONDS: Final = 0.05
+"""The delay of the writes whose result people watch for."""
+
+CONTENTION_SECONDS: Final = 1.0
+"""Small writes wait for this long after the last overlap."""
+
+PENDING_MAX: Final = 32
+"""This many unanswered writes share commits well enough. More waiting would only cap the throughput."""
+
+CallLater = Callable[[float, Callable[[], None]], Callable[[], object]]
+"""Schedules a function after some seconds, and returns a function that cancels the call."""
+
+_DELAYS: Final[dict[type, float]] = {
+    MarkThread: POSITION_DELAY_SECONDS,
+    React: VISIBLE_DELAY_SECONDS,
+    CastVote: VISIBLE_DELAY_SECONDS,
+}
+
+
+def _delay_of(operation: object) -> float:
+    if isinstance(operation, SetSetting) and operation.what == READ_POSITION:
+        return POSITION_DELAY_SECONDS
+    return _DELAYS.get(type(operation), 0.0)
+
+
+class GroupCommit:
+    """The writes that wait for each other at the leader.
+
+    :param unanswered: a live view of the ids of the requests in progress.
+    :param on_due: is called when the waiting writes must be taken with `release`.
+    """
+
+    def __init__(self, unanswered: Container[bytes], later: CallLater, on_due: Callable[[], None]) -> None:
+        self._unanswered, self._later, self._on_due = unanswered, later, on_due
+        self._waiting: list[Request] = []
+        self._recent_ids: Final[deque[bytes]] = deque(maxlen=PENDING_MAX)
+        self._last_sender = ""
+        self._contended_until, self._due_at = -inf, inf
+        self._cancel_timer: Callable[[], object] | None = None
+
+    def submit(self, request: Request, sender: str, now: float) -> list[Request]:
+        """Return the writes to start now, in order of arrival. One that can't wait takes the others along."""
+        delay = _delay_of(request.operation)
+        self._waiting.append(request)
+        if not delay or not self._observe(request, sender, now) or request.attempt > 1:
+            return self.release()
+        if now + delay < self._due_at:
+            self._stop_timer()
+            self._due_at, self._cancel_timer = now + delay, self._later(delay, self._on_due)
+        return []
+
+    def release(self) -> list[Request]:
+        """Remove and return all waiting writes."""
+        self._stop_timer()
+        waiting, self._waiting = self._waiting, []
+        return waiting
+
+    def _observe(self, request: Request, sender: str, now: float) -> bool:
+        """Record a small write, and return whether waiting is likely to pay."""
+        recent = self._recent_ids
+        if recent and sender != self._last_sender and recent[-1] in self._unanswered:
+            self._contended_until = now + CONTENTION_SECONDS
+        self._last_sender = sender
+        recent.append(request.id)
+        is_saturated = len(recent) == PENDING_MAX and recent[0] in self._unanswered
+        return now < self._contended_until and not is_saturated
+
+    def _stop_timer(self) -> None:
+        if self._cancel_timer is not None:
+            self._cancel_timer()
+            self._due_at, self._cancel_timer = inf, None

@@ -1,0 +1,72 @@
+"""Tests that small writes of several accounts share log entries, and that nothing else waits."""
+
+from bulletin.core.server.writing.group_commit import CONTENTION_SECONDS, PENDING_MAX
+from tests.core.server.case import AccountsTestCase
+
+COMMIT_SECONDS = 0.045
+"""An upper bound for an undelayed write on the in-memory board."""
+
+POSITION = "set", {"setting": "lido", "which": "geral", "value": 1}
+THREAD_POSITION = "mark_thread", {"channel": "geral", "thread": 1, "seq": 1}
+REACTION = "react", {"channel": "geral", "seq": 1, "emoji": "👍"}
+VOTE = "vote", {"channel": "geral", "seq": 1, "options": [1]}
+POST = "publish", {"channel": "geral", "message": "oi"}
+
+
+class GroupCommitTests(AccountsTestCase):
+    def setUp(self):
+        super().setUp()
+        self.logins = [{"user": user, "token": self.token(user)} for user in ("ana", "bia", "caio")]
+        self.done("poll", **self.logins[0], channel="geral", question="Quando?", options=["hoje", "amanhã"])
+
+    def send(self, write, account=0):
+        service, fields = write
+        return self.cluster.send(service, **self.logins[account % len(self.logins)], **fields)
+
+    def seconds_for(self, *calls):
+        """Wait until the calls have succeeded, and return how long that took."""
+        start = self.cluster.now().monotonic
+        self.cluster.until(lambda: all(call.ok for call in calls))
+        return self.cluster.now().monotonic - start
+
+    def contend(self):
+        self.seconds_for(*(self.send(VOTE, account) for account in range(3)))
+
+    def test_small_writes_of_a_crowd_share_entries(self):
+        for write, entries_max in ((POSITION, 6), (THREAD_POSITION, 6), (VOTE, 25), (REACTION, 45)):
+            self.contend()
+            before, calls = self.cluster.leader.replica.applied, []
+            for account in range(60):
+                calls.append(self.send(write, account))
+                self.cluster.run(0.02)
+            self.seconds_for(*calls)
+            self.assertLessEqual(self.cluster.leader.replica.applied - before, entries_max, write)
+
+    def test_most_urgent_write_bounds_the_wait_of_all(self):
+        for write, delay in ((POSITION, 0.25), (VOTE, 0.05), (REACTION, 0.05), (POST, 0)):
+            self.contend()
+            position = self.send(POSITION)
+            self.cluster.run(COMMIT_SECONDS)
+            self.assertFalse(position.ok)
+            self.assertLess(self.seconds_for(position, self.send(write, 1)), delay + COMMIT_SECONDS, write)
+
+    def test_lone_script_does_not_wait(self):
+        self.contend()
+        self.cluster.run(CONTENTION_SECONDS)
+        for account in range(6):
+            self.assertLess(self.seconds_for(self.send(POSITION, account)), COMMIT_SECONDS)
+        self.assertLess(self.seconds_for(*(self.send(POSITION) for _ in range(5))), COMMIT_SECONDS)
+
+    def test_full_group_does_not_wait(self):
+        self.contend()
+        calls = [self.send(POSITION, account) for account in range(PENDING_MAX + 5)]
+        self.assertLess(self.seconds_for(*calls), COMMIT_SECONDS)
+
+    def test_waiting_write_survives_the_leaders_crash(self):
+        self.contend()
+        position = self.send(POSITION)
+        self.cluster.run(COMMIT_SECONDS)
+        self.assertFalse(position.ok)
+        self.cluster.leader.kill()
+        self.seconds_for(position)
+        self.assertEqual(self.cluster.leader.replica.board.settings.get("lido", "ana", "geral"), 1)
