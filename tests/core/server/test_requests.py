@@ -40,7 +40,7 @@ class RequestsTests(SynchronousTestCase):
         )
         self.requests.register(PasswordLogins(clock, lambda: NOW, b"key", self.requests.command))
         board = StateMachine.empty(9, 9)
-        self.requests.use_board(board, Journal(board, bytes(16)))
+        self.requests.use_board(board, Journal(board.streams, "board", 0, 0))
         Driver(self.requests.board).apply_entry(login("1", "ana"), login("2", "bia"), create("3", "geral"))
 
     def open(self, service: str, /, left: int = 4000, attempt: int = 1, **data: Any) -> Request:

@@ -21,7 +21,7 @@ from bulletin.core.board.settings import CREATED, DELETED, EDITED, FILE, POLL, U
 from bulletin.core.board.settings_store import SettingsStore
 from bulletin.core.board.state import BoardState
 from bulletin.core.board.text.mentions import has_everyone_word
-from bulletin.core.errors import Code, Refusal
+from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.value_class import value
 
 _TOKEN: Final = AuthMethod.TOKEN
@@ -203,7 +203,8 @@ def _may_edit(settings: SettingsStore, actor: Actor, command: Command, edit: Pos
 
 def _check_edit(board: BoardState, _actor: Actor, command: Command, edit: PostEdit) -> None:
     if command.message and board.settings.get(POLL, post_key(command.target, edit.seq)):
-        raise Refusal(Code.FORBIDDEN, "enquete")  # the votes would seem to be for the new text
+        # The votes would seem to be for the new text.
+        raise Refusal(Code.FORBIDDEN, "enquete", Reason.POLL_NOT_EDITABLE)
 
 
 def _edit(board: BoardState, actor: Actor, command: Command, edit: PostEdit) -> None:

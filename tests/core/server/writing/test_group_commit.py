@@ -25,9 +25,9 @@ class GroupCommitTests(AccountsTestCase):
 
     def seconds_for(self, *calls):
         """Wait until the calls have succeeded, and return how long that took."""
-        start = self.cluster.now().monotonic
+        start = self.cluster.now.monotonic
         self.cluster.until(lambda: all(call.ok for call in calls))
-        return self.cluster.now().monotonic - start
+        return self.cluster.now.monotonic - start
 
     def contend(self):
         self.seconds_for(*(self.send(VOTE, account) for account in range(3)))
