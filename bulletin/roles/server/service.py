@@ -26,7 +26,6 @@ from bulletin.core.server.cluster.membership_messages import (
     VoterChangeOutcome,
     VoterChangeReply,
 )
-from bulletin.core.server.push.operations import refuse_push
 from bulletin.core.server.server import INTERNAL_ERROR, PUSH_GRACE_SECONDS
 from bulletin.core.server.settings import ServerSettings
 from bulletin.core.store.errors import StoreError, StoreFull
@@ -233,6 +232,7 @@ class ServerRole(Role):
             opened,
             rng=self._rng,
             soon=self._soon,
+            later=self._later,
             now=self.now,
             operator_log=self,
             derive=self._derive_in_thread,
@@ -240,7 +240,6 @@ class ServerRole(Role):
             push=self._push,
         )
         if self._push is None:
-            server.requests.push = refuse_push
             _log.info("Push notifications are switched off (--no-push).")
         if self._etcd_client is not None:
             self._etcd_client.answered = server.from_etcd
@@ -403,6 +402,10 @@ class ServerRole(Role):
 
     def _call_from_thread(self, function: Callable[..., object], *arguments: object) -> None:
         self.reactor.callFromThread(self.transport.turn, partial(function, *arguments))
+
+    def _later(self, seconds: float, function: Callable[[], None]) -> Callable[[], object]:
+        call = self.reactor.callLater(seconds, function)
+        return lambda: call.cancel() if call.active() else None
 
     def _soon(self, turn: Callable[[], None]) -> Callable[[], object]:
         return self.transport.soon(turn)

@@ -6,7 +6,7 @@ import subprocess
 import sys
 
 import msgpack
-from attrs import astuple, evolve
+from attrs import astuple, evolve, filters
 from hypothesis import given, settings, strategies as st
 from twisted.trial.unittest import SynchronousTestCase
 
@@ -583,9 +583,13 @@ def golden():
     for commands in script:
         driver.apply_entry(*commands)
     applied = driver.board.write_batch(driver.outcomes)
+    replicated = filters.exclude("reason")  # a reason may differ between versions
     plain = [
         [[type(row).__name__, stored(row)] for row in applied.rows],
-        [[outcome.position, astuple(outcome.answer), outcome.duplicate] for outcome in driver.outcomes],
+        [
+            [outcome.position, astuple(outcome.answer, filter=replicated), outcome.duplicate]
+            for outcome in driver.outcomes
+        ],
         list(applied_state_values(applied.applied_state)),
     ]
     return msgpack.packb(plain), applied.applied_state.digest

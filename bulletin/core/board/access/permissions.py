@@ -27,7 +27,7 @@ from bulletin.core.board.settings import (
     PRIVATE,
 )
 from bulletin.core.board.settings_store import SettingsStore
-from bulletin.core.errors import Code, Refusal
+from bulletin.core.errors import Code, Reason, Refusal
 
 _ADMINISTRATOR: Final = AuthMethod.ADMINISTRATOR
 _UNAUTHENTICATED: Final = AuthMethod.UNAUTHENTICATED
@@ -111,9 +111,9 @@ def check_channel_kind(
         return
     policy = settings.get(CHANNEL_POLICY)
     if policy == NO_PUBLIC_CHANNELS:
-        raise Refusal(Code.FORBIDDEN, PRIVATE)
+        raise Refusal(Code.FORBIDDEN, PRIVATE, Reason.NO_PUBLIC_CHANNELS)
     if policy == NO_ANNOUNCEMENT_CHANNELS and announcements:
-        raise Refusal(Code.FORBIDDEN, ANNOUNCEMENTS)
+        raise Refusal(Code.FORBIDDEN, ANNOUNCEMENTS, Reason.NO_ANNOUNCEMENT_CHANNELS)
 
 
 def may_pin(settings: SettingsStore, user: str, auth: AuthMethod, channel: str) -> bool:

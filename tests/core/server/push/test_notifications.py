@@ -7,7 +7,9 @@ from bulletin.core.limits import MENTIONS_MAX
 from bulletin.core.server.reading import unread_queries
 from bulletin.storage.indexes import recipient_index
 from bulletin.storage.sql.history import read_page
+from tests.core.server.push.test_push import ScriptedGateway
 from tests.core.server.set_up_case import SetUpBoardTestCase
+from tests.support.memory_cluster import MemoryCluster
 
 ENDPOINT = "https://fcm.googleapis.com/fcm/send/"
 P256DH = "BI5TO2-gv3tGJbswZnwB-2B--fi4qA_vWzAGKHAxh7Kjc-sdveAzGDZtBp-DpvWQAFPHNjPLBBshxV4ahsH0ALQ"
@@ -145,6 +147,7 @@ class MentionTests(SetUpBoardTestCase):
 
 class SubscriptionTests(SetUpBoardTestCase):
     def setUp(self):
+        self.patch(MemoryCluster, "push_gateway", property(ScriptedGateway))
         super().setUp()
         self.board = self.cluster.leader.core.requests.board
 
