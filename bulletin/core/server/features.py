@@ -14,9 +14,7 @@ from bulletin.core.board.command_rules import CommandRule, Draft, Target
 from bulletin.core.board.commands import NO_FINDINGS, Findings
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.clocks import CorrectedClock, Instant
-from bulletin.core.server.feed.journal import Journal
 from bulletin.core.server.request_steps import Propose, Request
-from bulletin.core.server.writing.publisher import Publisher
 from bulletin.core.value_class import value
 from bulletin.core.wire.operations import Query, Write
 from bulletin.core.wire.replies import Result
@@ -30,8 +28,6 @@ class RequestContext:
 
     request: Request
     board: StateMachine
-    journal: Journal
-    publisher: Publisher
     now: Callable[[], Instant]
     _clock: CorrectedClock
     _command: Callable[..., Propose]

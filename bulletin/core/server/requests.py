@@ -32,13 +32,11 @@ from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.levels import NEWEST_LEVEL
 from bulletin.core.server.auth.tokens import authenticate, authenticate_or_refuse, needs_token
 from bulletin.core.server.features import Features, RequestContext
-from bulletin.core.server.feed.journal import Journal
 from bulletin.core.server.refusals import adjust_refusal
 from bulletin.core.server.reporting.trace import Trace
 from bulletin.core.server.request_steps import CATCH_UP, Propose, Read, Request, Step
 from bulletin.core.server.similar_names import check_new_names
 from bulletin.core.server.writing.findings import inspect_text, with_findings_of
-from bulletin.core.server.writing.publisher import Publisher
 from bulletin.core.wire import broker as wire
 from bulletin.core.wire.operations import Query, Write
 from bulletin.core.wire.replies import Result, refuse, write
@@ -88,18 +86,15 @@ class Requests:
         time: CorrectedClock,
         now: Callable[[], Instant],
         random_bytes: Callable[[int], bytes],
-        publisher: Publisher,
         trace: Trace | None = None,
     ) -> None:
         self._lamport = lamport
         self._time = time
         self.now = now
         self._random_bytes = random_bytes
-        self._publisher = publisher
         self._trace = trace
         self.board: StateMachine | None = None
         """The current state machine, or None until the server has data."""
-        self._journal: Journal | None = None
         self.counts = RequestCounts()
         self._features: Final = Features()
         self._salts = b""
@@ -110,10 +105,6 @@ class Requests:
         """Add the handlers and inspectors that these modules or objects declare."""
         for feature in features:
             self._features.register(feature)
-
-    def use_board(self, board: StateMachine, journal: Journal) -> None:
-        """Serve further requests from this state machine and its recent changes."""
-        self.board, self._journal = board, journal
 
     # The path of every request
 
@@ -276,7 +267,4 @@ class Requests:
         return await context.propose(draft, await inspector.run(context, draft) if inspector else NO_FINDINGS)
 
     def _context(self, request: Request, board: StateMachine) -> RequestContext:
-        assert self._journal is not None
-        return RequestContext(
-            request, board, self._journal, self._publisher, self.now, self._time, self.command
-        )
+        return RequestContext(request, board, self.now, self._time, self.command)

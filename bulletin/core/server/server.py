@@ -42,7 +42,8 @@ from bulletin.core.server.cluster.membership_messages import (
 )
 from bulletin.core.server.cluster.placement import MachineLayout
 from bulletin.core.server.context import ServerContext
-from bulletin.core.server.feed import operations as feed_operations
+from bulletin.core.server.feed.journal import Journal
+from bulletin.core.server.feed.operations import FeedOperations
 from bulletin.core.server.interfaces import OperatorLog, ServerTransport
 from bulletin.core.server.push.gateway import PushGateway
 from bulletin.core.server.push.operations import DisabledPush
@@ -160,15 +161,13 @@ class ServerCore:
         self.time: Final = CorrectedClock(self.now, settings.clock_offset, settings.clock_drift_ppm)
         self.clock_sync: Final = ClockSync(settings.name, self.time, self.notices, self.now, self._trace)
         self.publisher: Final = Publisher(self.lamport, flat_only=settings.flat_publications)
-        self.requests: Final = Requests(
-            self.lamport, self.time, now, rng.randbytes, self.publisher, self._trace
-        )
+        self.requests: Final = Requests(self.lamport, self.time, now, rng.randbytes, self._trace)
         self.requests.register(
             PasswordLogins(self.time, now, rng.randbytes(SALT_BYTES), self.requests.command),
             post_inspection.EditInspector(),
             post_inspection,
             file_requests,
-            feed_operations,
+            FeedOperations(self.publisher, self._journal),
         )
         self.brokers: Final = Brokers(settings.name, settings.brokers)
         self.bootstrap: Final = Bootstrap(
@@ -579,11 +578,15 @@ class ServerCore:
     def _open_replica(self, opened: OpenedStore) -> Replica:
         replica = Replica(self._context, opened, self._etcd, self._install_snapshot, self.now)
         self.replica = self.router.replica = self._last_replica = replica
-        self.requests.use_board(replica.board, replica.journal)
+        self.requests.board = replica.board
         self.brokers.identify(replica.cluster, self.bootstrap.verdict(self.now))
         self.blobs.use_replica(replica)
         self.clock_sync.restart_timeout(self.now)
         return replica
+
+    def _journal(self) -> Journal:
+        assert self._last_replica is not None, "requests start only once there is a board"
+        return self._last_replica.journal
 
     def _store_bootstrap_document(self) -> None:
         document = self.bootstrap.pop_document()

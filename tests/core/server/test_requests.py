@@ -13,14 +13,12 @@ from bulletin.core.clocks import CorrectedClock, Instant, LamportClock
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.server.auth.login import PasswordLogins
 from bulletin.core.server.auth.passwords import derive_at_once
-from bulletin.core.server.feed.journal import Journal
 from bulletin.core.server.request_steps import Derive, Propose, Read, Request
 from bulletin.core.server.requests import (
     REQUEST_TIMEOUT_SECONDS,
     SALTS_PER_BATCH,
     Requests,
 )
-from bulletin.core.server.writing.publisher import Publisher
 from bulletin.core.wire import broker
 from bulletin.core.wire.replies import LoggedIn
 from bulletin.core.wire.requests import History, ListUsers
@@ -35,12 +33,9 @@ class RequestsTests(SynchronousTestCase):
     def setUp(self) -> None:
         self.lamport = LamportClock(100)
         clock = CorrectedClock(NOW, offset=5.0)
-        self.requests = Requests(
-            self.lamport, clock, lambda: NOW, Random(1).randbytes, Publisher(self.lamport)
-        )
+        self.requests = Requests(self.lamport, clock, lambda: NOW, Random(1).randbytes)
         self.requests.register(PasswordLogins(clock, lambda: NOW, b"key", self.requests.command))
-        board = StateMachine.empty(9, 9)
-        self.requests.use_board(board, Journal(board.streams, "board", 0, 0))
+        self.requests.board = StateMachine.empty(9, 9)
         Driver(self.requests.board).apply_entry(login("1", "ana"), login("2", "bia"), create("3", "geral"))
 
     def open(self, service: str, /, left: int = 4000, attempt: int = 1, **data: Any) -> Request:
