@@ -51,7 +51,6 @@ SLOW = (
     "core.server.test_claim",
     "core.server.cluster.test_log_compaction",
     "core.server.admission.test_overload",
-    "core.server.access.test_permissions",
     "core.server.cluster.test_placement",
     "core.server.access.test_privacy_leaks",
     "core.server.cluster.test_snapshot_transfer",
