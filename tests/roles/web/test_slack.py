@@ -83,6 +83,12 @@ class TextTests(SynchronousTestCase):
             (UPTIME, "Aviso\nsite: fora do ar\n🔴 Aviso\n*Hora*\n20:00"),
             (JENKINS, "Build 12 falhou"),
             ({"version": "1.0", "title": "Backup", "text": "falhou"}, "Backup\nfalhou"),  # Apprise
+            ({"version": "1.0", "title": "Backup", "message": "a <b>", "type": "info"}, "Backup\na <b>"),
+            ({"title": "", "message": "a", "attachments": [{"filename": "b", "base64": "AA=="}]}, "a\n📎 b"),
+            ({"text": "a", "message": "a", "body": "b"}, "b\na"),
+            ({"title": "Backup", "erro": {"disco": 1}, "api_key": "x"}, 'Backup\nerro: {"disco": 1}'),
+            ({"title": "Backup", "text": ["a"]}, 'Backup\ntext: ["a"]'),
+            ({"version": "1.0", "title": "Backup", "message": "", "attachments": []}, "Backup"),
             (GRAFANA, "🔴 [FIRING:1] Disco abrir (http://grafana/alerting)\nGrafana v12"),
             (
                 GITEA,

@@ -1,7 +1,7 @@
 """Limits each account's requests and bytes at one server, with a token bucket.
 
 A request that finds its bucket empty waits for a moment before it is refused. That slows a loop down instead
-of letting it spin on refusals, and lets those who share a bucket take turns: an owner and their bots, or
+of letting it spin on refusals, and lets those who share a bucket take turns: the bots of one owner, or
 everybody without a login.
 """
 
@@ -87,8 +87,9 @@ class RateLimit:
         if isinstance(request.operation, _LOGIN_STEPS) or _is_exempt(request, name, is_proven, settings):
             return True
         now, key = instant.monotonic, settings.account_of(name) if is_proven else ""
-        if key and key != name and settings.is_muted(name, "", instant.wall):
-            key += "\nmuted"  # A muted bot that keeps trying doesn't use up its owner's credit.
+        if key and key != name:
+            # A looping bot must leave its owner able to stop it, and a muted one must not slow the others.
+            key += "\nmuted" if settings.is_muted(name, "", instant.wall) else "\nbots"
         request.bucket = key
         if (bucket := self._buckets.get(key)) is None:
             rate = UNITS_PER_SECOND * (1 if key else ANONYMOUS_FACTOR)

@@ -4,6 +4,7 @@ Values of the wrong type are skipped, and unknown block types are searched for t
 garbled alert is better than a lost one.
 """
 
+import json
 import re
 from collections.abc import Iterable, Iterator
 from typing import Any, Final
@@ -43,6 +44,16 @@ _MENTIONS: Final = {
 }
 """Maps rich text element types, such as mentions, to the prefix and the field that make up their text."""
 
+_BODY_FIELDS: Final = ("message", "body", "content", "msg", "description")
+"""Where senders that don't use Slack's format, such as Apprise, put their text."""
+
+_NOT_CONTENT: Final = re.compile(
+    r"^(?:title|version|type|channel|username|mrkdwn|parse|link_names|blocks|attachments)$"
+    r"|^(?:icon|unfurl)_|token|secret|pass|key|auth(?!or$)|signature",
+    re.IGNORECASE,
+)
+"""Matches the top-level fields that are options, may be credentials, or are converted elsewhere."""
+
 _STYLES: Final = {"code": "`", "bold": "*", "italic": "_", "strike": "~~"}
 _INDENT_MAX: Final = 8
 
@@ -67,9 +78,22 @@ def message_to_text(message: Node) -> str:
     if text and text not in parts and text != "\n".join(parts):
         shown.insert(0, text)
     title = _clean(from_plain_text(_string(message, "title")))  # Slack has none, but Apprise sends one
+    bodies = _cleaned(_literal(message.get(field)) for field in _BODY_FIELDS)
+    shown = [body for body in dict.fromkeys(bodies) if body not in shown] + shown
+    if title and not shown:  # a title alone would get status 200, and hide that the body was not understood
+        others = ((name, _literal(value)) for name, value in message.items() if not _NOT_CONTENT.search(name))
+        shown = _cleaned(f"{name}: {value}" for name, value in others if value.strip())
     if title and title not in shown:
         shown.insert(0, title)
-    return "\n".join(shown)
+    files = _cleaned(_string(each, "filename") for each in _nodes(message.get("attachments")))
+    return "\n".join([*shown, *(f"📎 {name}" for name in files)])
+
+
+def _literal(value: object) -> str:
+    """Return a value of an unknown format as text, with nested data as JSON."""
+    if value in (None, [], {}):
+        return ""
+    return value if isinstance(value, str) else json.dumps(value, ensure_ascii=False)
 
 
 def _cleaned(texts: Iterable[str]) -> list[str]:
