@@ -11,7 +11,8 @@ The modules ``test_*``, by subject::
 
 The other modules::
 
-    campaigns    bots, changes, clocks, doctor_table, hostile, https_bot, machines, operator/,
+    campaigns    bots, changes, clocks, doctor_table, example_bots, hostile, https_bot,
+                 machines, operator/,
                  rolling_upgrade
     helpers      hostile_*, library_uses, mixed_versions, roles_by_hand, seaweed, terminal
 

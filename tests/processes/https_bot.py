@@ -9,7 +9,6 @@ import re
 import subprocess
 import sys
 import tempfile
-import textwrap
 import time
 from argparse import ArgumentParser
 from collections import Counter
@@ -43,8 +42,8 @@ def bot_program(address, token):
     """Return README's bot, changed to print what it gets, and to answer with another text in each run."""
     [code] = re.findall(r"^```python\n(.*?)^```", README.read_text(), re.MULTILINE | re.DOTALL)
     code = code.replace("https://board.example.org", address).replace('"12:00"', "str(os.getpid())")
-    body = textwrap.indent(code + "        print(post.message, flush=True)\n", "    ")
-    return f"import asyncio, os\nTOKEN = {token!r}\nasync def main():\n{body}asyncio.run(main())"
+    code = code.replace("getpid()))\n", "getpid()))\n            print(post.message, flush=True)\n")
+    return "import os\n" + code.replace("bib_…", token)
 
 
 class Site:

@@ -49,6 +49,9 @@ class ProgramTests(SynchronousTestCase):
         require(CADDY)
         self.assertIn("75 commands", self.python("-m", "tests.processes.https_bot", "--commands=75").stdout)
 
+    def test_example_bots_finish_each_answer_once_despite_kills(self):
+        self.assertIn("19 finished", self.python("-m", "tests.processes.example_bots", "--posts=20").stdout)
+
     def test_commands_and_the_printed_bot_need_only_the_web_port(self):
         self.start_board()
 

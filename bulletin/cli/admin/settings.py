@@ -110,8 +110,8 @@ _LIMITS: Final = _SIZES | _SHARES
             for name, (_, description) in _LIMITS.items()
         ),
         Option("rate", choice("on", "off"), N_("on or off: the limit on each account's requests and bytes")),
-        Option("exempt", TEXT, N_("exempt this bot from that limit")),
-        Option("unexempt", TEXT, N_("end this bot's exemption")),
+        Option("exempt", TEXT, N_("exempt this bot or webhook from that limit")),
+        Option("unexempt", TEXT, N_("end the exemption of this bot or webhook")),
     ),
 )
 async def limits(

@@ -12,9 +12,10 @@ export const snippet = (address, token) => [
   'async def main():',
   `    async with connect(${JSON.stringify(address)}, token="${token}") as board:`,
   '        print(board.user, "is ready")',
-  '        async for post in board.updates(cursor_file=__file__ + ".cursor"):',
-  '            if post.message == "!ping":',
+  '        async def handle(post):',
+  '            if post.text == "!ping":',
   '                await board.reply(post, "pong")',
+  '        await board.serve(handle, cursor_file=__file__ + ".cursor")',
   '',
   'asyncio.run(main())',
 ].join('\n');
