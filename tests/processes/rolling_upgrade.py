@@ -20,6 +20,7 @@ from contextlib import contextmanager
 from pathlib import Path
 from types import SimpleNamespace
 
+import bulletin
 from bulletin.client import run
 from bulletin.core.levels import NEWEST_LEVEL
 from bulletin.torture.cluster import parse_metrics
@@ -80,8 +81,7 @@ class Operator:
 
     def __init__(self, site, previous, level):
         self.site, self.level = site, level
-        self.old = ["env", f"PYTHONPATH={previous}", sys.executable, str(previous / "bin" / "bulletin")]
-        self.new = [BULLETIN]
+        self.old, self.new = previous, Path(bulletin.__file__).parents[1]
         self.pauses = {}
         self.machines = one, two, three = [*map(site.new_machine, ("one", "two", "three"))]
         for machine in self.machines:
@@ -94,7 +94,11 @@ class Operator:
         self.workload = Workload(broker, one.command, site.directory, level)
 
     def install(self, machine, program):
-        machine.program = [*self.site.network.prefix(machine.name), *program]
+        """Replace a machine's installation in place, as pip does, so that running servers notice it."""
+        link = self.site.directory / f"{machine.name}-installation"
+        link.unlink(missing_ok=True)
+        link.symlink_to(program)
+        machine.program = [*self.site.network.prefix(machine.name), "env", f"PYTHONPATH={link}", BULLETIN]
 
     def start(self, machine, program, *options):
         self.install(machine, program)
@@ -151,7 +155,7 @@ class Operator:
         wait_for(lambda: self.site.acknowledged_at, "the first post")
         with self.phase("upgrade one machine, with a snapshot from an old leader"):
             self.install(two, self.new)
-            assert upgrade_state(two)["step"] == "restart"
+            wait_for(lambda: upgrade_state(two)["step"] == "restart", "the advice to restart")
             self.restart_with_snapshot(two, self.new)
             assert [row["running"] for row in upgrade_state(two)["servers"]].count(PREVIOUS_VERSION) == 2
             two.command("upgrade", "--finish", status=1)
