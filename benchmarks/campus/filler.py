@@ -1,5 +1,6 @@
 """Fills three servers' directories with a university's semesters, through the real state machine."""
 
+import gc
 import os
 import secrets
 import shutil
@@ -88,14 +89,13 @@ class CampusFiller(DatabaseFiller):
     def _register(self, user: str) -> None:
         token = token_id(self._population.token(user))
         login = NewToken(b"", self._verifier, token, "benchmark", time.time() + 365 * _DAY, "")
-        self._propose(user, LOGIN.draft("", login), auth=AuthMethod.ADMINISTRATOR)
+        self._propose(user, LOGIN.draft("", login), auth=AuthMethod.UNAUTHENTICATED)
 
     def set_up(self) -> None:
         for user in (ADMINISTRATOR, STUDENT):
             self._register(user)
         self._send(SetSetting("", settings.ADMINISTRATOR, "", ADMINISTRATOR, True))
         self._send(SetSetting("", settings.BOARD_NAME, "", "", "Campus"))
-        self._send(SetSetting("", settings.POLICY, "", "", settings.INVITE_ONLY))
         for channel in PUBLIC_CHANNELS:
             self._send(CreateChannel(ADMINISTRATOR, channel))
 
@@ -171,7 +171,9 @@ class CampusFiller(DatabaseFiller):
             self._send(Publish(user, channel, text))
 
     def finish(self) -> None:
-        """Wait for the tables, empty the log, and close the store."""
+        """Make the board invite-only, wait for the tables, empty the log, and close the store."""
+        self._send(SetSetting("", settings.POLICY, "", "", settings.INVITE_ONLY))
+        self._flush()
         self.wait(self.store.sync)
         self.raft_log.trim(self.raft_log.last)
         self.raft_log.sync()
@@ -193,6 +195,7 @@ def _build_index(directory: Path, filler: CampusFiller) -> None:
 
 def fill(folder: Path, people: int, semesters: int) -> None:
     """Create a board in a new folder. The manifest is written last, so it marks a complete one."""
+    gc.disable()  # It would scan the growing state again and again.
     folder.mkdir(mode=0o700, parents=True)
     population, source = Population(people, semesters, secrets.token_urlsafe(12)), folder / SERVERS[0]
     filler, started = CampusFiller(source, population), time.process_time()
@@ -210,3 +213,4 @@ def fill(folder: Path, people: int, semesters: int) -> None:
         copy_server_directory(source, folder / member.name, member.id)
         shutil.copy(source / SEARCH_INDEX_FILE, folder / member.name)
     population.save(folder)
+    gc.enable()
