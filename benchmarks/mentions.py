@@ -86,7 +86,9 @@ def measure(directory, behind, current):
         (f"unread, {UNREAD_POSTS} posts behind", unread_state(filler.board, behind), COUNTED_MAX),
         ("unread, nothing read", unread_state(filler.board, {}), COUNTED_MAX),
     ):
-        query = SearchQuery("", None, frozenset(), "", None, limit, selection=selection)
+        query = SearchQuery(
+            "", None, filler.board.settings.readable_by(""), "", None, limit, selection=selection
+        )
         costs = []
         for _ in range(SEARCHES):
             started_at = time.process_time()

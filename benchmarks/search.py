@@ -115,7 +115,14 @@ def measure_searches(directory):
     ):
         query = SearchQuery(
             text,
-            **{"channel": None, "hidden": frozenset(), "inbox": "", "before": None, "limit": 50, **filters},
+            **{
+                "channel": None,
+                "readable": filler.board.settings.readable_by(""),
+                "inbox": "",
+                "before": None,
+                "limit": 50,
+                **filters,
+            },
         )
         latencies = []
         for _ in range(SEARCHES):

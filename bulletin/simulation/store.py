@@ -206,8 +206,8 @@ class SimulatedStore:
         keys = [key for (key,) in database.execute("SELECT key FROM posts") if key >> SEQ_BITS not in files]
         with closing(SearchIndex.create(apsw.Connection(":memory:"), b"")) as index:
             index.put(index_entries(database, keys, legacy), {})
-            hidden = frozenset(self._numbers[name] for name in query.hidden if name in self._numbers)
-            self._call(done, self._complete(run_query(index, database, query, hidden, legacy), legacy))
+            readable = frozenset(self._numbers[name] for name in query.readable if name in self._numbers)
+            self._call(done, self._complete(run_query(index, database, query, readable, legacy), legacy))
 
     def read_snapshot_chunk(
         self, offset: int, done: Callable[[SnapshotChunk | None], object], min_index: int = 0

@@ -529,8 +529,8 @@ class SqliteStore:
         if self._searcher is None:
             self._call_from_thread(done, HistoryPage((), more=False))
             return
-        hidden = [self._stream_numbers[name] for name in query.hidden if name in self._stream_numbers]
-        self._searcher.search(query, hidden, self._stream_numbers, done)
+        readable = [self._stream_numbers[name] for name in query.readable if name in self._stream_numbers]
+        self._searcher.search(query, readable, self._stream_numbers, done)
 
     def blob_users(self, hashes: Sequence[bytes], done: Callable[[BlobUsers], object]) -> None:
         self._reader.submit(lambda: blob_tables.blob_users(self._read_connection, hashes), done)

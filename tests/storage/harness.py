@@ -90,8 +90,9 @@ class Harness:
         return self.call(self.store.page, query)
 
     def search(self, text, **query):
-        """Run a search. By default, it covers all channels and no private messages."""
-        fields = {"channel": None, "hidden": frozenset(), "inbox": "", "before": None, "limit": 50, **query}
+        """Run a search. By default, it covers the two usual channels and no private messages."""
+        readable = frozenset({"geral", "outro"})
+        fields = {"channel": None, "readable": readable, "inbox": "", "before": None, "limit": 50, **query}
         return self.call(self.store.search, SearchQuery(text, **fields))
 
     def call(self, method, *args):

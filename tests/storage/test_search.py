@@ -9,7 +9,7 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.board.model import Post
 from bulletin.core.board.reading.history import InterruptedSearch
-from bulletin.core.board.reading.search import Filters
+from bulletin.core.board.reading.search import CHANNEL_TERMS_MAX, Filters
 from bulletin.core.board.reading.selections import ReceivedSince, ThreadRoots
 from bulletin.core.limits import CLOCK_MAX, PAGE_BYTES_MAX
 from bulletin.storage.disk.server_directory import SEARCH_INDEX_FILE
@@ -88,9 +88,12 @@ class SearchTestsMixin:
         self.assertEqual(visible(inbox="geral"), "12")
         self.assertEqual(visible(channel="outro", inbox="ana"), "2")
         self.assertEqual(visible(channel="ana", inbox="ana"), "")
-        self.assertEqual(visible(hidden=frozenset({"geral", "nenhum"})), "2")
-        self.assertEqual(visible(hidden=frozenset({"geral"}), channel="geral"), "")
-        self.assertEqual(visible(hidden=frozenset({"geral", "outro"}), inbox="ana"), "34")
+        for others in ((), [f"canal {number}" for number in range(CHANNEL_TERMS_MAX + 1)]):
+            self.assertEqual(visible(readable=frozenset({"outro", *others})), "2")
+            self.assertEqual(visible(readable=frozenset(others)), "")
+            self.assertEqual(visible(readable=frozenset(others), inbox="ana"), "34")
+            self.assertEqual(visible(readable=frozenset({"geral", *others}), inbox="ana"), "134")
+            self.assertEqual(visible(readable=frozenset({"geral", *others}), inbox="ana", limit=2), "34")
 
     def test_search_does_not_match_the_old_text_of_edited_or_deleted_posts(self):
         self.write(*(self.core.post("geral", f"café {number}") for number in range(4)))

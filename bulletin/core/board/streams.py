@@ -150,12 +150,6 @@ class StreamIndex:
         """Iterate over the heads (last ``seq``) of the streams of one kind, in order of creation."""
         return iter(self._listings[kind].streams)
 
-    def channels_since(self, user: str, limit: int) -> list[str]:
-        """Return the newest channels that were created after a user registered, up to ``limit``."""
-        number = self.by_name[user].number
-        newest = self._listings[StreamKind.CHANNEL].streams[-limit:]
-        return [stream.name for stream in newest if stream.number > number]
-
     def _add(self, kind: StreamKind, name: str, position: int) -> StreamHead:
         listing = self._listings[kind]
         stream = StreamHead(len(self.by_name) + 1, kind, name, position)

@@ -1,14 +1,14 @@
 """The table of the search index that says which channel posts are meant for which user.
 
 It has a row for each user whom a post mentions or replies to, and one for a mention of everyone. So a query's cost
-depends on the user's rows, not on the size of the board, and it needs no work limit behind which posts could hide. A thread can
+depends on the user's rows and channels, not on the size of the board, and it needs no work limit behind which posts could hide. A thread can
 have a thousand followers, so its replies get no row for those, and are looked up in `thread_index`.
 """
 
 import heapq
 import json
 from collections import defaultdict, deque
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping, Set as AbstractSet
 from contextlib import closing
 from itertools import groupby, islice, repeat
 from typing import Any, Final, NamedTuple
@@ -36,16 +36,27 @@ _EVERYONE: Final = ""
 _KEYS_PER_READ: Final = 100
 
 _ROOT: Final = "(SELECT root FROM replies WHERE replies.key = recipients.key)"
-_FOR_USER: Final = """
-    SELECT {columns} FROM recipients WHERE user = :user AND {condition}
-        AND (parent IS NULL OR {root} NOT IN (SELECT value FROM json_each(:unfollowed))) UNION
-    SELECT {columns} FROM recipients WHERE user = '' AND author != :user AND position > :joined AND {condition}
-    ORDER BY 1 DESC"""
-_NEWEST: Final = _FOR_USER.format(columns="clock, key", condition="clock < :before", root=_ROOT)
-_IN_CHANNEL: Final = (
-    _FOR_USER.format(columns=f"key, {_ROOT}", condition="key > :after AND key < :before", root=_ROOT)
-    + " LIMIT :limit"
-)
+_FOR_USER: Final = f"""user = :user
+    AND (parent IS NULL OR {_ROOT} NOT IN (SELECT value FROM json_each(:unfollowed)))"""
+_FOR_EVERYONE: Final = "user = '' AND author != :user AND position > :joined"
+_NEWEST_FOR_USER: Final = f"""
+    SELECT clock, key FROM recipients WHERE {_FOR_USER} AND clock < :before ORDER BY clock DESC"""
+# Within a channel, keys and clocks have the same order. The plus keeps SQLite off the index by clock, which
+# has all channels' rows.
+_NEWEST_FOR_EVERYONE: Final = f"""
+    SELECT clock, recipients.key FROM json_each(:channels) CROSS JOIN recipients
+    WHERE user = '' AND recipients.key IN (
+        SELECT key FROM recipients WHERE {_FOR_EVERYONE} AND +clock < :before
+            AND key > value << {SEQ_BITS} AND key < (value + 1) << {SEQ_BITS} ORDER BY key DESC LIMIT :limit)
+    ORDER BY +clock DESC LIMIT :limit"""
+_IN_CHANNEL: Final = f"""
+    SELECT key, {_ROOT} FROM recipients WHERE {_FOR_USER} AND key > :after AND key < :before UNION
+    SELECT key, {_ROOT} FROM recipients WHERE {_FOR_EVERYONE} AND key > :after AND key < :before
+    ORDER BY 1 DESC LIMIT :limit"""
+_CHANNELS_WITH_ROWS: Final = f"""
+    SELECT json_group_array(value) FROM json_each(?) WHERE EXISTS (
+        SELECT 1 FROM recipients WHERE user = ?
+            AND recipients.key > value << {SEQ_BITS} AND recipients.key < (value + 1) << {SEQ_BITS})"""
 
 
 class Recipient(NamedTuple):
@@ -100,18 +111,24 @@ def remove(connection: apsw.Connection, first: int, last: int) -> None:
 
 
 def newest(
-    connection: apsw.Connection, selection: ForUser, before: int, hidden: frozenset[int], limit: int
+    connection: apsw.Connection, selection: ForUser, channels: AbstractSet[int], before: int, limit: int
 ) -> list[tuple[int, int]]:
     """Return the clocks and keys of the posts for a user that have a clock below ``before``, newest first."""
-    rows: Any = connection.execute(_NEWEST, _bindings(selection) | {"before": before})
+    bindings = _bindings(selection) | {
+        "before": before,
+        "channels": json.dumps(list(channels)),
+        "limit": limit,
+    }
+    to_everyone: Any = connection.execute(_NEWEST_FOR_EVERYONE, bindings).fetchall()
+    rows: Any = connection.execute(_NEWEST_FOR_USER, bindings)
     followed = [
         replies_of_others(connection, post_key(number, root), selection.user, post_key(number, after), before)
         for number, root, after in selection.following
-        if after != UNFOLLOWED and number not in hidden
+        if after != UNFOLLOWED and number in channels
     ]
     with closing(rows):
-        addressed = ((clock, key) for clock, key in rows if key >> SEQ_BITS not in hidden)
-        return list(islice(_union([addressed, *followed]), limit))
+        addressed = ((clock, key) for clock, key in rows if key >> SEQ_BITS in channels)
+        return list(islice(_union([addressed, to_everyone, *followed]), limit))
 
 
 def _bindings(selection: ForUser) -> dict[str, Any]:
@@ -126,7 +143,7 @@ def _union(descending: Iterable[Iterator[tuple[int, int]]]) -> Iterator[tuple[in
 
 
 def unread(
-    connection: apsw.Connection, selection: ForUser, hidden: frozenset[int], limit: int
+    connection: apsw.Connection, selection: ForUser, channels: AbstractSet[int], limit: int
 ) -> dict[int, int]:
     """Map the keys of up to ``limit`` posts for a user above their read positions to their threads' roots.
 
@@ -135,7 +152,9 @@ def unread(
     positions, bindings = dict(selection.positions or ()), _bindings(selection)
     read = {post_key(number, root): post_key(number, seq) for number, root, seq in selection.thread_positions}
     sources: defaultdict[int, list[Iterator[tuple[int, int]]]] = defaultdict(list)
-    for number in {*_channels(connection, selection.user), *_channels(connection, _EVERYONE)}:
+    for number in _channels(connection, selection.user, channels) | _channels(
+        connection, _EVERYONE, channels
+    ):
         sources[number].append(_above(connection, bindings, number, positions.get(number, 0), read))
     for number, root, after in selection.following:
         if after != UNFOLLOWED:
@@ -148,7 +167,7 @@ def unread(
     # A position that is named after a reply means that the user has seen that one.
     turns = deque(
         (post for post in _union(sources[number]) if post[0] > read.get(post[0], 0))
-        for number in sorted(sources.keys() - hidden)
+        for number in sorted(sources.keys() & channels)
     )
     found: list[tuple[int, int]] = []
     while turns and len(found) < limit:
@@ -159,12 +178,10 @@ def unread(
     return dict(found)
 
 
-def _channels(connection: apsw.Connection, user: str) -> Iterator[int]:
-    """Yield the numbers of the channels that have rows for a user, with one lookup for each."""
-    number, statement = 0, "SELECT min(key) FROM recipients WHERE user = ? AND key > ?"
-    while (key := connection.execute(statement, (user, post_key(number, SEQ_MAX))).get) is not None:
-        number = key >> SEQ_BITS
-        yield number
+def _channels(connection: apsw.Connection, user: str, among: AbstractSet[int]) -> set[int]:
+    """Return those of some channels that have rows for a user, with one lookup for each."""
+    numbers: Any = connection.execute(_CHANNELS_WITH_ROWS, (json.dumps(list(among)), user)).get
+    return set(json.loads(numbers))
 
 
 def _above(

@@ -158,16 +158,16 @@ class Searcher:
     def search(
         self,
         query: SearchQuery,
-        hidden: Iterable[int],
+        readable: Iterable[int],
         numbers: Mapping[str, int],
         done: Callable[[HistoryPage], object],
     ) -> None:
         """Find posts, newest first.
 
-        :param hidden: the numbers of the query's hidden channels.
+        :param readable: the numbers of the query's readable channels.
         :param numbers: maps the names of all streams to their numbers.
         """
-        self.worker.submit(partial(self._search, query, frozenset(hidden), numbers), done)
+        self.worker.submit(partial(self._search, query, frozenset(readable), numbers), done)
 
     # Called in the worker thread
 
@@ -340,9 +340,11 @@ class Searcher:
             self._active_notice = notice
             self._call_from_thread(self._notify, notice)
 
-    def _search(self, query: SearchQuery, hidden: frozenset[int], numbers: Mapping[str, int]) -> HistoryPage:
+    def _search(
+        self, query: SearchQuery, readable: frozenset[int], numbers: Mapping[str, int]
+    ) -> HistoryPage:
         try:
-            page = self._legacy_mentions.resolve_page(self._run(query, hidden))
+            page = self._legacy_mentions.resolve_page(self._run(query, readable))
             return with_parent_authors(self._tables, page, numbers)
         except QueryInterrupted:
             return InterruptedSearch((), more=False)
@@ -356,13 +358,13 @@ class Searcher:
         while self._index_batch() and self._monotonic() < deadline:
             pass
 
-    def _run(self, query: SearchQuery, hidden: frozenset[int]) -> HistoryPage:
+    def _run(self, query: SearchQuery, readable: frozenset[int]) -> HistoryPage:
         if self._board and needs_index(query):
             self._catch_up()
             try:
                 if self._index is not None:
                     with _cpu_limit(self._index, query):
-                        return run_query(self._index, self._tables, query, hidden, self._legacy_mentions)
+                        return run_query(self._index, self._tables, query, readable, self._legacy_mentions)
             except IndexUnusable as error:
                 self._discard_index(error)
         return run_without_index(self._tables, query)

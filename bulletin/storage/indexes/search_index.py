@@ -239,15 +239,15 @@ class SearchIndex:
         self,
         fts_query: str,
         before: int,
-        hidden: frozenset[int],
+        is_searched: Callable[[int], bool] | None,
         limit: int,
         period: tuple[float, float] | None = None,
     ) -> list[tuple[int, int]]:
         """Return the clocks and keys of matching posts, newest first.
 
-        :param fts_query: the result of :func:`bulletin.core.board.reading.search.fts_expression`.
+        :param fts_query: an expression from :func:`bulletin.core.board.reading.search.fts_queries`.
         :param before: an exclusive upper bound on the posts' clocks.
-        :param hidden: the numbers of the streams to exclude.
+        :param is_searched: filters the matches by their stream's number; or None.
         :param period: the half-open range of the posts' times, or None for any time.
         :raises IndexUnusable: the index is damaged.
         """
@@ -258,8 +258,8 @@ class SearchIndex:
         with _translate_errors():
             rows: Any = self._connection.execute(statement, (fts_query, before, *(period or ())))
             with contextlib.closing(rows):
-                readable = ((clock, key) for clock, key in rows if (key or 0) >> SEQ_BITS not in hidden)
-                return list(islice(readable, limit))
+                found = (row for row in rows if is_searched is None or is_searched((row[1] or 0) >> SEQ_BITS))
+                return list(islice(found, limit))
 
     def open_roots(
         self, after: int, before: int, resolved: Container[str], last_reopening: object

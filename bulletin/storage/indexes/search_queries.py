@@ -7,8 +7,7 @@ or deleted post is never found. Only counts come from the index alone.
 import re
 from collections.abc import Callable, Iterable, Iterator
 from contextlib import closing
-from functools import partial
-from itertools import islice
+from itertools import chain, islice
 from typing import Final, assert_never
 
 import apsw
@@ -25,7 +24,7 @@ from bulletin.core.board.reading.history import (
 )
 from bulletin.core.board.reading.search import (
     SearchQuery,
-    fts_expression,
+    fts_queries,
     index_terms,
     is_in_search_scope,
     parse_phrases,
@@ -109,12 +108,12 @@ def run_query(
     index: SearchIndex,
     tables: apsw.Connection,
     query: SearchQuery,
-    hidden: frozenset[int],
+    readable: frozenset[int],
     legacy: LegacyMentions,
 ) -> HistoryPage:
     """Answer a query.
 
-    :param hidden: the numbers of the query's hidden channels.
+    :param readable: the numbers of the query's readable channels.
     :raises IndexUnusable: the index is damaged.
     """
     selection = query.selection
@@ -135,20 +134,20 @@ def run_query(
             return ThreadPage(page.posts, page.more, replies=tuple(replies for _, replies in found))
         case ForUser(positions=None):
             candidates = _candidates(
-                lambda *batch: index.query(recipient_index.newest, selection, *batch), query, hidden
+                lambda *batch: index.query(recipient_index.newest, selection, readable, *batch), query
             )
             roots: dict[int, None] = {}
             page = build_search_page(_meant_for(selection, index, tables, candidates, legacy, roots), query)
             quoted = read_posts(tables, islice(roots, QUOTES_MAX if selection.with_roots else 0))
             return attrs.evolve(page, quoted=tuple(post for _, post in quoted))
         case ForUser():
-            unread = index.query(recipient_index.unread, selection, hidden, query.limit)
+            unread = index.query(recipient_index.unread, selection, readable, query.limit)
             ranges = [(_bound(one, seq + 1), _bound(one, None)) for one, seq in selection.uncounted_after]
             uncounted = index.query(own_or_deleted, selection.user, ranges)
             mentions = {key: root & SEQ_MAX for key, root in unread.items()}
             return _counts(tables, dict.fromkeys(uncounted, 0) | mentions)
         case UnreadState():
-            return unread_state(index, tables, selection, hidden, query.limit)
+            return unread_state(index, tables, selection, query.limit)
         case (
             Listed()
             | UnreadMessages()
@@ -160,7 +159,7 @@ def run_query(
         ):
             return run_without_index(tables, query)
         case WithFiles() | None:
-            return build_search_page(_matching_posts(index, tables, query, hidden), query)
+            return build_search_page(_matching_posts(index, tables, query, readable), query)
     assert_never(selection)
 
 
@@ -187,7 +186,7 @@ def run_without_index(tables: apsw.Connection, query: SearchQuery) -> HistoryPag
                 (), False, counts=tuple((name, seq, 1) for name, seqs in senders for seq in seqs)
             )
         case UnreadState():
-            return unread_state(None, tables, query.selection, frozenset(), query.limit)
+            return unread_state(None, tables, query.selection, query.limit)
         case ThreadSizes() | ForUser(positions=frozenset()):
             return PostCounts((), more=False)
         case ThreadRoots():
@@ -201,12 +200,22 @@ def _bound(stream: int, seq: int | None) -> int:
 
 
 def _matching_posts(
-    index: SearchIndex, tables: apsw.Connection, query: SearchQuery, hidden: frozenset[int]
+    index: SearchIndex, tables: apsw.Connection, query: SearchQuery, readable: frozenset[int]
 ) -> Iterator[Post]:
     phrases = parse_phrases(query.text)
-    expression = fts_expression(query, phrases)
-    find = partial(index.find, expression, period=query.filters.period)
-    for key in _candidates(find, query, hidden) if expression else ():
+    fts, filters = fts_queries(query, phrases), query.filters
+
+    def is_searched(stream: int) -> bool:
+        return (stream in readable) != filters.only_unreadable
+
+    def find(before: int, limit: int) -> list[tuple[int, int]]:
+        batches = (
+            index.find(expression, before, is_searched if needs_filter else None, limit, filters.period)
+            for expression, needs_filter in fts
+        )
+        return sorted(chain(*batches), reverse=True)[:limit]
+
+    for key in _candidates(find, query):
         for _, post in read_posts(tables, [key]):
             if (
                 is_in_search_scope(query, post)
@@ -286,18 +295,14 @@ def _counts(tables: apsw.Connection, keys: dict[int, int]) -> PostCounts:
     return PostCounts((), False, counts=tuple(counts))
 
 
-def _candidates(
-    find: Callable[[int, frozenset[int], int], list[tuple[int, int]]],
-    query: SearchQuery,
-    hidden: frozenset[int],
-) -> Iterator[int]:
+def _candidates(find: Callable[[int, int], list[tuple[int, int]]], query: SearchQuery) -> Iterator[int]:
     """Yield the keys of the posts that may match a query, newest first.
 
-    :param find: returns one batch of clocks and keys, like :meth:`SearchIndex.find`.
+    :param find: takes a clock and a limit, and returns the clocks and keys of the newest earlier posts.
     """
     before = CLOCK_MAX + 1 if query.before is None else min(query.before, CLOCK_MAX + 1)
     while True:
-        candidates = find(before, hidden, query.limit + 1)
+        candidates = find(before, query.limit + 1)
         yield from (key for _, key in candidates)
         if len(candidates) <= query.limit:
             return

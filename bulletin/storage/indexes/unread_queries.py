@@ -47,12 +47,12 @@ _LAST_SENT: Final = "SELECT max(clock) FROM conversations WHERE inbox = ? AND se
 
 
 def unread_state(
-    index: SearchIndex | None, tables: apsw.Connection, state: UnreadState, hidden: frozenset[int], limit: int
+    index: SearchIndex | None, tables: apsw.Connection, state: UnreadState, limit: int
 ) -> UnreadPage:
     """Answer the query, with up to ``limit`` mentions. Posts that the index lacks count as ordinary ones."""
     inbox = state.inboxes.get(state.mentions.user)
     senders: Any = tables.execute(_SENDERS, (inbox, SENDERS_MAX)).fetchall()
-    conversations = *_private(tables, state, senders), *_channels(index, tables, state, hidden, limit)
+    conversations = *_private(tables, state, senders), *_channels(index, tables, state, limit)
     latest = _latest(tables, state, {name: clock for name, clock, _ in senders})
     return UnreadPage(tuple(latest), more=False, conversations=conversations)
 
@@ -72,7 +72,7 @@ def _starting_position(tables: apsw.Connection, channel: UnreadChannel, joined: 
 
 
 def _channels(
-    index: SearchIndex | None, tables: apsw.Connection, state: UnreadState, hidden: frozenset[int], limit: int
+    index: SearchIndex | None, tables: apsw.Connection, state: UnreadState, limit: int
 ) -> Iterator[UnreadPosts]:
     read, first = {}, {}
     for channel in state.channels:
@@ -85,8 +85,8 @@ def _channels(
         for key in _uncounted(index, state, first):
             skipped[key >> SEQ_BITS].append(key & SEQ_MAX)
         selection = attrs.evolve(state.mentions, positions=frozenset(read.items()))
-        done = {channel.stream for channel in state.channels if read[channel.stream] >= channel.last}
-        for key, root in sorted(index.query(recipient_index.unread, selection, hidden | done, limit).items()):
+        behind = {channel.stream for channel in state.channels if read[channel.stream] < channel.last}
+        for key, root in sorted(index.query(recipient_index.unread, selection, behind, limit).items()):
             mentions[key >> SEQ_BITS][key & SEQ_MAX] = root & SEQ_MAX
     for channel in state.channels:
         number, deleted = channel.stream, channel.bulk_deleted

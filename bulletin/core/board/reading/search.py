@@ -5,14 +5,14 @@ Emoji, and scripts without spaces such as Chinese, Japanese and Thai, are split 
 
 A post must match every term of the query. A term without spaces (``example.com``, ``会議``) or in quotation marks is a phrase, whose
 words must be adjacent. The last word of a phrase also matches as a prefix (``reuni`` finds ``reunião``), unless it ends at a closing
-quotation mark or has only one letter. :func:`fts_expression` implements these rules for SQLite's index, and :func:`text_matches` for a single post.
+quotation mark or has only one letter. :func:`fts_queries` implements these rules for SQLite's index, and :func:`text_matches` for a single post.
 """
 
 import re
 import unicodedata
 from collections.abc import Iterable, Iterator
 from enum import StrEnum
-from typing import Final
+from typing import Final, NamedTuple
 
 import attrs
 
@@ -76,6 +76,7 @@ class Filters:
     :param partners: the users whose private conversation with the caller is among the places.
     :param contents: the index terms that a post must have: `FILES_TERM` and `LINK_TERM`.
     :param period: the half-open range of a post's time, or None for any time.
+    :param only_unreadable: whether to search the channels that the user may not read, for their own posts.
     """
 
     authors: frozenset[str] = frozenset()
@@ -85,6 +86,7 @@ class Filters:
     contents: frozenset[str] = frozenset()
     period: tuple[float, float] | None = None
     without_webhooks: bool = False
+    only_unreadable: bool = False
 
 
 _NO_FILTERS: Final = Filters()
@@ -95,8 +97,8 @@ class SearchQuery:
     """A validated search request.
 
     :param channel: the only channel to search, or None to search everywhere.
-    :param hidden: channels that must not be searched. Anybody can change them, so a change doesn't make a query run
-        again: its results are checked when they arrive.
+    :param readable: the channels that the user may read, for a query that names none. Anybody can change
+        them, so a change doesn't make a query run again: its results are checked when they arrive.
     :param inbox: the user whose sent and received private messages are searched too, or empty.
     :param before: select only posts with a Lamport clock below this; or None.
     :param filters: unlike ``channel``, they select posts even if the text has no words.
@@ -105,7 +107,7 @@ class SearchQuery:
 
     text: str
     channel: str | None
-    hidden: frozenset[str] = attrs.field(eq=False)
+    readable: frozenset[str] = attrs.field(eq=False)
     inbox: str
     before: int | None
     limit: int
@@ -223,13 +225,15 @@ def is_in_search_scope(query: SearchQuery, post: Post) -> bool:
     if post.kind is StreamKind.INBOX:
         partner = post.user if post.stream == query.inbox else post.stream
         return query.inbox in (post.stream, post.user) and (is_everywhere or partner in partners)
-    return post.stream not in query.hidden and (is_everywhere or post.stream in channels)
+    if is_everywhere:
+        return (post.stream in query.readable) != query.filters.only_unreadable
+    return post.stream in channels
 
 
 def index_terms(post: Post, *, has_files: bool, has_link: bool = False) -> str:
     """Return the search index tokens that say where a post is, who wrote it, and what it contains.
 
-    :func:`fts_expression` matches these tokens. They are not used to exclude channels that the user may not read.
+    :func:`fts_queries` matches these tokens.
     """
     if post.deleted:
         return ""
@@ -258,12 +262,22 @@ def _any_of(prefix: str, names: Iterable[str]) -> str:
     return f"places : ({' OR '.join(_term(prefix, name) for name in sorted(names))})"
 
 
-def fts_expression(query: SearchQuery, phrases: tuple[Phrase, ...]) -> str:
-    """Build the MATCH expression for an FTS5 table with the columns ``places`` and ``words``.
+CHANNEL_TERMS_MAX: Final = 200
+"""FTS5 pays for each term of an expression. With more channels, it is faster to filter the matches."""
 
-    The result is empty if the query selects nothing. The caller must filter out hidden channels by number,
-    because FTS5 takes seconds for an expression with thousands of names.
+
+class FtsQuery(NamedTuple):
+    """A MATCH expression for an FTS5 table with the columns ``places`` and ``words``.
+
+    :param needs_filter: whether it matches in all channels, including those outside the search's scope.
     """
+
+    expression: str
+    needs_filter: bool = False
+
+
+def fts_queries(query: SearchQuery, phrases: tuple[Phrase, ...]) -> list[FtsQuery]:
+    """Return the index queries that together find the candidates of a search. No post matches two."""
     conditions = []
     if phrases:
         terms = " AND ".join(f'"{" ".join(phrase.words)}"{"*" * phrase.is_prefix}' for phrase in phrases)
@@ -275,14 +289,20 @@ def fts_expression(query: SearchQuery, phrases: tuple[Phrase, ...]) -> str:
     conditions += (f"places : {term}" for term in contents)
     if not conditions:
         if not (filters.channels or filters.partners or filters.period):
-            return ""
+            return []
         conditions.append(f"places : {_ANY_TERM}")
     places = [_any_of(_CHANNEL, query.channels)] if query.channels else []
     if filters.partners:
         places.append(
             f"({_any_of(_PARTICIPANT, filters.partners)} AND {_any_of(_PARTICIPANT, [query.inbox])})"
         )
+    content, queries = " AND ".join(conditions), []
+    if not places:
+        places = [_any_of(_PARTICIPANT, [query.inbox])] if query.inbox else []
+        if filters.only_unreadable or len(query.readable) > CHANNEL_TERMS_MAX:
+            queries.append(FtsQuery(f"({content}) NOT places : {_PRIVATE_TERM}", needs_filter=True))
+        elif query.readable:
+            places.append(_any_of(_CHANNEL, query.readable))
     if places:
-        return " AND ".join([*conditions, f"({' OR '.join(places)})"])
-    excluded = f"({_PRIVATE_TERM} NOT {_term(_PARTICIPANT, query.inbox)})" if query.inbox else _PRIVATE_TERM
-    return f"({' AND '.join(conditions)}) NOT places : {excluded}"
+        queries.append(FtsQuery(f"{content} AND ({' OR '.join(places)})"))
+    return queries

@@ -10,7 +10,7 @@ from bulletin.core.board.reading.search import Filters, SearchQuery
 from bulletin.core.board.reading.selections import ByAuthors
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.limits import PAGE_BYTES_MAX
-from bulletin.core.server.reading.read_access import Askers, forbidden, hidden_channels, resolves
+from bulletin.core.server.reading.read_access import Askers, forbidden, resolves
 from bulletin.core.server.request_steps import Request
 from bulletin.core.server.similar_names import unknown_name_refusal
 from bulletin.core.store.records import post_key
@@ -30,8 +30,8 @@ def _list_user_posts(board: StateMachine, _request: Request, query: ListUserPost
 def _list_left_posts(board: StateMachine, request: Request, query: ListLeftPosts) -> SearchQuery:
     if request.auth_method is not AuthMethod.TOKEN:
         raise forbidden(request)
-    readable = frozenset(head.name for head in board.heads()) - hidden_channels(board, request)
-    filters = Filters(authors=frozenset({request.user}), without_webhooks=True)
+    readable = board.settings.readable_by(request.user)
+    filters = Filters(authors=frozenset({request.user}), without_webhooks=True, only_unreadable=True)
     return SearchQuery("", None, readable, "", query.before, query.limit, filters)
 
 

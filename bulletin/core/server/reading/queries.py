@@ -60,7 +60,6 @@ from bulletin.core.server.reading.read_access import (
     check_and_resolve,
     check_channel,
     forbidden,
-    hidden_channels,
     resolves,
 )
 from bulletin.core.server.reading.search_filters import extract_filters
@@ -151,10 +150,10 @@ def _search_query(board: StateMachine, request: Request, search: Search) -> Sear
     """Build a search over the posts that the user may read. Private messages are included only for authenticated users."""
     if search.channel is not None:
         check_channel(board, request, search.channel)
-    hidden = hidden_channels(board, request)
-    words, filters = extract_filters(board, request, search, hidden)
+    readable = board.settings.readable_by(request.user)
+    words, filters = extract_filters(board, request, search, readable)
     inbox = "" if (search.channel or filters.channels) and not filters.partners else request.user
-    return SearchQuery(words, search.channel, hidden, inbox, search.before, search.limit, filters)
+    return SearchQuery(words, search.channel, readable, inbox, search.before, search.limit, filters)
 
 
 @resolves(Download, Askers.MEMBERS)

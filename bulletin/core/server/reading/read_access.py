@@ -9,7 +9,7 @@ from bulletin.core.board.commands import AuthMethod
 from bulletin.core.board.model import StreamKind
 from bulletin.core.board.reading.history import PageQuery
 from bulletin.core.board.reading.search import SearchQuery
-from bulletin.core.board.settings import INVITE_ONLY, PRIVATE
+from bulletin.core.board.settings import INVITE_ONLY
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.server.request_steps import Request
@@ -91,9 +91,3 @@ def check_channel(board: StateMachine, request: Request, channel: str) -> None:
         raise unknown_name_refusal(board, StreamKind.CHANNEL, channel, "canal")
     if not may_read(board.settings, request.user, request.auth_method, StreamKind.CHANNEL, channel):
         raise forbidden(request)
-
-
-def hidden_channels(board: StateMachine, request: Request) -> frozenset[str]:
-    """Return the private channels of which the user is not a member."""
-    settings = board.settings
-    return frozenset(settings.by_subject(PRIVATE).keys() - settings.channels_of(request.user))

@@ -49,13 +49,13 @@ _TERM: Final = re.compile(
 
 
 def extract_filters(
-    board: StateMachine, request: Request, search: Search, hidden: frozenset[str]
+    board: StateMachine, request: Request, search: Search, readable: frozenset[str]
 ) -> tuple[str, Filters]:
     """Split the text of a search into its words and its filters. A filter that names nothing stays among the words.
 
-    :param hidden: the channels that the user may not read. They are treated like channels that don't exist.
+    :param readable: the channels that the user may read. Others are treated like channels that don't exist.
     """
-    parser = _FilterParser(board, request, search, hidden)
+    parser = _FilterParser(board, request, search, readable)
     typed: list[TypedFilter] = []
     text, position = search.text, 0
     while term := _TERM.search(text, position):
@@ -75,10 +75,12 @@ def extract_filters(
 class _FilterParser:
     """Collects the filters of one search."""
 
-    def __init__(self, board: StateMachine, request: Request, search: Search, hidden: frozenset[str]) -> None:
+    def __init__(
+        self, board: StateMachine, request: Request, search: Search, readable: frozenset[str]
+    ) -> None:
         caller = request.user or search.user
         self._authors, self._partners = _Authors(board, caller), _Authors(board, caller)
-        self._channels = _Channels(board, hidden)
+        self._channels = _Channels(board, readable)
         self._only_in = search.channel
         self._now, self._utc_offset = request.time, 60 * (search.utc_offset or 0)
         self._contents: set[str] = set()
@@ -157,13 +159,13 @@ class _Channels:
 
     unknown: Final = FilterProblem.NO_SUCH_CHANNEL
 
-    def __init__(self, board: StateMachine, hidden: frozenset[str]) -> None:
+    def __init__(self, board: StateMachine, readable: frozenset[str]) -> None:
         self._board = board
-        self._hidden = hidden
+        self._readable = readable
         self.selected: set[str] = set()
 
     def is_readable(self, channel: str) -> bool:
-        return self._board.has_channel(channel) and channel not in self._hidden
+        return channel in self._readable
 
     def called(self, typed: str) -> Collection[str]:
         for name in (typed, typed.removeprefix("#")):

@@ -36,7 +36,7 @@ from bulletin.core.board.settings import (
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.server.reading.channel_queries import COUNTED_MAX
-from bulletin.core.server.reading.read_access import Askers, forbidden, hidden_channels, resolves
+from bulletin.core.server.reading.read_access import Askers, forbidden, resolves
 from bulletin.core.server.request_steps import Request
 from bulletin.core.server.similar_names import unknown_name_refusal
 from bulletin.core.wire.channel_replies import ConversationState, ReplyCounts, Unread, UnreadChannels
@@ -71,32 +71,34 @@ def _for_user(board: StateMachine, request: Request, query: ListMentions | Count
         messages = UnreadMessages(inbox.number, dict(settings.get_all(READ_POSITION, user)))
         return SearchQuery("", None, frozenset(), "", None, COUNTED_MAX, selection=messages)
     joined = 0 if is_legacy_user(settings, inbox) else inbox.position
-    hidden = hidden_channels(board, request)
+    readable = board.settings.readable_by(request.user)
     following = _thread_values(board, FOLLOWING, user)
     if isinstance(query, ListMentions):
         selection = ForUser(user, joined, following=following, with_roots=query.with_roots)
-        return SearchQuery("", None, hidden, "", query.before, query.limit, selection=selection)
+        return SearchQuery("", None, readable, "", query.before, query.limit, selection=selection)
     if query.final:
-        state = _unread_state(board, request, query, ForUser(user, joined, following=following), hidden)
-        return SearchQuery("", None, hidden, "", None, COUNTED_MAX, selection=state)
+        state = _unread_state(board, request, query, ForUser(user, joined, following=following))
+        return SearchQuery("", None, readable, "", None, COUNTED_MAX, selection=state)
     positions = frozenset(
         (head.number, seq)
         for channel, seq in settings.get_all(READ_POSITION, user).items()
         if (head := board.head(StreamKind.CHANNEL, channel)) is not None
     )
     muted = {channel for channel, level in settings.get_all(NOTIFY, user).items() if level == NOTIFY_NONE}
-    ranges = _uncounted_ranges(board, user, hidden | muted) if query.uncounted else ()
+    ranges = _uncounted_ranges(board, user, readable - muted) if query.uncounted else ()
     selection = ForUser(user, joined, positions, following, _thread_values(board, THREAD_READ, user), ranges)
-    return SearchQuery("", None, hidden | muted, "", None, COUNTED_MAX, selection=selection)
+    return SearchQuery("", None, readable - muted, "", None, COUNTED_MAX, selection=selection)
 
 
-def _uncounted_ranges(board: StateMachine, user: str, skipped: frozenset[str]) -> tuple[tuple[int, int], ...]:
+def _uncounted_ranges(
+    board: StateMachine, user: str, channels: frozenset[str]
+) -> tuple[tuple[int, int], ...]:
     """Return `ForUser.uncounted_after`. The fewer unread posts a channel has, the more each one matters."""
     positions = board.settings.get_all(READ_POSITION, user)
     unread = sorted(
         (head.seq - read, head.number, max(read, head.seq - UNCOUNTED_DEPTH))
-        for head in board.heads()
-        if head.name not in skipped and head.seq > (read := positions.get(head.name, 0))
+        for head in map(board.streams.by_name.__getitem__, channels)
+        if head.seq > (read := positions.get(head.name, 0))
     )
     return tuple((number, after) for _, number, after in unread[:UNCOUNTED_CHANNELS_MAX])
 
@@ -107,24 +109,24 @@ def _thread_values(board: StateMachine, setting: str, user: str) -> ThreadValues
 
 
 def _unread_state(
-    board: StateMachine, request: Request, query: CountUnread, mentions: ForUser, hidden: frozenset[str]
+    board: StateMachine, request: Request, query: CountUnread, mentions: ForUser
 ) -> UnreadState:
     settings, user, streams = board.settings, mentions.user, board.streams.by_name
     positions, threads = _merge_positions(board, user, query.positions)
     joined = streams[user].position
     channels = [
         UnreadChannel(
-            name,
+            head.name,
             head.number,
             head.seq,
-            positions.get(name, Position(0, 0) if head.position >= joined else None),
-            max(settings.purged_seq(name), last_imported_seq(settings, name)),
-            NEWCOMER_ANNOUNCEMENTS if settings.is_for_announcements(name) else 0,
-            threads.get((head.number, THREAD_LIST), 0) if settings.get(THREADED, name) else 0,
-            settings.bulk_deleted(name),
+            positions.get(head.name, Position(0, 0) if head.position >= joined else None),
+            max(settings.purged_seq(head.name), last_imported_seq(settings, head.name)),
+            NEWCOMER_ANNOUNCEMENTS if settings.is_for_announcements(head.name) else 0,
+            threads.get((head.number, THREAD_LIST), 0) if settings.get(THREADED, head.name) else 0,
+            settings.bulk_deleted(head.name),
         )
-        for head in board.heads()
-        if head.seq and (name := head.name) not in hidden and not settings.is_deleted(name)
+        for head in board.readable_channels(request.user)
+        if head.seq
     ]
     partners = {name: position for name, position in positions.items() if board.has_user(name)}
     inboxes = {
@@ -164,10 +166,10 @@ def _merge_positions(
 
 def unread_reply(board: StateMachine, request: Request, page: UnreadPage) -> UnreadChannels:
     """Return the reply to a request for final counts. The page's posts must be readable by the caller."""
-    hidden, room, states = hidden_channels(board, request), RANGES_MAX, []
+    readable, room, states = board.settings.readable_by(request.user), RANGES_MAX, []
     for found in page.conversations:
         is_private = board.has_user(found.name)
-        if found.name in hidden or not (is_private or board.has_channel(found.name)):
+        if not (is_private or found.name in readable):
             continue
         count, bounds = count_above(found.ranges, 0), tuple(chain(*found.ranges[-max(room, 1) :]))
         room -= len(found.ranges)
@@ -201,14 +203,10 @@ def count_reply(board: StateMachine, request: Request, page: PostCounts) -> Repl
             uncounted[channel].append(seq)
     if query.private:
         return UnreadChannels(tuple(Unread(name, len(seqs), tuple(seqs)) for name, seqs in mentions.items()))
-    hidden, channels = hidden_channels(board, request), []
-    for head in board.heads():
+    channels = []
+    for head in board.readable_channels(request.user):
         name = head.name
-        if (
-            name in hidden
-            or settings.is_deleted(name)
-            or notification_level(settings, user, name) == NOTIFY_NONE
-        ):
+        if notification_level(settings, user, name) == NOTIFY_NONE:
             continue
         position, gone = settings.get(READ_POSITION, user, name) or 0, settings.purged_seq(name)
         read = max(position, gone, last_imported_seq(settings, name))
