@@ -24,7 +24,7 @@ x-role: &role
     test: [CMD, bulletin-health, "127.0.0.1:8080"]
     interval: 3s
     timeout: 10s
-    retries: 3
+    retries: 15  # outlasts a restart or a takeover of the voters, since "up" fails while the broker is unhealthy
     start_period: 60s
 
 services:

@@ -3,6 +3,7 @@
     python -m tests.deployment.scaling [ROUNDS]
 
 Every acknowledged post must be in the history once, and the three containers must end up running the voters.
+``COMPOSE_FILE`` selects other Compose files.
 """
 
 import json
@@ -50,13 +51,18 @@ class ComposeBoard:
         return {container: names[-1] for container, names in self.names().items() if names}
 
     def scale_up(self, options=""):
-        self.sh(f"docker compose up -d --wait --scale servidor=5 {options}")
+        self.sh(f"docker compose up -d --scale servidor=5 {options}")
+        self.wait(lambda: len(self.servers()) == 5, "five servers run")
+
+    def wait(self, condition, what):
+        until(condition, what, TIMEOUT_SECONDS, every=2)
 
     def restart(self):
-        before = self.servers()
+        before = self.names()
         self.sh("docker compose restart servidor")
-        self.scale_up()
-        assert self.servers() == before, f"a restart swapped servers: {self.names()}"
+        expected = {container: [*names, names[-1]] for container, names in before.items()}
+        self.wait(lambda: self.names() == expected, lambda: f"no container swaps its server: {self.names()}")
+        self.retry("channels")
 
     def upgrade(self):
         self.scale_up("--force-recreate servidor")
@@ -77,7 +83,7 @@ class ComposeBoard:
         self.wait_for_voters()
 
     def wait_for_voters(self):
-        until(lambda: sorted(self.servers().values()) == VOTERS, "the voters run", TIMEOUT_SECONDS, every=2)
+        self.wait(lambda: sorted(self.servers().values()) == VOTERS, "the voters run")
 
     def request(self, path, **fields):
         """Return the reply, or None if the board is unavailable."""
@@ -150,7 +156,7 @@ def main(rounds=10):
     with tempfile.TemporaryDirectory() as folder:
         override = Path(folder, "override.yml")
         override.write_text(isolating_override(project))
-        files = f"{ROOT / 'docker-compose.yml'}:{override}"
+        files = f"{os.environ.get('COMPOSE_FILE', ROOT / 'docker-compose.yml')}:{override}"
         environment = os.environ | {"COMPOSE_FILE": files, "COMPOSE_PROJECT_NAME": project}
 
         def sh(line):
