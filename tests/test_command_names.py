@@ -30,8 +30,8 @@ INVOCATION = re.compile(
 )
 PLUGIN = re.compile(r"\btwistd(?: -\S+)* (bulletin-[a-z]+)")
 SLASH_COMMAND = re.compile(r"(?<![^\s('‘“])/([a-z][a-z-]+)(?![\w/?#-]|\.\w)")
-PATHS = {"cluster", "healthz", "readyz", "metrics"}
-"""URLs and directories that look like slash commands."""
+PATHS = {"cluster", "laboratory", "healthz", "readyz", "metrics"}
+"""The URL paths that look like slash commands."""
 
 
 def unknown_commands(text):
