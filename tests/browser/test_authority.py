@@ -111,9 +111,9 @@ class AuthorityTests(PartialCase):
         teacher.find("#board-form .controls button").click()
         teacher.wait_until(lambda: teacher.find("#board-form .controls span").text, "the confirmation")
         self.assertEqual(self.write("bia", "settings")["settings"]["criar_canais"], "nenhum")
-        teacher.find("#ownerless select").send_keys("bia")
+        teacher.find("#ownerless input").send_keys("bia\n")
         self.check_screen("board")
-        teacher.find("#ownerless button").click()
+        teacher.find("#ownerless form > button").click()
         teacher.wait_until_gone("#ownerless li")
         self.assertEqual(self.write("bia", "settings", channel="group")["settings"]["papel"], {"bia": "dono"})
 

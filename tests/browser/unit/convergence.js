@@ -96,9 +96,10 @@ class Page {
     const post = ({ id, message, resolved = false, reacoes = {} }) => [id, message, resolved, sorted(Object.entries(reacoes).map(([emoji, users]) => [emoji, sorted(users)]))];
     const thread = ({ post: { seq, message, resolved = false }, replies, last, participants, answered }) => [seq, message, resolved, replies, last, participants, answered];
     return {
-      ...Object.fromEntries(['channels', 'secret', 'titles', 'archived', 'announcements', 'threaded',
+      ...Object.fromEntries(['channels', 'titles', 'archived', 'announcements', 'threaded',
         'levels', 'people', 'removed', 'profiles']
         .map((name) => [name, sorted(store[name])])),
+      secret: sorted(store.secret).filter((channel) => store.channels.has(channel)),
       groups: sorted([...store.groups].map(([channel, members]) => [channel, sorted(members)])),
       name: store.settings.nome,
       following: sorted(unread.following),

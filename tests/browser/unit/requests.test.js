@@ -50,7 +50,7 @@ test('one request brings the counts of all unread channels', async (t) => {
   const asked = mockBoard(t, {
     settings: () => ({ settings: { canais: {} } }),
     channels: () => ({ channels, seqs: channels.map(() => 3) }),
-    people: () => ({ people: [] }),
+    find_people: () => ({ people: [] }),
     unread: () => ({
       conversations: channels.map((name, index) => ({ name, read: 0, ranges: [1, 3], ...found[index] })),
     }),
@@ -134,7 +134,7 @@ test('without a password, a new browser starts at the end of each channel except
   mockBoard(t, {
     settings: () => ({ settings: { anuncios: ['avisos'] } }),
     channels: () => ({ channels, seqs: [3, 3] }),
-    people: () => ({ people: [] }),
+    find_people: () => ({ people: [] }),
     unread: () => ({ conversations: channels.map((name) => ({ name, read: 0, ranges: [1, 3] })) }),
   });
   const store = new Store(t.name);

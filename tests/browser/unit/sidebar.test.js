@@ -29,7 +29,7 @@ test('the first post of a new group counts for the user, and only then is the gr
 test('the sidebar lists the latest conversations, and older ones only while they are unread', () => {
   const store = newStore(10);
   const names = Array.from({ length: 40 }, (_, index) => `aluno${index}`);
-  store.apply({ event: 'people', people: names.map((name) => ({ name })) });
+  store.setPeople(names.map((name) => ({ name })), true);
   store.applyAll(names.slice(0, 30).map((src, index) => ({ event: 'post', post: message(index + 1, src) })));
   store.unread.seeAll();
   store.unread.markUnread('@aluno2', 3, [message(3, 'aluno2')]);
@@ -48,7 +48,7 @@ test('deleted posts in a row share a line, unless they have replies, and push no
 
 test('a group that is left with two people differs from their private conversation, and suggests only its members', () => {
   const store = new Store('bia');
-  store.apply({ event: 'people', people: ['bia', 'caio', 'davi'].map((name) => ({ name })) });
+  store.setPeople(['bia', 'caio', 'davi'].map((name) => ({ name })), true);
   store.setSettings({ canais: { [GROUP]: 1 }, grupos: { [GROUP]: ['bia', 'caio'] } });
   assert.notEqual(store.shown(`#${GROUP}`), store.shown('@caio'));
   assert.deepEqual([`#${GROUP}`, '#geral'].map((name) => store.othersIn(name)), [['caio'], ['caio', 'davi']]);
@@ -57,7 +57,7 @@ test('a group that is left with two people differs from their private conversati
 test('groups are sorted by their last post, and named as briefly as tells their members apart', () => {
   const store = new Store('eva');
   const names = { joao: 'João Pedro Oliveira', marta: 'Prof. Marta Reis', vl: 'Vitória Alves Lima', vs: 'Vitória Souza', vas: 'Vitória Alves Souza' };
-  store.apply({ event: 'people', people: Object.entries(names).map(([name, shown]) => ({ name, display_name: shown })) });
+  store.setPeople(Object.entries(names).map(([name, shown]) => ({ name, display_name: shown })), true);
   const grupos = { a: ['eva', 'joao', 'vl'], b: ['eva', 'joao', 'vs'], c: ['eva', 'marta', 'vas'] };
   store.setSettings({ canais: {}, grupos });
   store.setChannels({ channels: ['a', 'b', 'c'], seqs: [0, 0, 0] });

@@ -7,6 +7,8 @@ interface Profile {
   administrator: boolean;
   removed: boolean;
   muted_until: number;
+  /** Only a bot has one. */
+  owner: string;
 }
 
 /** The reply of `settings` without a channel. The user's own settings are missing until it has come. */
@@ -104,17 +106,25 @@ interface ChannelEvent {
 }
 
 type BoardEvent =
-  | { event: 'post' | 'edit'; post: Post; quoted?: Post; summary?: import('../state/thread-list.js').Summary }
+  | {
+      event: 'post' | 'edit';
+      post: Post;
+      quoted?: Post;
+      summary?: import('../state/thread-list.js').Summary;
+      people?: Profile[];
+    }
   | ReactionsEvent
   | VotesEvent
   | ChannelEvent
   | ThreadEvent
   | { event: 'stale'; channel?: string; seq?: number }
   | { event: 'people'; people: Profile[] }
+  | { event: 'joined' }
+  | { event: 'erased'; fingerprints: number[] }
   | { event: 'board'; settings: AccountSettings }
   | { event: 'account' }
   | { event: 'read'; conversation: string; seq: number; generation?: number }
-  | { event: 'present'; here: string[]; gone: string[] };
+  | { event: 'present'; here: string[]; gone: string[]; crowd?: number };
 
 type UnreadChange =
   /** A post was marked as unread, here or on another device. */
@@ -125,7 +135,7 @@ type UnreadChange =
   | { event: 'recount'; isShared?: boolean };
 
 /** What the store tells its listeners: an event of the board, or that it has loaded something. */
-type Change = (BoardEvent | UnreadChange | { event: 'settings' | 'channels' | 'loading' | 'loaded' } | { event: 'reloaded'; streams: string[] }) & {
+type Change = (BoardEvent | UnreadChange | { event: 'settings' | 'channels' | 'names' | 'loading' | 'loaded' } | { event: 'reloaded'; streams: string[] }) & {
   /** It happened while the page was disconnected. */
   missed?: boolean;
   /** For a post: it is somebody else's, and the store did not know it. */

@@ -10,7 +10,7 @@ import { say } from '../basics/sentences.js';
 import { local, onChange } from '../basics/storage.js';
 import { Account } from '../features/account/account.js';
 import { PrivacyNotice } from '../features/account/privacy.js';
-import { createChannel } from '../features/channels/new-channel.js';
+import { showMissing } from '../features/channels/missing.js';
 import { Topic } from '../features/channels/topic.js';
 import { Composer, notice } from '../features/composer/composer.js';
 import { MentionHint } from '../features/composer/mention-hint.js';
@@ -23,7 +23,6 @@ import { openCard } from '../features/conversation/person-card.js';
 import { PostActions } from '../features/conversation/post-actions.js';
 import { GroupMembers } from '../features/groups/members.js';
 import { NewMessage } from '../features/groups/new-message.js';
-import { say as sayOfGroups } from '../features/groups/sentences.js';
 import { Inbox } from '../features/inbox/inbox.js';
 import { Search } from '../features/inbox/search.js';
 import { createPoll } from '../features/polls/create.js';
@@ -40,6 +39,7 @@ import { placeOf } from '../model/places.js';
 import { place } from '../model/posts.js';
 import { Loader } from '../state/loader.js';
 import { OfflineCopy } from '../state/offline/copy.js';
+import { keepPresenceCurrent } from '../state/presence.js';
 import { Store } from '../state/store.js';
 import { keepPositionsSaved } from '../state/unread/requests.js';
 import { speak } from '../widgets/attention.js';
@@ -115,6 +115,8 @@ export class Chat {
       save: (edit) => this.sender.saveEdit(edit),
       sender: this.sender,
       people: () => this.board.othersIn(this.conversation?.name ?? ''),
+      channel: () => this.topic.channel,
+      members: () => Object.keys(this.topic.settings.papel ?? {}),
       recent: () => this.conversation?.posts.items.map((post) => post.src ?? post.user).reverse() ?? [],
       mayMentionAll: () => Boolean(this.topic.settings.pode_todos),
       channels: (typed) => this.board.namedChannels().map((channel) => (channel === typed ? channel : this.board.shown(`#${channel}`).slice(1))),
@@ -132,10 +134,14 @@ export class Chat {
     setTimeout(() => this.copy.restore().then(() => this.conversation?.showCopy()), PATIENCE);
     this.stream = new Stream(user, (message) => this.#receive(message));
     keepPositionsSaved(this.board);
+    keepPresenceCurrent(this.board);
   }
 
   #listen() {
-    onNavigation(() => this.route());
+    onNavigation(() => {
+      this.board.directory.absent.delete(this.#addressed()?.name.slice(1)); // they may have joined since
+      this.route();
+    });
     find('list').addEventListener('click', ({ target }) => target.closest('a')?.href === location.href && this.route()); // no hashchange follows
     document.addEventListener('click', ({ target }) => {
       const { user, bot } = target.closest('.who, .rows .person')?.dataset ?? {};
@@ -201,7 +207,7 @@ export class Chat {
   // The board's events
 
   #receive({ kind, data }) {
-    if (kind === 'opened') this.board.here.clear();
+    if (kind === 'opened' && !this.board.crowd) this.board.here.clear();
     else if (kind === 'build') noteServedBuild(data);
     else if (kind === 'left') this.#flush();
     else if (kind === 'lost') {
@@ -225,10 +231,9 @@ export class Chat {
     if (event === 'settings') find('password').hidden = false; // it is known now whether the dialog has to ask for the old one
     if (event === 'channels') find('lists').removeAttribute('aria-busy');
     if (event === 'loaded') this.outbox.flush();
-    if (['loaded', 'channels', 'channel', 'settings', 'people'].includes(event) && board.ready) {
-      const isKnown = board.people.size > 0 || (conversation?.name ?? this.#addressed()?.name ?? local.get(`last/${this.user}`))?.[0] !== '@'; // a channel need not wait for the people
+    if (['loaded', 'channels', 'channel', 'settings', 'people', 'names', 'erased'].includes(event) && board.ready) {
       if (conversation && board.isGroup(conversation.name) && !board.exists(conversation.name)) history.replaceState(history.state, '', '#'); // the user has left it
-      if (isKnown && !(conversation && board.exists(conversation.name) && conversation.isThreaded === board.isThreaded(conversation.name))) this.route();
+      if (!(conversation && board.mayExist(conversation.name) && conversation.isThreaded === board.isThreaded(conversation.name))) this.route();
     }
     this.show();
   }
@@ -348,7 +353,13 @@ export class Chat {
     this.go(placeOf(post, this.user), place(post));
   }
 
-  #addressed = () => parseAddress(location.hash, (name) => this.board.exists(name));
+  /** '@bia/12' is a post, unless somebody is known to have that whole name, or there is no bia. */
+  #addressed() {
+    const { board } = this;
+    const where = parseAddress(location.hash, (name) => board.exists(name));
+    return where?.post && !board.mayExist(where.name) ? parseAddress(location.hash, board.mayExist) : where;
+  }
+
   #postAddress = (where) => postAddress(where, (name) => this.board.exists(name));
 
   /** The reader has moved on from the post in the address, so a reload should open at the first unread one. */
@@ -374,7 +385,7 @@ export class Chat {
   route() {
     const { board } = this;
     const last = `last/${this.user}`;
-    const exists = (name) => Boolean(name) && (!board.ready || board.exists(name));
+    const exists = (name) => Boolean(name) && (!board.ready || board.mayExist(name));
     const addressed = this.#addressed();
     if (!board.ready && !local.get(last)) {
       find('composer').hidden = true;
@@ -432,7 +443,7 @@ export class Chat {
       this.composer.open(name, chain);
       this.#name(name);
       this.#start(post);
-    } else this.#nothing(name);
+    } else showMissing(name, board, () => this.route());
     this.show();
   }
 
@@ -462,26 +473,6 @@ export class Chat {
       } else this.problem = error.message;
       this.show();
     }
-  }
-
-  #nothing(name) {
-    const [heading, help, button] = find('nothing').children;
-    const channel = name?.[0] === '#' ? name.slice(1) : null;
-    const secret = this.board.secret.has(channel);
-    heading.textContent = say(!name ? 'emptyBoard' : secret ? 'privateChannel' : channel ? 'noChannel' : 'noPerson', { name: name?.slice(1) });
-    const isGroup = this.board.isGroup(name ?? '');
-    if (isGroup) heading.textContent = sayOfGroups('missing');
-    help.textContent = name ? '' : say('emptyBoardHelp');
-    button.hidden = secret || isGroup || (Boolean(name) && !channel);
-    const wanted = channel ?? say('firstChannel');
-    button.textContent = say('createIt', { name: wanted });
-    if (document.activeElement === document.body) button.focus();
-    button.onclick = async () => {
-      await createChannel(wanted, this.board).then(
-        () => this.route(),
-        (error) => (help.textContent = reason(error)),
-      );
-    };
   }
 
   /** After the logout, the tab's title must name no conversation. */

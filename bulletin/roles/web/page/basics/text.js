@@ -4,8 +4,12 @@ import { wanted } from './sentences.js';
 
 const order = new Intl.Collator(wanted, { numeric: true });
 const characters = Intl.Segmenter && new Intl.Segmenter(); // it takes longer to make than to use; Firefox before 125 has none
+/** The Latin letters that Unicode does not decompose. */
+const PLAIN = { ł: 'l', ø: 'o', đ: 'd', ħ: 'h', ŧ: 't', ı: 'i', ß: 'ss', æ: 'ae', œ: 'oe', ð: 'd', þ: 'th' };
+const UNDECOMPOSED = new RegExp(`[${Object.keys(PLAIN).join('')}]`, 'g');
 /** A text without case and accents. */
-export const fold = (name) => name.normalize('NFD').replace(/\p{M}/gu, '').toLowerCase();
+export const fold = (name) =>
+  name.normalize('NFD').replace(/\p{M}/gu, '').toLowerCase().replace(UNDECOMPOSED, (letter) => PLAIN[letter]);
 
 /** The beginning of a text, without half an emoji at its end. */
 export function beginning(text, length) {

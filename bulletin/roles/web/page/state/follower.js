@@ -44,6 +44,11 @@ export class Follower {
     return done;
   }
 
+  /** Loads everything again. */
+  reload() {
+    return this.inTurn(async () => this.cursor && this.#reload(this.cursor));
+  }
+
   /** @param {Batch} batch */
   receive(batch) {
     return this.inTurn(() => this.#apply(batch));
@@ -62,7 +67,7 @@ export class Follower {
   async #catchUp() {
     /** @type {{cursor: string, complete: boolean, deliveries: {events: BoardEvent[]}[]}} */
     const { cursor, complete, deliveries } = await insist(() =>
-      read('changes', { cursor: this.cursor, reaction_counts: true }),
+      read('changes', { cursor: this.cursor, reaction_counts: true, caches_people: true }),
     );
     if (!complete) {
       await backOff(RELOAD_SECONDS, 0);

@@ -1,14 +1,18 @@
 // @ts-check
 // The requests that fill the store: all of them at the start, and later only those that an event calls for.
 
-import { expectBoard, ignoreRefusal, insist, read } from '../api/ask.js';
+import { beforeReply, expectBoard, ignoreRefusal, insist, read } from '../api/ask.js';
 import { coalesced } from '../basics/coalesced.js';
 import { spread } from '../basics/spread.js';
+import { lookUpNamesWith, shownUsers } from '../model/names/directory.js';
+import { erasedAmong } from '../model/names/erased.js';
 import { hasGroupName } from '../model/names/group-title.js';
 import { Follower } from './follower.js';
 import { knownBoard, setKnownBoard } from './known-users.js';
+import { NameLookup, loadNearPeople } from './people-requests.js';
 import { fetchUnread } from './unread/requests.js';
 
+const MINE = { mine: true };
 const STALE_MS_MIN = 500;
 const STALE_MS_MAX = 8000;
 
@@ -36,10 +40,14 @@ export class Loader {
     this.follower = new Follower(store, (board, hasGoneBack) => this.#loadAll(board, hasGoneBack));
     /** Asks which posts are unread. On a new board, the user may not be registered yet. */
     this.recount = coalesced(() => insist(() => store.count(() => fetchUnread(store))).catch(ignoreRefusal));
-    this.recountSoon = spread(this.recount, () => store.here.size);
+    this.recountSoon = spread(this.recount, () => store.online);
+    this.reloadSoon = spread(() => this.follower.reload(), () => store.online);
     /** Reads the user's settings and the channels again. */
     this.reloadLists = coalesced(() => this.follower.inTurn(() => this.#loadLists()).catch(ignoreRefusal));
     this.reloadSettings = coalesced(() => this.follower.inTurn(() => this.#loadSettings()).catch(ignoreRefusal));
+    const lookup = new NameLookup(store);
+    lookUpNamesWith(lookup);
+    beforeReply((/** @type {object} */ reply) => lookup.loadNamedIn(reply));
     store.onChange((change) => this.#follow(change));
   }
 
@@ -57,7 +65,7 @@ export class Loader {
     this.boardId = board;
     expectBoard(board);
     this.store.signal({ event: 'loading' });
-    await Promise.all([this.#loadLists(), this.#loadPeople()]);
+    await Promise.all([this.#loadLists(), loadNearPeople(this.store)]);
     this.store.recent.invalidate(); // their events are lost
     this.store.isLoaded = true;
     this.store.signal({ event: 'loaded' });
@@ -65,13 +73,13 @@ export class Loader {
 
   async #loadSettings() {
     const { store } = this;
-    store.setSettings((await ask('settings')).settings);
+    store.setSettings((await ask('settings', MINE)).settings);
     // No event names a group that the user has left, and an older post or list may have brought its channel back.
     if (store.namedChannels().some(hasGroupName)) await this.#loadLists();
   }
 
   async #loadLists() {
-    const [{ settings }, list] = await Promise.all([ask('settings'), this.#channels()]);
+    const [{ settings }, list] = await Promise.all([ask('settings', MINE), this.#channels()]);
     this.store.setSettings(settings);
     const isNewBrowser = !this.store.proven && !this.store.unread.positions.all.size;
     // Not in parallel: if the settings were newer than the count, the events in between would seem to change
@@ -83,29 +91,20 @@ export class Loader {
 
   /** @returns {Promise<ChannelList>} */
   async #channels() {
-    const list = await ask('channels');
+    const list = await ask('channels', MINE);
     while (list.more) {
-      const page = await ask('channels', { since: list.channels.at(-1) });
+      const page = await ask('channels', { ...MINE, since: list.channels.at(-1) });
       for (const name of ['channels', 'seqs', 'arquivados']) list[name] = [...(list[name] ?? []), ...(page[name] ?? [])];
       Object.assign(list, { titulos: { ...list.titulos, ...page.titulos }, more: page.more });
     }
     return list;
   }
 
-  async #loadPeople() {
-    /** @type {Profile[]} */
-    const people = [];
-    for (let more = true; more; ) {
-      const page = await ask('people', people.length ? { since: people.at(-1)?.name } : {});
-      people.push(...page.people);
-      more = page.more && page.people.length > 0;
-    }
-    this.store.setPeople(people);
-  }
-
   /** @param {Change} change */
   #follow(change) {
     if (change.event === 'account') this.reloadSettings();
+    // No event removes the name from deleted posts, reactions and votes.
+    else if (change.event === 'erased' && erasedAmong(shownUsers, change).length) this.reloadSoon();
     else if (change.event === 'recount' && !change.isShared) this.recount();
     else if (change.event === 'recount' || (change.event === 'post' && change.hasGap)) this.recountSoon();
     else if (change.event === 'stale') this.#expire(change.channel ?? '', change.missed || !change.channel);

@@ -6,10 +6,11 @@
 import { local } from '../basics/storage.js';
 import { channelLabels } from '../model/formatting/channel-links.js';
 import { EVERYTHING, MENTIONS, MUTED, NEW_THREADS } from '../model/levels.js';
-import { displayName, setDisplayNames } from '../model/names/directory.js';
+import { displayName } from '../model/names/directory.js';
 import { groupTitler, hasGroupName } from '../model/names/group-title.js';
 import { readable } from '../model/names/readable.js';
 import { LIST, placeKey, placeOf } from '../model/places.js';
+import { Directory } from './directory.js';
 import { RecentPosts } from './offline/recent-posts.js';
 import { Unread } from './unread/unread.js';
 
@@ -32,7 +33,7 @@ export class Store {
   settings = {};
   /** @type {Map<string, number>} The last post of each channel that the user may read. */
   channels = new Map();
-  /** @type {Set<string>} The private channels, including those of others. */
+  /** @type {Set<string>} The user's private channels, and those of others that the page has met. */
   secret = new Set();
   /** @type {Map<string, string>} */
   titles = new Map();
@@ -46,14 +47,16 @@ export class Store {
   levels = new Map();
   /** @type {Map<string, string[]>} The members of each of the user's group conversations, by its channel. */
   groups = new Map();
-  /** @type {Map<string, Profile>} */
-  profiles = new Map();
-  /** @type {Set<string>} */
-  people = new Set();
-  /** @type {Set<string>} */
-  removed = new Set();
-  /** @type {Set<string>} The people who are online. */
+  directory = new Directory(() => this.signal({ event: 'names' }));
+  profiles = this.directory.profiles;
+  people = this.directory.people;
+  removed = this.directory.removed;
+  /** @type {Set<string>} The people who are online. In a crowd, only those that `isHere` was asked about. */
   here = new Set();
+  /** Roughly how many people are online, if they are too many for the stream to name; or else 0. */
+  crowd = 0;
+  /** @type {((user: string) => void) | undefined} Set by `presence.js`. */
+  watchPresence;
   /** @type {Map<string, Post>} The last post of recent private and group conversations. */
   latest = new Map();
   /** Whether the event stream is lost. */
@@ -105,7 +108,7 @@ export class Store {
     const kinds = this.#kinds();
     this.settings = settings;
     this.#hasSettings = true;
-    this.secret = new Set(settings.privados);
+    this.secret = new Set([...this.secret, ...(settings.privados ?? [])]); // the reply omits lost ones
     this.announcements = new Set(settings.anuncios);
     this.threaded = new Set(settings.fios);
     this.levels = new Map(Object.entries(settings.avisos ?? {}));
@@ -127,6 +130,7 @@ export class Store {
     const listed = new Set(channels);
     for (const channel of this.channels.keys()) if (!listed.has(channel)) this.#drop(channel);
     this.channels.clear();
+    this.secret = new Set(this.settings.privados);
     channels.forEach((channel, index) => seqs[index] !== null && this.channels.set(channel, seqs[index]));
     this.titles = new Map(Object.entries(titulos));
     this.archived = new Set(arquivados);
@@ -134,10 +138,13 @@ export class Store {
     this.signal({ event: 'channels' });
   }
 
-  /** @param {Profile[]} people Everybody. */
-  setPeople(people) {
-    for (const table of [this.profiles, this.people, this.removed]) table.clear();
-    this.apply({ event: 'people', people });
+  /**
+   * @param {Profile[]} people
+   * @param {boolean} isEverybody
+   */
+  setPeople(people, isEverybody) {
+    this.directory.reset(people, isEverybody);
+    this.signal({ event: 'people', people });
   }
 
   /**
@@ -179,7 +186,7 @@ export class Store {
   restore({ fields, people, unread }) {
     const { settings, latest } = this;
     Object.assign(this, fields);
-    if (!this.people.size) this.#updatePeople(people);
+    if (!this.people.size) this.directory.put(people);
     if (this.#isCounted) this.latest = latest;
     else this.unread.restore(unread);
     if (this.#hasSettings) this.setSettings(settings); // also hides the channels that the user has lost since
@@ -205,6 +212,7 @@ export class Store {
    * @param {boolean} missed Whether it happened while the page was disconnected.
    */
   apply(event, missed = false) {
+    if (!this.directory.apply(event)) return;
     const hasGap = Boolean(this.#update(event));
     this.#sinceCount?.push(event);
     this.#isLatestStale ||= event.event === 'stale';
@@ -222,9 +230,10 @@ export class Store {
       case 'post': return event.post.channel ? this.#advance(event.post.channel, event.post.seq) > 1 : false;
       case 'channel': return this.#updateChannel(event);
       case 'stale': return void (event.channel && this.#advance(event.channel, event.seq ?? 0));
-      case 'people': return this.#updatePeople(event.people);
       case 'board': return void Object.assign(this.settings, event.settings);
       case 'present':
+        if (event.crowd === 0) this.here.clear(); // the event has all names
+        this.crowd = event.crowd ?? this.crowd;
         for (const name of event.here) this.here.add(name);
         for (const name of event.gone) this.here.delete(name);
     }
@@ -232,6 +241,8 @@ export class Store {
 
   /** @type {(channel: string, seq: number) => number} Returns by how many posts the channel has grown. */
   #advance = (channel, seq) => {
+    // A late post may be from a channel that the user has lost. A new channel's own event follows its posts.
+    if (!this.channels.has(channel)) this.secret.add(channel);
     const last = this.channels.get(channel) ?? 0;
     this.channels.set(channel, Math.max(last, seq));
     return seq - last;
@@ -266,23 +277,13 @@ export class Store {
     if (settings.titulo) this.titles.set(channel, settings.titulo);
     else this.titles.delete(channel);
     const isUnknown = !this.channels.has(channel);
-    this.#advance(channel, seq);
+    this.channels.set(channel, Math.max(seq, this.channels.get(channel) ?? 0));
     if (seq && this.#kinds() !== kinds) this.signal({ event: 'recount', isShared: true });
     return isUnknown && seq > Math.max(gone, imported);
   }
 
   /** What is unread in a channel depends on its kind. */
   #kinds = () => JSON.stringify([this.threaded, this.announcements].map((channels) => [...channels].sort()));
-
-  /** @param {Profile[]} people */
-  #updatePeople(people) {
-    for (const person of people) {
-      this.profiles.set(person.name, person);
-      this.people.add(person.name);
-      toggle(this.removed, person.name, person.removed);
-    }
-    setDisplayNames(Object.fromEntries([...this.profiles].map(([name, person]) => [name, person.display_name || name])), this.removed);
-  }
 
   /** @param {string} channel The user may not read it. */
   #hide(channel) {
@@ -301,7 +302,18 @@ export class Store {
   // Queries
 
   /** @param {string} name A channel or a user, which can't have the same name. */
-  conversationOf = (name) => (this.people.has(name) ? '@' : '#') + name;
+  conversationOf = (name) => (!this.channels.has(name) && this.mayExist(`@${name}`) ? '@' : '#') + name;
+
+  /** Roughly how many people are online. */
+  get online() {
+    return this.crowd || this.here.size;
+  }
+
+  /** @param {string} user Somebody whose presence is shown. */
+  isHere(user) {
+    this.watchPresence?.(user);
+    return this.here.has(user);
+  }
 
   isArchived = (name = '') => name[0] === '#' && this.archived.has(name.slice(1));
 
@@ -332,7 +344,12 @@ export class Store {
   /** What stands for each channel after a # in a text. */
   labels = () => channelLabels(this.namedChannels(), this.titles);
 
-  /** The people to whom the user can write. */
+  /** Whether nobody else has joined the board. */
+  get isAlone() {
+    return this.directory.isComplete && this.people.size < 2;
+  }
+
+  /** The cached people to whom the user can write. */
   others = () => [...this.people].filter((name) => name !== this.user && !this.removed.has(name));
 
   /** @param {string} name A conversation. In a group, only its members can be mentioned. */
@@ -340,6 +357,9 @@ export class Store {
     const members = this.groups.get(name.slice(1));
     return this.others().filter((user) => !members || members.includes(user));
   }
+
+  /** @param {string} name Unlike `exists`, it is also true for a person who was not looked up yet. */
+  mayExist = (name) => this.exists(name) || (name[0] === '@' && this.directory.isUnknown(name.slice(1)));
 
   /** @param {string} name */
   exists(name) {

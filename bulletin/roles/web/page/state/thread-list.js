@@ -185,7 +185,7 @@ export class ThreadList {
     const last = this.#lastExpiry;
     const isRepeated = (Date.now() - last.time) / 1000 < 3 * last.seconds;
     // Any member can cause reloads, so repeated ones slow down to what the board can serve for all pages.
-    const secondsMax = spreadWindow(RELOAD_REQUESTS * this.board.here.size) / 1000;
+    const secondsMax = spreadWindow(RELOAD_REQUESTS * this.board.online) / 1000;
     const seconds = isRepeated ? Math.min(2 * last.seconds, secondsMax) : RELOAD_SECONDS;
     this.#lastExpiry = { time: Date.now(), seconds };
     this.#isExpired = true;

@@ -20,6 +20,7 @@ export class PrivacyNotice {
     this.account = account;
     find('scroller')?.before(this.#notice);
     account.onChange(() => this.#show());
+    account.board.onChange((/** @type {Change} */ { event }) => event === 'names' && this.#show());
   }
 
   /** @param {string} conversation Such as '@bia' or '#geral'; empty if none is open. */

@@ -3,7 +3,7 @@
 
 import { write } from '../../api/ask.js';
 import { arrange, element } from '../../basics/dom.js';
-import { displayName } from '../../model/names/directory.js';
+import { displayName, loadNames } from '../../model/names/directory.js';
 import { describeEntry } from './audit.js';
 import { say } from './sentences.js';
 import { time } from './times.js';
@@ -27,8 +27,10 @@ export function auditTab(admin) {
   return {
     content: element('div', {}, element('p', { className: 'muted' }, say('auditHelp')), list),
     async load() {
+      const { settings } = await write('settings', { user: admin.user, log: true, mine: true });
       /** @type {Entry[]} */
-      const entries = (await write('settings', { user: admin.user, log: true })).settings.registro;
+      const entries = settings.registro;
+      await loadNames(entries.map(({ qual }) => qual));
       arrange(list, entries.map((entry, index) => ({ key: `${index} ${entry.timestamp}`, entry })).reverse(), createRow, undefined);
     },
   };

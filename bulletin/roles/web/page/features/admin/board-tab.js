@@ -60,13 +60,12 @@ export function boardTab(admin) {
   return {
     content: element('div', {}, form, ownerless.section),
     async load() {
-      const { settings } = await read('settings');
-      const people = form.firstChild && !settings.sem_dono.length ? [] : await fetchPeople();
-      ownerless.show(settings.sem_dono, people);
+      const { settings } = await read('settings', { mine: true });
+      ownerless.show(settings.sem_dono);
       if (form.firstChild) return; // a reload must not overwrite what is being typed
       stored = { name: settings.nome, policy: settings.politica, channelPolicy: settings.criar_canais };
       Object.assign(name, { value: stored.name, required: Boolean(stored.name) });
-      withoutPassword = people.filter((person) => !person.has_password && !person.removed).length;
+      withoutPassword = (await fetchPeople(admin.account.board, '', 1)).without_password;
       rateLimit.box.defaultChecked = Boolean(settings.limite_ritmo);
       form.append(
         labelled(sayEntry('boardName'), name),

@@ -5,7 +5,7 @@ import { ignoreRefusal, read } from '../../api/ask.js';
 import { element, row } from '../../basics/dom.js';
 import { sentenceTable } from '../../basics/sentence-table.js';
 import { wanted } from '../../basics/sentences.js';
-import { displayName } from '../../model/names/directory.js';
+import { displayName, loadNames } from '../../model/names/directory.js';
 
 const WRITES_MIN = 100;
 const READS_MIN = 3000; // as in `cli/admin/busiest.py`
@@ -59,9 +59,9 @@ export function busiestAccounts(opener) {
   const load = async () => {
     /** @type {Traffic[]} */
     const accounts = (await read('busiest').catch(ignoreRefusal))?.accounts ?? [];
-    list.replaceChildren(
-      ...accounts.filter(({ writes, reads }) => writes >= WRITES_MIN || reads >= READS_MIN).map(toRow),
-    );
+    const busy = accounts.filter(({ writes, reads }) => writes >= WRITES_MIN || reads >= READS_MIN);
+    await loadNames(busy.map(({ name }) => name));
+    list.replaceChildren(...busy.map(toRow));
     section.hidden = !list.firstChild;
   };
   return { section, load };

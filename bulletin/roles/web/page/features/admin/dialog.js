@@ -2,6 +2,7 @@
 // The administrators' dialog: one tab for each of people, invitations, the board's settings and the audit log.
 
 import { write } from '../../api/ask.js';
+import { coalesced } from '../../basics/coalesced.js';
 import { element } from '../../basics/dom.js';
 import { itemForKey } from '../../widgets/arrows.js';
 import { boardName } from '../../widgets/board-name.js';
@@ -28,7 +29,7 @@ const TAB_NAMES = /** @type {Tab[]} */ (Object.keys(TABS));
 export class AdminDialog {
   /** @type {View | null} */
   #view = null;
-  #loading = Promise.resolve();
+  #load = coalesced(async () => this.#view?.load().catch((error) => this.#report(error)));
   #isBusy = false;
   #panel = element('div', { id: 'admin-panel', role: 'tabpanel', tabIndex: 0 });
   #problem = element('p', { className: 'error', role: 'alert' });
@@ -87,8 +88,7 @@ export class AdminDialog {
   /** Loads one at a time, so that an older answer never replaces a newer one. */
   reload() {
     this.#dialog.querySelector('h2')?.replaceChildren(element('bdi', {}, boardName()));
-    this.#loading = this.#loading.then(() => this.#view?.load()).catch((error) => this.#report(error));
-    return this.#loading;
+    return this.#load();
   }
 
   /**

@@ -1,5 +1,5 @@
 // @ts-check
-// The list of everybody on the board.
+// The list of the board's people, which the servers search.
 
 import { arrange, element, icon } from '../../basics/dom.js';
 import { choose } from '../../basics/text.js';
@@ -9,17 +9,18 @@ import { badges, fetchPeople, shownName } from './people.js';
 import { personView } from './person-view.js';
 import { say } from './sentences.js';
 
-const ROWS_MAX = 300; // with more people, searching is quicker than scrolling
+const ROWS_MAX = 200; // with more people, searching is quicker than scrolling
 
 /**
  * @param {import('./dialog.js').AdminDialog} admin
  * @returns {import('./dialog.js').View}
  */
 export function peopleTab(admin) {
+  const { board } = admin.account;
   /** @type {Map<string, import('./people.js').Person>} */
   let people = new Map();
-  const get = (/** @type {string} */ name) => /** @type {import('./people.js').Person} */ (people.get(name));
-  const search = element('input', { id: 'people-search', type: 'search', dir: 'auto', placeholder: say('findPerson'), 'aria-label': say('findPerson'), autocomplete: 'off', oninput: () => show() });
+  const get = (/** @type {string} */ name) => /** @type {import('./people.js').Person} */ (people.get(name) ?? board.profiles.get(name));
+  const search = element('input', { id: 'people-search', type: 'search', dir: 'auto', placeholder: say('findPerson'), 'aria-label': say('findPerson'), autocomplete: 'off', oninput: () => admin.reload() });
   const count = element('p', { className: 'muted', role: 'status' });
   const list = element('ul', { id: 'people-list' });
 
@@ -35,7 +36,7 @@ export function peopleTab(admin) {
     admin.show(details);
     details.content.querySelector('h3')?.focus();
   };
-  const busiest = busiestAccounts((name) => (people.has(name) ? () => openDetails(name, search) : undefined));
+  const busiest = busiestAccounts((name) => (get(name) ? () => openDetails(name, search) : undefined));
 
   const createRow = (/** @type {{key: string}} */ { key: name }) => {
     const onclick = () => openDetails(name, button);
@@ -54,24 +55,27 @@ export function peopleTab(admin) {
     names.replaceChildren(element('bdi', {}, shownName(person)), element('small', { className: 'muted' }, detail));
     labels.replaceChildren(...badges(person));
   };
-  const show = () => {
+  const show = async () => {
     const query = search.value.trim();
-    const isAdministrator = (/** @type {string} */ name) => get(name).administrator;
-    /** @type {{names: string[], left: number}} */
-    const { names, left } = choose([...people.keys()], query, isAdministrator, ROWS_MAX, (name) => shownName(get(name)));
-    const rank = (/** @type {string} */ name) => (get(name).removed ? 2 : isAdministrator(name) ? 0 : 1);
+    const { people: found, more, total } = await fetchPeople(board, query, ROWS_MAX);
+    people = new Map(found.map((person) => [person.name, person]));
+    const rank = (/** @type {string} */ name) => (get(name).removed ? 2 : get(name).administrator ? 0 : 1);
+    const label = (/** @type {string} */ name) => shownName(get(name));
+    /** @type {string[]} */
+    const names = query ? [...people.keys()] : choose([...people.keys()], '', null, Infinity, label).names;
     arrange(list, names.sort((a, b) => rank(a) - rank(b)).map((key) => ({ key })), createRow, updateRow);
-    const total = names.length + left;
-    const text = left ? say('someOfPeople', { shown: names.length, count: total }) : say(total > 1 ? 'manyPeople' : total ? 'onePerson' : 'nobodyFound', { count: total });
+    const shown = names.length;
+    const text = more
+      ? say(query ? 'firstMatches' : 'someOfPeople', { shown, count: total })
+      : say(shown > 1 ? 'manyPeople' : shown ? 'onePerson' : 'nobodyFound', { count: shown });
     if (count.textContent !== text) count.textContent = text;
   };
 
   const view = {
     content: element('div', {}, busiest.section, search, count, list),
     async load() {
-      people = new Map((await fetchPeople()).map((person) => [person.name, person]));
-      show();
-      await busiest.load();
+      await show();
+      if (!search.value) await busiest.load();
     },
   };
   return view;

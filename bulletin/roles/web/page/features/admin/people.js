@@ -3,8 +3,11 @@
 
 import { read } from '../../api/ask.js';
 import { element } from '../../basics/dom.js';
+import { fold } from '../../basics/text.js';
 import { isPermanent } from '../../model/mute-durations.js';
 import { readable } from '../../model/names/readable.js';
+import { fullProfile } from '../../state/directory.js';
+import { findPeople } from '../../state/people-requests.js';
 import { say } from './sentences.js';
 import { time } from './times.js';
 
@@ -20,8 +23,25 @@ import { time } from './times.js';
  * @property {number} muted_until In seconds since the epoch, or 0.
  */
 
-/** @returns {Promise<Person[]>} */
-export async function fetchPeople() {
+/**
+ * Returns the people who match a text, administrators first, and the board's counts.
+ * @param {import('../../state/store.js').Store} board
+ * @param {string} matching
+ * @param {number} limit
+ * @returns {Promise<{people: Person[], more: boolean, total: number, without_password: number}>}
+ */
+export async function fetchPeople(board, matching, limit) {
+  const reply = await findPeople(board, { matching, limit, manage: true }, () => filterAll(matching, limit));
+  return { ...reply, people: reply.people.map(fullProfile) };
+}
+
+/**
+ * Does the same with servers of the previous release, so that people can be managed during an upgrade.
+ * @param {string} matching
+ * @param {number} limit
+ */
+async function filterAll(matching, limit) {
+  /** @type {Person[]} */
   const people = [];
   for (let more = true; more; ) {
     /** @type {{people: Person[], more: boolean}} */
@@ -29,7 +49,14 @@ export async function fetchPeople() {
     people.push(...page.people);
     more = page.more;
   }
-  return people;
+  const fits = (/** @type {Person} */ one) => fold(`${one.name} ${shownName(one)}`).includes(fold(matching));
+  const found = people.filter(fits).sort((a, b) => Number(b.administrator) - Number(a.administrator));
+  return {
+    people: found.slice(0, limit),
+    more: found.length > limit,
+    total: people.length,
+    without_password: people.filter((person) => !person.has_password && !person.removed).length,
+  };
 }
 
 /** @param {Person} person */

@@ -30,6 +30,7 @@ export class About {
   #facts = element('p', { className: 'muted facts' });
   #everybody = element('ol', { id: 'everybody', className: 'rows' });
   #expand = element('button', { type: 'button', id: 'all-members', className: 'plain older' });
+  #unlisted = element('p', { className: 'muted' }, say('allAreMembers'));
   #isExpanded = false;
 
   /**
@@ -46,14 +47,16 @@ export class About {
     this.webhooks = new Webhooks(board);
     dialog.querySelector('header')?.after(this.#topic, this.#facts);
     dialog.querySelector('#members')?.before(element('section', {}, element('h3', {}, say('pins')), pins.list()), this.files.section);
-    dialog.querySelector('#members ul')?.after(this.#everybody, this.#expand);
+    dialog.querySelector('#members ul')?.after(this.#everybody, this.#expand, this.#unlisted);
     dialog.querySelector('#settings-danger')?.before(this.webhooks.section);
     dialog.addEventListener('close', () => this.webhooks.close());
   }
 
   /** @param {ChannelSettings} settings In a public channel, people without a role are members too. */
   #showEverybody({ privado, papel: roles = {} }) {
-    const everybody = privado ? [] : [this.board.user, ...this.board.others()];
+    const { isComplete } = this.board.directory;
+    this.#unlisted.hidden = privado || isComplete;
+    const everybody = privado || !isComplete ? [] : [this.board.user, ...this.board.others()];
     const others = byDisplayName(everybody.filter((user) => !Object.hasOwn(roles, user)));
     const listed = this.#isExpanded ? others : others.slice(0, FIRST_MEMBERS);
     const rows = listed.map((user) => ({ user, key: `${user} ${displayName(user)}` }));

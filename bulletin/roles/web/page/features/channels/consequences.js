@@ -18,7 +18,7 @@ export function consequences(changes, { papel: roles = {}, guardar_dias: days },
     if (!value) return say('becomesPublic');
     const count = board.others().filter((user) => !Object.hasOwn(roles, user)).length;
     return [
-      say('becomesPrivate', { count }),
+      say('becomesPrivate', { count: board.directory.isComplete ? count : say('allOthers') }),
       ...(Object.hasOwn(roles, board.user) ? [] : [say('locksYouOut')]),
     ];
   });

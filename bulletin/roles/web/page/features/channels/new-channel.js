@@ -1,7 +1,7 @@
 // @ts-check
 // The dialog that creates a channel.
 
-import { Refused, write } from '../../api/ask.js';
+import { Refused, read, write } from '../../api/ask.js';
 import { element } from '../../basics/dom.js';
 import { say } from '../../basics/sentences.js';
 import { question } from '../../widgets/question.js';
@@ -29,7 +29,7 @@ export async function createChannel(name, board, isPrivate = false, kind = 'disc
   });
   if (exists) {
     const differs =
-      isPrivate || kind !== 'discussion' || (board.secret.has(name) && !board.channels.has(name));
+      isPrivate || kind !== 'discussion' || (!board.channels.has(name) && (await isClosedChannel(name)));
     if (board.archived.has(name)) throw new Refused({ description: say('channelIsArchived') });
     if (differs) throw new Refused({ description: say('channelExists') });
     toast(say('channelOpened'));
@@ -37,6 +37,12 @@ export async function createChannel(name, board, isPrivate = false, kind = 'disc
   // Its event may take a second.
   const settings = { titulo: '', privado: isPrivate, anuncios: options.announcements, fios: options.threads };
   if (!board.channels.has(name)) board.apply({ event: 'channel', channel: name, settings });
+}
+
+/** @param {string} name Whether it is a private channel of other people. The store doesn't list those. */
+export async function isClosedChannel(name) {
+  const { channels, seqs } = await read('channels', { which: name });
+  return seqs[channels.indexOf(name)] === null;
 }
 
 /**

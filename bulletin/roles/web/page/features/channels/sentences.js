@@ -35,6 +35,8 @@ export const say = sentenceTable({
     'Everybody on the board will be able to read all its posts and files, including the earlier ones.',
   becomesPrivate: 'Only people who were added by name will be able to read it. People who lose access: ' +
     '{count}. To keep somebody in, first use “Add” under “Members”.',
+  allOthers: 'everybody else on the board',
+  allAreMembers: 'Everybody on the board is a member.',
   locksYouOut: 'You were not added, so you will lose access too.',
   deletesOlder: 'Older posts will be permanently deleted, with their files. Days that are kept: {count}.',
 }, {
@@ -70,6 +72,8 @@ export const say = sentenceTable({
     'Todas as pessoas do mural poderão ler todas as mensagens e arquivos do canal, inclusive os antigos.',
   becomesPrivate: 'Só quem foi incluído pelo nome poderá ler o canal. Pessoas que perdem o acesso: ' +
     '{count}. Para manter alguém, use antes “Incluir”, em “Membros”.',
+  allOthers: 'todas as outras do mural',
+  allAreMembers: 'Todos no mural são membros.',
   locksYouOut: 'Seu nome não foi incluído, então você também perderá o acesso.',
   deletesOlder:
     'As mensagens mais antigas serão apagadas definitivamente, com seus arquivos. Dias mantidos: {count}.',

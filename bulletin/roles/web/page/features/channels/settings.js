@@ -177,7 +177,7 @@ export class Settings {
 
   /** Sets something for each chosen person, and returns who that was. After a refusal, the remaining people stay in the picker. */
   async #setForEach(channel, picker, fields) {
-    if (!picker.commit()) return [];
+    if (!(await picker.commit())) return [];
     const users = picker.users();
     for (const which of users) {
       await write('set', { user: this.board.user, channel, which, ...fields });

@@ -56,7 +56,7 @@ export class Topic {
     if (event === 'loading') this.isOlderThanLoad = Boolean(this.channel);
     if (event === 'account' || (event === 'loaded' && this.isOlderThanLoad)) this.load();
     if (streams?.includes(this.channel) || (event === 'loaded' && this.isOlderThanLoad)) this.pins.reload();
-    if (['settings', 'people', 'loaded'].includes(event) || (event === 'channel' && channel === this.channel)) this.show(event === 'channel');
+    if (['settings', 'people', 'names', 'loaded'].includes(event) || (event === 'channel' && channel === this.channel)) this.show(event === 'channel');
   }
 
   /** Nobody manages a group conversation, not even an administrator. */

@@ -7,6 +7,7 @@ import { publicUrl } from '../../basics/page-url.js';
 import { say as sayCommon, wanted } from '../../basics/sentences.js';
 import { fold } from '../../basics/text.js';
 import { displayName, namesOf } from '../../model/names/directory.js';
+import { findPeople, readOneByOne } from '../../state/people-requests.js';
 import { question, reason } from '../../widgets/question.js';
 import { say } from './sentences.js';
 
@@ -89,6 +90,7 @@ export class Webhooks {
   /** @param {string} name */
   async #add(name) {
     // The board would let a webhook take over a name that has no password, and lock its owner out.
+    await findPeople(this.board, { called: name }, () => readOneByOne([name]));
     const taken = [...this.board.people].flatMap(namesOf).find((each) => fold(each) === fold(name));
     if (taken) throw new Refused({ description: say('nameTaken', { name: taken }) });
     const channel = this.#channel;

@@ -2,29 +2,35 @@
 // The list of suggestions above the composer's text field.
 
 import { element } from '../../basics/dom.js';
+import { PeopleSearch } from '../../state/people-search.js';
 import { avatar } from '../../widgets/people/avatar.js';
 import { closedShortCode, suggest } from './suggestions.js';
 
 /** @typedef {import('./suggestions.js').Suggestion} Suggestion */
+
+const FOUND_PEOPLE = 12;
 
 export class Completion {
   /** @type {Suggestion[]} */
   #suggestions = [];
   #typed = '';
   #selected = 0;
+  #search;
 
   /**
    * @param {HTMLTextAreaElement} field
    * @param {HTMLElement} list
+   * @param {import('../../state/store.js').Store} board
    * @param {import('./suggestions.js').Sources} sources
    * @param {() => void} changed Called after a suggestion has changed the field's text.
    */
-  constructor(field, list, sources, changed) {
+  constructor(field, list, board, sources, changed) {
+    this.#search = new PeopleSearch(board, FOUND_PEOPLE, () => this.#addFound());
     this.field = field;
     this.list = list;
     this.sources = sources;
     this.changed = changed;
-    field.addEventListener('blur', () => this.#show([]));
+    field.addEventListener('blur', () => this.#close());
     field.addEventListener('click', () => this.update());
     field.addEventListener('input', (event) => {
       const closed = /** @type {InputEvent} */ (event).data?.endsWith(':') && closedShortCode(this.#before());
@@ -34,9 +40,28 @@ export class Completion {
 
   /** Offers what fits the text before the cursor. */
   update() {
-    const { typed, suggestions } = suggest(this.#before(), this.sources);
+    const { typed, suggestions } = this.#suggest();
     this.#typed = typed;
+    this.#search.update(typed[0] === '@' ? typed.slice(1) : null, this.sources.channel?.() || undefined);
     this.#show(suggestions);
+  }
+
+  #suggest = () => suggest(this.#before(), { ...this.sources, best: this.#search.found });
+
+  /** Takes in the servers' matches. A suggestion that the user has moved to stays selected. */
+  #addFound() {
+    const { typed, suggestions } = this.#suggest();
+    if (typed !== this.#typed || JSON.stringify(suggestions) === JSON.stringify(this.#suggestions)) return;
+    const chosen = this.#selected ? this.#suggestions[this.#selected].text : suggestions[0]?.text;
+    const index = suggestions.findIndex(({ text }) => text === chosen);
+    if (this.#selected && index < 0) return;
+    this.#show(suggestions);
+    this.#select(index);
+  }
+
+  #close() {
+    this.#search.update(null);
+    this.#show([]);
   }
 
   /**
@@ -47,13 +72,13 @@ export class Completion {
     const chosen = this.#suggestions[this.#selected];
     if (!chosen || shiftKey || ctrlKey || metaKey || altKey) return false;
     if (!this.#before().endsWith(this.#typed)) {
-      this.#show([]); // the cursor has moved away
+      this.#close(); // the cursor has moved away
       return false;
     }
     if (key === 'Tab' || (key === 'Enter' && chosen.text.toLowerCase() !== this.#typed.toLowerCase())) this.#choose(chosen);
     else if (key === 'ArrowDown') this.#select(this.#selected + 1);
     else if (key === 'ArrowUp') this.#select(this.#selected - 1);
-    else if (key === 'Escape') this.#show([]);
+    else if (key === 'Escape') this.#close();
     else return false;
     return true;
   }

@@ -44,7 +44,7 @@ export class Composer {
     this.text.oninput = () => this.#changed();
     this.text.onpaste = (event) => this.#pasted(event.clipboardData.getData('text/plain').replace(/\r\n?/g, '\n'));
     this.text.onkeydown = (event) => this.#key(event);
-    this.completion = new Completion(this.text, find('names'), sources, () => this.#changed());
+    this.completion = new Completion(this.text, find('names'), sender.board, sources, () => this.#changed());
     find('composer').onsubmit = (event) => {
       event.preventDefault();
       this.#submit();

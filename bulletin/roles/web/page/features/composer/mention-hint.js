@@ -7,6 +7,7 @@ import { complete } from '../../basics/text.js';
 import { timesCalled } from '../../model/formatting/markup.js';
 import { withFullName } from '../../model/formatting/mention.js';
 import { displayName, namesOf } from '../../model/names/directory.js';
+import { findPeople, ignoreFailure } from '../../state/people-requests.js';
 import { say } from '../inbox/sentences.js';
 import { missedInChannel, missedInPrivate } from './reach.js';
 
@@ -62,6 +63,12 @@ export class MentionHint {
     const report = name[0] === '#' && (await insist(ask, () => check === this.#checks).catch(ignoreRefusal));
     /** @type {string[]} */
     const unknown = report?.unknown ?? [];
+    const queries = name[0] === '@' ? [{ mentioned_in: text }]
+      : unknown.slice(0, OFFERS_MAX).map((matching) => ({ matching, channel: name.slice(1) }));
+    if (!this.board.directory.isComplete) {
+      await Promise.all(queries.map((query) => findPeople(this.board, query).catch(ignoreFailure)));
+    }
+    if (check !== this.#checks) return;
     const offers = unknown.map((word, index) =>
       edit && index < OFFERS_MAX ? this.#offer(name, word, edit) : null,
     );

@@ -158,7 +158,7 @@ export class Sender {
     const [{ board }, name] = [this, conversationOf(entry)];
     if ('operation' in entry && !entry.edit) return false;
     if ('to' in entry && entry.chain && code === 'mensagem_inexistente') return true;
-    return NO_ACCESS.includes(code) || board.isArchived(name) || (board.isLoaded && !board.exists(name));
+    return NO_ACCESS.includes(code) || board.isArchived(name) || (board.isLoaded && !board.mayExist(name));
   };
 
   /** @type {(entry: Entry, why: string) => void} */

@@ -20,7 +20,10 @@ const MOST = 6;
 
 /**
  * @typedef {object} Sources
- * @property {() => string[]} people
+ * @property {() => string[]} people The cached ones.
+ * @property {() => string} [channel] The open one, or empty.
+ * @property {() => string[]} [members] Those who have a role in it.
+ * @property {string[]} [best] The servers' matches, in their order.
  * @property {() => string[]} recent The authors in the open conversation, the latest first.
  * @property {() => boolean} mayMentionAll
  * @property {(typed: string) => string[]} channels Titles, or names where there is none or the name is typed in full.
@@ -42,17 +45,21 @@ function endsInCode(text) {
 }
 
 /**
- * Returns the people who fit and then `@all`. An exact match comes first, followed by those who wrote last.
+ * Returns the people who fit and then `@all`. An exact match comes first, followed by those who wrote last,
+ * and by the channel's members.
  * @param {string} typed
  * @param {Sources} sources
  */
-function mentionsFor(typed, { people, recent, mayMentionAll }) {
+function mentionsFor(typed, { people, recent, mayMentionAll, members, best = [] }) {
   const users = new Map(people().flatMap((user) => namesOf(user).map((name) => [name, user])));
   // '@ana sim' is an answer to ana, which Enter must not turn into '@Ana Simões'.
   if (typed.includes(' ') && [...users.keys()].some((name) => fold(typed).startsWith(`${fold(name)} `))) return [];
   const found = new Set(complete([...users.keys()], typed).map((/** @type {string} */ name) => users.get(name)));
   const exact = [...found].filter((user) => namesOf(user).some((name) => fold(name) === fold(typed)));
-  const ranked = [...new Set([...exact, ...recent().filter((user) => found.has(user)), ...found])].map((user) => {
+  const inside = new Set(members?.());
+  const preferred = [...recent(), ...[...found].filter((user) => inside.has(user)), ...best];
+  const ordered = new Set([...exact, ...preferred.filter((user) => found.has(user)), ...found]);
+  const ranked = [...ordered].slice(0, MOST).map((user) => {
     const label = displayName(user);
     return { text: `@${namesOf(user).at(-1)}`, label, user, detail: label === user ? '' : user };
   });

@@ -10,7 +10,7 @@ import { linkMailAddresses } from '../../model/formatting/mail-links.js';
 import { blocks, partsFor, timesCalled } from '../../model/formatting/markup.js';
 import { splitMention } from '../../model/formatting/mention.js';
 import { excerpt } from '../../model/formatting/plain.js';
-import { displayName } from '../../model/names/directory.js';
+import { displayName, hasName } from '../../model/names/directory.js';
 import { withChanges } from '../../model/pending.js';
 import { reactionCount } from '../../model/reactions.js';
 import { ScrollAnchor } from '../../widgets/anchor.js';
@@ -173,7 +173,7 @@ function update(child, row, context) {
   const called = text && timesCalled(text, highlightedUser(post, context), context.people, post?.todos); // other names may become known
   const number = post ? post.responde : row.entry.reply;
   const answered = number && context.answered(number);
-  const names = [row.author, answered?.src ?? answered?.user, ...Object.values(post?.reacoes ?? {}).flat()].map(displayName);
+  const names = [row.author, answered?.src ?? answered?.user, ...Object.values(post?.reacoes ?? {}).flat().filter(hasName)].map(displayName);
   names.push(...(post?.mencoes ?? []).map(displayName));
   if (post?.enquete && child.querySelector('.poll')) pollOf(post, context, child.querySelector('.poll'));
   const channels = text?.includes('#') && context.channels.size;

@@ -6,7 +6,7 @@ import { address } from '../../basics/address.js';
 import { element } from '../../basics/dom.js';
 import { navigate } from '../../basics/navigation.js';
 import { say as sayCommon } from '../../basics/sentences.js';
-import { displayName } from '../../model/names/directory.js';
+import { displayName, loadNames } from '../../model/names/directory.js';
 import { readable } from '../../model/names/readable.js';
 import { say } from '../../model/names/sentences.js';
 import { panel, showOnce } from '../../widgets/panel.js';
@@ -50,6 +50,7 @@ export async function openCard(user, isWebhook, board, { channel, settings, owns
   try {
     /** @type {import('../admin/people.js').Person | undefined} The list leaves out a name that a webhook has taken since. */
     const person = isWebhook ? undefined : (await read('people', { which: user })).people[0];
+    if (person?.owner) await loadNames([person.owner]);
     facts.append(...fact(say('role'), person ? roleOf(person, settings.papel ?? {}) : sayCommon('bot')));
     if (person?.owner) facts.append(...fact(say('owner'), element('bdi', {}, displayName(person.owner))));
     if (person?.removed) return;

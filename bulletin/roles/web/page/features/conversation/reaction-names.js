@@ -2,7 +2,7 @@
 // Tells who reacted to a post. A popular post comes with only a few names, and the others are fetched on demand.
 
 import { ignoreRefusal, insist, read } from '../../api/ask.js';
-import { displayName } from '../../model/names/directory.js';
+import { displayName, hasName, loadNames } from '../../model/names/directory.js';
 import { keyOf, reactionCount } from '../../model/reactions.js';
 import { say } from './sentences.js';
 
@@ -18,8 +18,9 @@ let settled = '';
  * @param {string[]} users
  */
 export function whoReacted(post, emoji, users = post.reacoes?.[emoji] ?? []) {
-  const names = users.map(displayName).join(', ');
-  const count = reactionCount(post, emoji) - users.length;
+  const named = users.filter(hasName); // or else each stranger's reaction would cost every reader a request
+  const names = named.map(displayName).join(', ');
+  const count = reactionCount(post, emoji) - named.length;
   if (count <= 0) return names;
   return names ? say('andMore', { names, count }) : say(count === 1 ? 'onePerson' : 'people', { count });
 }
@@ -35,6 +36,7 @@ export async function fetchWhoReacted(post, view) {
   const request = () => read('history', { channel, since: seq - 1, before: seq + 1 }, { allNames: true });
   const page = channel && post.contagens_reacoes ? await insist(request, () => view.isConnected).catch(ignoreRefusal) : null;
   const fetched = new Map(Object.entries(page?.messages[0]?.reacoes ?? {}).map(([emoji, users]) => [keyOf(emoji), users]));
+  await loadNames([...fetched.values(), ...Object.values(post.reacoes ?? {})].flat());
   return (emoji) => whoReacted(post, emoji, fetched.get(keyOf(emoji)));
 }
 

@@ -59,7 +59,7 @@ export class NewMessage {
   /** @param {Event} event */
   async #open(event) {
     event.preventDefault();
-    if (!this.picker.commit()) return;
+    if (!(await this.picker.commit())) return;
     const users = this.picker.users();
     this.#problem.textContent = this.#objection(users);
     if (this.#problem.textContent) return;

@@ -6,7 +6,7 @@ import { coalesced } from '../../basics/coalesced.js';
 import { element, icon } from '../../basics/dom.js';
 import { parts } from '../../model/formatting/markup.js';
 import { withoutMarks } from '../../model/formatting/plain.js';
-import { displayName } from '../../model/names/directory.js';
+import { displayName, shownUsers } from '../../model/names/directory.js';
 import { choicesOf } from '../../model/votes.js';
 import { panel, showOnce } from '../../widgets/panel.js';
 import { say } from './sentences.js';
@@ -87,6 +87,7 @@ class PollView {
     this.post = post;
     this.context = context;
     const { contagens, votantes } = post.enquete;
+    for (const user of Object.keys(post.enquete.votos)) shownUsers.add(user);
     const chosen = this.#chosen();
     this.options.forEach((button, index) => {
       button.disabled = context.archived;

@@ -37,7 +37,7 @@ export function recentConversations(board, current = '') {
   ].filter((name) => name[0] === '@');
   const open = current[0] === '@' || board.isGroup(current) ? [current] : [];
   return [...new Set([...partners, ...groupsOf(board), ...open])]
-    .filter((name) => board.exists(name) && name !== `@${board.user}`)
+    .filter((name) => board.mayExist(name) && name !== `@${board.user}`)
     .sort((a, b) => (latest.get(b)?.clock ?? 0) - (latest.get(a)?.clock ?? 0))
     .filter(
       (name, index) => index < RECENT || name === current || unread.count(name) || drafted.includes(name),

@@ -6,8 +6,10 @@ import { say } from '../../basics/sentences.js';
 import { choose } from '../../basics/text.js';
 import { GROUP_ICON } from '../../model/names/group-title.js';
 import { say as sayOfNames } from '../../model/names/sentences.js';
+import { PeopleSearch } from '../../state/people-search.js';
 import { newCount, showCount } from '../../widgets/count.js';
 import { avatar, paintAvatar } from '../../widgets/people/avatar.js';
+import { say as sayOfPeople } from '../../widgets/people/sentences.js';
 import { THREADS_SIGN } from '../channels/kind.js';
 import { askForChannel } from '../channels/new-channel.js';
 import { say as sayOfInbox } from '../inbox/sentences.js';
@@ -19,6 +21,7 @@ import { unreadCue } from './unread-cue.js';
 
 const FEW = 10; // with fewer channels, and nobody to find, a filter only takes up room
 const MOST = 100; // names in each list: with more, the filter is quicker than scrolling
+const FOUND_PEOPLE = 20;
 const SIGNS = {
   private: 'M5 9h10v7H5zM7 9V6.5a3 3 0 0 1 6 0V9',
   announcements: 'M3 8v4h3.5l8 3.5v-11l-8 3.5zM6.5 12l1 4.5M17.2 8.5v3',
@@ -29,6 +32,7 @@ export class Sidebar {
   /** current() is the open conversation's name, go(name) opens one, ready() is called after the person chose one. */
   constructor(board, account, { current, go, ready }) {
     Object.assign(this, { board, account, current, ready });
+    this.peopleSearch = new PeopleSearch(board, FOUND_PEOPLE, () => this.show());
     this.narrow = matchMedia('(max-width: 48rem)');
     this.pointToUnread = unreadCue(find('lists'), find('unread-above'), find('unread-below'));
     this.showAllRead = offerAllRead(board, find('all-read'));
@@ -89,7 +93,11 @@ export class Sidebar {
     const items = [...find('side').querySelectorAll('li[data-key]')];
     // A group's title repeats its members' names, but comes after them in the list.
     const namesOf = (item) => [item.dataset.key.slice(1), item.querySelector('bdi').textContent];
-    bestMatch(items, parseFilter(find('filter').value).text, namesOf)?.querySelector('a').click();
+    const typed = find('filter').value;
+    const best = bestMatch(items, parseFilter(typed).text, namesOf);
+    const { pending } = this.peopleSearch;
+    if (!pending || best?.dataset.key[0] === '#') best?.querySelector('a').click();
+    else pending.then(() => find('filter').value === typed && this.#openBestMatch());
   }
 
   chosen() {
@@ -116,6 +124,7 @@ export class Sidebar {
     find('leave').textContent = say(this.account.proven ? 'logOutHere' : 'leave');
     const important = (mark) => (name) => board.unread.count(mark + name) > 0 || this.current() === mark + name;
     const { sign, text } = parseFilter(filter);
+    this.peopleSearch.update(filter && sign !== '#' ? text : null);
     const channels = choose(sign === '@' ? [] : board.namedChannels(), text, important('#'), MOST, (name) => board.shown(`#${name}`).slice(1));
     channels.names.sort((a, b) => board.archived.has(a) - board.archived.has(b));
     const people = filter && sign !== '#' ? findConversations(board, text, MOST) : { names: filter ? [] : recentConversations(board, this.current()), left: 0 };
@@ -123,14 +132,16 @@ export class Sidebar {
     this.#list(find('channels'), '#', channels.names.filter((name) => !board.isMuted(name)));
     this.#listMuted(channels.names.filter(board.isMuted), Boolean(filter));
     this.#list(find('people'), '', people.names);
-    const alone = !board.others().length && !people.names.length;
+    const alone = board.directory.isComplete && !board.others().length && !people.names.length;
     const local = ['localhost', '127.0.0.1', '[::1]'].includes(location.hostname);
     find('alone').textContent = filter || people.names.length || !board.ready ? '' : say(!alone ? 'noConversations' : local ? 'alone' : 'invite');
     const filtering = filter || document.activeElement === find('filter');
     find('filter').hidden = alone && board.channels.size < FEW && !filtering;
     const left = channels.left + people.left;
     const nothing = filter && !channels.names.length && !people.names.length;
-    find('left-out').textContent = nothing ? say('nothingFound') : left ? say('more', { count: left }) : '';
+    const { gap } = this.peopleSearch;
+    find('left-out').textContent =
+      gap ? sayOfPeople(gap) : nothing ? say('nothingFound') : left ? say('more', { count: left }) : '';
 
     const here = this.current();
     const open = this.narrow.matches ? null : find('side').querySelector('[aria-current]'); // a drawer does it when it opens
@@ -175,7 +186,7 @@ export class Sidebar {
       if (key === this.current()) link.setAttribute('aria-current', 'page');
       else link.removeAttribute('aria-current');
       const unread = this.board.unread.count(key);
-      const here = key[0] === '@' && this.board.here.has(key.slice(1));
+      const here = key[0] === '@' && this.board.isHere(key.slice(1));
       const kind = key[0] === '@' || isGroup ? '' : this.board.secret.has(key.slice(1)) ? 'private' : this.board.announcements.has(key.slice(1)) ? 'announcements' : this.board.isThreaded(key) ? 'threads' : '';
       link.classList.toggle('here', here);
       const archived = key[0] === '#' && this.board.archived.has(key.slice(1));

@@ -85,7 +85,7 @@ export function startWelcome(board) {
 
   function show() {
     if (!board.isLoaded) return;
-    const [hasPosts, hasPeople] = [[...board.channels.values()].some(Boolean), board.people.size > 1];
+    const [hasPosts, hasPeople] = [[...board.channels.values()].some(Boolean), !board.isAlone];
     [board.channels.size > 1, hasPosts, hasPeople].forEach(
       (isDone, index) => (steps[index].firstChild.hidden = !isDone),
     );

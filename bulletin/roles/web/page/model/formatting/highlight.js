@@ -10,13 +10,10 @@ const WORD = new RegExp(String.raw`\p{RI}{2}|[${UNSPACED}](?:[\p{M}\p{EMod}]|\u2
 const QUOTE = /["“”„‟«»]/;
 const LEAD = 60; // characters that are kept before the first hit
 
-/** @type {Record<string, string>} Letters that Unicode does not decompose. */
-const PLAIN = { ß: 'ss', ł: 'l', ø: 'o', đ: 'd', ı: 'i', æ: 'ae', œ: 'oe', ς: 'σ' };
-
 /** @typedef {{words: string[], isPrefix: boolean}} Phrase Adjacent words. With `isPrefix`, the last one may be the beginning of a word. */
 
 /** @param {string} word */
-const plain = (word) => [...fold(word.normalize('NFKD')).replace(/\p{EMod}/gu, '')].map((letter) => PLAIN[letter] ?? letter).join('');
+const plain = (word) => fold(word.normalize('NFKD')).replace(/\p{EMod}/gu, '').replaceAll('ς', 'σ');
 
 /**
  * Returns the phrases of a query, without its from: and in: filters.

@@ -1,7 +1,7 @@
 // @ts-check
 // A reply begins with a mention of the post's author, for clients that don't show replies. The page adds it, and hides it again.
 
-import { knownUsers, namesOf } from '../names/directory.js';
+import { hasUnknownUsers, knownUsers, namesOf } from '../names/directory.js';
 import { LIST_MARK } from './indentation.js';
 
 /** What has a meaning only at the start of a line: a quote, a block comment, a list item, or indentation. */
@@ -61,7 +61,8 @@ export function withMention(text, answered, me) {
   // The name of a removed user called 'todos' would mention everybody.
   if (!namesOf(user).includes(user) || splitMention(text, user)[0]) return text;
   const joined = `@${user} ${text}`;
-  return LINE_START.test(text) || splitMention(joined, user)[1] !== text ? `@${user}\n${text}` : joined;
+  const mayMerge = hasUnknownUsers() || splitMention(joined, user)[1] !== text;
+  return LINE_START.test(text) || mayMerge ? `@${user}\n${text}` : joined;
 }
 
 /**

@@ -1,5 +1,5 @@
 // @ts-check
-// The display names of the board's users. Requests and addresses always use the user name.
+// The display names of the users who are cached. Requests and addresses always use the user name.
 
 import { readable } from './readable.js';
 
@@ -34,10 +34,40 @@ export function setDisplayNames(names, removed = new Set()) {
 }
 
 /**
- * Returns the name under which a user is shown.
+ * @typedef {object} Lookup
+ * @property {() => boolean} isPartial
+ * @property {(user: string) => boolean} isUnknown
+ * @property {(users: string[]) => Promise<void>} load
+ */
+
+/** @type {Lookup | undefined} */
+let lookup;
+
+/** @type {Set<string>} The users whom this page has shown, and whose erasure therefore concerns it. */
+export const shownUsers = new Set();
+
+/** @param {Lookup} source Provides the names that are not cached. */
+export function lookUpNamesWith(source) {
+  lookup = source;
+}
+
+/** @param {string[]} users Await this before showing names in a view that is drawn only once. */
+export const loadNames = (users) => lookup?.load(users);
+
+/** @param {string} user Whether `displayName` would need no request. */
+export function hasName(user) {
+  shownUsers.add(user);
+  return !lookup?.isUnknown(user);
+}
+
+/**
+ * Returns the name under which a user is shown. If it is not cached, the store signals `names` later.
  * @param {string} user
  */
-export const displayName = (user) => readable(displayNames.get(user) ?? user);
+export function displayName(user) {
+  if (!hasName(user)) loadNames([user]);
+  return readable(displayNames.get(user) ?? user);
+}
 
 /**
  * Returns the words that mention everybody on a board with these users.
@@ -47,6 +77,9 @@ export function everyoneWords(users) {
   const taken = new Set([...users].filter((user) => !removedUsers.has(user)).map((user) => user.toLowerCase()));
   return EVERYONE.filter((word) => !taken.has(word));
 }
+
+/** Whether the board may have users besides `knownUsers`. */
+export const hasUnknownUsers = () => lookup?.isPartial() ?? false;
 
 /** Returns the names of all known users. */
 export const knownUsers = () => [...displayNames.keys()];

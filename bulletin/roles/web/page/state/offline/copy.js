@@ -109,13 +109,14 @@ export class OfflineCopy {
       const { cursor } = copy;
       const lag = logIndexOf(this.follower.cursor) - logIndexOf(cursor);
       /** @type {{complete: boolean, deliveries: {events: BoardEvent[]}[]} | undefined} */
-      const changes = store.here.size > CROWD_PEOPLE && lag > CROWD_LAG_MAX
+      const changes = store.online > CROWD_PEOPLE && lag > CROWD_LAG_MAX
         ? undefined
-        : await read('changes', { cursor, reaction_counts: true }).catch(ignoreRefusal);
+        : await read('changes', { cursor, reaction_counts: true, caches_people: true })
+          .catch(ignoreRefusal);
       const old = Object.assign(new RecentPosts(store.user), { places: copy.places });
       if (!changes?.complete) old.invalidate();
       else for (const event of changes.deliveries.flatMap(({ events }) => events)) old.apply(event);
-      old.drop((name) => !store.exists(name));
+      old.drop((name) => !store.mayExist(name));
       store.recent.merge(old.places);
     }
     this.#stored = Promise.resolve(null);

@@ -3,6 +3,7 @@
 // Events keep them current. Where events are lost, the posts are dropped, since some may have been deleted.
 
 import { hasGroupName } from '../../model/names/group-title.js';
+import { erasedAmong } from '../../model/names/erased.js';
 import { LIST, parsePlace, placeKey, placeOf, rootOf } from '../../model/places.js';
 import { place } from '../../model/posts.js';
 import { fromBounds, overlaps } from '../../model/ranges.js';
@@ -26,6 +27,10 @@ const UNOPENED_POSTS_MAX = 80;
 /** @type {(entry: [string, Excerpt]) => number} Busy channels must not evict private messages. */
 const priority = ([key, { isUnopened }]) =>
   (isUnopened ? Number(key[0] === '@' || hasGroupName(key.slice(1))) : 2);
+
+/** @type {(post: Post) => string[]} */
+const usersOf = ({ user, dst = user, mencoes = [], reacoes = {}, enquete }) =>
+  [user, dst, ...mencoes, ...Object.values(reacoes).flat(), ...Object.keys(enquete?.votos ?? {})];
 
 export class RecentPosts {
   /** @type {Map<string, Excerpt & {openedAt: number}>} By `placeKey`, the least recently opened first. */
@@ -163,6 +168,12 @@ export class RecentPosts {
    */
   apply(event, latest) {
     if (event.event === 'post') this.#track(event.post, latest);
+    if (event.event === 'erased') {
+      for (const [key, { items }] of this.places) {
+        const isNamed = erasedAmong(new Set(items.flatMap(usersOf)), event).length > 0;
+        if (isNamed) this.invalidate((name) => name === parsePlace(key).name);
+      }
+    }
     if (event.event === 'stale') {
       this.invalidate((name) => (event.channel ? name === `#${event.channel}` : name[0] === '@'));
     }

@@ -266,7 +266,7 @@ export class Unread {
     const hasFallen = seq < before;
     this.#prune(name);
     if (root && !this.#pruneRange(name, Math.max(root, before + 1), seq)) return this.#recount();
-    if (!this.store.ready || !this.store.exists(name)) return;
+    if (!this.store.ready || !this.store.mayExist(name)) return;
     if (hasFallen && root === undefined) this.store.signal({ event: 'unread', name });
     // Only the board knows which posts there are below the old position.
     if (hasFallen) this.#recount();

@@ -4,10 +4,13 @@
 import { CLOSE, arrange, element, icon } from '../../basics/dom.js';
 import { displayName } from '../../model/names/directory.js';
 import { PeopleFinder } from '../../model/names/finder.js';
-import { SEPARATOR } from '../../model/names/pasted-list.js';
+import { isUnsupported, readRoster } from '../../state/people-requests.js';
+import { PeopleSearch } from '../../state/people-search.js';
+import { reason } from '../question.js';
 import { avatar } from './avatar.js';
 import { say } from './sentences.js';
 
+const SEPARATOR = /[,;\t\r\n]/;
 const SUGGESTED = 30;
 const PROBLEMS_SHOWN = 50;
 
@@ -31,6 +34,11 @@ export class PeoplePicker {
   #selected = -1;
   /** @type {PeopleFinder | null} Built when it is needed. */
   #index = null;
+  #search;
+  /** @type {Set<Promise<boolean>>} The lists that the servers are reading. */
+  #reading = new Set();
+  /** Why the last list could not be read. */
+  #failure = '';
   #chips = element('ul', { 'aria-label': say('chosen') });
   #list = element('ul', { role: 'listbox', 'aria-label': say('suggestions'), tabIndex: -1, hidden: true });
   #nobody = element('p', { className: 'muted nobody', role: 'status' });
@@ -43,6 +51,7 @@ export class PeoplePicker {
   constructor(board, options) {
     this.board = board;
     this.options = options;
+    this.#search = new PeopleSearch(board, SUGGESTED, () => this.#refresh());
     const { id, label } = options;
     this.#list.id = `${id}-suggestions`;
     this.#report.id = `${id}-report`;
@@ -61,7 +70,8 @@ export class PeoplePicker {
     this.#chips.onkeydown = (/** @type {KeyboardEvent} */ event) => this.#chipKey(event);
     this.#list.onmousedown = (/** @type {Event} */ event) => event.preventDefault(); // the input keeps the focus
     board.onChange(({ event }) => {
-      if (event === 'people') this.#index = null;
+      if (['people', 'names', 'erased', 'post'].includes(event)) this.#index = null;
+      if (event === 'present' && board.crowd) this.#showNotes();
     });
   }
 
@@ -73,6 +83,9 @@ export class PeoplePicker {
   clear() {
     this.#chosen.clear();
     this.#problems.clear();
+    this.#reading = new Set();
+    this.#failure = '';
+    this.#search.update(null);
     this.input.value = '';
     this.#show();
   }
@@ -84,28 +97,56 @@ export class PeoplePicker {
   }
 
   /** Takes in what is typed, and returns whether the form can be sent. A name that had to be completed is shown first. */
-  commit() {
+  async commit() {
+    const reading = this.#reading;
+    const earlier = [...reading];
+    await this.#search.pending;
+    if (reading !== this.#reading) return false;
     const typed = this.input.value;
-    const fitting = this.#finder.resolve(typed)[0]?.users.length === 0 ? this.#offerable(typed) : [];
-    if (fitting.length !== 1) return this.#take(typed);
-    this.#choose(fitting[0]);
-    return false;
+    const fitting = this.#search.isExhaustive ? this.#offerable(typed) : [];
+    const last = this.#take(typed, fitting.length === 1 ? fitting[0] : undefined);
+    return (await Promise.all([...earlier, last])).every(Boolean);
   }
 
   /**
    * Chooses the people in a list, and returns whether each of its entries named one person.
    * @param {string} text
+   * @param {string} [completion] Who is chosen if the text is nobody's whole name.
    */
-  #take(text) {
-    const entries = this.#finder.resolve(text);
-    for (const { entry, users, isPartial } of entries) {
-      if (users.length !== 1)
-        this.#problems.set(entry, users.length ? 'ambiguous' : isPartial ? 'partial' : 'unknown');
-      else if (!this.options.skips(users[0])) this.#chosen.add(users[0]);
-    }
-    this.input.value = '';
+  async #take(text, completion) {
+    const reading = this.#reading;
+    const done = text.trim() ? this.#read(text, completion) : Promise.resolve(true);
+    reading.add(done);
+    this.input.value = this.#failure = '';
     this.#show();
-    return entries.every(({ users }) => users.length === 1);
+    const isClear = await done;
+    reading.delete(done);
+    this.#show();
+    return isClear;
+  }
+
+  /**
+   * @param {string} text
+   * @param {string} [completion]
+   */
+  async #read(text, completion) {
+    const reading = this.#reading;
+    try {
+      const entries = await readRoster(this.board, text);
+      if (reading !== this.#reading) return false; // the picker may be another channel's by now
+      for (const { entry, users, partial } of entries) {
+        const [user = completion, rival] = users;
+        if (rival || !user) this.#problems.set(entry, rival ? 'ambiguous' : partial ? 'partial' : 'unknown');
+        else if (!this.options.skips(user)) this.#chosen.add(user);
+      }
+      return entries.every(({ users }) => users.length === 1);
+    } catch (error) {
+      if (reading !== this.#reading) return false;
+      const isList = SEPARATOR.test(text);
+      this.#failure = isUnsupported(error) ? say(isList ? 'noLists' : 'noSearch') : reason(error);
+      if (!isList) this.input.value ||= text;
+      return false;
+    }
   }
 
   get #finder() {
@@ -133,13 +174,21 @@ export class PeoplePicker {
     const count = this.#suggested.length;
     if (key === 'ArrowDown' && count) this.#select((this.#selected + 1) % count);
     else if (key === 'ArrowUp' && count) this.#select((this.#selected > 0 ? this.#selected : count) - 1);
-    else if (key === 'Enter' && this.#selected >= 0) this.#choose(this.#suggested[this.#selected]);
-    else if (key === 'Enter' && value.trim()) this.#take(value);
+    else if (key === 'Enter' && (this.#selected >= 0 || value.trim())) this.#enter();
     else if (key === 'Escape' && value) this.#take('');
     else if (key === 'Backspace' && !value && !event.repeat) this.remove(...[...this.#chosen].slice(-1));
     else if (key === 'ArrowLeft' && !value) this.#chips.lastElementChild?.firstElementChild.focus();
     else return;
     event.preventDefault();
+  }
+
+  async #enter() {
+    const { value } = this.input;
+    // The servers may know somebody who fits better than the first suggestion.
+    if (value.trim() && this.#selected <= 0 && this.#search.pending) await this.#search.pending;
+    if (this.input.value !== value) return;
+    if (this.#selected >= 0) this.#choose(this.#suggested[this.#selected]);
+    else this.#take(value);
   }
 
   /** @param {KeyboardEvent} event The arrows lead through the chosen people, who may be too many for Tab. */
@@ -163,27 +212,49 @@ export class PeoplePicker {
 
   /** @param {string} typed */
   #offerable(typed) {
-    return this.#finder.complete(typed).filter((user) => !this.#chosen.has(user) && !this.options.skips(user));
+    return this.#finder
+      .complete(typed, this.#search.found)
+      .filter((user) => !this.#chosen.has(user) && !this.options.skips(user));
   }
 
   #suggest() {
     const typed = this.input.value.trim();
+    this.#search.update(typed.replace(/^@/, '') || null);
     this.#offer(typed || this.options.browses ? this.#offerable(typed).slice(0, SUGGESTED) : []);
-    this.#nobody.textContent = typed && !this.#suggested.length && this.options.browses ? say('nobody') : '';
+    const isEmpty = typed && !this.#suggested.length && this.options.browses;
+    this.#nobody.textContent = isEmpty ? say(this.#search.gap ?? 'nobody') : '';
     if (typed && this.#suggested.length) this.#select(0);
+  }
+
+  /** Takes in the servers' matches. A suggestion that the user has moved to stays selected. */
+  #refresh() {
+    if (!this.options.browses && document.activeElement !== this.input) return;
+    const chosen = this.#selected > 0 && this.#suggested[this.#selected];
+    this.#suggest();
+    if (chosen) this.#select(this.#suggested.indexOf(chosen));
+  }
+
+  #showNotes() {
+    if (!this.element.closest('dialog[open]')) return;
+    this.#suggested.forEach((user, index) => {
+      const isLeftOut = this.#isLeftOut(user, this.#chosen.size + 1);
+      const notes = [isLeftOut && say('noPassword'), this.board.isHere(user) && say('here')];
+      this.#list.children[index].lastChild.textContent = notes.filter(Boolean).join(' · ');
+    });
   }
 
   /** @param {string[]} users */
   #offer(users) {
     this.#suggested = users;
-    this.#list.replaceChildren(...users.map((user, index) => {
-      const notes = [this.#isLeftOut(user, this.#chosen.size + 1) && say('noPassword'), this.board.here.has(user) && say('here')];
-      return element('li', { role: 'option', id: `${this.#list.id}-${index}`, 'data-user': user, onclick: () => this.#choose(user) },
+    const rows = users.map((user) => ({ user, key: `${user} ${displayName(user)}` }));
+    arrange(this.#list, rows, (/** @type {{user: string}} */ { user }) =>
+      element('li', { role: 'option', 'data-user': user, onclick: () => this.#choose(user) },
         avatar(user),
         element('bdi', {}, displayName(user)),
         element('bdi', { className: 'muted' }, displayName(user) === user ? '' : user),
-        element('small', { className: 'muted' }, notes.filter(Boolean).join(' · ')));
-    }));
+        element('small', { className: 'muted' })));
+    [...this.#list.children].forEach((option, index) => (option.id = `${this.#list.id}-${index}`));
+    this.#showNotes();
     this.#list.hidden = !users.length;
     this.input.setAttribute('aria-expanded', `${users.length > 0}`);
     this.#select(-1);
@@ -221,6 +292,8 @@ export class PeoplePicker {
       return entries.length ? [element('p', { className: kind }, say(kind), ...buttons, ...rest(entries))] : [];
     });
     if (leftOut.length) lines.push(element('p', { className: 'left-out' }, say('leftOut', { names: leftOut.slice(0, PROBLEMS_SHOWN).join(', ') }), ...rest(leftOut)));
+    if (this.#failure) lines.push(element('p', { className: 'failure' }, this.#failure));
+    this.element.setAttribute('aria-busy', `${this.#reading.size > 0}`);
     this.#report.replaceChildren(element('span', { className: 'spoken' }, say('count', { count: this.users().length })), ...lines);
   }
 

@@ -18,6 +18,10 @@ export const say = sentenceTable(
     noPassword: 'no password',
     here: 'here now',
     nobody: 'Nobody else has this name.',
+    searching: 'Searching…',
+    typeMore: 'Type more to find other people.',
+    noSearch: 'People can’t be searched right now. Type the exact user name, or try again later.',
+    noLists: 'Lists can’t be read until the board’s upgrade is finished. Add one person at a time.',
     more: 'and {count} more',
   },
   {
@@ -34,6 +38,10 @@ export const say = sentenceTable(
     noPassword: 'sem senha',
     here: 'aqui agora',
     nobody: 'Ninguém mais tem este nome.',
+    searching: 'Buscando…',
+    typeMore: 'Digite mais para encontrar outras pessoas.',
+    noSearch: 'Não é possível buscar pessoas agora. Digite o nome de usuário exato ou tente mais tarde.',
+    noLists: 'Listas só podem ser lidas após a atualização do mural. Inclua uma pessoa de cada vez.',
     more: 'e mais {count}',
   },
 );

@@ -1,0 +1,44 @@
+// @ts-check
+// What the page shows in place of a conversation that doesn't exist, or that the user may not read.
+
+import { ignoreRefusal, insist } from '../../api/ask.js';
+import { find } from '../../basics/dom.js';
+import { say } from '../../basics/sentences.js';
+import { reason } from '../../widgets/question.js';
+import { say as sayOfGroups } from '../groups/sentences.js';
+import { createChannel, isClosedChannel } from './new-channel.js';
+
+/** @type {string | undefined} */
+let shown;
+let calls = 0;
+
+/**
+ * @param {string | undefined} name There is none on a board without channels.
+ * @param {import('../../state/store.js').Store} board
+ * @param {() => void} created Called after the user has created the channel.
+ */
+export async function showMissing(name, board, created) {
+  const [heading, help, button] = /** @type {HTMLElement[]} */ ([...(find('nothing')?.children ?? [])]);
+  const channel = name?.[0] === '#' ? name.slice(1) : '';
+  const isGroup = board.isGroup(name ?? '');
+  const call = (calls += 1);
+  if (name !== shown) {
+    heading.textContent = help.textContent = '';
+    button.hidden = true;
+  }
+  shown = name;
+  let isClosed = board.secret.has(channel);
+  if (channel && !isGroup && !isClosed) {
+    isClosed = await insist(() => isClosedChannel(channel), () => call === calls).catch(ignoreRefusal);
+    if (call !== calls) return;
+  }
+  const sentence = !name ? 'emptyBoard' : isClosed ? 'privateChannel' : channel ? 'noChannel' : 'noPerson';
+  heading.textContent = isGroup ? sayOfGroups('missing') : say(sentence, { name: name?.slice(1) });
+  help.textContent = name ? '' : say('emptyBoardHelp');
+  button.hidden = isClosed || isGroup || (Boolean(name) && !channel);
+  const wanted = channel || say('firstChannel');
+  button.textContent = say('createIt', { name: wanted });
+  if (document.activeElement === document.body) button.focus();
+  button.onclick = () =>
+    createChannel(wanted, board).then(created, (error) => (help.textContent = reason(error)));
+}

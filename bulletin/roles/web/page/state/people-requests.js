@@ -1,0 +1,124 @@
+// @ts-check
+// The requests that fill the directory. Servers of the previous release have only `people`.
+
+import { Refused, Unavailable, ignoreRefusal, insist, read, write } from '../api/ask.js';
+import { coalesced } from '../basics/coalesced.js';
+import { SMALL_BOARD_PEOPLE } from './directory.js';
+
+/** @typedef {import('./store.js').Store} Store */
+/** @typedef {import('./directory.js').PeopleReply} PeopleReply */
+
+const LOOKUP_NAMES_MAX = 500;
+/** A reply waits this long for the profiles of the people in it. After that, it shows user names at first. */
+const LOOKUP_WAIT_MS = 1500;
+/** The fields of replies that have user names to show. Those of reactions and votes are loaded on demand. */
+const USER_FIELDS = new Set(['user', 'dst', 'creator', 'owner', 'mencoes', 'participants', 'unreachable']);
+
+/** @param {unknown} error Whether the servers don't have an operation yet. */
+export const isUnsupported = (error) => error instanceof Refused && error.code === 'operacao_desconhecida';
+
+/** @param {unknown} error For a request that the page can do without. */
+export function ignoreFailure(error) {
+  if (!(error instanceof Unavailable)) ignoreRefusal(error);
+}
+
+/**
+ * Asks `find_people`.
+ * @param {Store} store
+ * @param {object} fields
+ * @param {() => Promise<any>} [fallback] Replaces it on servers of the previous release.
+ */
+export const askForPeople = ({ user }, fields, fallback) =>
+  write('find_people', { user, ...fields }, { board: '' }).catch((error) => {
+    if (fallback && isUnsupported(error)) return fallback();
+    throw error;
+  });
+
+/** @type {typeof askForPeople} Also caches the people. */
+export const findPeople = (store, fields, fallback) =>
+  store.directory.fill(() => askForPeople(store, fields, fallback));
+
+/** @param {Store} store Loads the people whom the user is likely to see. */
+export async function loadNearPeople(store) {
+  const request = () => askForPeople(store, { near: true, limit: SMALL_BOARD_PEOPLE }, () => read('people'));
+  const { people, more } = await insist(request);
+  store.setPeople(people, !more);
+}
+
+/** @type {(users: string[]) => Promise<PeopleReply>} */
+export const readOneByOne = async (users) => {
+  const people = [];
+  for (const which of users) {
+    people.push(...((await read('people', { which }).catch(ignoreRefusal))?.people ?? []));
+  }
+  return { people };
+};
+
+/**
+ * Has the servers read a list of people. If they can't, a single cached user name still counts.
+ * @param {Store} store
+ * @param {string} text
+ * @returns {Promise<{entry: string, users: string[], partial?: boolean}[]>}
+ */
+export async function readRoster({ user, directory }, text) {
+  try {
+    return (await directory.fill(() => write('read_roster', { user, text }))).entries;
+  } catch (error) {
+    const entry = text.trim();
+    if (/[\s,;]/.test(entry) || !directory.people.has(entry) || directory.removed.has(entry)) throw error;
+    ignoreFailure(error);
+    return [{ entry, users: [entry] }];
+  }
+}
+
+/** @type {(value: unknown, field?: string) => string[]} */
+const usersIn = (value, field = '') => {
+  if (typeof value === 'string') return USER_FIELDS.has(field) ? [value] : [];
+  if (Array.isArray(value)) return value.flatMap((item) => usersIn(item, field));
+  return Object.entries(value ?? {}).flatMap(([name, item]) => usersIn(item, name));
+};
+
+/** Looks up unknown user names, in one request for all that were asked for together. */
+export class NameLookup {
+  /** @type {Set<string>} */
+  #queued = new Set();
+
+  /** @param {Store} store */
+  constructor(store) {
+    this.store = store;
+  }
+
+  isPartial = () => !this.store.directory.isComplete;
+
+  /** @param {string} user */
+  isUnknown = (user) => Boolean(user) && this.store.directory.isLive && this.store.directory.isUnknown(user);
+
+  /** @param {string[]} users Settles when they are looked up, or that takes too long to wait for. */
+  async load(users) {
+    const unknown = users.filter(this.isUnknown);
+    if (!unknown.length) return;
+    for (const user of unknown) this.#queued.add(user);
+    await Promise.race([this.#flush(), new Promise((resolve) => setTimeout(resolve, LOOKUP_WAIT_MS))]);
+  }
+
+  /** @param {object} reply Looks up the users in any reply, so that no view has to. */
+  loadNamedIn(reply) {
+    const hasProfiles = 'people' in reply || 'deliveries' in reply;
+    return this.load(this.store.directory.isComplete || hasProfiles ? [] : usersIn(reply));
+  }
+
+  #flush = coalesced(async () => {
+    const { store } = this;
+    const users = [...this.#queued].filter(this.isUnknown);
+    this.#queued.clear();
+    while (users.length) {
+      const names = users.splice(0, LOOKUP_NAMES_MAX);
+      // One invalid name, as in a mistyped address, makes the board refuse the whole list.
+      const request = () => askForPeople(store, { names }).catch((error) => {
+        if (isUnsupported(error) || error.code === 'campo_invalido') return readOneByOne(names);
+        throw error;
+      });
+      await insist(() => store.directory.fill(request, names)).catch(ignoreRefusal);
+    }
+  });
+}

@@ -1,0 +1,71 @@
+// @ts-check
+// Completes a name on the servers while it is typed, unless the directory holds everybody.
+
+import { pause } from '../api/ask.js';
+import { coalesced } from '../basics/coalesced.js';
+import { findPeople, ignoreFailure, readOneByOne } from './people-requests.js';
+
+const DEBOUNCE_SECONDS = 0.1;
+
+export class PeopleSearch {
+  /** @type {string[]} The users in the latest reply, the best first. They are in the directory. */
+  found = [];
+  /** @type {Promise<unknown> | null} Settles when the current text is answered. */
+  pending = null;
+  /** @type {{matching: string, channel?: string} | null} */
+  #query = null;
+  /** @type {string | null} A text whose matches are all cached, like those of any longer text. */
+  #exhausted = null;
+  #hasFailed = false;
+
+  /**
+   * @param {import('./store.js').Store} store
+   * @param {number} limit
+   * @param {() => void} answered
+   */
+  constructor(store, limit, answered) {
+    this.store = store;
+    this.limit = limit;
+    this.answered = answered;
+  }
+
+  /** Whether the directory has everybody who matches the current text. */
+  get isExhaustive() {
+    if (this.store.directory.isComplete || !this.#query) return true;
+    return this.#exhausted !== null && this.#query.matching.startsWith(this.#exhausted);
+  }
+
+  /** Why the directory may lack people who match, as a key of the picker's sentences; or null. */
+  get gap() {
+    if (this.isExhaustive) return null;
+    return this.pending ? 'searching' : this.#hasFailed ? 'noSearch' : this.found.length ? 'typeMore' : null;
+  }
+
+  /**
+   * @param {string | null} matching Null ends the search.
+   * @param {string} [channel] Its members come first.
+   */
+  update(matching, channel) {
+    if (matching === this.#query?.matching && channel === this.#query.channel) return;
+    this.#query = matching === null ? null : { matching, channel };
+    if (!this.#query) [this.found, this.#exhausted] = [[], null];
+    this.pending = this.isExhaustive ? null : this.#ask();
+  }
+
+  #ask = coalesced(async () => {
+    await pause(DEBOUNCE_SECONDS);
+    const query = this.#query;
+    if (!query || !this.pending) return;
+    const exact = async () => ({ ...(await readOneByOne([query.matching].filter(Boolean))), isExact: true });
+    /** @type {{people: Profile[], more?: boolean, isExact?: true} | undefined} */
+    const reply = await findPeople(this.store, { ...query, limit: this.limit }, exact).catch(ignoreFailure);
+    if (!this.#query) return;
+    this.found = reply?.people.map(({ name }) => name) ?? [];
+    this.#hasFailed = !reply || Boolean(reply.isExact);
+    // Punctuation alone is matched literally, but ignored before a word.
+    const hasWord = /[\p{L}\p{N}]/u.test(query.matching);
+    if (hasWord && !this.#hasFailed && !reply?.more) this.#exhausted = query.matching;
+    if (query === this.#query || this.isExhaustive) this.pending = null;
+    this.answered();
+  });
+}

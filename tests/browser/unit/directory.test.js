@@ -1,0 +1,88 @@
+import assert from 'node:assert/strict';
+import test from 'node:test';
+
+import { load, newStore, post } from './page.js';
+
+const { NameLookup, PeopleSearch, displayName, loadNames, lookUpNamesWith, readRoster, withMention } =
+  await load(
+    'model/formatting/mention', 'model/names/directory', 'state/people-requests', 'state/people-search',
+  );
+
+const OLD_SERVER = { erro: 'operacao_desconhecida' };
+const person = (name, shown = name.toUpperCase()) => ({ name, display_name: shown });
+
+/** Returns a store that has only ana of a large board, and the fields of its requests. */
+function largeBoard(answer) {
+  const [store, requests] = [newStore(0), []];
+  store.setPeople([person('ana')], false);
+  lookUpNamesWith(new NameLookup(store));
+  globalThis.fetch = async (url, { body }) => {
+    requests.push(body ? JSON.parse(body) : Object.fromEntries(new URLSearchParams(url.split('?')[1])));
+    const reply = answer(requests.at(-1), store);
+    return new Response(JSON.stringify(reply), { status: reply.erro ? 400 : 200 });
+  };
+  return { store, requests };
+}
+
+test('unknown names share one lookup, and only its reply makes a name absent', async () => {
+  const { store, requests } = largeBoard(() => ({ people: [person('bia')] }));
+  assert.deepEqual(['ana', 'bia', 'hook'].map(displayName), ['ANA', 'bia', 'hook']);
+  assert.ok(store.mayExist('@hook'));
+  await loadNames(['bia']);
+  await loadNames(['bia', 'hook']);
+  assert.deepEqual([displayName('bia'), store.mayExist('@hook')], ['BIA', false]);
+  assert.deepEqual(requests.map(({ names }) => names), [['bia', 'hook']]);
+});
+
+test('a reply does not undo a rename or an erasure that overtook it', async () => {
+  const { store } = largeBoard((_, during) => {
+    during.apply({ event: 'people', people: [person('bia', 'Beatriz')] });
+    during.apply({ event: 'erased', fingerprints: [0xe40c292c] }); // FNV-1a of 'a'
+    return { people: [person('bia'), person('a')] };
+  });
+  await loadNames(['bia', 'a']);
+  assert.deepEqual([displayName('bia'), store.mayExist('@a')], ['Beatriz', false]);
+});
+
+test("a stranger's change is dropped, and a live post needs no lookup", async () => {
+  const { store, requests } = largeBoard(() => ({ people: [] }));
+  const signals = [];
+  store.onChange(({ event }) => signals.push(event));
+  store.apply({ event: 'people', people: [person('caio')] });
+  assert.deepEqual([signals, store.people.has('caio')], [[], false]);
+  store.apply({ event: 'post', post: post(1), people: [person('bia')] });
+  store.apply({ event: 'post', post: post(2, { user: 'hook', bot: true }), people: [] });
+  await loadNames(['bia', 'hook']);
+  assert.deepEqual([displayName('bia'), requests], ['BIA', []]);
+});
+
+test('the directory becomes partial when the board outgrows it', () => {
+  const store = newStore(0);
+  store.setPeople(Array.from({ length: 300 }, (_, n) => person(`u${n}`)), true);
+  assert.equal(store.mayExist('@caio'), false);
+  store.apply({ event: 'people', people: [person('bia')] });
+  assert.equal(store.mayExist('@caio'), true);
+});
+
+test("a reply's mention can't merge into an unknown person's name", () => {
+  largeBoard(() => ({ people: [] }));
+  assert.equal(withMention('Souza disse', post(1), 'ana'), '@bia\nSouza disse');
+});
+
+test('a search stops asking once it has all matches', async () => {
+  const { store, requests } = largeBoard(({ matching }) => ({ people: [person('bia')], more: !matching[1] }));
+  const search = new PeopleSearch(store, 1, () => {});
+  for (const typed of ['b', 'bi', 'bia', 'bia oi', 'c']) {
+    search.update(typed);
+    await search.pending;
+  }
+  assert.deepEqual(requests.map(({ matching }) => matching), ['b', 'bi', 'c']);
+});
+
+test('servers of the previous release look up exact names, and refuse a list', async () => {
+  const { store } = largeBoard(({ which }) => (which ? { people: [person(which)] } : OLD_SERVER));
+  await loadNames(['bia']);
+  assert.equal(displayName('bia'), 'BIA');
+  assert.deepEqual(await readRoster(store, 'bia'), [{ entry: 'bia', users: ['bia'] }]);
+  await assert.rejects(readRoster(store, 'ana\nbia'), { code: OLD_SERVER.erro });
+});
