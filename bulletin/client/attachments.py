@@ -6,9 +6,10 @@ from collections.abc import AsyncIterator, Awaitable, Callable, Iterable, Sequen
 from typing import IO, Any, Final
 from urllib.parse import quote
 
-from bulletin.client.connection import BoardConnection
+from bulletin.client.connection import BoardConnection, Refused
 from bulletin.core.board.content.attachments import piece_count
 from bulletin.core.board.model import File
+from bulletin.core.errors import Reason
 from bulletin.core.formatting.captions import split_attachment_lines
 from bulletin.core.limits import PIECE_BYTES
 from bulletin.core.wire.file_requests import CancelUpload, Download, Upload
@@ -40,10 +41,23 @@ async def upload(
     :param progress: called with the number of bytes uploaded so far.
     """
     pacer, sent = Pacer(seconds_max=CLIENT_CHUNK_SECONDS_MAX), 0
+    unsent = b""
     while sent < piece_count(size):
         pieces = min(pacer.begin(time.monotonic()), piece_count(size) - sent)
         # The reading is timed too, so a slow source gets small chunks, and its upload never looks idle.
-        await ask(Upload(user, id_, size, sent + 1, await read(pieces * PIECE_BYTES)))
+        length = pieces * PIECE_BYTES
+        if not unsent:
+            unsent = await read(length)
+        else:
+            pieces = min(pieces, piece_count(len(unsent)))
+        try:
+            await ask(Upload(user, id_, size, sent + 1, unsent[:length]))
+        except Refused as refused:
+            if refused.refusal.reason is not Reason.PROXY_LIMIT or pieces == 1:
+                raise
+            pacer = Pacer(most=pieces // 2, seconds_max=CLIENT_CHUNK_SECONDS_MAX)
+            continue
+        unsent = unsent[length:]
         pacer.end(pieces, time.monotonic())
         sent += pieces
         progress(min(size, sent * PIECE_BYTES))

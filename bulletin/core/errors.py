@@ -428,6 +428,17 @@ class Reason(Enum):
         "Isto só funciona depois que a atualização do mural terminar. Avise quem o administra.",
         "This works only once the board's upgrade is finished. Tell the board's administrator.",
     )
+    PROXY_BLOCKED = (
+        "bloqueio_do_proxy",
+        "Um firewall ou proxy bloqueou isto. Mude o conteúdo, ou avise quem opera o mural.",
+        "A firewall or proxy has blocked this. Change its content, or tell the board's operator.",
+    )
+    """Like `PROXY_LIMIT`, it comes from the client's HTTP transport, and never from a server."""
+    PROXY_LIMIT = (
+        "limite_do_proxy",
+        "Isto é grande demais para o proxy reverso do mural. Peça a quem o opera que aumente o limite.",
+        "This is too large for the board's reverse proxy. Ask the board's operator to raise the limit.",
+    )
     NO_REFERENCE = (
         "sem_referencia",
         "Os servidores esperam pelo serviço de referência (bulletin-reference).",

@@ -3,7 +3,8 @@
 ::
 
     address    validates the URL of a board
-    session    blocking requests, with TLS, proxies and error messages
+    answers    tells the board's replies from a proxy's, and explains failures
+    session    blocking requests, with TLS, proxies and probes
     pool       carries a `Caller`'s requests, in place of the brokers
     events     reads ``/api/events``, in place of the proxies
 

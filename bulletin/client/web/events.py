@@ -10,7 +10,8 @@ from urllib.parse import urlencode
 
 from urllib3 import BaseHTTPResponse
 
-from bulletin.client.web.session import NETWORK_ERRORS, WebSession
+from bulletin.client.web.answers import NETWORK_ERRORS, Answer, NoReply, classify_response
+from bulletin.client.web.session import WebSession
 from bulletin.core.board.model import StreamKind
 from bulletin.core.errors import Refusal
 from bulletin.core.limits import KIB, MIB
@@ -55,22 +56,28 @@ class WebEvents:
 
     def _run(self) -> None:
         for session in cycle(self._sessions):
+            failure = None
             # The client polls while the stream is down, and those requests report the cause.
             with suppress(*NETWORK_ERRORS, ValueError, LookupError, TypeError, Refusal):
-                self._listen(session)
-            session.close()
+                failure = session.check_address() or self._listen(session)
+            session.drop_connections()
             self._notify(self._linked, False)
-            if self._closed.wait(self._pause):
+            if self._closed.wait(
+                max(self._pause, failure.retry_after if isinstance(failure, NoReply) else 0)
+            ):
                 return
             self._pause = min(2 * self._pause, RETRY_SECONDS_MAX)
 
-    def _listen(self, session: WebSession) -> None:
+    def _listen(self, session: WebSession) -> Answer | None:
+        """Read one stream to its end. Return the answer if it is not a stream."""
         user, token = self.credentials
         path, converter = f"events?{urlencode({'user': user})}", _Converter(user)
         self._response = response = session.request(path, token, {"Accept": "text/event-stream"})
         try:
             if self._closed.is_set():
-                return
+                return None
+            if response.status != 200:
+                return classify_response(session.address, response)
             for name, data in _read_events(response):
                 if name == "heads":
                     self._pause = RETRY_SECONDS_MIN
@@ -80,6 +87,7 @@ class WebEvents:
         finally:
             self._response = None
             response.close()
+        return None
 
 
 def _read_events(response: BaseHTTPResponse) -> Iterator[tuple[str, Any]]:

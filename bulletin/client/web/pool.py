@@ -1,39 +1,78 @@
 """Carries a `Caller`'s requests over HTTP. Retries, failover and timeouts remain the caller's."""
 
-import json
 from collections.abc import Callable, Sequence
 from queue import SimpleQueue
 from threading import Thread
 from typing import TYPE_CHECKING, Any, Final
 from urllib.parse import urlencode
 
+import attrs
 import msgpack
 
-from bulletin.client.web.session import (
-    CONNECTIONS_MAX,
-    ERRORS_AFTER_SENDING,
-    NETWORK_ERRORS,
-    NO_ANSWER,
-    WebSession,
-)
+from bulletin.client.web.answers import NO_ANSWER, Answer, BoardReply, NoReply, ProxyRefusal, not_a_board
+from bulletin.client.web.session import CONNECTIONS_MAX, WebSession
 from bulletin.core.client.caller import Caller
 from bulletin.core.codec import pack, pack_json
+from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.levels import FIRST_LEVEL
-from bulletin.core.limits import MIB
-from bulletin.core.wire.english import NAMES_HEADER, WIRE_NAMES
 from bulletin.core.wire.envelope import Dialect
 from bulletin.core.wire.operations import OPERATIONS_BY_NAME, ReadLevel
 from bulletin.core.wire.people_requests import ShowAbout
-from bulletin.core.wire.replies import ERROR, SUCCESS, SUCCESS_SHORT
 from bulletin.i18n import UserError
-from bulletin.runtime.escape import escape_controls
 
 if TYPE_CHECKING:
     from bulletin.runtime.service import Role
 
-RESPONSE_BYTES_MAX: Final = 32 * MIB
+STALL_SECONDS: Final = 2.0
+"""A request without a response for this long is repeated on a new connection, if its own may be an old one.
 
-_UNKNOWN_HOST_STATUS: Final = 421
+After a change of network, pooled connections swallow requests without any error.
+"""
+
+UPLOAD_STALL_SECONDS: Final = 6.0
+
+STALLED_MAX: Final = 2 * CONNECTIONS_MAX
+"""The most stalled requests at one address. Each holds a thread until its response or its read timeout."""
+
+
+@attrs.define(eq=False)
+class _Attempt:
+    """One transmission of a request.
+
+    :param may_stall: whether it awaits a response on a connection that may be old. The worker sets this.
+    :param stalls_at: in monotonic seconds.
+    """
+
+    operation: str
+    fields: dict[str, Any]
+    may_stall: bool = False
+    stalls_at: float | None = None
+
+    @property
+    def id(self) -> str:
+        return str(self.fields["id"])
+
+    @property
+    def is_upload(self) -> bool:
+        return isinstance(self.fields.get("dados"), bytes)
+
+
+@attrs.define(eq=False)
+class _Route:
+    """The requests to one address.
+
+    :param queue: None ends a worker.
+    :param workers: the number of threads, without those that stalled attempts hold.
+    :param paused_until: the end of a proxy's ``Retry-After``, in monotonic seconds.
+    """
+
+    number: int
+    session: WebSession
+    queue: SimpleQueue[_Attempt | None] = attrs.Factory(SimpleQueue)
+    in_flight: dict[str, _Attempt] = attrs.Factory(dict)
+    stalled: set[_Attempt] = attrs.Factory(set)
+    workers: int = 0
+    paused_until: float | None = None
 
 
 class WebPool:
@@ -48,10 +87,7 @@ class WebPool:
         self, role: "Role", caller: Caller, addresses: Sequence[str], linked: Callable[[int, bool], object]
     ) -> None:
         self._role, self._caller, self._linked = role, caller, linked
-        self._sessions: Final = [WebSession(address) for address in addresses]
-        self._queues: Final[list[SimpleQueue[dict[str, Any] | None]]] = [SimpleQueue() for _ in addresses]
-        self._in_flight: Final[list[set[str]]] = [set() for _ in addresses]
-        self._workers: Final = [0] * len(addresses)
+        self._routes: Final = [_Route(number, WebSession(url)) for number, url in enumerate(addresses)]
         self._answers: Final[dict[int, bool]] = {}
         self._has_sent = False
         self.problem = self._silence = UserError(NO_ANSWER, address=", ".join(addresses))
@@ -64,76 +100,124 @@ class WebPool:
     @property
     def has_sent(self) -> bool:
         """Whether any request may have reached the board."""
-        return self._has_sent or any(self._in_flight)
+        return self._has_sent or any(route.in_flight for route in self._routes)
 
     def tick(self) -> None:
-        """During an outage, keep one request going, because there is no connection to report its end."""
+        now = self._role.now().monotonic
+        for route in self._routes:
+            self._replace_stalled(route, now)
+            if route.paused_until is not None and route.paused_until <= now:
+                route.paused_until = None
+                self._caller.resend_to(route.number)
+        # During an outage, keep one request going, because there is no connection to report its end.
         if self._answers and not self.is_connected and not self._caller:
             self._caller.call(ShowAbout(ReadLevel.LOCAL), lambda _: None)
 
     def send(self, number: int, body: bytes) -> None:
-        envelope, in_flight = msgpack.unpackb(body), self._in_flight[number]
-        if (id_ := envelope["dados"]["id"]) in in_flight:
-            return  # TCP retransmits, and the web role retries
-        in_flight.add(id_)
-        self._queues[number].put(envelope)
-        if self._workers[number] < min(len(in_flight), CONNECTIONS_MAX):
-            self._workers[number] += 1
-            Thread(target=self._work, args=(number,), name="bulletin-http", daemon=True).start()
+        envelope = msgpack.unpackb(body)
+        self._enqueue(self._routes[number], _Attempt(envelope["opcao"], envelope["dados"]))
 
     def close(self) -> None:
-        for queue, workers, session in zip(self._queues, self._workers, self._sessions, strict=True):
-            for _ in range(workers):
-                queue.put(None)
-            session.close()
+        for route in self._routes:
+            for _ in range(route.workers + len(route.stalled)):
+                route.queue.put(None)
+            route.session.drop_connections()
 
-    def _work(self, number: int) -> None:
-        session = self._sessions[number]
-        for envelope in iter(self._queues[number].get, None):
-            id_, outcome = envelope["dados"]["id"], None
-            if self._caller.is_pending(id_):  # it may have timed out in the queue
-                try:
-                    outcome = _exchange(session, envelope["opcao"], envelope["dados"])
-                    self._has_sent = True
-                except NETWORK_ERRORS as error:
-                    outcome = session.explain_error(error)
-                    self._has_sent |= isinstance(error, ERRORS_AFTER_SENDING)
-            self._role.reactor.callFromThread(self._finish, number, id_, outcome)
+    def _enqueue(self, route: _Route, attempt: _Attempt) -> None:
+        if attempt.id in route.in_flight:
+            return  # TCP retransmits, and the web role retries
+        route.in_flight[attempt.id] = attempt
+        route.queue.put(attempt)
+        if route.workers < min(len(route.in_flight), CONNECTIONS_MAX):
+            route.workers += 1
+            Thread(target=self._work, args=(route,), name="bulletin-http", daemon=True).start()
 
-    def _finish(self, number: int, id_: str, outcome: bytes | UserError | None) -> None:
-        self._in_flight[number].discard(id_)
-        if outcome is None or self._caller.closed:
+    def _replace_stalled(self, route: _Route, now: float) -> None:
+        for attempt in [each for each in route.in_flight.values() if each.may_stall]:
+            if attempt.stalls_at is None:
+                attempt.stalls_at = now + (UPLOAD_STALL_SECONDS if attempt.is_upload else STALL_SECONDS)
+            elif attempt.stalls_at <= now and len(route.stalled) < STALLED_MAX:
+                route.session.drop_connections()
+                route.stalled.add(route.in_flight.pop(attempt.id))
+                route.workers -= 1
+                self._note_doubt(attempt)
+                self._enqueue(route, _Attempt(attempt.operation, attempt.fields))
+
+    def _note_doubt(self, attempt: _Attempt) -> None:
+        self._has_sent = True
+        self._caller.note_doubt(attempt.id)
+
+    def _work(self, route: _Route) -> None:
+        for attempt in iter(route.queue.get, None):
+            # It may have timed out in the queue.
+            is_due = self._caller.is_pending(attempt.id) and route.paused_until is None
+            answer = _exchange(route.session, attempt) if is_due else None
+            self._role.reactor.callFromThread(self._finish, route, attempt, answer)
+
+    def _finish(self, route: _Route, attempt: _Attempt, answer: Answer | None) -> None:
+        if attempt in route.stalled:
+            route.stalled.remove(attempt)
+            route.queue.put(None)  # its worker was replaced
+            if not isinstance(answer, BoardReply):
+                return
+        else:
+            del route.in_flight[attempt.id]
+        if self._caller.closed:
             return
-        answers = isinstance(outcome, bytes)
-        self.problem = outcome if isinstance(outcome, UserError) else self._silence
-        if self._answers.get(number) != answers:
-            self._answers[number] = answers
-            self._linked(number, answers)
-        if isinstance(outcome, bytes):
-            self._caller.receive(number, [outcome])
+        match answer:
+            case BoardReply():
+                self._deliver(route, attempt, answer)
+            case ProxyRefusal():
+                self._caller.refuse(attempt.id, self._refusal(attempt, answer))
+            case NoReply():
+                if answer.may_have_arrived:
+                    self._note_doubt(attempt)
+                if answer.retry_after:
+                    route.paused_until = self._role.now().monotonic + answer.retry_after
+                self._set_problem(route, answer.problem)
+
+    def _deliver(self, route: _Route, attempt: _Attempt, reply: BoardReply) -> None:
+        self._has_sent = True
+        is_duplicate = any(each.id == attempt.id for each in route.stalled)
+        if is_duplicate and reply.fields.get("erro") == Code.TIMED_OUT.value.code:
+            return  # the web role is still working on the stalled attempt, whose reply will say more
+        name = OPERATIONS_BY_NAME[attempt.operation].name_in(Dialect.SERVICE)
+        try:
+            body = pack({"service": name, "data": reply.fields | {"id": attempt.id}})
+        except (ValueError, OverflowError, RecursionError):
+            self._set_problem(route, not_a_board(route.session.address, reply.status))
+        else:
+            self._set_problem(route, None)
+            self._caller.receive(route.number, [body])
+
+    def _refusal(self, attempt: _Attempt, answer: ProxyRefusal) -> Refusal:
+        definite = not any(attempt.id in route.in_flight for route in self._routes)
+        if answer.is_too_large:
+            return Refusal(Code.TOO_LARGE, None, Reason.PROXY_LIMIT, definite)
+        return Refusal(Code.FORBIDDEN, None, Reason.PROXY_BLOCKED, definite)
+
+    def _set_problem(self, route: _Route, problem: UserError | None) -> None:
+        self.problem, answers = problem or self._silence, problem is None
+        if self._answers.get(route.number) != answers:
+            self._answers[route.number] = answers
+            self._linked(route.number, answers)
 
 
-def _exchange(session: WebSession, operation: str, fields: dict[str, Any]) -> bytes | UserError:
-    """Send a request, and return its reply as a broker would send it, or else why there is none."""
-    path = name = OPERATIONS_BY_NAME[operation].name_in(Dialect.SERVICE)
+def _exchange(session: WebSession, attempt: _Attempt) -> Answer:
+    """Translate a request to HTTP, and send it."""
+    operation, fields = OPERATIONS_BY_NAME[attempt.operation], dict(attempt.fields)
+    path = operation.name_in(Dialect.SERVICE)
     token = fields.pop("ficha", None)
     fields.pop("binario", None)  # JSON has no bytes
-    if isinstance(fields.get("dados"), bytes):
+    if attempt.is_upload:
         body, media_type = fields.pop("dados"), "application/octet-stream"
         path += "?" + urlencode({key: fields[key] for key in fields.keys() - {"clock", "timestamp"}})
     else:
         body, media_type = pack_json(fields), "application/json"
-    response = session.request(path, token, {"Content-Type": media_type, NAMES_HEADER: WIRE_NAMES}, body)
-    try:
-        reply = json.loads(response.read(RESPONSE_BYTES_MAX))
-        if not isinstance(reply, dict) or reply.get("status") not in (SUCCESS, SUCCESS_SHORT, ERROR):
-            return session.explain_response(response)
-        if response.status == _UNKNOWN_HOST_STATUS:
-            advice = escape_controls(str(reply.get("description")))
-            return UserError(advice)
-        is_unrouted = response.status == 404 and "id" not in reply
-        if is_unrouted and OPERATIONS_BY_NAME[operation].first_level == FIRST_LEVEL:
-            return session.explain_response(response)  # the URL has a wrong path
-        return pack({"service": name, "data": reply | {"id": fields["id"]}})
-    except (ValueError, OverflowError, RecursionError):
-        return session.explain_response(response)
+
+    def on_headers() -> None:
+        attempt.may_stall = False
+
+    attempt.may_stall = session.may_reuse_connection
+    is_new = operation.first_level > FIRST_LEVEL
+    return session.exchange(path, token, media_type, body, may_be_unknown=is_new, on_headers=on_headers)

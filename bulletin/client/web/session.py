@@ -1,29 +1,28 @@
-"""Sends blocking HTTP requests to one address of a board, and explains their failures."""
+"""Sends blocking HTTP requests to one address of a board."""
 
-import os
 import ssl
 import sys
+from collections.abc import Callable
 from functools import cached_property
-from pathlib import Path
 from typing import Any, Final
 from urllib.parse import quote, unquote, urlsplit
 from urllib.request import getproxies, proxy_bypass
 
+import attrs
 import certifi
 import urllib3
-from urllib3.exceptions import (
-    HTTPError,
-    NameResolutionError,
-    ProtocolError,
-    ProxyError,
-    ReadTimeoutError,
-    SSLError,
-)
 
 from bulletin.client.broker_pool import is_loopback
-from bulletin.core.errors import N_
-from bulletin.i18n import UserError
-from bulletin.runtime.escape import escape_controls
+from bulletin.client.web.answers import (
+    NETWORK_ERRORS,
+    Answer,
+    BoardReply,
+    NoReply,
+    ProxyRefusal,
+    classify_error,
+    classify_response,
+)
+from bulletin.core.wire.english import NAMES_HEADER, WIRE_NAMES
 from bulletin.transport.endpoints import TCP
 
 CONNECTIONS_MAX: Final = 8
@@ -31,32 +30,14 @@ CONNECTIONS_MAX: Final = 8
 TIMEOUT: Final = urllib3.Timeout(connect=5.0, read=25.0)
 """The web role answers a request, and sends a stream's keepalive, well within the read timeout."""
 
-NETWORK_ERRORS: Final = (HTTPError, OSError)
-ERRORS_AFTER_SENDING: Final = (ProtocolError, ReadTimeoutError)
-
-NO_ANSWER: Final = N_("The board does not answer at {address}. Check the address and your connection.")
-
-_BAD_CERTIFICATE: Final = N_(
-    "The certificate of {address} is not trusted ({detail}). Check the address. If the board has its own "
-    "certificate authority, set SSL_CERT_FILE to that authority's certificate."
-)
-_NO_TLS: Final = N_("No encrypted connection to {address} could be made ({detail}). Check the address.")
-_UNKNOWN_HOST: Final = N_("The host of {address} was not found. Check its spelling and your connection.")
-_BAD_PROXY: Final = N_("The HTTP proxy does not connect to {address}. Check HTTPS_PROXY and NO_PROXY.")
-_REDIRECT: Final = N_("{address} redirects to {detail}. If that is the board, use that address.")
-_NO_AUTHORITY: Final = N_("SSL_CERT_FILE names {detail}, which does not exist. Correct the path.")
-_UNAVAILABLE: Final = N_("The board at {address} is unavailable (HTTP status {detail}). Try again later.")
-_NOT_A_BOARD: Final = N_(
-    "{address} answers with HTTP status {detail}, and not as a board does. Check the address, or try again "
-    "later."
-)
-
 
 class WebSession:
     """A thread-safe pool of connections to one URL. It follows no redirect, which could leak the token."""
 
     def __init__(self, address: str) -> None:
         self.address: Final = address
+        self.may_reuse_connection = False
+        self._may_send_secrets = address.startswith("https:")
 
     @cached_property
     def _manager(self) -> urllib3.PoolManager:
@@ -82,31 +63,63 @@ class WebSession:
             method, url, body=body, headers=headers, redirect=False, preload_content=False
         )
 
-    def close(self) -> None:
+    def exchange(
+        self,
+        path: str,
+        token: str | None,
+        media_type: str,
+        body: bytes,
+        *,
+        may_be_unknown: bool,
+        on_headers: Callable[[], object],
+    ) -> Answer:
+        """Send a request. A `ProxyRefusal` is about this request alone, so a retry would not help.
+
+        :param may_be_unknown: see `classify_response`.
+        :param on_headers: called when the response begins.
+        """
+
+        def attempt() -> Answer:
+            try:
+                response = self.request(
+                    path, token, {"Content-Type": media_type, NAMES_HEADER: WIRE_NAMES}, body
+                )
+                self.may_reuse_connection = True
+                on_headers()
+                return classify_response(self.address, response, may_be_unknown=may_be_unknown)
+            except NETWORK_ERRORS as error:
+                self.drop_connections()
+                return classify_error(self.address, error)
+
+        answer = self.check_address() or attempt()
+        if not isinstance(answer, ProxyRefusal) or answer.is_too_large:
+            return answer
+        # Firewalls and login proxies use the same statuses. Only a harmless request tells them apart.
+        # If that passes, the proxy may just have stopped refusing everything, hence the second attempt.
+        return self._probe() or attempt()
+
+    def check_address(self) -> BoardReply | NoReply | None:
+        """Return why no secret may be sent yet, or None. ``http://`` may be a typo for ``https://``."""
+        return None if self._may_send_secrets else self._probe()
+
+    def _probe(self) -> BoardReply | NoReply | None:
+        """Send a request without credentials or content. Return its failure, or None."""
+        try:
+            answer = classify_response(self.address, self.request("about", None, {NAMES_HEADER: WIRE_NAMES}))
+        except NETWORK_ERRORS as error:
+            answer = classify_error(self.address, error, may_need_https=not self._may_send_secrets)
+        self._may_send_secrets = isinstance(answer, BoardReply) or self.address.startswith("https:")
+        if isinstance(answer, BoardReply):
+            return answer if answer.status >= 500 else None
+        if isinstance(answer, ProxyRefusal):
+            return NoReply(answer.problem)
+        return attrs.evolve(answer, may_have_arrived=False)
+
+    def drop_connections(self) -> None:
+        """Make later requests open new connections. When one dies with the network, the others have too."""
+        self.may_reuse_connection = False
         if "_manager" in vars(self):
             self._manager.clear()
-
-    def explain_error(self, error: BaseException) -> UserError:
-        """Return the message for one of `NETWORK_ERRORS`."""
-        if isinstance(error, SSLError):
-            cause = error.args[0]
-            if (file := os.environ.get("SSL_CERT_FILE")) and not Path(file).exists():
-                return self._problem(_NO_AUTHORITY, file)
-            if isinstance(cause, ssl.SSLCertVerificationError):
-                return self._problem(_BAD_CERTIFICATE, getattr(cause, "verify_message", cause))
-            return self._problem(_NO_TLS, getattr(cause, "reason", None) or cause)
-        if isinstance(error, ProxyError):
-            return self._problem(_BAD_PROXY)
-        return self._problem(_UNKNOWN_HOST if isinstance(error, NameResolutionError) else NO_ANSWER)
-
-    def explain_response(self, response: urllib3.BaseHTTPResponse) -> UserError:
-        """Return the message for a response that is not a board's."""
-        if location := response.get_redirect_location():
-            return self._problem(_REDIRECT, location.partition("/api/")[0])
-        return self._problem(_UNAVAILABLE if response.status >= 500 else _NOT_A_BOARD, response.status)
-
-    def _problem(self, template: str, detail: object = "") -> UserError:
-        return UserError(template, address=self.address, detail=escape_controls(str(detail)))
 
 
 def _tls_context() -> ssl.SSLContext:

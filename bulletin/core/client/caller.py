@@ -78,7 +78,7 @@ class _Call:
     :param sent_at: when the latest attempt was sent, in monotonic seconds.
     :param due: when the next attempt is due, in monotonic seconds.
     :param unanswered: the number of attempts without a reply.
-    :param in_doubt: whether a reply said that the outcome is unknown.
+    :param in_doubt: whether a reply or the transport said that the outcome is unknown.
     :param refused: the last transient refusal.
     :param refusals: the number of transient refusals since the last pause.
     :param overload_pauses: the number of pauses after ``sobrecarregado``.
@@ -245,6 +245,17 @@ class Caller:
             self._finish(call, FinishedCall(Refusal(Code.UNKNOWN_OPERATION, reason=Reason.UPGRADE_PENDING)))
         else:
             self._finish(call, FinishedCall(outcome, reply.message))
+
+    def note_doubt(self, id_: str) -> None:
+        """Record that an attempt may have reached the board, although its reply was lost."""
+        if call := self._calls.get(id_):
+            call.in_doubt = True
+
+    def refuse(self, id_: str, refusal: Refusal) -> None:
+        """End a request that the transport can never deliver."""
+        if call := self._calls.get(id_):
+            definite = refusal.definite and not call.in_doubt
+            self._finish(call, FinishedCall(attrs.evolve(refusal, definite=definite)))
 
     def tick(self) -> None:
         """Resend the requests that are due, and give up those that have timed out."""

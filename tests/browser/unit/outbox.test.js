@@ -15,7 +15,7 @@ const [{ Outbox }, { write }, { local }, { Store }, { Loader }] = await Promise.
 function open(t, user, ...unauthorized) {
   t.mock.method(globalThis, 'setTimeout', () => 0);
   t.mock.method(globalThis, 'fetch', async (url) =>
-    (unauthorized.includes(url.replace('api/', '')) ? Response.json({ erro: 'nao_autorizado' }, { status: 401 }) : Response.json({})));
+    (unauthorized.includes(url.replace('api/', '')) ? Response.json({ erro: 'nao_autorizado' }, { status: 401 }) : Response.json({ status: 'OK' })));
   const [sent, refused] = [[], []];
   const outbox = new Outbox(user, { send: () => write('publish', {}), sent: ({ text }) => sent.push(text), refused: ({ text }) => refused.push(text) });
   return { outbox, sent, refused };

@@ -14,7 +14,7 @@ Object.assign(globalThis, {
   document: { cookie: '' },
   addEventListener() {},
   setInterval() {},
-  setTimeout: (job, delay) => delay < 10000 && setImmediate(job), // requests never time out
+  setTimeout: (job, delay) => delay < 4000 && setImmediate(job), // no request times out, and no poll starts
   BroadcastChannel: class {
     postMessage = (message) => shared.push(message.kind);
   },

@@ -2,13 +2,15 @@
 
 import { say } from '../basics/sentences.js';
 import { backOff } from './backoff.js';
+import { exchange, pauseSeconds } from './proxies.js';
 
 /** No answer, or one that says: send the same request again in `after` seconds. `code` is the board's reason, if it gave one. */
 export class Unavailable extends Error {
-  constructor(after, code) {
+  constructor(after, code, mayHaveArrived = true) {
     super('unavailable');
     this.after = after;
     this.code = code;
+    this.mayHaveArrived = mayHaveArrived;
   }
 }
 
@@ -23,10 +25,20 @@ export class Refused extends Error {
   }
 }
 
+/** A proxy or firewall refuses this request, and lets others pass. */
+export class RefusedByProxy extends Refused {}
+
 /** A reverse proxy refused the request for the size of its body, URL or headers. */
-export class TooLargeForProxy extends Refused {
+export class TooLargeForProxy extends RefusedByProxy {
   constructor() {
     super({ erro: 'grande_demais', description: say('tooLargeForProxy') });
+  }
+}
+
+/** A proxy refuses all requests until the user logs in there again. */
+export class ProxyLoginNeeded extends Unavailable {
+  constructor() {
+    super(4, undefined, false);
   }
 }
 
@@ -74,12 +86,12 @@ export function timeout(duration) {
 
 async function ask(name, request) {
   const headers = { 'Bulletin-Names': 'wire', ...request.headers };
-  const response = await fetch(`api/${name}`, { signal: timeout(15000), ...request, headers }).catch(() => null);
-  const answer = await response?.json().catch(() => null);
-  if (!answer || !(response.ok || answer.erro)) {
-    // This is not the board's answer. A proxy's other errors can pass, even a 404 while the web role restarts.
-    throw [413, 414, 431].includes(response?.status) ? new TooLargeForProxy() : new Unavailable(1);
-  }
+  const { kind, response, answer, mayHaveArrived = false } =
+    await exchange(`api/${name}`, { signal: timeout(15000), ...request, headers });
+  if (kind === 'tooLarge') throw new TooLargeForProxy();
+  if (kind === 'blocked') throw new RefusedByProxy({ description: say('blockedByProxy') });
+  if (kind === 'login') throw new ProxyLoginNeeded();
+  if (kind === 'none') throw new Unavailable(Math.max(1, pauseSeconds()), undefined, mayHaveArrived);
   if (response.ok) {
     await prepare(answer);
     return answer;

@@ -28,6 +28,7 @@ import { startMenu } from '../widgets/menu.js';
 import { startOverlays } from '../widgets/overlays.js';
 import { question } from '../widgets/question.js';
 import { Chat } from './chat.js';
+import { watchProxyLogin } from './proxy-login.js';
 
 const NAME = 'name';
 const AGAIN = 'again';
@@ -112,6 +113,7 @@ async function start() {
   };
   askAs(user, check);
 
+  watchProxyLogin();
   startMenu();
   startKeyboard(find('text'));
   startOverlays();

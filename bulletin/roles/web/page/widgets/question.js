@@ -1,12 +1,13 @@
 // A question in a dialog: a title, perhaps fields, and a button.
 
-import { Refused, Unavailable } from '../api/ask.js';
+import { ProxyLoginNeeded, Refused, Unavailable } from '../api/ask.js';
 import { element, find } from '../basics/dom.js';
 import { say } from '../basics/sentences.js';
 
 /** What to tell a person about a request that failed. */
 export function reason(error) {
   if (error instanceof Refused) return error.message;
+  if (error instanceof ProxyLoginNeeded) return say('proxyLogin');
   if (error instanceof Unavailable) return say('noAnswer');
   throw error;
 }

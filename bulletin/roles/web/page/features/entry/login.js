@@ -1,6 +1,6 @@
 // The first screen: a name and one button. A field for a password appears once the board needs it, and one for an invitation on request.
 
-import { Refused, Unavailable, insist, pause, random, read, write } from '../../api/ask.js';
+import { ProxyLoginNeeded, Refused, Unavailable, insist, pause, random, read, write } from '../../api/ask.js';
 import { hasPassword, objection } from '../../api/passwords.js';
 import { find } from '../../basics/dom.js';
 import { say } from '../../basics/sentences.js';
@@ -119,7 +119,8 @@ export function login(again = '', invitation = '') {
           return;
         } catch (error) {
           if (error instanceof Unavailable) {
-            tell(say(error.code === 'sobrecarregado' ? 'manyPeople' : 'noBoard'));
+            if (error instanceof ProxyLoginNeeded) tell(say('proxyLogin'));
+            else tell(say(error.code === 'sobrecarregado' ? 'manyPeople' : 'noBoard'));
             await pause(error.after);
           } else if (error instanceof Refused) {
             if (error.similar) ask(error.similar);

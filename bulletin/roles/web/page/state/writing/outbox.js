@@ -18,7 +18,7 @@ import { Uploads } from './uploads.js';
  * @property {number} [reply] The post that it answers.
  * @property {number} [chain] The root of the reply chain in which it was written.
  *
- * @typedef {{id: string, time: number, board?: string}} Stamp
+ * @typedef {{id: string, time: number, board?: string, mayHaveArrived?: boolean}} Stamp
  * @typedef {NewPost & Stamp} PostEntry
  * @typedef {import('../../model/pending.js').PostChange & Stamp & {name: string, edit?: Edit}} ChangeEntry
  * @typedef {import('./edits.js').Edit} Edit
@@ -104,6 +104,17 @@ export class Outbox {
     this.flush();
   }
 
+  /** @type {(entry: Entry) => Entry | null} Returns an entry as it is stored now. */
+  current = ({ id }) => JSON.parse(local.get(this.prefix + id));
+
+  /** @type {(entry: Entry, mayHaveArrived: boolean) => void} */
+  #setDoubt = (entry, mayHaveArrived) => {
+    const current = this.current(entry);
+    if (current && Boolean(current.mayHaveArrived) !== mayHaveArrived) {
+      local.set(this.prefix + entry.id, JSON.stringify({ ...current, mayHaveArrived }));
+    }
+  };
+
   /** @param {Entry} entry Returns false if another tab has removed it first. */
   remove(entry) {
     const isThere = local.get(this.prefix + entry.id) !== null;
@@ -132,10 +143,13 @@ export class Outbox {
     try {
       for (let entry, failures = 0; (entry = this.sendable()[0]); ) {
         try {
+          this.#setDoubt(entry, true); // first, since the page may be closed during the request
           const answer = await this.hooks.send(entry);
           failures = 0;
           if (this.remove(entry)) this.hooks.sent(entry, answer);
         } catch (error) {
+          const isInDoubt = error instanceof Unavailable && error.mayHaveArrived;
+          this.#setDoubt(entry, Boolean(entry.mayHaveArrived) || isInDoubt);
           if (error instanceof Unavailable) await backOff(error.after, failures++);
           else if (await this.#hasLoginEnded(error)) return;
           else if (this.remove(entry)) this.hooks.refused(entry, error);

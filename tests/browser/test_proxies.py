@@ -1,0 +1,70 @@
+"""The page behind each of the misbehaving proxies."""
+
+from tests.browser.base import BrowserCase
+from tests.support.proxies import CASES, SUSPECT, Outcome, Proxy, Request
+
+TAKE_DRAFT = """
+    const field = document.getElementById('text');
+    const { value } = field;
+    field.value = '';
+    field.dispatchEvent(new Event('input', { bubbles: true }));
+    return value;
+"""
+SEND_AT_ONCE = """
+    for (const text of arguments) {
+        document.getElementById('text').value = text;
+        document.getElementById('composer').requestSubmit();
+    }
+"""
+
+
+class ProxyTests(BrowserCase):
+    def setUp(self):
+        super().setUp()
+        self.page.write("login", user="bia")
+        self.page.write("channel", user="bia", channel="geral")
+        self.proxy = Proxy(self.page.address)
+        self.addCleanup(self.proxy.stop)
+        self.ana = self.person("ana", language="en")
+        self.ana.page = self.proxy
+        self.ana.log_in("/#geral")
+        self.ana.set_viewport(390, 700)
+        self.expected = []
+
+    def send(self, *texts):
+        self.ana.wait_for_channels()
+        self.ana.find("#text")
+        self.ana.run(SEND_AT_ONCE, *texts)
+
+    def assert_posted(self, *texts):
+        self.expected += texts
+        self.ana.wait_for_posts(list(texts))
+        posts = self.page.write("history", channel="geral", limit=100)["messages"]
+        self.assertEqual([post["message"] for post in posts], self.expected)
+
+    def test_table(self):
+        for case in CASES:
+            self.check(case)
+
+    def check(self, case):
+        ana, texts = self.ana, [f"{SUSPECT} {case.name}", f"after {case.name}"]
+        self.proxy.use(case.behave)
+        if case.outcome is Outcome.POLLED:
+            ana.driver.refresh()
+        self.send(*texts)
+        if case.outcome is Outcome.RETURNED:
+            self.assertEqual(ana.wait_until(lambda: ana.run(TAKE_DRAFT), case.name), texts.pop(0))
+            ana.wait_until(lambda: case.cause in ana.find("#notice.problem").text, case.name)
+        elif case.outcome is Outcome.HELD:
+            ana.find("#proxy-login")
+            self.assertEqual(len(ana.find_all(".waiting")), 2, case.name)
+            if case.name == "login 401":
+                self.check_screen(ana, "proxy-login")
+            ana.run("window.reload = document.querySelector('#proxy-login button')")
+            self.proxy.use(Request.forward)
+            ana.run("window.reload.click()")  # a retry may have removed the banner by now
+            ana.wait_until(lambda: ana.run("return !window.reload"), "the reload")
+        self.assert_posted(*texts)
+        if case.pause:
+            first, second = self.proxy.suspect_times
+            self.assertGreaterEqual(second - first, case.pause, case.name)
