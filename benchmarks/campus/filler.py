@@ -213,4 +213,3 @@ def fill(folder: Path, people: int, semesters: int) -> None:
         copy_server_directory(source, folder / member.name, member.id)
         shutil.copy(source / SEARCH_INDEX_FILE, folder / member.name)
     population.save(folder)
-    gc.enable()
