@@ -1,5 +1,6 @@
 """Remembers which things the recent log entries have changed. It holds no texts, and is lost at a restart."""
 
+from bisect import bisect_right
 from collections import OrderedDict, deque
 from enum import Enum, auto
 from itertools import takewhile
@@ -81,8 +82,8 @@ class Journal:
         self.horizon = applied
         """Changes up to this index may be unknown."""
         self._changes: Final[OrderedDict[Change, int]] = OrderedDict()
-        self._post_indexes: Final[dict[str, deque[int]]] = {}
-        """For each channel, the log indexes of its latest posts."""
+        self._post_indexes: Final[OrderedDict[str, deque[int]]] = OrderedDict()
+        """For each channel, the log indexes of its latest posts. The channel with the newest comes last."""
         self._first_clock: Final = clock
         self._last_clocks: Final[OrderedDict[str, int]] = OrderedDict()
         """The Lamport clock of each stream's latest post, in ascending order."""
@@ -105,6 +106,7 @@ class Journal:
             if indexes is None:
                 indexes = self._post_indexes[post.stream] = deque(maxlen=COUNTED_POSTS_MAX)
             indexes.append(index)
+            self._post_indexes.move_to_end(post.stream)
             if type(rows[0]) is not StreamRow and type(rows[0]) is not SettingRow:
                 return  # the post has registered nobody and follows no thread, which is the common case
         elif post is not None:
@@ -186,11 +188,8 @@ class Journal:
 
     def posts_after(self, index: int) -> dict[str, int]:
         """Return the number of new posts of each channel that has any, up to :data:`COUNTED_POSTS_MAX`."""
-        return {
-            channel: sum(posted_at > index for posted_at in indexes)
-            for channel, indexes in self._post_indexes.items()
-            if indexes[-1] > index
-        }
+        active = list(takewhile(lambda item: item[1][-1] > index, reversed(self._post_indexes.items())))
+        return {channel: len(indexes) - bisect_right(indexes, index) for channel, indexes in reversed(active)}
 
     def streams_posted_after(self, clock: int) -> list[str] | None:
         """Return the streams with a post above a Lamport clock, or None if that predates the journal."""

@@ -3,6 +3,7 @@
 import re
 from collections.abc import Collection, Iterator
 from datetime import UTC, datetime
+from functools import cached_property
 from math import inf
 from typing import Final
 
@@ -15,7 +16,9 @@ from bulletin.core.board.reading.search import (
     Filters,
     TypedFilter,
 )
+from bulletin.core.board.settings import TITLE
 from bulletin.core.board.state_machine import StateMachine
+from bulletin.core.board.text.lookalikes import search_form
 from bulletin.core.limits import NAME_BYTES_MAX
 from bulletin.core.server.request_steps import Request
 from bulletin.core.wire.requests import Search
@@ -28,6 +31,9 @@ NAME_WORDS_MAX: Final = 4
 
 _TYPED_LENGTH_MAX: Final = 2 * NAME_BYTES_MAX
 """Nothing longer can be a name, however its accents are encoded."""
+
+_FOLDED_CHANNELS_MAX: Final = 300
+"""Folding more of a user's channel names would take longer than scanning the board's index of them."""
 
 _PORTUGUESE: Final = {"de": "from", "em": "in", "tem": "has", "antes": "before", "depois": "after"}
 _SELF: Final = frozenset({"me", "eu", "mim"})
@@ -179,9 +185,18 @@ class _Channels:
         return {entry.owner for entry in entries if self.is_readable(entry.owner)}
 
     def beginning_with(self, typed: str) -> set[str]:
-        names = self._board.names
-        found = names.channels.beginning_with(typed) | names.titles.beginning_with(typed)
-        return set(filter(self.is_readable, found))
+        if len(self._readable) > _FOLDED_CHANNELS_MAX:
+            names = self._board.names
+            return (
+                names.channels.beginning_with(typed) | names.titles.beginning_with(typed)
+            ) & self._readable
+        prefix = search_form(typed)
+        return {channel for form, channel in self._search_forms if prefix and form.startswith(prefix)}
+
+    @cached_property
+    def _search_forms(self) -> list[tuple[str, str]]:
+        titles = ((self._board.settings.get(TITLE, channel), channel) for channel in self._readable)
+        return [(search_form(text), name) for title, name in titles for text in (name, title) if text]
 
 
 def _look_up(term: re.Match[str], directory: _Authors | _Channels) -> tuple[Collection[str], int, str]:
