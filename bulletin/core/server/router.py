@@ -128,7 +128,7 @@ class RequestRouter:
 
     def _start_group(self) -> None:
         now = self._context.clock()
-        for request in self.group_commit.release():
+        for request in self.group_commit.release(now.monotonic):
             self._start(request, now)
 
     def tick(self, now: Instant) -> None:

@@ -691,7 +691,7 @@ class ServerCore:
         if not self.is_stopped and self.pusher is not None and (notice := self.pusher.loss_notice()):
             self._operator_log.log_notice(notice, urgent=True)
         self.is_stopped = True
-        self.router.group_commit.release()  # cancels its timer
+        self.router.group_commit.stop_timer()
         cancel, self._cancel_turn = self._cancel_turn, None
         if cancel is not None:
             cancel()

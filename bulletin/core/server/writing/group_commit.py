@@ -24,6 +24,9 @@ VISIBLE_DELAY_SECONDS: Final = 0.05
 CONTENTION_SECONDS: Final = 1.0
 """Small writes wait for this long after the last overlap."""
 
+LOOP_SECONDS: Final = 0.1
+"""A sender who is back this soon is in a loop, such as "mark all as read". Its waits would add up."""
+
 PENDING_MAX: Final = 32
 """This many unanswered writes share commits well enough. More waiting would only cap the throughput."""
 
@@ -54,6 +57,9 @@ class GroupCommit:
         self._unanswered, self._later, self._on_due = unanswered, later, on_due
         self._waiting: list[Request] = []
         self._recent_ids: Final[deque[bytes]] = deque(maxlen=PENDING_MAX)
+        self._waiting_senders: Final[set[str]] = set()
+        self._released_at: dict[str, float] = {}
+        """When the recent senders' last small writes were started."""
         self._last_sender = ""
         self._contended_until, self._due_at = -inf, inf
         self._cancel_timer: Callable[[], object] | None = None
@@ -63,15 +69,19 @@ class GroupCommit:
         delay = _delay_of(request.operation)
         self._waiting.append(request)
         if not delay or not self._observe(request, sender, now) or request.attempt > 1:
-            return self.release()
+            return self.release(now)
         if now + delay < self._due_at:
-            self._stop_timer()
+            self.stop_timer()
             self._due_at, self._cancel_timer = now + delay, self._later(delay, self._on_due)
         return []
 
-    def release(self) -> list[Request]:
+    def release(self, now: float) -> list[Request]:
         """Remove and return all waiting writes."""
-        self._stop_timer()
+        self.stop_timer()
+        if self._waiting_senders:
+            recent = {sender: at for sender, at in self._released_at.items() if now - at < LOOP_SECONDS}
+            self._released_at = recent | dict.fromkeys(self._waiting_senders, now)
+            self._waiting_senders.clear()
         waiting, self._waiting = self._waiting, []
         return waiting
 
@@ -83,9 +93,12 @@ class GroupCommit:
         self._last_sender = sender
         recent.append(request.id)
         is_saturated = len(recent) == PENDING_MAX and recent[0] in self._unanswered
-        return now < self._contended_until and not is_saturated
+        is_looping = now - self._released_at.get(sender, -inf) < LOOP_SECONDS
+        if not is_saturated:
+            self._waiting_senders.add(sender)
+        return now < self._contended_until and not (is_saturated or is_looping)
 
-    def _stop_timer(self) -> None:
+    def stop_timer(self) -> None:
         if self._cancel_timer is not None:
             self._cancel_timer()
             self._due_at, self._cancel_timer = inf, None

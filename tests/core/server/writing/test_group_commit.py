@@ -1,6 +1,6 @@
 """Tests that small writes of several accounts share log entries, and that nothing else waits."""
 
-from bulletin.core.server.writing.group_commit import CONTENTION_SECONDS, PENDING_MAX
+from bulletin.core.server.writing.group_commit import CONTENTION_SECONDS, LOOP_SECONDS, PENDING_MAX
 from tests.core.server.case import AccountsTestCase
 
 COMMIT_SECONDS = 0.045
@@ -16,7 +16,10 @@ POST = "publish", {"channel": "geral", "message": "oi"}
 class GroupCommitTests(AccountsTestCase):
     def setUp(self):
         super().setUp()
-        self.logins = [{"user": user, "token": self.token(user)} for user in ("ana", "bia", "caio")]
+        self.logins = [
+            {"user": user, "token": self.token(user)}
+            for user in (f"aluno {letter * 2}" for letter in "abcdefghjkmnopqrstuv")
+        ]
         self.done("poll", **self.logins[0], channel="geral", question="Quando?", options=["hoje", "amanhã"])
 
     def send(self, write, account=0):
@@ -31,6 +34,7 @@ class GroupCommitTests(AccountsTestCase):
 
     def contend(self):
         self.seconds_for(*(self.send(VOTE, account) for account in range(3)))
+        self.cluster.run(LOOP_SECONDS)
 
     def test_small_writes_of_a_crowd_share_entries(self):
         for write, entries_max in ((POSITION, 6), (THREAD_POSITION, 6), (VOTE, 25), (REACTION, 45)):
@@ -57,6 +61,11 @@ class GroupCommitTests(AccountsTestCase):
             self.assertLess(self.seconds_for(self.send(POSITION, account)), COMMIT_SECONDS)
         self.assertLess(self.seconds_for(*(self.send(POSITION) for _ in range(5))), COMMIT_SECONDS)
 
+    def test_loop_on_a_busy_board_waits_only_once(self):
+        self.contend()
+        waits = [self.seconds_for(self.send(POSITION)) > COMMIT_SECONDS for _ in range(4)]
+        self.assertEqual(waits, [True, False, False, False])
+
     def test_full_group_does_not_wait(self):
         self.contend()
         calls = [self.send(POSITION, account) for account in range(PENDING_MAX + 5)]
@@ -69,4 +78,4 @@ class GroupCommitTests(AccountsTestCase):
         self.assertFalse(position.ok)
         self.cluster.leader.kill()
         self.seconds_for(position)
-        self.assertEqual(self.cluster.leader.replica.board.settings.get("lido", "ana", "geral"), 1)
+        self.assertEqual(self.cluster.leader.replica.board.settings.get("lido", "aluno aa", "geral"), 1)
