@@ -320,6 +320,138 @@ class Reason(Enum):
         "Este canal já tem o máximo de mensagens fixadas. Desafixe uma antes.",
         "This channel already has the maximum number of pinned posts. Unpin one first.",
     )
+    TOO_MANY_USERS = (
+        "usuarios_demais",
+        "O mural atingiu o limite de usuários. Avise quem o administra.",
+        "The board has reached its limit of users. Tell its administrator.",
+    )
+    TOO_MANY_CHANNELS = (
+        "canais_demais",
+        (
+            "O mural atingiu o limite de canais. Arquive um canal, ou peça a quem o opera que o aumente "
+            "com 'bulletin limits --board-channels'."
+        ),
+        (
+            "The board has reached its limit of channels. Archive a channel, or ask its operator to raise"
+            " it with 'bulletin limits --board-channels'."
+        ),
+    )
+    TOO_MANY_GROUPS = (
+        "grupos_demais",
+        (
+            "O mural atingiu o limite de conversas em grupo. Peça a quem o opera que o aumente com "
+            "'bulletin limits --board-groups'."
+        ),
+        (
+            "The board has reached its limit of group conversations. Ask its operator to raise it with "
+            "'bulletin limits --board-groups'."
+        ),
+    )
+    TOO_MANY_FILES = (
+        "arquivos_demais",
+        (
+            "O mural atingiu o limite de arquivos enviados. Peça a quem o opera que o aumente com "
+            "'bulletin limits --board-files'."
+        ),
+        (
+            "The board has reached its limit of uploaded files. Ask its operator to raise it with "
+            "'bulletin limits --board-files'."
+        ),
+    )
+    TOO_MANY_SETTINGS = (
+        "ajustes_demais",
+        (
+            "O mural atingiu o limite de reações, papéis e outros itens. Peça a quem o opera que o "
+            "aumente com 'bulletin limits --board-items'."
+        ),
+        (
+            "The board has reached its limit of reactions, roles and other items. Ask its operator to "
+            "raise it with 'bulletin limits --board-items'."
+        ),
+    )
+    TOO_MANY_MEMBERS = (
+        "membros_demais",
+        "Este canal atingiu o limite de 5.000 membros. Remova alguém, ou use um canal público.",
+        "This channel has reached the limit of 5,000 members. Remove somebody, or use a public channel.",
+    )
+    TOO_MANY_CONVERSATIONS = (
+        "conversas_demais",
+        (
+            "Você atingiu o limite de 10.000 conversas com posição de leitura ou nível de avisos. Remova "
+            "um desses ajustes."
+        ),
+        (
+            "You have reached the limit of 10,000 conversations with a read position or a notification "
+            "level. Remove one of those settings."
+        ),
+    )
+    TOO_MANY_NAMES = (
+        "nomes_demais",
+        "Esta lista atingiu o limite de 1.000 nomes. Remova um antes.",
+        "This list has reached its limit of 1,000 names. Remove one first.",
+    )
+    TOO_MANY_LINKS = (
+        "links_demais",
+        "O mural atingiu o limite de 1.000 links válidos. Revogue um antes.",
+        "The board has reached its limit of 1,000 valid links. Revoke one first.",
+    )
+    TOO_MANY_WEBHOOKS = (
+        "ganchos_demais",
+        "Este canal atingiu o limite de 100 webhooks. Revogue um antes.",
+        "This channel has reached the limit of 100 webhooks. Revoke one first.",
+    )
+    TOO_MANY_REACTIONS = (
+        "reacoes_demais",
+        (
+            "Esta mensagem atingiu o limite de reações. Escolha um emoji que ela já tem, ou retire uma "
+            "reação sua."
+        ),
+        (
+            "This post has reached its limit of reactions. Choose an emoji that it already has, or remove"
+            " one of yours."
+        ),
+    )
+    TOO_MANY_VOTERS = (
+        "votantes_demais",
+        "Esta enquete atingiu o limite de 5.000 votantes para nomes sem senha. Escolha uma senha para votar.",
+        (
+            "This poll has reached the limit of 5,000 voters for names without a password. Choose a "
+            "password to vote."
+        ),
+    )
+    CHANNEL_SHARE = (
+        "cota_canais",
+        (
+            "A sua cota de canais, conversas em grupo e webhooks acabou. Peça a quem opera o mural que a "
+            "aumente com 'bulletin limits --account-channels'."
+        ),
+        (
+            "You have used up your share of channels, group conversations and webhooks. Ask the board's "
+            "operator to raise it with 'bulletin limits --account-channels'."
+        ),
+    )
+    ITEM_SHARE = (
+        "cota_itens",
+        (
+            "A sua cota de reações, anexos e outros itens acabou. Peça a quem opera o mural que a aumente"
+            " com 'bulletin limits --account-items'."
+        ),
+        (
+            "You have used up your share of reactions, attachments and other items. Ask the board's "
+            "operator to raise it with 'bulletin limits --account-items'."
+        ),
+    )
+    USER_SHARE = (
+        "cota_usuarios",
+        (
+            "A cota de novas contas acabou. Peça a quem opera o mural que a aumente com 'bulletin limits "
+            "--invitation-accounts'."
+        ),
+        (
+            "The share of new accounts is used up. Ask the board's operator to raise it with 'bulletin "
+            "limits --invitation-accounts'."
+        ),
+    )
     POLL_OPTIONS = (
         "opcoes",
         "Uma enquete tem de 2 a 12 opções, todas diferentes. Corrija as opções.",

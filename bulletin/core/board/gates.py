@@ -81,3 +81,9 @@ class Gate:
 
     REASONS_RECORDED: Final = 9
     """The deduplication window keeps a refusal's reason, so that a retry gets it too."""
+    ONLY_ACTIVE_CHANNELS_COUNTED: Final = 9
+    """Archived channels and group conversations don't count towards the limit of channels."""
+    LONGER_LISTS: Final = 9
+    """A channel may have more members than other settings have values, and removals are unlimited."""
+    AUDIT_SECTIONS: Final = 9
+    """Each section of the audit log has its own limit (:mod:`bulletin.core.board.audit_index`)."""
