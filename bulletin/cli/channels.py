@@ -7,6 +7,7 @@ from bulletin.cli import (
     moderation,
 )
 from bulletin.cli.command_runner import CommandRunner
+from bulletin.cli.members import read_list_from_stdin
 from bulletin.cli.post_warnings import warn_if_archived
 from bulletin.cli.posting import _shows_warnings
 from bulletin.client.connection import Refused
@@ -58,6 +59,8 @@ async def channel(
     client: CommandRunner, channel: str, words: tuple[str, ...], *, yes: bool, delete_recent: bool
 ) -> None:
     change, values, users = moderation.parse_subcommand(words, client.options) if words else ("", {}, [])
+    if users == ["-"] and not values:
+        users = [read_list_from_stdin() + "\n"]
     author = await moderation.author_to_delete(client.board, change, users) if delete_recent else ""
     if change:
         if change == "delete" and not yes:

@@ -111,7 +111,12 @@ command(
 )(channels.users)
 
 
-command("people", N_("list the users with their display names and status"), "")(profile.people)
+command(
+    "people",
+    N_("list the users with their display names and status"),
+    N_("With NAME, lists up to 500 people in whose names a word begins like that."),
+    Argument(N_("NAME"), "text", optional=True),
+)(profile.people)
 
 
 command("channels", N_("list the channels, oldest first"), "", options=(LOCAL,))(channels.channels)

@@ -1,80 +1,94 @@
 """Finds the people in a typed or pasted list; the ``group`` command; giving several people a role."""
 
-import re
-from collections.abc import Iterator, Mapping, Sequence
+import sys
+from collections.abc import Mapping, Sequence
 from typing import Final
 
 from bulletin.cli.output import CommandContext, name_list, shown_name
 from bulletin.client.api import Board
 from bulletin.client.connection import Refused
 from bulletin.client.conversations import check_members
-from bulletin.client.suggestions import NameCache
 from bulletin.core.board.commands import Value
 from bulletin.core.board.handlers.group_conversations import is_group_name
 from bulletin.core.board.settings import MEMBER, ROLE
+from bulletin.core.board.text.class_lists.table import SEPARATOR
 from bulletin.core.errors import N_, Code, Refusal
+from bulletin.core.limits import NAME_BYTES_MAX
+from bulletin.core.wire.directory_requests import CLASS_LIST_BYTES_MAX, RosterEntry
 from bulletin.core.wire.people_replies import Person
 from bulletin.i18n import UserError
 from bulletin.runtime.errors import UsageError
+from bulletin.runtime.text_input import decode, stdin_closed_error
 
-SEPARATORS: Final = re.compile("[,;\t\r\n]")
-"""What stands between the names of a pasted list."""
+PROBLEMS_SHOWN_MAX: Final = 20
+
+
+def read_list_from_stdin() -> str:
+    """Return the class list on standard input, in whichever encoding a spreadsheet has saved it."""
+    if sys.stdin is None:
+        raise stdin_closed_error()
+    try:
+        # Even in UTF-16, a list that is cut here is over the limit, so it is refused whole.
+        return decode(sys.stdin.buffer.read(8 * CLASS_LIST_BYTES_MAX))
+    except UnicodeDecodeError:
+        raise UserError(N_("The list is not text in a known encoding. Save it as CSV in UTF-8.")) from None
 
 
 async def find_people(board: Board, words: Sequence[str]) -> list[Person]:
-    """Return the people whom the words name, once each. A word is a user name, a display name, or a list of them.
+    """Return the people whom the words name, once each. A word is a user name, a display name, or a class list.
 
     :raises Refused: a name is nobody's.
+    :raises UserError: an entry is uncertain, or several are wrong.
     """
-    people, cache = {person.name: person for person in await board.people()}, NameCache()
-    for person in people.values():
-        cache.set_display_name(person.name, person.display_name)
-
-    def users_in(word: str) -> Iterator[str]:
-        if word in people:
-            yield word
-            return
-        rows = [row.strip() for row in word.splitlines() if row.strip()]
-        cells = {row: [cell.strip() for cell in SEPARATORS.split(row) if cell.strip()] for row in rows}
-        whole = {row: _user_of_row(cache, row, cells[row]) for row in rows}
-        # Beside "Alves, Pedro", "Vieira, Beatriz" is one person too, even if both are somebody's user names.
-        has_split_names = any(whole[row] and len(cells[row]) > 1 for row in rows)
-        for row in rows:
-            for typed in [row] if has_split_names and cells[row] else cells[row]:
-                user = whole[row] or cache.find_user(typed)
-                if user is None:
-                    raise Refused(Refusal(Code.NO_SUCH_USER, "membros"), "", typed)
-                yield user
-
-    return [people[user] for user in dict.fromkeys(user for word in words for user in users_in(word))]
+    people = await board.people_named(*(word for word in words if len(word) <= NAME_BYTES_MAX))
+    entries: list[RosterEntry] = []
+    for word in words:
+        entries += [RosterEntry(word, (word,))] if word in people else await board.read_roster(word)
+    if problems := [entry for entry in entries if len(entry.users) != 1]:
+        raise await _list_error(board, problems)
+    users = dict.fromkeys(entry.users[0] for entry in entries)
+    people |= await board.people_named(*(user for user in users if user not in people))
+    return [people[user] for user in users if user in people]
 
 
-def _user_of_row(cache: NameCache, row: str, cells: list[str]) -> str | None:
-    """Return the user whom a whole row names, perhaps with the surname first, or None.
-
-    :raises UserError: the row can be read in several ways.
-    """
-    users = {
-        user for name in (row, " ".join(cells), " ".join(cells[::-1])) if (user := cache.find_user(name))
-    }
-    parts = [user for cell in cells if (user := cache.find_user(cell))]
-    if users and len(parts) == len(cells) and users.isdisjoint(parts):
-        users.update(parts)
-    if len(users) > 1:
+async def _list_error(board: Board, problems: list[RosterEntry]) -> Refused | UserError:
+    """Return the error for the entries of a list that choose nobody."""
+    parts = {entry: entry.entry.split(", ") for entry in problems[:PROBLEMS_SHOWN_MAX]}
+    known = await board.people_named(*(part for each in parts.values() for part in each))
+    # In "ana,bia,zeca", bia is in doubt only because zeca is unknown.
+    problems = [
+        entry for entry in problems if entry.entry not in known or known[entry.entry].is_removed
+    ] or problems
+    first = problems[0]
+    if len(problems) == 1 and first.users:
         template = N_("{row} can mean several people: {names}. Give their user names as separate arguments.")
-        raise UserError(template, row=row, names=", ".join(sorted(users)))
-    return next(iter(users), None)
+        return UserError(template, row=first.entry, names=", ".join(sorted(first.users)))
+    if len(problems) == 1:
+        names = first.entry.split(", ")
+        wrong = [name for name in names if name not in known or known[name].is_removed]
+        name = wrong[0] if len(wrong) == 1 else first.entry
+        is_removed = name in known and known[name].is_removed
+        return Refused(Refusal(Code.USER_REMOVED if is_removed else Code.NO_SUCH_USER, "membros"), "", name)
+    rows = [f"{each.entry} ({', '.join(each.users)})" if each.users else each.entry for each in problems]
+    template = N_(
+        "Nothing was changed, because these entries are unknown or ambiguous: {rows}. "
+        "Remove them, or give user names instead."
+    )
+    more = f" (+{len(rows) - PROBLEMS_SHOWN_MAX})" if len(rows) > PROBLEMS_SHOWN_MAX else ""
+    return UserError(template, rows="; ".join(rows[:PROBLEMS_SHOWN_MAX]) + more)
 
 
 async def set_roles(board: Board, channel: str, role: Value, words: Sequence[str]) -> None:
     """Give a role to the people in a list, or with None remove theirs. If a name is wrong, nothing changes."""
-    if len(words) == 1 and not SEPARATORS.search(words[0]):
+    if len(words) == 1 and not SEPARATOR.search(words[0]):
         try:
             return await board.set(ROLE, role, channel=channel, which=words[0])
         except Refused as refused:
             if refused.refusal.code is not Code.NO_SUCH_USER:  # it may be a display name
                 raise
     people = await find_people(board, words)
+    if not people:
+        raise UserError(N_("The list names nobody. Give one person in each line."))
     if role is not None:
         check_members(people)
     # A class list includes the teacher, whom adding it must not demote.

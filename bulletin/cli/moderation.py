@@ -160,7 +160,7 @@ async def author_to_delete(board: Board, change: str, users: Sequence[str]) -> s
         users = [person.name for person in await find_people(board, users)]
     if change not in {"mute", "ban", "remove"} or len(users) != 1:
         raise UsageError(N_("--delete-recent works only when you mute, ban or remove one user"))
-    if not (await board.settings())[ADMINISTRATOR]:
+    if not (await board.settings(mine=True))[ADMINISTRATOR]:
         raise UserError(N_("Nothing was changed, because only administrators can use --delete-recent."))
     return users[0]
 

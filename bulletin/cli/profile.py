@@ -15,6 +15,7 @@ from bulletin.core.board.settings import (
 )
 from bulletin.core.errors import N_
 from bulletin.core.formatting.names import delimited
+from bulletin.core.wire.directory_requests import FOUND_MAX
 from bulletin.runtime.errors import UsageError
 from bulletin.runtime.escape import escape_controls
 from bulletin.runtime.option_types import OptionType
@@ -65,7 +66,7 @@ async def notify(host: CommandContext, channel: str, level: str | None) -> None:
     await host.board.settings(channel)  # finds the board's spelling of the name
     channel = host.board.spelled(channel)
     if level is None:
-        level = notification_levels(await host.board.settings()).get(channel, NOTIFY_MENTIONS)
+        level = notification_levels(await host.board.settings(mine=True)).get(channel, NOTIFY_MENTIONS)
     else:
         await host.board.set_notifications(channel, level)
     host.show.say(_LEVEL_DESCRIPTIONS[level], channel=channel)
@@ -78,15 +79,15 @@ async def name(host: CommandContext, words: tuple[str, ...]) -> None:
     if words:
         text = " ".join(words).strip()
         await board.set_display_name(None if text in {"", "-"} else text)
-    shown = (await board.settings()).get(DISPLAY_NAME)
+    shown = (await board.settings(mine=True)).get(DISPLAY_NAME)
     message = N_("{user} is shown as {name}.") if shown else N_("{user} has no display name.")
     host.show.say(message, user=board.user, name=shown)
     host.show.record(user=board.user, display_name=shown or None)
 
 
-async def people(host: CommandContext) -> None:
-    """Print all users with their display names and what else is notable about them."""
-    for person in await host.board.people():
+async def people(host: CommandContext, text: str | None = None) -> None:
+    """Print all users, or those who match a text, with their display names and status."""
+    for person in await (host.board.find_people(text, limit=FOUND_MAX) if text else host.board.people()):
         muted_until = person.muted_until if person.muted_until > host.now().wall else None
         notes = (
             (person.is_administrator, N_("administrator")),

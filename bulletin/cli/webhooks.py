@@ -31,14 +31,15 @@ async def webhook(client: "CommandRunner", channel: str, *, revoke: str | None, 
 
 async def _create(client: "CommandRunner", channel: str, name: str, *, confirmed: bool) -> None:
     board = client.board
-    if not (await board.settings()).get(PAGE_URL):
+    if not (await board.settings(mine=True)).get(PAGE_URL):
         raise UserError(
             N_(
                 "A webhook needs the URL of the web UI, which is not set. An administrator can set it "
                 "with the 'page' command."
             )
         )
-    if not confirmed and name in await board.users():  # the webhook would lock out a user without a password
+    # The webhook would lock out a user without a password.
+    if not confirmed and await board.people_named(name):
         await client.confirm(
             N_(
                 "The user {name} already exists. If you continue, only this webhook can post under that "

@@ -26,6 +26,7 @@ their fields. Its modules are internal:
     community, links          the methods of `Board` for setup, people and pins; the keys and URLs of links
     conversations, polls      its methods for threads, votes, group conversations and read positions;
                               refused poll options
+    directory                 its methods that find people and read class lists
     connection, reactor       sockets and timers; Twisted on asyncio
     broker_pool               the connections to brokers; ``known_machines`` remembers their addresses
     config, options           saved settings and tokens; the connection options
@@ -49,6 +50,7 @@ from bulletin.core.client.streams import Stream
 from bulletin.core.errors import Character, Code, Reason, Refusal, Subject
 from bulletin.core.wire.bot_requests import Bot
 from bulletin.core.wire.channel_replies import ConversationState, MentionReport, Unread, UnreadChannels
+from bulletin.core.wire.directory_requests import RosterEntry
 from bulletin.core.wire.people_replies import About, Link, LinkChecked, Person
 from bulletin.core.wire.publications import Published
 from bulletin.core.wire.replies import LoggedIn, Posted, PublishedPage, Receipt, Webhook
@@ -85,6 +87,7 @@ __all__ = [
     "Refusal",
     "Refused",
     "Revised",
+    "RosterEntry",
     "Stream",
     "StreamKind",
     "Subject",

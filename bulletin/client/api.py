@@ -179,9 +179,10 @@ class Board(BotOperations):
         refusal, name = refused.refusal, refused.name
         if refusal.similar is not None or refusal.code not in _UNKNOWN_NAME_CODES or not name:
             return refusal.similar
-        list_names = self.users if refusal.code is Code.NO_SUCH_USER else self.channels
         try:
-            return closest_match(name, await list_names(local=True))
+            if refusal.code is Code.NO_SUCH_USER:
+                return await self._closest_user(name)
+            return closest_match(name, await self.channels(local=True, mine=True))
         except (Refused, NoAnswer):  # a suggestion is optional
             return None
 
@@ -227,7 +228,7 @@ class Board(BotOperations):
         A board that requires passwords reveals this only after a login. Until then, the result is True.
         """
         try:
-            return (await self.settings())[PASSWORD] is True
+            return (await self.settings(mine=True))[PASSWORD] is True
         except Refused as refused:
             if refused.refusal.code is Code.NOT_AUTHORIZED:
                 return True
@@ -259,17 +260,18 @@ class Board(BotOperations):
     # Channels
 
     async def channels(
-        self, *, after: str | None = None, local: bool = False, most: int | None = None
+        self, *, after: str | None = None, local: bool = False, most: int | None = None, mine: bool = False
     ) -> dict[str, int | None]:
         """Return a dict that maps each channel's name to the number of its last post, oldest channel first.
 
-        The number is None if the user can't read the channel. The parameters are the same as those of
-        `users`.
+        The number is None if the user can't read the channel. The other parameters are those of `users`.
+
+        :param mine: lets the board omit the channels that the user can't read.
         """
         channels: dict[str, int | None] = {}
         while len(channels) < (CHANNELS_MAX if most is None else most):
             page = await self.ask(
-                requests.ListChannels(_read_level(local=local), after), replies.ChannelNames
+                requests.ListChannels(_read_level(local=local), after, mine), replies.ChannelNames
             )
             channels |= zip_longest(page.names, page.seqs)
             if not (page.more and page.names):
@@ -290,12 +292,14 @@ class Board(BotOperations):
         request = requests.CreateChannel(self.user, channel, self._careful, private, announcements, threads)
         return not (await self.ask(request, replies.ChannelCreated)).existing
 
-    async def settings(self, channel: str = "") -> dict[str, Any]:
+    async def settings(self, channel: str = "", *, mine: bool = False) -> dict[str, Any]:
         """Return the settings of a channel or, without a channel, those of the board and the user.
 
         The protocol reference lists the settings.
+
+        :param mine: lets the board omit the names of the private channels that the user can't read.
         """
-        request = setting_requests.ShowSettings(ReadLevel.LINEARIZABLE, self.user, channel)
+        request = setting_requests.ShowSettings(ReadLevel.LINEARIZABLE, self.user, channel, mine=mine)
         return english_settings((await self.ask(request, replies.SettingsShown)).settings)
 
     async def set(self, setting: str, value: Value, *, channel: str = "", which: str = "") -> None:
@@ -313,7 +317,7 @@ class Board(BotOperations):
 
         :param name: the user name under which the messages are posted.
         """
-        page = (await self.settings()).get(PAGE_URL) or ""
+        page = (await self.settings(mine=True)).get(PAGE_URL) or ""
         key = replies.TOKEN_PREFIX + token_urlsafe(24)
         created = await self.ask(
             webhook_requests.CreateWebhook(self.user, channel, name, key), replies.WebhookCreated
@@ -357,7 +361,10 @@ class Board(BotOperations):
             await self.settings(channel)
         except Refused as refused:
             # Administrators may post in private channels that they can't read.
-            if refused.refusal.code is not Code.FORBIDDEN or not (await self.settings())[ADMINISTRATOR]:
+            if (
+                refused.refusal.code is not Code.FORBIDDEN
+                or not (await self.settings(mine=True))[ADMINISTRATOR]
+            ):
                 raise
 
     async def send(
@@ -413,7 +420,7 @@ class Board(BotOperations):
         if not (sources := sources_of(extras.get("files"))):
             return await self._ask_to_post(request, id_)
         self.last_id = id_ = id_ or self.link.caller.next_id()
-        settings, progress = await self.settings(), extras.get("progress", lambda *_: None)
+        settings, progress = await self.settings(mine=True), extras.get("progress", lambda *_: None)
         uploader = PostUploader(self.link, self.user, id_, settings.get(FILE_SIZE_LIMIT, inf), progress)
         attached, page = await uploader.upload_all(sources), settings.get(PAGE_URL) or ""
         lines = (attachment_line(page, file.id, file.name) for file in attached)
@@ -539,7 +546,7 @@ class Board(BotOperations):
             return text  # the edit will report the error; or the sender just can't read the recipient's inbox
         if post is None or not post.files:
             return text
-        page = (await self.settings()).get(PAGE_URL) or ""
+        page = (await self.settings(mine=True)).get(PAGE_URL) or ""
         body, _ = split_attachment_lines(text, post.files)
         return "\n".join(
             filter(None, (body, *(attachment_line(page, file.id, file.name) for file in post.files)))

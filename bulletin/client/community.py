@@ -44,7 +44,7 @@ class CommunityOperations(ABC):
     async def ask(self, request: Write | Query, expected: type[AnyResult]) -> AnyResult: ...
 
     @abstractmethod
-    async def settings(self, channel: str = "") -> dict[str, Any]: ...
+    async def settings(self, channel: str = "", *, mine: bool = False) -> dict[str, Any]: ...
 
     @abstractmethod
     async def set(self, setting: str, value: Value, *, channel: str = "", which: str = "") -> None: ...
@@ -102,7 +102,7 @@ class CommunityOperations(ABC):
         return await self._create_link(LinkKind.RESET, user, days)
 
     async def _create_link(self, kind: LinkKind, which: str, days: int | None) -> NewLink:
-        page, key = (await self.settings()).get(PAGE_URL) or "", new_link_key()
+        page, key = (await self.settings(mine=True)).get(PAGE_URL) or "", new_link_key()
         created = await self.ask(requests.CreateLink(self.user, kind, key, which, days), replies.LinkCreated)
         return NewLink(created.id, key, link_url(page, kind, key))
 

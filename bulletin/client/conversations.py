@@ -4,8 +4,8 @@ from abc import abstractmethod
 from collections.abc import Iterable, Mapping
 from typing import Final, Literal
 
-from bulletin.client.community import CommunityOperations
 from bulletin.client.connection import Refused
+from bulletin.client.directory import DirectoryOperations
 from bulletin.core.board.model import StreamKind
 from bulletin.core.board.settings import ANNOUNCEMENTS, READ_POSITION, ROLE, THREADED
 from bulletin.core.client.streams import Stream
@@ -42,14 +42,14 @@ def check_members(people: Iterable[Person]) -> None:
             raise Refused(Refusal(code, "membros"), "", person.name)
 
 
-class ConversationOperations(CommunityOperations):
+class ConversationOperations(DirectoryOperations):
     """A base class of `bulletin.client.Board`, which implements the abstract members."""
 
     @abstractmethod
     def spelled(self, name: str) -> str: ...
 
     @abstractmethod
-    async def channels(self) -> dict[str, int | None]: ...
+    async def channels(self, *, mine: bool = False) -> dict[str, int | None]: ...
 
     @abstractmethod
     async def fetch(self, stream: Stream, seq: int) -> Published | None: ...
@@ -130,7 +130,7 @@ class ConversationOperations(CommunityOperations):
         """
         if self.link.caller.token is None:
             return {}
-        request = ShowSettings(ReadLevel.LOCAL if local else ReadLevel.LINEARIZABLE, self.user, "")
+        request = ShowSettings(ReadLevel.LOCAL if local else ReadLevel.LINEARIZABLE, self.user, "", mine=True)
         return dict((await self.ask(request, SettingsShown)).settings.get(GROUPS, {}))
 
     async def leave(self, channel: str) -> None:
@@ -159,7 +159,7 @@ class ConversationOperations(CommunityOperations):
         if state.conversations is not None:
             return state
         # A server of level 18 counts every post above the stored position.
-        read = (await self.settings()).get(READ_POSITION, {})
+        read = (await self.settings(mine=True)).get(READ_POSITION, {})
         estimates = {name: ConversationState(name, seq) for name, seq in read.items()} | {
             one.channel: ConversationState(
                 one.channel, read.get(one.channel, 0), count=one.unread, mentions=one.mentions
@@ -178,7 +178,7 @@ class ConversationOperations(CommunityOperations):
         post = await self.fetch(Stream(StreamKind.INBOX if in_inbox else StreamKind.CHANNEL, channel), seq)
         if post is None:
             raise Refused(Refusal(Code.NO_SUCH_POST, "seq"), "")
-        settings, name = await self.settings(), post.user if in_inbox else post.stream
+        settings, name = await self.settings(mine=True), post.user if in_inbox else post.stream
         if name in settings.get(THREADED, ()):
             # Each thread has its own position there, so the channel's would mark unopened replies as read.
             raise Refused(Refusal(Code.INVALID_FIELD, "canal", Reason.THREADED), "")
@@ -194,11 +194,11 @@ class ConversationOperations(CommunityOperations):
         """Mark a channel as read, with all its threads. Without one, mark all channels and private messages."""
         self._require_token()
         if channel is None:
-            heads = await self.channels() | await self._last_received()
+            heads = await self.channels(mine=True) | await self._last_received()
         else:
             page = await self.page(Stream(StreamKind.CHANNEL, channel), limit=1)
             heads = {self.spelled(channel): page.head}
-        positions = (await self.settings()).get(READ_POSITION, {})
+        positions = (await self.settings(mine=True)).get(READ_POSITION, {})
         for name, seq in heads.items():
             if seq and seq > positions.get(name, 0):
                 await self.ask(SetSetting(self.user, READ_POSITION, "", name, seq, only_higher=True), Noted)

@@ -5,7 +5,7 @@ from collections.abc import Iterable
 from itertools import islice
 from typing import Final
 
-from bulletin.core.board.reading.search import split_words
+from bulletin.core.board.text.name_words import words_of
 from bulletin.core.board.text.names import NameIndex
 from bulletin.core.board.text.validation import visible_form
 from bulletin.core.client.naming import normalize_name
@@ -91,6 +91,10 @@ class NameCache:
         self.users = KnownNames()
         self.display_names: dict[str, str] = {}
         """The display names by user name. Change them with `set_display_name`."""
+        self.looked_up: set[str] = set()
+        """The names that need no lookup, including those that are nobody's, such as webhooks."""
+        self.ranked: tuple[str, list[str]] | None = None
+        """The last text that the board has completed, and its matches, the best first."""
         self._removed: set[str] = set()
         self._mention_index: NameIndex | None = None
         self._indexed_users = 0
@@ -98,6 +102,7 @@ class NameCache:
     def set_display_name(self, user: str, display_name: str, *, is_removed: bool = False) -> None:
         """Record a user, the user's display name or an empty string, and whether the user was removed."""
         self.users.add(user)
+        self.looked_up.add(user)
         (self._removed.add if is_removed else self._removed.discard)(user)
         self.display_names.pop(user, None)
         if display_name:
@@ -112,17 +117,20 @@ class NameCache:
         users = [user for user in similar if self.display_names[user] == name] or similar
         return users[0] if len(users) == 1 else None
 
-    def find_user(self, typed: str) -> str | None:
-        """Return the user whose name or display name was typed, or None."""
-        return self.users.resolve(typed) or self.user_shown_as(typed)
+    def forget_user(self, user: str) -> None:
+        self.users.pop(user, None)
+        self.display_names.pop(user, None)
+        self._mention_index = None
 
     def users_matching(self, prefix: str, most: int) -> list[str]:
         """Return up to ``most`` users with a word in either name starting with a prefix, ignoring accents."""
-        wanted = " ".join(["", *split_words(prefix)])
+        if self.ranked and self.ranked[0] == prefix:
+            return self.ranked[1][:most]
+        wanted = " ".join(["", *words_of(prefix)])
         by_word = (
             user
             for user in (self.users if wanted else ())
-            if wanted in " ".join(["", *split_words(f"{user} {self.display_names.get(user, '')}")])
+            if wanted in " ".join(["", *words_of(f"{user} {self.display_names.get(user, '')}")])
         )
         return sorted({*self.users.starting_with(prefix, most), *islice(by_word, most)})[:most]
 
@@ -141,4 +149,6 @@ class NameCache:
             names.cursor = None
         self.display_names.clear()
         self._removed.clear()
+        self.looked_up.clear()
+        self.ranked = None
         self._mention_index = None

@@ -55,7 +55,9 @@ ENTRY_POINTS = {
     "group": ("group", "group", "group"),
     "delete_recent": ("delete_recent", "channel", "delete-recent"),
     "left_posts": ("left_posts", "left-posts", None),
-    **dict.fromkeys(("find_people", "read_roster", "partners"), (None, None, None)),
+    "find_people": ("find_people", "people", "users"),
+    "read_roster": ("read_roster", "channel", "member"),
+    "partners": ("partners", "export", None),
     "check_mentions": ("check_mentions", "publish", "say"),
     # Links are issued by the administration commands, and opened in a browser.
     "create_link": ("create_invitation", None, None),

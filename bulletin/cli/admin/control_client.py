@@ -2,7 +2,7 @@
 
 import json
 from collections.abc import AsyncIterator, Mapping, Sequence
-from functools import cache
+from functools import cache, partial
 from http import HTTPStatus
 from pathlib import Path
 from secrets import token_hex
@@ -15,17 +15,17 @@ from twisted.internet.task import deferLater
 
 from bulletin.cli.admin.command_runner import Admin, UnavailableError
 from bulletin.cli.output import describe_refusal
-from bulletin.client.suggestions import closest_match
+from bulletin.client.directory import closest_user
 from bulletin.core.errors import N_, Code, Refusal
 from bulletin.core.limits import FRAME_BYTES_MAX, REQUEST_BYTES_MAX
 from bulletin.core.server.reading.table_barriers import BARRIER_TIMEOUT_SECONDS
+from bulletin.core.wire.directory_requests import FindPeople, PeopleFound, Profile
 from bulletin.core.wire.envelope import Encoding
 from bulletin.core.wire.operations import Query, ReadLevel, Write
 from bulletin.core.wire.people_replies import People, Person
 from bulletin.core.wire.people_requests import ListPeople
-from bulletin.core.wire.replies import Result, SettingsShown, UserNames, read
+from bulletin.core.wire.replies import Result, SettingsShown, read
 from bulletin.core.wire.request_codec import write
-from bulletin.core.wire.requests import ListUsers
 from bulletin.core.wire.setting_requests import ShowSettings
 from bulletin.i18n import UserError
 from bulletin.monitoring import http_client
@@ -184,12 +184,12 @@ async def send_request(admin: Admin, request: Write | Query) -> Result:
         if not isinstance(received.result, Refusal):
             return received.result
         refusal = received.result
+        if refusal.code is Code.UNKNOWN_OPERATION and isinstance(request, FindPeople):
+            return PeopleFound(tuple(Profile(*attrs.astuple(each)) for each in await fetch_people(admin)))
         if refusal.retry_after is None:
             suggestion = None
             if refusal.code is Code.NO_SUCH_USER and isinstance(request, ShowSettings):
-                users = await send_request(admin, ListUsers(ReadLevel.LOCAL, None))
-                assert isinstance(users, UserNames)
-                suggestion = closest_match(request.user, users.names)
+                suggestion = await closest_user(request.user, partial(find_people, admin))
             raise UserError(describe_refusal(refusal, received.message, admin.show.language, near=suggestion))
     raise UnavailableError(describe_refusal(refusal, "", admin.show.language))
 
@@ -231,6 +231,13 @@ async def _send_bodies(admin: Admin, bodies: list[bytes]) -> list[Result | Refus
         if admin.now().monotonic >= deadline:
             raise UnavailableError(N_("{why} Afterwards, run the same command again to continue."), why=why)
         await deferLater(admin.reactor, RETRY_SECONDS)
+
+
+async def find_people(admin: Admin, query: FindPeople) -> PeopleFound:
+    """Return the people whom a query selects. Below level 20 the result is everybody."""
+    found = await send_request(admin, query)
+    assert isinstance(found, PeopleFound)
+    return found
 
 
 async def fetch_people(admin: Admin) -> list[Person]:

@@ -5,7 +5,7 @@ from collections.abc import AsyncIterator
 from pathlib import Path, PurePosixPath
 
 from bulletin.cli.admin.command_runner import Admin
-from bulletin.cli.admin.control_client import fetch_people, send_request
+from bulletin.cli.admin.control_client import find_people, send_request
 from bulletin.cli.export.directory import INDEX, Conversation, ExportDirectory, portable_name
 from bulletin.cli.export.exporter import json_line
 from bulletin.cli.export.pages import ConversationPage, render_index
@@ -13,6 +13,7 @@ from bulletin.cli.progress import Progress
 from bulletin.core.board.content.attachments import piece_count
 from bulletin.core.board.model import File
 from bulletin.core.errors import N_
+from bulletin.core.wire.directory_requests import FindPeople
 from bulletin.core.wire.erasure_requests import AuditExport, EraseUser, ListUserPosts, UserPosts
 from bulletin.core.wire.file_requests import Download
 from bulletin.core.wire.operations import ReadLevel
@@ -46,7 +47,8 @@ async def erase_user(admin: Admin, name: str, *, yes: bool) -> None:
         return reply
 
     await _fetch_page(admin, name)  # An unknown name is refused before the question.
-    if [person.name for person in await fetch_people(admin) if person.is_administrator] == [name]:
+    first = await find_people(admin, FindPeople(ReadLevel.LINEARIZABLE, manage=True))  # administrators lead
+    if [person.name for person in first.people if person.is_administrator] == [name]:
         warning = N_("{name} is the last administrator. Appoint another with: {command}")
         admin.show.notice(warning, name=name, command=admin.command("users", "NAME", "admin"))
     if not yes:

@@ -270,6 +270,12 @@ def partial_name(before: str) -> tuple[str, str] | None:
     return (key, prefix) if is_name else None
 
 
+def name_at_cursor(before: str) -> tuple[str | None, str] | None:
+    """Return the result of `partial_name`, or None as the key and the typed part of a mention."""
+    mention = re.search(r"(?:^|\s)@(\S*)$", before)
+    return partial_name(_strip_indent(before)) or ((None, mention[1]) if mention else None)
+
+
 def complete(before: str, names: NameCache, language: Language) -> Iterator[Completion]:
     """Yield the completions for the text before the cursor.
 
@@ -277,7 +283,7 @@ def complete(before: str, names: NameCache, language: Language) -> Iterator[Comp
     offered, because they would be inserted unescaped.
     """
     before = _strip_indent(before)
-    partial, mention = partial_name(before), re.search(r"(?:^|\s)@(\S*)$", before)
+    partial = name_at_cursor(before)
     if re.fullmatch(r"/(?!/)\S*", before):
         commands = commands_by_name()
         listed = sorted(COMMANDS, key=lambda command: not command.listed)
@@ -287,8 +293,8 @@ def complete(before: str, names: NameCache, language: Language) -> Iterator[Comp
                 suffix = " " if commands[word].arguments else ""
                 summary = language.translate(commands[word].summary)
                 yield Completion(f"/{word}{suffix}", -len(before), f"/{word}", summary)
-    elif partial is not None or mention is not None:
-        key, prefix = partial or (None, mention[1] if mention else "")
+    elif partial is not None:
+        key, prefix = partial
         matching = names.channels.starting_with if key == CHANNEL.key else names.users_matching
         for name in matching(prefix.removeprefix('"'), COMPLETIONS_MAX):
             if escape_controls(name) == name:

@@ -9,14 +9,15 @@ from bulletin.cli.profile import notification_levels
 from bulletin.client.connection import NoAnswer, Refused
 from bulletin.client.conversations import GROUPS
 from bulletin.core.board.settings import FOLLOWING
-from bulletin.core.wire.people_replies import Person
 from bulletin.core.wire.publications import ChangeNotice
 
 REFRESH_PAUSE_SECONDS: Final = 10.0
 """The minimum time between two fetches of what others have changed. Every terminal gets every change notice."""
 
 SINGLE_FETCHES_MAX: Final = 10
-"""If more users than this have changed, the whole list is fetched."""
+"""If more users than this have changed on an older board, the whole list is fetched."""
+
+NEAR_MAX: Final = 300
 
 
 class People:
@@ -34,19 +35,16 @@ class People:
         self._is_refreshing = False
 
     async def load(self) -> None:
-        """Fetch all display names, and the user's settings."""
+        """Fetch the display names of the people near the user, and the user's settings."""
         with suppress(Refused, NoAnswer):
-            for person in await self._board.people():
-                self._learn(person)
+            if await self._board.search_users(near=True, limit=NEAR_MAX) is None:
+                await self._board.people()
         await self.load_settings()
 
-    def _learn(self, person: Person) -> None:
-        self._board.names.set_display_name(person.name, person.display_name, is_removed=person.is_removed)
-
-    async def load_settings(self) -> dict[str, Any]:
+    async def load_settings(self, *, mine: bool = True) -> dict[str, Any]:
         """Fetch the user's notification levels, groups and followed threads. Return the settings, or nothing after a failure."""
         try:
-            settings = await self._board.settings()
+            settings = await self._board.settings(mine=mine)
         except (Refused, NoAnswer):
             return {}
         self._renderer.notification_levels = notification_levels(settings)
@@ -58,10 +56,11 @@ class People:
         """Fetch again what the board has announced as changed."""
         if self._board.user in notice.people:
             self._board.start(self.refresh(self._board.user))
-        self._stale_users |= set(notice.people) - {self._board.user}
+        changed = set(notice.people) - {self._board.user}
+        self._stale_users |= changed if self._board.has_full_list else changed & self._board.names.looked_up
         if notice.settings:  # the default level is different in an announcement channel
             self._has_stale_settings = True
-        if not self._is_refreshing and (notice.people or notice.settings):
+        if not self._is_refreshing and (self._stale_users or notice.settings):
             self._board.start(self._refresh_stale())
 
     async def _refresh_stale(self) -> None:
@@ -70,21 +69,26 @@ class People:
             while self._stale_users or self._has_stale_settings:
                 users, self._stale_users = self._stale_users, set()
                 needs_settings, self._has_stale_settings = self._has_stale_settings, False
-                if len(users) > SINGLE_FETCHES_MAX:
-                    await self.load()
-                else:
-                    for user in users:
-                        await self.refresh(user)
-                    if needs_settings:
-                        await self.load_settings()
+                await self._fetch(users)
+                if needs_settings:
+                    await self.load_settings()
                 await self._board.link.sleep(REFRESH_PAUSE_SECONDS)
         finally:
             self._is_refreshing = False
 
-    async def refresh(self, user: str) -> None:
+    async def _fetch(self, users: set[str]) -> None:
+        """Fetch some users again. The client caches the replies."""
+        if self._board.has_full_list and len(users) <= SINGLE_FETCHES_MAX:
+            for user in users:
+                with suppress(Refused, NoAnswer):
+                    await self._board.person(user)
+            return
         with suppress(Refused, NoAnswer):
-            if person := await self._board.person(user):
-                self._learn(person)
+            for erased in users - (await self._board.people_named(*sorted(users))).keys():
+                self._board.names.forget_user(erased)
+
+    async def refresh(self, user: str) -> None:
+        await self._fetch({user})
         if user == self._board.user:
             await self.load_settings()
 

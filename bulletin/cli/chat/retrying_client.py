@@ -1,6 +1,6 @@
 """The chat session's client, which caches names and retries while the board is unreachable."""
 
-from collections.abc import Awaitable, Callable, Coroutine
+from collections.abc import Awaitable, Callable, Coroutine, Iterable, Set as AbstractSet
 from contextlib import suppress
 from typing import Any, Final, TypeVar
 
@@ -11,17 +11,28 @@ from bulletin.cli.chat.renderer import Renderer
 from bulletin.cli.outage_notice import OutageMonitor, is_transient
 from bulletin.cli.output import crash_message
 from bulletin.client.api import Board
-from bulletin.client.connection import BoardConnection, NoAnswer, Refused, as_definite
+from bulletin.client.connection import AnyResult, BoardConnection, NoAnswer, Refused, as_definite
+from bulletin.client.directory import if_supported
 from bulletin.client.suggestions import KnownNames
 from bulletin.core.client.caller import Unreachable
 from bulletin.core.client.naming import normalize_name
 from bulletin.core.errors import N_, Code
+from bulletin.core.wire.directory_requests import FindPeople, PeopleFound
+from bulletin.core.wire.operations import Query, ReadLevel, Write
+from bulletin.core.wire.people_replies import People
+from bulletin.core.wire.replies import PublishedPage
+from bulletin.core.wire.thread_requests import ThreadList
 from bulletin.i18n import UserError
 
 T = TypeVar("T")
 
 RETRY_DELAY_SECONDS: Final = 1.0
 """The pause before a failed request to the board is retried, if the chat session needs its result."""
+
+LOOKUP_WAIT_SECONDS: Final = 0.5
+"""How long a post waits for its author's display name."""
+
+MATCHES_MAX: Final = 100
 
 _log = Logger()
 
@@ -45,6 +56,8 @@ class RetryingClient(Board):
         self.is_interactive = outage_monitor is not None
         """Whether the input comes from a terminal rather than a script."""
         self.names = renderer.known_names
+        self.has_full_list = False
+        """Whether the board is too old to look people up, so that the cache must hold everybody."""
         self.has_timed_out = False
         """Whether a script's request got no answer, which ends the script."""
 
@@ -118,24 +131,82 @@ class RetryingClient(Board):
 
     # Names
 
-    async def refresh_names(self) -> None:
-        """Add the channels and users created since the last refresh to the name cache."""
-        channels, users = self.names.channels, self.names.users
-        channels.add_page(await self.channels(after=channels.cursor))
-        users.add_page(await self.users(after=users.cursor))
+    async def ask(
+        self,
+        request: Write | Query,
+        expected: type[AnyResult],
+        *,
+        id: str | None = None,  # noqa: A002 - the wire's own word
+    ) -> AnyResult:
+        """Send a request. Cache the people in its result, and the authors of the posts in it."""
+        result = await super().ask(request, expected, id=id)
+        if isinstance(result, PeopleFound | People):
+            for person in result.people:
+                self.names.set_display_name(person.name, person.display_name, is_removed=person.is_removed)
+        elif isinstance(result, PublishedPage | ThreadList):
+            await self.load_display_names(post.user for post in result.posts)
+        return result
 
-    async def try_refresh_names(self) -> None:
-        """Refresh the name cache, ignoring failures."""
+    async def load_display_names(self, users: Iterable[str]) -> None:
+        """Look up the users who are about to be shown for the first time. A slow board is not waited for."""
+        missing = set(users) - self.names.looked_up
+        if not missing or not self.is_interactive or self.has_full_list or self.is_unreachable:
+            return
+        self.names.looked_up |= missing
+        # Not `wait_at_most`, which would swallow the cancellation of a subscription.
+        done: Deferred[None] = Deferred()
+
+        def finish(_result: None) -> None:
+            if not done.called:
+                done.callback(None)
+
+        for step in (self._look_up(missing), self.link.sleep(LOOKUP_WAIT_SECONDS)):
+            self.start(step).addCallback(finish)
+        await done
+
+    async def _look_up(self, users: AbstractSet[str]) -> None:
+        try:
+            await self.people_named(*sorted(users))
+        except (Refused, NoAnswer):
+            self.names.looked_up -= users  # their next post retries
+
+    async def refresh_channels(self) -> None:
+        """Add the channels created since the last refresh to the name cache."""
+        self.names.channels.add_page(await self.channels(after=self.names.channels.cursor))
+
+    async def load_own_channels(self) -> None:
+        """Add the channels that the user may read to the name cache, ignoring failures."""
         with suppress(Refused, NoAnswer):
-            await self.refresh_names()
+            self.names.channels.update(dict.fromkeys(await self.channels(mine=True)))
+
+    async def search_users(self, **selector: Any) -> PeopleFound | None:
+        """Add those whom a `FindPeople` selects to the name cache. On an older board, add all and return None."""
+        query = FindPeople(ReadLevel.LINEARIZABLE, self.user, **selector)
+        found = None if self.has_full_list else await if_supported(self.ask(query, PeopleFound))
+        if found is None:
+            self.has_full_list = True
+            self.names.users.add_page(await self.users(after=self.names.users.cursor))
+        return found
+
+    async def load_matches(self, typed: str, channel: str = "") -> None:
+        """Cache the users who complete a typed name, with the board's ranking. Failures are ignored."""
+        if self.is_unreachable:
+            return
+        with suppress(Refused, NoAnswer):
+            if found := await self.search_users(matching=typed, channel=channel, limit=MATCHES_MAX):
+                self.names.ranked = typed, [person.name for person in found.people]
 
     async def resolve_name(self, typed: str, known: KnownNames) -> str:
         """Return the existing name that the typed one refers to, or the typed name if there is none.
 
-        The cache is refreshed unless it has an exact match, because that name may have just been registered.
+        The board is asked unless the cache has an exact match, because the cache is incomplete.
         """
         if typed not in known and not self.is_unreachable:
-            await self.try_refresh_names()
+            with suppress(Refused, NoAnswer):
+                if known is not self.names.users:
+                    await self.refresh_channels()
+                else:
+                    await self.search_users(called=typed)
         name = known.resolve(typed)
         if name is None and known is self.names.users:
             name = self.names.user_shown_as(typed)
@@ -150,7 +221,9 @@ class RetryingClient(Board):
         name = await self.resolve_name(typed, users)
         if name in users:
             return name
-        near = users.closest(name)
+        if not self.has_full_list and (found := await self.search_users(names=(name,))) and found.people:
+            return name  # the first lookup failed, which says nothing about the name
+        near = users.closest(name) if self.has_full_list else await self._closest_user(name)
         if near is None:
             raise UserError(N_("There is no user {user}."), user=name)
         raise UserError(N_("There is no user {user}. Did you mean {near}?"), user=name, near=near)

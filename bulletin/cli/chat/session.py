@@ -11,14 +11,15 @@ from typing import Final
 from twisted.internet.defer import Deferred, succeed
 from twisted.logger import Logger
 
+from bulletin.cli.arguments import CHANNEL
 from bulletin.cli.chat.draft_warning import DraftWarning
 from bulletin.cli.chat.groups import Groups
 from bulletin.cli.chat.line_parser import (
     Completion,
     ParsedCommand,
     complete,
+    name_at_cursor,
     parse_line,
-    partial_name,
     split_pasted,
 )
 from bulletin.cli.chat.local_state import LocalState, QueuedRequest
@@ -121,11 +122,12 @@ class Session:
 
     def refresh_completions(self, before: str) -> "Deferred[None]":
         """Refresh the name cache if the cursor is in a user or channel name."""
-        return (
-            succeed(None)
-            if partial_name(before) is None
-            else self.board.start(self.board.try_refresh_names())
-        )
+        if (name := name_at_cursor(before)) is None:
+            return succeed(None)
+        key, typed = name
+        if key == CHANNEL.key:
+            return self.board.start(self.board.load_own_channels())
+        return self.board.start(self.board.load_matches(typed.removeprefix('"'), self.outbox.channel or ""))
 
     # Starting and ending
 
@@ -181,7 +183,7 @@ class Session:
         client.link.on_heads = self._groups.on_heads
         client.every(LOAD_SETTINGS_INTERVAL_SECONDS, lambda: self.board.start(self._groups.follow_unread()))
         with suppress(Refused, NoAnswer):
-            await self.board.refresh_names()
+            await self.board.load_own_channels()
             unread_counts = (await self.subscriptions.positions.unread_counts()).items()
             news = [
                 f"{name} ({number})"

@@ -10,7 +10,7 @@ from contextlib import suppress
 from pathlib import Path
 from typing import Any, Final
 
-from bulletin.cli import finding, members, moderation, profile, reading
+from bulletin.cli import finding, moderation, profile, reading
 from bulletin.cli.arguments import CHANNEL, DISPLAY_NAME, EMOJI, LEVEL, NUMBER, USER
 from bulletin.cli.chat.line_parser import (
     COMMANDS,
@@ -33,6 +33,7 @@ from bulletin.cli.chat.line_parser import (
     usage,
 )
 from bulletin.cli.chat.renderer import one_line
+from bulletin.cli.chat.retrying_client import LOOKUP_WAIT_SECONDS
 from bulletin.cli.chat.session import Session
 from bulletin.cli.moderation import CHANNEL_SUBCOMMANDS, describe_channel
 from bulletin.cli.outage_notice import OutageKind
@@ -42,6 +43,7 @@ from bulletin.client.connection import NoAnswer, Refused
 from bulletin.client.suggestions import KnownNames
 from bulletin.core.board.model import StreamKind
 from bulletin.core.board.settings import REMOVED, RULES, TOPIC, TOPIC_BYTES_MAX
+from bulletin.core.board.text.class_lists.table import SEPARATOR
 from bulletin.core.client.naming import normalize_name
 from bulletin.core.client.streams import Stream
 from bulletin.core.errors import N_, Code, Refusal
@@ -140,12 +142,12 @@ async def leave(session: Session, channel: str | None) -> None:
 
 @command("canais", "channels", N_("list the channels and their unread counts"), aliases=("list",))
 async def channels(session: Session) -> None:
-    await session.board.refresh_names()
+    await session.board.refresh_channels()
     notes = {
         name: str(number) for name, number in (await session.subscriptions.positions.unread_counts()).items()
     }
     private = session.show.translate(N_("private"))
-    for name in (await session.people.load_settings()).get("privados") or ():
+    for name in (await session.people.load_settings(mine=False)).get("privados") or ():
         kind = session.show.group_label(name) or private
         notes[name] = f"{kind}, {notes[name]}" if name in notes else kind
     _print_names(session, session.board.names.channels, notes)
@@ -191,7 +193,7 @@ async def split_names(session: Session, text: str) -> list[str]:
     known = session.board.names
     if (name := await session.board.resolve_name(text.strip(), known.users)) in known.users:
         return [name]
-    is_pasted = members.SEPARATORS.search(text) and '"' not in text
+    is_pasted = SEPARATOR.search(text) and '"' not in text
     return [text] if is_pasted else split_words(text.replace('",', '" ,'))
 
 
@@ -270,6 +272,11 @@ async def say(session: Session, text: str) -> None:
 async def message(session: Session, user: str, text: str) -> None:
     users, typed = session.board.names.users, f"{user} {text}"
     receiver = await session.board.resolve_name(user, users)
+    if not session.board.has_full_list:  # a longer name that begins with both words may not be cached
+        words = " ".join([user, *text.split()[:1]])
+        await session.board.wait_at_most(
+            LOOKUP_WAIT_SECONDS, session.board.start(session.board.load_matches(words))
+        )
     for longer in users.starting_with(f"{user} ", LISTED_NAMES_MAX) if receiver in users else ():
         rest = typed[len(longer) :]
         if typed.casefold().startswith(longer.casefold()) and rest[:1].isspace():
@@ -356,7 +363,7 @@ async def delete(session: Session, seq: int | None, partner: str = "") -> None:
 @command("editar", "edit", N_("edit your last message, or message #NUMBER"), POST, OPTIONAL_TEXT)
 async def edit(session: Session, seq: int | None, text: str | None, partner: str = "") -> None:
     if seq is None and not partner:
-        _reject_ambiguous_edit(session, text or "")
+        await _reject_ambiguous_edit(session, text or "")
     stream, seq = await _target_post(session, seq or None, partner)
     if text:
         await _edit_or_delete(session, stream, seq, text)
@@ -392,7 +399,7 @@ async def with_(session: Session, user: str, line: str) -> None:
     await parsed.command.run(session, partner=await session.board.resolve_user(user), **parsed.values)
 
 
-def _reject_ambiguous_edit(session: Session, text: str) -> None:
+async def _reject_ambiguous_edit(session: Session, text: str) -> None:
     """Reject an edit of the last message if the user may have meant another message.
 
     Editing the wrong message would lose its text.
@@ -414,6 +421,7 @@ def _reject_ambiguous_edit(session: Session, text: str) -> None:
         )
         one = f"{edit_} #{number} {one_line(rest)}".rstrip()
         raise UserError(template, number=number, one=one, last=last)
+    await session.board.resolve_name(name, session.board.names.users)
     if any(known.resolve(name) for known in (session.board.names.channels, session.board.names.users)):
         template = N_(
             "Nothing was changed. {edit} does not take a name: it edits messages in the current "
@@ -566,6 +574,7 @@ async def discard(session: Session) -> None:
 async def who(session: Session) -> None:
     show, channel = session.show, session.outbox.channel
     if session.presence is not None:
+        await session.board.load_display_names(session.presence.online_users())
         show.say(N_("Here now: {names}"), names=", ".join(map(show.label, session.presence.online_users())))
     if channel is None:
         return
@@ -579,9 +588,12 @@ async def who(session: Session) -> None:
 
 @command("usuarios", "users", N_("list the users"), listed=False)
 async def users(session: Session) -> None:
-    await session.board.refresh_names()
-    await session.people.load()
-    _print_names(session, session.board.names.users, {})
+    found = await session.board.search_users(manage=True, limit=LISTED_NAMES_MAX)
+    if found is None:
+        await session.people.load()
+        _print_names(session, session.board.names.users, {})
+    else:
+        _print_names(session, KnownNames((each.name, None) for each in found.people), {}, found.total)
 
 
 @command(
@@ -702,7 +714,7 @@ async def _resolve_channel(session: Session, typed: str) -> str:
     """Return the board's spelling of a channel name, or the typed name if no channel matches."""
     known = session.board.names.channels
     if known.resolve(typed) is None and not session.outbox.is_creating(normalize_name(typed)):
-        await session.board.refresh_names()
+        await session.board.refresh_channels()
     return await session.board.resolve_name(typed, known)
 
 
@@ -720,11 +732,13 @@ def _not_in_channel_error() -> UserError:
     return UserError(N_("You are not in a channel. Add a channel name to the command."))
 
 
-def _print_names(session: Session, names: KnownNames, notes: Mapping[str, str]) -> None:
+def _print_names(
+    session: Session, names: KnownNames, notes: Mapping[str, str], total: int | None = None
+) -> None:
     shown = names.first(LISTED_NAMES_MAX)
     session.show.print_columns(
         f"{delimited(name)} ({notes[name]})" if name in notes else session.show.label(name) for name in shown
     )
-    more = len(names) - len(shown)
+    more = (total or len(names)) - len(shown)
     if more:
         session.show.notice(session.show.language.count("… and {number} more", "… and {number} more", more))

@@ -135,6 +135,7 @@ class Subscriptions:
                 self._board.record_outcome(event.why)
             match event:
                 case Delivered(stream, post):
+                    await self._board.load_display_names([post.user])
                     first = first or post.seq
                     is_new = caught_up.called or (news_after is not None and post.seq > news_after)
                     self._deliver(stream, channel, post, new=is_new)

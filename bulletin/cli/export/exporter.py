@@ -2,7 +2,7 @@
 
 import json
 import shutil
-from collections.abc import AsyncIterator, Iterator, Sequence
+from collections.abc import AsyncIterator, Iterable, Iterator, Sequence
 from functools import partial
 from itertools import count, takewhile
 from pathlib import Path, PurePosixPath
@@ -13,12 +13,16 @@ from bulletin.cli.export.pages import ConversationPage, describe_totals, render_
 from bulletin.cli.output import CommandContext
 from bulletin.cli.progress import Progress
 from bulletin.client.connection import Refused
+from bulletin.client.directory import if_supported
 from bulletin.client.suggestions import KnownNames
 from bulletin.core.board.model import File
 from bulletin.core.board.settings import TITLE, TOPIC
 from bulletin.core.errors import N_, Code, Refusal
 from bulletin.core.formatting.names import delimited
 from bulletin.core.limits import PAGE_POSTS_MAX
+from bulletin.core.wire.directory_requests import FOUND_MAX, FindPeople, PeopleFound
+from bulletin.core.wire.operations import ReadLevel
+from bulletin.core.wire.people_replies import Person
 from bulletin.core.wire.publications import Published, read_flat, to_flat_fields
 from bulletin.i18n import UserError
 from bulletin.runtime.escape import escape_controls
@@ -32,7 +36,7 @@ async def export(host: CommandContext, names: Sequence[str], to: Path) -> None:
     """Export the named channels and private conversations, or all that the user may read."""
     progress = Progress(host.show.console)
     try:
-        conversations = await (_find_named(host, names) if names else _find_all(host, progress))
+        conversations = await (_find_named(host, names) if names else _find_all(host))
         wants_private = any(each.private for each in conversations) if names else bool(host.board.user)
         if wants_private and not await host.board.has_password():
             host.show.notice(
@@ -48,22 +52,20 @@ async def export(host: CommandContext, names: Sequence[str], to: Path) -> None:
     host.show.say(N_("Done. Open {file} in a browser."), file=str(to / INDEX))
 
 
-async def _find_all(host: CommandContext, progress: Progress) -> list[Conversation]:
+async def _find_all(host: CommandContext) -> list[Conversation]:
     board = host.board
-    found = [Conversation(name, False) for name, seq in (await board.channels()).items() if seq is not None]
+    found = [
+        Conversation(name, False)
+        for name, seq in (await board.channels(mine=True)).items()
+        if seq is not None
+    ]
     if not board.user:
         host.show.notice(N_("You are not logged in, so only the public channels are exported."))
         return found
     await board.inbox(
         limit=1
     )  # without the user's token, fail instead of exporting half of each conversation
-    # The inbox would not reveal the users who never answered.
-    users = await board.users()
-    for number, user in enumerate(users):
-        progress.bar(host.show.translate(N_("Private conversations")), number, len(users))
-        if (await board.inbox(user, limit=1)).posts:
-            found.append(Conversation(user, True))
-    return found
+    return found + [Conversation(user, True) for user in await board.partners()]
 
 
 async def _find_named(host: CommandContext, names: Sequence[str]) -> list[Conversation]:
@@ -72,8 +74,11 @@ async def _find_named(host: CommandContext, names: Sequence[str]) -> list[Conver
     :raises Refused: one of them does not exist, or the user may not read it.
     """
     board, known = host.board, KnownNames()
-    channels = await board.channels()
-    known.add_page([*channels, *(await board.users() if board.user else ())])
+    channels = await board.channels(mine=True)
+    known.add_page(channels)
+    for typed in names:
+        if board.user and typed not in channels:
+            known.add_page(person.name for person in await board.people_called(typed))
     found = []
     for name in dict.fromkeys(known.resolve(typed) or typed for typed in names):
         private = name in known and name not in channels
@@ -91,11 +96,14 @@ class Exporter:
         self._progress = progress
         self._position = ""
         self._display_names: dict[str, str] = {}
+        self._looked_up: set[str] = set()
+        self._knows_everybody = False
 
     async def write_all(self, conversations: Sequence[Conversation]) -> None:
         """Write the conversations, and an index of those that are complete, even after a failure."""
         show, directory = self._host.show, self._directory
-        board_name = await self._load_names()
+        about = await if_supported(self._host.board.about())
+        await self._load_nearby_names()
         groups = await self._host.board.groups()
         try:
             for number, conversation in enumerate(conversations, 1):
@@ -114,22 +122,31 @@ class Exporter:
                     self._report(conversation)
         finally:
             directory.save_manifest()
-            title = board_name or show.translate(N_("All conversations"))
+            title = (about.name if about else "") or show.translate(N_("All conversations"))
             with directory.replace(PurePosixPath(INDEX)) as index:
                 index.write(
                     render_index(show, title, directory.conversations, self._host.now().wall).encode()
                 )
 
-    async def _load_names(self) -> str:
-        """Fetch the users' display names, and return the board's name or an empty string."""
-        try:
-            people = await self._host.board.people()
-        except Refused as refused:
-            if refused.refusal.code is not Code.UNKNOWN_OPERATION:  # older servers have no such names
-                raise
-            return ""
-        self._display_names = {each.name: each.display_name for each in people if each.display_name}
-        return (await self._host.board.about()).name
+    async def _load_names(self, users: Iterable[str]) -> None:
+        """Fetch the display names of those users who have not been looked up yet."""
+        if not self._knows_everybody and (missing := set(users) - self._looked_up):
+            self._learn((await self._host.board.people_named(*sorted(missing))).values())
+            self._looked_up |= missing
+
+    async def _load_nearby_names(self) -> None:
+        """Fetch the display names of the people near the user. An older board can only list everybody."""
+        board = self._host.board
+        query = FindPeople(ReadLevel.LINEARIZABLE, board.user, near=True, limit=FOUND_MAX)
+        near = await if_supported(board.ask(query, PeopleFound))
+        self._learn(near.people if near else await if_supported(board.people()) or ())
+        self._knows_everybody = not (near and near.more)
+
+    def _learn(self, people: Iterable[Person]) -> None:
+        for person in people:
+            self._looked_up.add(person.name)
+            if person.display_name:
+                self._display_names[person.name] = person.display_name
 
     def _status(self, conversation: Conversation) -> str:
         return f"{self._position}: {describe_totals(self._host.show.language, conversation)}"
@@ -147,6 +164,7 @@ class Exporter:
 
     async def _write(self, conversation: Conversation) -> None:
         pinned: Sequence[int] = ()
+        await self._load_names([conversation.name] if conversation.private else conversation.members)
         if conversation.private:
             conversation.title = self._display_names.get(conversation.name, "")
         else:
@@ -179,9 +197,11 @@ class Exporter:
         read = partial(board.inbox if conversation.private else board.history, conversation.name)
         page = await read(since=0, limit=PAGE_POSTS_MAX)
         for post in self._exported_posts(conversation, page.gone):
+            await self._load_names(_people_in(post))
             yield post
         while True:
             self._progress.update(self._status(conversation))
+            await self._load_names(user for post in page.posts for user in _people_in(post))
             for post in page.posts:
                 yield post
             if not (page.more and page.posts):
@@ -233,6 +253,16 @@ class Exporter:
                 raise
             return None
         return path
+
+
+def _people_in(post: Published) -> Iterator[str]:
+    """Yield the users whose display names a post's page needs."""
+    yield post.user
+    yield from post.mentions or ()
+    for _, users in post.reactions:
+        yield from users
+    for voter, _ in post.poll.votes if post.poll else ():
+        yield voter
 
 
 def json_line(post: Published, paths: Sequence[PurePosixPath | None]) -> bytes:

@@ -1,6 +1,9 @@
 """The chat keeps names and settings current with few requests."""
 
+from bulletin.cli.chat import people
+from bulletin.core.wire.people_requests import ListPeople
 from bulletin.core.wire.publications import ChangeNotice, write
+from bulletin.core.wire.requests import ListUsers
 from tests.cli.chat.test_unread import UnreadTestCase
 
 
@@ -41,3 +44,46 @@ class ChangeNoticeTests(UnreadTestCase):
         self.board.do("set", **self.ana, setting="avisos", which="geral", value="nada")
         self.announce(people=("ana",))
         self.assertEqual(self.session.show.notification_levels["geral"], "nada")
+
+
+class LargeBoardTests(UnreadTestCase):
+    """The session starts with nobody but its own user in the cache."""
+
+    def setUp(self):
+        super().setUp()
+        self.patch(people, "NEAR_MAX", 1)
+        self.board.do("channel", **self.bia, channel="geral")
+        self.board.do("set", **self.bia, setting="apelido", value="Beatriz Łoś")
+        self.board.do("publish", **self.bia, channel="geral", message="oi")
+        self.board.do("login", user="bia lima")
+        self.begin()
+
+    def tearDown(self):
+        requests = [each.request for each in self.board.seen if not getattr(each.request, "which", "")]
+        self.assertFalse([each for each in requests if isinstance(each, ListPeople | ListUsers)])
+        super().tearDown()
+
+    def test_followed_post_has_a_strangers_display_name(self):
+        self.type("/join geral")
+        self.assertIn("Beatriz Łoś", "".join(self.lines))
+
+    def test_found_post_has_it_too(self):
+        self.type("/search oi")
+        self.assertIn("Beatriz Łoś", "".join(self.lines))
+
+    def test_stranger_is_completed(self):
+        self.session.refresh_completions("oi @los")
+        self.pass_time(0.1)
+        self.assertEqual([each[0] for each in self.session.completions("oi @los")], ["bia"])
+
+    def test_stranger_is_resolved_and_a_longer_name_is_noticed(self):
+        self.type('/msg "beatriz łoś" um', "/msg bia lima dois")
+        self.assertEqual(
+            [each["message"] for each in self.board.do("history", **self.bia)["messages"]], ["um"]
+        )
+
+    def test_change_of_a_stranger_costs_no_request(self):
+        self.board.seen.clear()
+        self.sockets.publish(write(ChangeNotice((), 1, 0.0, people=("bia",))))
+        self.pass_time(0.1)
+        self.assertEqual(self.board.seen, [])

@@ -532,8 +532,10 @@ class FailureTests(SessionTestCase):
 
         self.patch(self.board, "names", names)
         self.type("/channels", seconds=1)
-        self.assertEqual(len(cursors), 5 + 3)
+        self.assertEqual(len(cursors), 5)
         self.assertIn("n5", self.lines[-1])
+        self.type("/inbox zeca", seconds=1)
+        self.assertEqual(len(cursors), 5 + 3)
 
     def test_discard_drops_the_unsent_messages(self):
         self.begin()

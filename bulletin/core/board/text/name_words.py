@@ -23,7 +23,8 @@ _SAMPLED_WORDS: Final = 50
 
 def unaccented(decomposed: str) -> str:
     """Strip the Latin accents and strokes from a lowercase text in NFKD. Other scripts keep their marks."""
-    return _ACCENT.sub("", decomposed).translate(_UNDECOMPOSED)
+    text = _ACCENT.sub("", decomposed)
+    return text if text.isascii() else text.translate(_UNDECOMPOSED)
 
 
 def _fold(text: str) -> str:

@@ -2,6 +2,7 @@
 
 import re
 from collections.abc import Iterator
+from itertools import islice
 from typing import Final, NamedTuple
 
 from bulletin.core.board.text.class_lists.people import CANDIDATES_MAX, People, unique
@@ -21,6 +22,7 @@ UNLABELLED_CELLS_MAX: Final = 4 * ENTRIES_MAX
 """Without a header every cell must be looked up, so their number is bounded too."""
 
 _TITLE_ROWS_MAX: Final = 20
+_COLUMNS_OF_A_KIND_MAX: Final = 4
 _NAME_CELLS_MAX: Final = 3
 _ROW_NUMBER: Final = re.compile(r"\d{1,4}")
 _CODE_OR_ADDRESS: Final = re.compile(r"^[\W\d_]*\d\S*+$|\S@")
@@ -85,7 +87,7 @@ class _Reader:
         self._cells_left = UNLABELLED_CELLS_MAX
 
     def entries(self, text: str) -> Iterator[Entry]:
-        lines = [(line, cells) for line, cells in split_rows(text) if any(map(bare, cells))]
+        lines = list(islice(split_rows(text), ENTRIES_MAX + _TITLE_ROWS_MAX + 1))
         if len(lines) > ENTRIES_MAX + _TITLE_ROWS_MAX:
             raise ListTooLong
         for number, (line, cells) in enumerate(lines[:-1][:_TITLE_ROWS_MAX]):
@@ -118,7 +120,10 @@ class _Reader:
         return _Row(line, cells, names or filled)
 
     def _is_user_names(self, row: _Row) -> bool:
-        return all(self._people.with_user_name(name) == [name] for name in map(bare, row.names))
+        """Return whether a row has only user names. Where it could be a split name, their case must match."""
+        found = {name: self._people.with_user_name(name) for name in map(bare, row.names)}
+        may_be_split = "," in row.line or "\t" in row.line
+        return all(users == [name] if may_be_split else users for name, users in found.items())
 
     def _whole_row(self, row: _Row) -> list[str]:
         """Return whom a row names. Somebody who is called "bia, caio" must not replace those two."""
@@ -145,9 +150,9 @@ class _Reader:
             return False
         if any(sum(bool(bare(cell)) for cell in row.cells if cell) > len(row.names) for row in rows):
             return False
-        if len(rows) == 1 and self._is_user_names(rows[0]):
-            return True
         is_grid = len({len(row.cells) for row in rows}) == 1
+        if (len(rows) == 1 or not is_grid) and all(map(self._is_user_names, rows)):
+            return True
         may_be_inverted = any(len(row.cells) == len(row.names) == 2 for row in rows)
         if (len(rows) > 1 and (is_grid or may_be_inverted)) or any("\t" in row.line.strip() for row in rows):
             return False
@@ -200,7 +205,7 @@ class _Reader:
         return Entry(_label(row.names), [])
 
     def _table(self, lines: list[tuple[str, list[str]]], columns: Columns, width: int) -> Iterator[Entry]:
-        if (len(columns.names) + 1) * sum(map(len, columns)) * len(lines) > 4 * UNLABELLED_CELLS_MAX:
+        if max(map(len, columns)) > _COLUMNS_OF_A_KIND_MAX:
             raise ListTooLong
         for line, cells in lines:
             if any(cells[width:]):  # the name has an unquoted comma, which shifts the columns
@@ -217,7 +222,7 @@ class _Reader:
         label = _label(names[0] if names else logins) or _label(emails) or _label(cells)
         by_name = [people.called_together(name) for name in names]
         words = {word for name in names for word in words_of(" ".join(name))}
-        if any(by_name) and not all(by_name):
+        if any(by_name) and not all(by_name):  # "First name" beside "Full name", or else two people
             by_name = [people.called_together(max(names, key=lambda name: len(words_of(" ".join(name)))))]
             if not all(self._fits(user, words, exactly=True) for user in by_name[0]):
                 return Entry(label, [])

@@ -1,6 +1,7 @@
 """Splits a class list into rows and cells, and recognizes its column headings."""
 
 import re
+from collections.abc import Iterator
 from typing import Final, NamedTuple
 from unicodedata import category
 
@@ -64,8 +65,8 @@ def bare(cell: str) -> str:
     return _OUTER_QUOTE.sub("", _LIST_MARKER.sub("", cell.strip())).strip().removeprefix("@")
 
 
-def split_rows(text: str) -> list[tuple[str, list[str]]]:
-    """Return each line that isn't blank, with its cells.
+def split_rows(text: str) -> Iterator[tuple[str, list[str]]]:
+    """Iterate over the lines that have a filled cell, with their cells.
 
     The ``csv`` module won't do: pasted text mixes delimiters, and a stray quote must not swallow later rows.
     """
@@ -79,4 +80,5 @@ def split_rows(text: str) -> list[tuple[str, list[str]]]:
         return [(quoted or plain).strip()[:CELL_LENGTH_MAX] for quoted, plain in found]
 
     lines = _LINE_BREAK.split(_QUOTED_CELL.sub(lambda match: _LINE_BREAK.sub(" ", match[0]), text))
-    return [(line, cells_of(line)) for line in lines if line.strip()]
+    rows = ((line, cells_of(line)) for line in lines if line.strip(' ,;\t"'))
+    return ((line, cells) for line, cells in rows if any(map(bare, filter(None, cells))))
