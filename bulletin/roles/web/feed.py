@@ -38,6 +38,8 @@ POLL_SECONDS_PER_LISTENER: Final = 0.0001
 CURSOR_SECONDS: Final = 10.0
 """A page that gets no events is told the cursor this often, so that it has little to ask for after a reconnect."""
 
+_NOT_FOR_PAGES: Final = frozenset({"joined", "created"})
+"""The events about a large board's newcomers and others' channels, which a page looks up when it needs to."""
 
 FeedEvents = list[dict[str, Any]] | None
 """One listener's events from one poll, or None if some are missing."""
@@ -222,9 +224,8 @@ class ChangeFeed:
         for number, delivery in enumerate(changes.deliveries):
             for position in range(len(events)) if delivery.to is None else delivery.to:
                 events[position].append(number)
-        # A page looks up a large board's newcomer when it first shows them.
         encoded = [
-            pack_json([event for event in delivery.events if event["event"] != "joined"])[1:-1]
+            pack_json([event for event in delivery.events if event["event"] not in _NOT_FOR_PAGES])[1:-1]
             for delivery in changes.deliveries
         ]
         # Streams with the same events share one copy.

@@ -29,6 +29,13 @@ PENDING_EVENTS_MAX: Final = 5000
 _LEVEL: Final = ReadLevel.LINEARIZABLE
 
 
+def _as_channel_events(event: dict[str, Any], described: set[str]) -> list[dict[str, Any]]:
+    """Expand a ``created`` event to one for each channel that has none. Other events stay as they are."""
+    if event["event"] != "created":
+        return [event]
+    return [{"event": "channel", "channel": name} for name in event["channels"] if name not in described]
+
+
 class MemberEvents:
     """One client's stream. Where the feed leaves a gap, it reads the history with the client's token.
 
@@ -55,10 +62,11 @@ class MemberEvents:
         if events is None or len(self._pending) > PENDING_EVENTS_MAX:
             self._has_gap = True
             self._pending.clear()
+        described = {event["channel"] for event in events or () if event["event"] == "channel"}
         for event in events or ():
             if event["event"] == "channel" and "settings" in event:  # it follows the channel's posts
                 (self._private.add if event["settings"][PRIVATE] else self._private.discard)(event["channel"])
-            self._pending.append(event)
+            self._pending.extend(_as_channel_events(event, described))
         if (self._pending or self._has_gap) and not self._is_sending:
             Deferred.fromCoroutine(self._send_pending())
 

@@ -27,6 +27,13 @@ class LargeBoardTests(FeedTestCase):
         self.assertNotIn(b"edu", page.body)
         self.assertEqual([data["user"] for name, data in script.events if name == "person"], ["dora", "edu"])
 
+    def test_new_private_channel_reaches_scripts_and_only_the_pages_of_its_members(self):
+        owner, page, script = self.open(self.ana), self.open(self.bia), self.open(self.bia, "/api/events")
+        self.done("channel", **self.ana, channel="notas", private=True)
+        self.relay(IDLE_POLL_SECONDS)
+        self.assertEqual([b"notas" in each.body for each in (owner, page)], [True, False])
+        self.assertIn(("settings", {"channel": "notas"}), script.events)
+
     def test_post_brings_the_profiles_of_its_author_and_of_those_it_mentions(self):
         self.done("login", user="dora")
         page = self.open(self.bia)

@@ -51,7 +51,8 @@ class Kind(Enum):
     VOTE = auto()  # the channel; the voter
     THREAD = auto()  # the user; the key of a thread that they follow or read
     CHANNEL = auto()  # the channel, whose settings changed
-    LISTING = auto()  # the channel, which was created or deleted, or became private or public
+    CREATED = auto()  # the channel, whose name is new
+    LISTING = auto()  # the channel, which was deleted or created again, or became private or public
     JOINED = auto()  # the user, who was registered
     PERSON = auto()  # the user, as everybody sees them
     ACCOUNT = auto()  # the user, whose own settings or permissions changed
@@ -117,11 +118,12 @@ class Journal:
         rows = outcome.rows
         # A post takes its reactions with it. There may be more of them than the journal holds.
         removes_posts = any(isinstance(row, EditRow | PurgeRow) for row in rows)
-        # The settings that an account starts with are part of its registration.
-        initial = {Change(Kind.PERSON, row.name) for row in rows if isinstance(row, StreamRow)}
+        # The settings that an account or a channel starts with are part of its creation.
+        created = [row.name for row in rows if isinstance(row, StreamRow)]
+        initial = {Change(kind, name) for name in created for kind in (Kind.PERSON, Kind.LISTING)}
         for row in rows:
             if isinstance(row, StreamRow) and row.kind is not StreamKind.FILE:
-                self._put(Change(Kind.LISTING if row.kind is _CHANNEL else Kind.JOINED, row.name), index)
+                self._put(Change(Kind.CREATED if row.kind is _CHANNEL else Kind.JOINED, row.name), index)
             elif isinstance(row, EditRow):
                 self._put(Change(Kind.EDIT, self._streams.by_number(row.number).name, row.seq, row.by), index)
             elif isinstance(row, SettingRow) and not (

@@ -3,15 +3,18 @@
 from collections.abc import Iterator
 from typing import Any, Final
 
+import attrs
+
 from bulletin.core.board.model import StreamKind
 from bulletin.core.board.settings import ERASED
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.server.feed.journal import Change, Kind
 from bulletin.core.server.reading.people_queries import describe_person
+from bulletin.core.wire.directory_requests import Profile
 from bulletin.core.wire.fields import to_fields
 
 SMALL_BOARD_PEOPLE: Final = 300
-"""Up to this many people, a cache holds everybody. The page's ``state/directory.js`` has the same limit."""
+"""Up to this many people, a cache holds everybody. The page's ``state/directory.js`` agrees."""
 
 POST_PROFILES_MAX: Final = 8
 """The maximum number of profiles that accompany a post. Listeners look up the others."""
@@ -39,6 +42,11 @@ def _count_people(board: StateMachine) -> int:
     return board.streams.count(StreamKind.INBOX) - unlisted
 
 
+def _describe(board: StateMachine, name: str, time: float, *, is_compact: bool) -> dict[str, Any]:
+    person = describe_person(board, name, time)
+    return to_fields(Profile(*attrs.astuple(person, recurse=False)) if is_compact else person, aliases=True)
+
+
 def people_events(
     board: StateMachine, changes: list[Change], time: float, *, is_cached: bool
 ) -> Iterator[dict[str, Any]]:
@@ -53,7 +61,7 @@ def people_events(
     else:
         changed = list(dict.fromkeys(joined + changed))
     if changed:
-        people = [to_fields(describe_person(board, name, time), aliases=True) for name in changed]
+        people = [_describe(board, name, time, is_compact=is_cached) for name in changed]
         yield {"event": "people", "people": people}
     if is_cached and (erased := erased_users(board, changes)):
         yield {"event": "erased", "fingerprints": sorted(map(fingerprint, erased))}
@@ -66,8 +74,8 @@ def with_profiles(board: StateMachine, event: dict[str, Any], time: float) -> di
     post = event["post"]
     named = post.get("user"), event.get("quoted", {}).get("user"), *post.get("mencoes", ())
     people = [
-        to_fields(describe_person(board, name, time), aliases=True)
+        _describe(board, name, time, is_compact=True)
         for name in dict.fromkeys(named[:POST_PROFILES_MAX])
-        if name and board.has_user(name) and not board.settings.is_webhook_name(name)
+        if name and board.names.is_listed(name)
     ]
     return event | {"people": people}

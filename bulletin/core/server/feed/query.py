@@ -282,8 +282,9 @@ def _events(
     yield from _vote_events(board, changes, listeners)
     reactions = [one for one in changes if one.kind is Kind.REACTION]
     yield from _reaction_events(board, reactions, listeners, with_counts=query.reaction_counts)
-    listed = set(names(Kind.LISTING))
-    for channel in names(Kind.CHANNEL, Kind.LISTING):
+    listed = set(names(Kind.LISTING) if query.caches_people else names(Kind.LISTING, Kind.CREATED))
+    yield from _creation_events(board, [name for name in names(Kind.CREATED) if name not in listed])
+    for channel in names(Kind.CHANNEL, Kind.CREATED, Kind.LISTING):
         yield from _channel_events(board, channel, listeners, is_listed=channel in listed)
     for user in names(Kind.ACCOUNT):
         yield listeners.of_users([user]), {"event": "account"}
@@ -385,6 +386,13 @@ def _thread_events(
                     "read": read,
                 },
             )
+
+
+def _creation_events(board: StateMachine, channels: list[str]) -> Iterator[tuple[Audience, Event]]:
+    """Yield one event for all new private channels, which a gateway need not pass to their outsiders."""
+    settings = board.settings
+    if private := [name for name in channels if is_private(settings, name) and not settings.is_group(name)]:
+        yield None, {"event": "created", "channels": private}
 
 
 def _channel_events(

@@ -30,6 +30,8 @@ def select_changes(
         kind, name, _, sender = change
         if kind in _OF_USERS:
             is_wanted = name in listeners
+        elif kind is Kind.CHANNEL:
+            is_wanted = is_readable(name)
         elif kind not in _OF_POSTS:
             is_wanted = True
         elif is_wanted := is_readable(name):

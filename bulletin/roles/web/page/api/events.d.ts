@@ -119,7 +119,7 @@ type BoardEvent =
   | ThreadEvent
   | { event: 'stale'; channel?: string; seq?: number }
   | { event: 'people'; people: Profile[] }
-  | { event: 'joined' }
+  | { event: 'joined' | 'created' }
   | { event: 'erased'; fingerprints: number[] }
   | { event: 'board'; settings: AccountSettings }
   | { event: 'account' }

@@ -97,7 +97,7 @@ export class Directory {
 
   /**
    * @param {BoardEvent} event
-   * @returns {boolean} False if it is only about people who are not cached.
+   * @returns {boolean} False if it is only about people or channels that the page doesn't hold.
    */
   apply(event) {
     for (const events of this.#inFlight) events.push(event);
@@ -121,6 +121,6 @@ export class Directory {
       if (added.length) this.put(added);
       if (this.isUnknown(event.post.user)) this.absent.add(event.post.user);
     }
-    return event.event !== 'joined';
+    return event.event !== 'joined' && event.event !== 'created';
   }
 }

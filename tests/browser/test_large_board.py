@@ -1,0 +1,68 @@
+"""Tests the page on a board with more people than its directory holds."""
+
+from concurrent.futures import ThreadPoolExecutor
+
+from selenium.webdriver.common.keys import Keys
+
+from bulletin.core.server.feed.people import SMALL_BOARD_PEOPLE
+from bulletin.torture.forked import run
+from tests.browser.base import BrowserCase
+
+STRANGERS = {
+    "rui": "Rui Prado",
+    "lk": "Łukasz Nowak",
+    "vr": "Vitória Ramos",
+    "pa": "Pedro Alves",
+    "zr": "Zeca Reis",
+}
+
+
+class LargeBoardTests(BrowserCase):
+    def rename(self, user, name):
+        self.page.write("set", user=user, setting="apelido", value=name)
+
+    def wait_for(self, selector, texts):
+        self.ana.wait_until(lambda: [each.text for each in self.ana.find_all(selector)] == texts, texts)
+
+    def test_strangers_are_shown_found_and_forgotten(self):
+        write = self.page.write
+        users = [*(f"u{number}" for number in range(SMALL_BOARD_PEOPLE)), *STRANGERS]
+        with ThreadPoolExecutor(10) as pool:
+            list(pool.map(lambda user: write("login", user=user), users))
+        for user, name in STRANGERS.items():
+            self.rename(user, name)
+        write("channel", user="rui", channel="geral")
+        write("publish", user="rui", channel="geral", message="oi")
+        ana = self.ana = self.person("ana", size=(390, 760))
+        ana.log_in("/#geral")
+        self.wait_for(".post .who", ["Rui Prado"])
+        self.rename("rui", "Rui P. Prado")
+        self.wait_for(".post .who", ["Rui P. Prado"])
+
+        ana.find("#text").send_keys("@lukasz")
+        self.wait_for("#names bdi:not(.muted)", ["Łukasz Nowak"])
+        ana.press(Keys.TAB, Keys.ENTER)
+        ana.wait_for_posts(["oi", "@Łukasz Nowak"])
+
+        erased = run("bulletin-admin", "--data", self.board.folder, "user", "rui", "erase", "--yes")
+        self.assertEqual(erased.returncode, 0, erased.stderr)
+        ana.wait_until(lambda: "rui" not in ana.find("#list").text.lower(), "no trace of the erased author")
+
+        ana.open("/#@ninguem")
+        ana.find("#nothing")
+        ana.open("/#@zr")
+        self.wait_for("#title", ["Zeca Reis"])
+        ana.find("#privacy")
+
+        ana.find("#menu").click()
+        ana.find("#filter").send_keys("vitoria", Keys.ENTER)
+        self.wait_for("#title", ["Vitória Ramos"])
+
+        ana.find("#menu").click()
+        ana.find("#new-message-open").click()
+        ana.paste(ana.find("#recipients"), "Alves, Pedro\nNunes, Beatriz")
+        self.wait_for("#new-message .chips li", ["Pedro Alves"])
+        ana.find("#new-message .report .unknown")
+        ana.find("#recipients").send_keys("u299", Keys.ENTER)
+        self.wait_for("#new-message .chips li", ["Pedro Alves", "u299"])
+        self.check_screen(ana, "large-board-picker")
