@@ -87,3 +87,6 @@ class Gate:
     """A channel may have more members than other settings have values, and removals are unlimited."""
     AUDIT_SECTIONS: Final = 9
     """Each section of the audit log has its own limit (:mod:`bulletin.core.board.audit_index`)."""
+
+    WEBHOOKS_EXEMPTED: Final = 9
+    """A webhook's name can be exempted from the rate limit. Then only administrators add webhooks with it."""

@@ -12,7 +12,7 @@ from bulletin.core.board.content.hash_chain import chain_post, chain_start, text
 from bulletin.core.board.gates import Gate
 from bulletin.core.board.model import Post, StreamHead, StreamKind
 from bulletin.core.board.rows import PostRow, Row, StoredState
-from bulletin.core.board.settings import ERASED, REMOVED
+from bulletin.core.board.settings import ERASED, RATE_EXEMPT, REMOVED
 from bulletin.core.board.settings_store import SettingsStore
 from bulletin.core.board.streams import StreamIndex
 from bulletin.core.board.text.names import NameIndex
@@ -140,6 +140,9 @@ class BoardState:
         """Create a user or a channel unless it exists, and return whether it did exist."""
         if name not in self.streams.by_name:
             self.rows.append(self.streams.create(kind, name, position))
+            # A new user must not inherit a webhook's exemption. There is none before `WEBHOOKS_EXEMPTED`.
+            if kind is _INBOX and self.settings.get(RATE_EXEMPT, "", name):
+                self.settings.set(RATE_EXEMPT, "", name, None)
             if kind is _CHANNEL:
                 self.settings.index_channel(name)
         elif kind is _CHANNEL and self.settings.is_deleted(name):

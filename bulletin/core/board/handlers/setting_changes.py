@@ -51,6 +51,7 @@ from bulletin.core.board.settings import (
     PRIVATE,
     PURGED,
     PUSH,
+    RATE_EXEMPT,
     READ_GENERATION,
     READ_POSITION,
     REMOVED,
@@ -108,7 +109,7 @@ class SettingChange(Payload):
         return change
 
 
-def _check_names(board: BoardState, _actor: Actor, _command: Command, change: SettingChange) -> None:
+def _check_names(board: BoardState, actor: Actor, _command: Command, change: SettingChange) -> None:
     """Refuse to change a setting of a channel or a user that does not exist."""
     rule, subject, which = RULES[change.setting], change.subject, change.which
     if subject and rule.of_channel and not board.has_channel(subject):
@@ -117,11 +118,14 @@ def _check_names(board: BoardState, _actor: Actor, _command: Command, change: Se
         raise Refusal(Code.NO_SUCH_USER, "user")
     if rule.key is Key.CHANNEL and change.value is not None and not board.has_channel(which):
         raise Refusal(Code.NO_SUCH_CHANNEL, "qual")
-    # A webhook's name is not a user, but it can be muted, and unmuted even after the webhook is revoked.
-    mutes_webhook = change.setting == MUTED and (
-        board.settings.is_webhook_name(which) or which in board.settings.get_all(MUTED, subject)
+    # A webhook's name is not a user, but it can be muted or exempted. That can be undone after its revocation.
+    takes_webhooks = change.setting == MUTED or (
+        change.setting == RATE_EXEMPT and actor.revision >= Gate.WEBHOOKS_EXEMPTED
     )
-    if rule.key is Key.USER and not mutes_webhook and not board.has_user(which):
+    names_webhook = takes_webhooks and (
+        board.settings.is_webhook_name(which) or which in board.settings.get_all(change.setting, subject)
+    )
+    if rule.key is Key.USER and not names_webhook and not board.has_user(which):
         raise Refusal(Code.NO_SUCH_USER, "qual")
 
 

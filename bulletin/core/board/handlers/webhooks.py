@@ -3,13 +3,19 @@
 from typing import Final
 
 from bulletin.core.board.access.audit_log import audit
-from bulletin.core.board.access.permissions import check_permission, may_manage_webhooks, role_of
+from bulletin.core.board.access.permissions import (
+    check_permission,
+    has_admin_rights,
+    may_manage_webhooks,
+    role_of,
+)
 from bulletin.core.board.access.shares import check_room, take_share
 from bulletin.core.board.actor import Actor
 from bulletin.core.board.command_rules import CHANNEL, Access, CommandRule, Target, in_channel
 from bulletin.core.board.commands import AuthMethod, Command, Payload
+from bulletin.core.board.gates import Gate
 from bulletin.core.board.handlers.posts import PUBLISH
-from bulletin.core.board.settings import CHANNEL_SHARE, OWNER, TOKEN, WEBHOOK
+from bulletin.core.board.settings import CHANNEL_SHARE, OWNER, RATE_EXEMPT, TOKEN, WEBHOOK
 from bulletin.core.board.settings_store import SettingsStore, StoredWebhook
 from bulletin.core.board.state import BoardState
 from bulletin.core.errors import Code, Refusal
@@ -57,6 +63,9 @@ def _create_webhook(settings: SettingsStore, actor: Actor, channel: str, change:
     if code is not None:
         raise Refusal(code, "user")
     if settings.has_password(change.name) or settings.is_banned(change.name):
+        raise Refusal(Code.NAME_IN_USE, "nome")
+    is_exempt = actor.revision >= Gate.WEBHOOKS_EXEMPTED and settings.get(RATE_EXEMPT, "", change.name)
+    if is_exempt and not has_admin_rights(settings, actor.user, actor.auth):
         raise Refusal(Code.NAME_IN_USE, "nome")
     check_room(settings, actor, "canal", WEBHOOK, channel, WEBHOOKS_MAX)
     take_share(settings, actor, CHANNEL_SHARE, "canal")

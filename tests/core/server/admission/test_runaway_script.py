@@ -7,7 +7,7 @@ from bulletin.core.board.reading import seq_ranges
 from bulletin.core.limits import MIB
 from bulletin.core.server.admission import rate_limit
 from bulletin.storage.sql import author_scans
-from tests.core.server.auth.test_bots import BotCase
+from tests.core.server.auth.test_bots import BotCase, key
 from tests.core.server.case import CatchUpCase
 
 LONG = "enchente " * 100
@@ -218,6 +218,27 @@ class RateLimitTests(BotCase):
                 [self.cluster.send("history", **self.bia, channel="geral") for _ in range(90)]
             )
         self.assertEqual(len(refused), 90)
+
+    def test_looping_bot_leaves_its_owner_the_whole_limit(self):
+        self.change(self.ana, "limite_ritmo", True)
+        self.flood(self.robo, 8, "x" * 60_000)
+        self.assertEqual(self.refusals(self.flood(self.bia, 8)), [])
+
+    def test_webhook_can_be_exempted_and_nobody_else_gets_that_by_its_name(self):
+        def flood():
+            post = {"user": "ci", "token": key("ci"), "channel": "geral", "message": "alerta"}
+            return self.refusals([self.cluster.send("hook", **post) for _ in range(40)])
+
+        self.change(self.ana, "papel", "dono", channel="geral", which="bia")
+        hook = {"channel": "geral", "name": "ci"}
+        created = self.done("create_webhook", **self.bia, **hook, key=key("ci"))
+        self.change(self.ana, "limite_ritmo", True)
+        self.assertTrue(flood())
+        self.change(self.ana, "sem_limite", True, which="ci")
+        self.assertEqual(flood(), [])
+        self.refused("nome_em_uso", "create_webhook", **self.bia, **hook, key=key("outra"))
+        self.done("revoke_webhook", **self.bia, channel="geral", webhook=created["webhook"])
+        self.assertTrue(self.refusals(self.flood({"token": self.token("ci")})))
 
     def test_muted_bot_does_not_slow_its_owner_down(self):
         self.change(self.ana, "limite_ritmo", True)
