@@ -12,14 +12,26 @@ import attrs
 
 from bulletin.core.board.access.permissions import check_permission
 from bulletin.core.board.commands import Findings
-from bulletin.core.board.content.attachments import blob_hash, referenced_hash, references_to, split_pieces
+from bulletin.core.board.content.attachments import (
+    blob_hash,
+    file_stream_name,
+    referenced_hash,
+    references_to,
+    split_pieces,
+)
 from bulletin.core.board.handlers.uploads import UPLOAD, UploadPiece
+from bulletin.core.board.model import StreamKind
+from bulletin.core.board.reading.history import PageQuery
+from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.server.features import RequestContext, handles
-from bulletin.core.server.request_steps import Read, Step
+from bulletin.core.server.request_steps import Read, Request, Step
+from bulletin.core.server.writing.post_inspection import read_for_write
 from bulletin.core.wire.envelope import Encoding
 from bulletin.core.wire.file_requests import Download, Upload
+from bulletin.core.wire.operations import ReadLevel
 from bulletin.core.wire.replies import FileRead, Result
+from bulletin.core.wire.requests import History
 
 
 @attrs.frozen
@@ -58,11 +70,26 @@ async def upload(context: RequestContext, operation: Upload) -> Result:
     except Refusal as refusal:
         # If the command above succeeded, an earlier attempt is in the log.
         raise attrs.evolve(refusal, definite=refusal.definite and seems_permitted) from None
+    if await _contradicts_stored(request, operation, hashes, context.board):
+        request.finding = Refusal(Code.NO_SUCH_FILE, "arquivo")  # clients then start over with a new id
     result = await context.propose(draft)
     if not is_durable():
         # The commit took very long, or the voters are changing. A retry stores the blobs again.
         raise request.refusal(Code.TIMED_OUT, had_no_effect=False)
     return result
+
+
+async def _contradicts_stored(
+    request: Request, operation: Upload, hashes: list[bytes], board: StateMachine
+) -> bool:
+    """Return whether resent pieces differ from the stored ones, as when the file has changed in between."""
+    name, stored = file_stream_name(operation.file), board.settings.file(operation.file)
+    # An attached file can't change, and a comparison would let others confirm a guess of its content.
+    if stored is None or stored.stream or board.streams.by_name[name].seq < operation.number:
+        return False
+    query = PageQuery(StreamKind.FILE, name, None, operation.number - 1, None, len(hashes))
+    page = await read_for_write(request, History(ReadLevel.LINEARIZABLE, query))
+    return any(referenced_hash(post.message) != hashes[post.seq - operation.number] for post in page.posts)
 
 
 @handles(Download)

@@ -109,6 +109,8 @@ def _may_read(board: StateMachine, request: Request, kind: StreamKind, stream: s
 
 def _history_query(board: StateMachine, query: PageQuery) -> PageQuery:
     """Check that a history query's channel or users exist, and make it skip posts purged as too old."""
+    if query.kind is StreamKind.FILE:  # only the server's own reads can name a file
+        return attrs.evolve(query, gone=board.settings.purged_seq(query.stream))
     if query.kind is StreamKind.CHANNEL:
         if not board.has_channel(query.stream):
             raise unknown_name_refusal(board, query.kind, query.stream, "canal")

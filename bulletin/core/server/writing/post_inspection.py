@@ -28,7 +28,7 @@ ANCESTORS_MAX: Final = 50
 """How many replies that don't store their thread are followed upwards to find it."""
 
 
-async def _read(request: Request, query: Query) -> HistoryPage:
+async def read_for_write(request: Request, query: Query) -> HistoryPage:
     """Run a query for a write.
 
     :raises Refusal: a retry may succeed. Any other refusal becomes the request's ``finding``, and the page is empty.
@@ -48,7 +48,7 @@ async def _read(request: Request, query: Query) -> HistoryPage:
 async def _read_post(
     request: Request, kind: StreamKind, stream: str, seq: int, level: ReadLevel = ReadLevel.LINEARIZABLE
 ) -> Post | None:
-    page = await _read(request, History(level, PageQuery(kind, stream, None, seq - 1, None, 1)))
+    page = await read_for_write(request, History(level, PageQuery(kind, stream, None, seq - 1, None, 1)))
     return next((post for post in page.posts if post.seq == seq), None)
 
 
@@ -151,7 +151,7 @@ async def _find_recent_posts(context: RequestContext, _draft: Draft) -> Findings
     authors = settings.with_bots(operation.author)
     recent = ReceivedSince(since, authors, streams, with_deleted=operation.everything)
     query = SearchQuery("", None, frozenset(), "", None, BATCH_POSTS, selection=recent)
-    page = await _read(request, IndexQuery(ReadLevel.LINEARIZABLE, query))
+    page = await read_for_write(request, IndexQuery(ReadLevel.LINEARIZABLE, query))
     # A deleted channel's name may have gone to a group conversation during the read.
     posts = [post for post in page.posts if is_included(post.kind, post.stream)]
     return Findings(

@@ -7,6 +7,12 @@ from tests.core.server.case import BYTES, PHOTO, PLAN, AttachmentTestCase
 
 
 class FileTests(AttachmentTestCase):
+    def test_upload_resumes_only_with_the_same_content(self):
+        self.done("upload", **self.piece(PHOTO, 1))
+        self.refused("arquivo_inexistente", "upload", **self.piece(PHOTO, 1, b"x" * len(BYTES)))
+        self.upload(PHOTO)
+        self.refused("arquivo_inexistente", "upload", **self.piece(PHOTO, 2, b"x" * len(BYTES)))
+
     def test_attachments_can_be_downloaded_only_while_their_post_exists(self):
         self.upload(PHOTO)
         self.upload(PLAN, b"")
