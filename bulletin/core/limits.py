@@ -60,7 +60,7 @@ SHARED_QUOTA_BYTES: Final = 10 * 1024 * MIB
 """Default quota shared by all users without a password. It is shared because anybody can invent names."""
 
 FILES_MAX: Final = 1_000_000
-"""Maximum number of files ever uploaded to a board. Each costs about 1 KiB of memory, even once deleted."""
+"""Default limit of the files ever uploaded to a board. Each costs about 1 KiB of memory, even once deleted."""
 
 FILES_PER_POST: Final = 20
 
@@ -91,7 +91,7 @@ USERS_MAX: Final = 100_000
 """Default for the maximum number of users. Each board stores its own maximum when it is created."""
 
 CHANNELS_MAX: Final = 10_000
-"""Default for the maximum number of channels. Each board stores its own maximum when it is created."""
+"""Default for the maximum number of unarchived channels. An administrator can change it."""
 
 BOTS_PER_OWNER_MAX: Final = 20
 """Maximum number of bots that a member can add. Revoked ones count, since their names stay taken."""

@@ -25,7 +25,7 @@ from bulletin.core.board.handlers.uploads import UploadPiece
 from bulletin.core.board.model import Post, StreamKind
 from bulletin.core.board.reading.history import HistoryPage, PageQuery
 from bulletin.core.errors import CODE_BY_WIRE_NAME, Code
-from bulletin.core.limits import SHARED_QUOTA_BYTES, USER_QUOTA_BYTES
+from bulletin.core.limits import FILES_MAX, SHARED_QUOTA_BYTES, USER_QUOTA_BYTES
 from bulletin.core.wire.channel_replies import ReplyCounts
 from bulletin.core.wire.channel_requests import ChannelQuery, CountReplies, ShowThread
 from bulletin.core.wire.file_requests import Download
@@ -372,9 +372,8 @@ class BoardModel:
             )
             return WriteOutcome(existing=True, channel=latest)
         name = f"grupo-{command.salt[:6].hex()}"
-        if self._count_towards_limit(groups) >= self.channels_max // 2 or self._name_refusal(
-            name, StreamKind.CHANNEL
-        ):
+        most = accounts.get("limite_grupos", "") or self.channels_max // 2
+        if sum(not self._is_orphaned(group) for group in groups) >= most:
             return WriteOutcome(Code.FULL)
         self._register(name, StreamKind.CHANNEL)
         accounts.values |= {("grupo", name, ""): True, ("privado", name, ""): True}
@@ -386,8 +385,11 @@ class BoardModel:
     def _is_orphaned(self, name: str) -> bool:
         return bool(self.accounts.get("banido", "", self.accounts.get("criador_grupo", name) or ""))
 
-    def _count_towards_limit(self, names: Iterable[str]) -> int:
-        return sum(1 for name in names if self._kind_of(name) and not self._is_orphaned(name))
+    def _is_at_channel_limit(self) -> bool:
+        get = self.accounts.get
+        existing = filter(self._kind_of, self.channels)
+        active = sum(not (get("grupo", name) or get("arquivado", name)) for name in existing)
+        return active >= (get("limite_canais", "") or self.channels_max)
 
     def _groups(self) -> list[str]:
         return [name for name in self.channels if self.accounts.get("grupo", name) and self._kind_of(name)]
@@ -484,8 +486,8 @@ class BoardModel:
         known = len(file.pieces)
         if file.gone or (file.owner, file.size) != (owner, piece.size) or piece.number > known + 1:
             return WriteOutcome(Code.NO_SUCH_FILE)
-        if not known and not self._make_room(owner, piece, command):
-            return WriteOutcome(Code.NO_SPACE)
+        if not known and (refused := self._make_room(owner, piece, command)):
+            return WriteOutcome(refused)
         new = command.message.split()[known + 1 - piece.number :]
         if new:
             file.pieces += new
@@ -493,8 +495,8 @@ class BoardModel:
         self._files[command.target] = file
         return WriteOutcome(seq=len(file.pieces))
 
-    def _make_room(self, owner: str, piece: UploadPiece, command: Command) -> bool:
-        """Return whether a new file fits. Idle uploads are evicted, but only if that frees enough space."""
+    def _make_room(self, owner: str, piece: UploadPiece, command: Command) -> Code | None:
+        """Return why a new file doesn't fit, or None. Idle uploads are evicted only if it then fits."""
         setting, default = (
             ("espaco_conta", USER_QUOTA_BYTES) if owner else ("espaco_aberto", SHARED_QUOTA_BYTES)
         )
@@ -509,12 +511,14 @@ class BoardModel:
             and file.touched + (600 if file.is_complete else 30) <= command.time
         ]
         if free + sum(file.size for file in idle) < piece.size:
-            return False
+            return Code.NO_SPACE
+        if len(self._files) >= (self.accounts.get("limite_arquivos") or FILES_MAX):
+            return Code.FULL
         for file in sorted(idle, key=lambda file: (file.is_complete, file.touched)):
             if free < piece.size:
                 file.gone = True
                 free += file.size
-        return True
+        return None
 
     def _cancel_upload(self, requester: Requester, command: Command) -> WriteOutcome:
         file = self._files.get(command.target)
@@ -559,10 +563,10 @@ class BoardModel:
             return Code.NAME_IN_USE
         if kind is StreamKind.INBOX and self.accounts.display_name_owner(name):
             return Code.NAME_IN_USE
-        names, most = (
-            (self.users, self.users_max) if kind is StreamKind.INBOX else (self.channels, self.channels_max)
+        is_full = (
+            len(self.users) >= self.users_max if kind is StreamKind.INBOX else self._is_at_channel_limit()
         )
-        return Code.FULL if self._count_towards_limit(names) >= most else None
+        return Code.FULL if is_full else None
 
     def _register(self, name: str, kind: StreamKind) -> bool:
         """Register a name, and return whether it already existed."""
@@ -695,6 +699,8 @@ class BoardModel:
             return (
                 Code.NAME_IN_USE if value in self._kinds or self._has_title(value, change.subject) else None
             )
+        if change.setting == "arquivado" and not value and self.accounts.get("arquivado", change.subject):
+            return Code.FULL if self._is_at_channel_limit() else None
         right = change.value and change.setting in ("administrador", "papel")
         return Code.NO_PASSWORD if right and not self.accounts.get("senha", change.which) else None
 

@@ -10,8 +10,12 @@ from bulletin.cli.parser import Argument
 from bulletin.client.options import TEXT
 from bulletin.core.board.settings import (
     BOARD_NAME,
+    CHANNEL_LIMIT,
     CHANNEL_SHARE,
+    FILE_LIMIT,
     FILE_SIZE_LIMIT,
+    GROUP_LIMIT,
+    ITEM_LIMIT,
     ITEM_SHARE,
     PAGE_URL,
     RATE_EXEMPT,
@@ -93,16 +97,22 @@ _SHARES: Final = {
     "account-items": (ITEM_SHARE, N_("reactions, attachments and other items that one account may add")),
     "invitation-accounts": (USER_SHARE, N_("accounts that one invitation may create")),
 }
-_LIMITS: Final = _SIZES | _SHARES
+_CAPACITY: Final = {
+    "board-channels": (CHANNEL_LIMIT, N_("channels that the board may have, not counting archived ones")),
+    "board-groups": (GROUP_LIMIT, N_("group conversations that the board may have")),
+    "board-items": (ITEM_LIMIT, N_("reactions, roles and other items that the board may have")),
+    "board-files": (FILE_LIMIT, N_("files that the board may ever receive")),
+}
+_LIMITS: Final = _SIZES | _SHARES | _CAPACITY
 """The setting and the description of each option of ``limits``."""
 
 
 @command(
     "limits",
-    N_("show or set the size limits for attachments, and each account's shares"),
+    N_("show or set the limits of attachments, accounts and the board"),
     N_(
-        "Shows the size limits for attachments and each account's share of the board's limits, or sets the "
-        "ones you specify, such as --file-max 500M. What exists is kept."
+        "Shows the size limits for attachments, the board's limits and each account's share of them, or "
+        "sets the ones you specify, such as --file-max 500M. What exists is kept."
     ),
     options=(
         *(

@@ -10,7 +10,7 @@ Pitfalls:
   recipient.
 - A deletion can overtake a command about a post, whose value then outlives ``WITH_POST``. So readers must
   skip deleted posts. Such values, and those of posts that the user may no longer read, still count towards
-  ``values_max``: give the removing command a form that clears them all.
+  a limit: give the removing command a form that clears them all.
 - The checks apply to undoing, too. If users must always be able to remove a value of their own, declare a
   second command with `BOARD`, ``Access.NONE`` and `authenticated`.
 """

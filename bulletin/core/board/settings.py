@@ -30,7 +30,9 @@ from bulletin.core.board.setting_rules import (
 from bulletin.core.errors import Reason, Subject
 from bulletin.core.levels import FIRST_LEVEL
 from bulletin.core.limits import (
+    CHANNELS_MAX,
     FILE_BYTES_MAX,
+    FILES_MAX,
     NAME_BYTES_MAX,
     SECRET_BYTES_MAX,
     SHARED_QUOTA_BYTES,
@@ -77,7 +79,7 @@ VALUES_PER_SETTING_MAX: Final = 1000
 """Maximum number of values that one setting can have for one channel or user, such as a user's tokens."""
 
 SETTINGS_MAX: Final = 2_000_000
-"""Maximum number of values of all settings together.
+"""Default for the maximum number of values of all settings together.
 
 Beyond that, only administrators can add settings, but passwords and tokens still work. All values are kept in
 memory: this many take half a GiB, and 10 seconds to load.
@@ -171,6 +173,19 @@ USER_QUOTA: Final = declare("espaco_conta", Scope.BOARD, Key.NONE, count(USER_QU
 SHARED_QUOTA: Final = declare("espaco_aberto", Scope.BOARD, Key.NONE, count(SHARED_QUOTA_BYTES),
     Writer.ADMINISTRATOR, Reader.MEMBERS, Audit.VALUE, Ends.NEVER, restricts=False)
 """The file quota that all users without a password share."""
+
+CHANNEL_LIMIT: Final = declare("limite_canais", Scope.BOARD, Key.NONE, count(CHANNELS_MAX),
+    Writer.ADMINISTRATOR, Reader.MEMBERS, Audit.VALUE, Ends.NEVER, restricts=False, first_level=20)
+"""This and the next three are the board-wide limits; see :mod:`bulletin.core.board.capacity`."""
+
+GROUP_LIMIT: Final = declare("limite_grupos", Scope.BOARD, Key.NONE, count(CHANNELS_MAX // 2),
+    Writer.ADMINISTRATOR, Reader.MEMBERS, Audit.VALUE, Ends.NEVER, restricts=False, first_level=20)
+
+ITEM_LIMIT: Final = declare("limite_itens", Scope.BOARD, Key.NONE, count(SETTINGS_MAX),
+    Writer.ADMINISTRATOR, Reader.MEMBERS, Audit.VALUE, Ends.NEVER, restricts=False, first_level=20)
+
+FILE_LIMIT: Final = declare("limite_arquivos", Scope.BOARD, Key.NONE, count(FILES_MAX),
+    Writer.ADMINISTRATOR, Reader.MEMBERS, Audit.VALUE, Ends.NEVER, restricts=False, first_level=20)
 
 CHANNEL_SHARE: Final = declare("cota_canais", Scope.BOARD, Key.NONE, count(1000),
     Writer.ADMINISTRATOR, Reader.MEMBERS, Audit.VALUE, Ends.NEVER, restricts=False)

@@ -7,10 +7,12 @@ from typing import Any, Final, NamedTuple
 
 import attrs
 
+from bulletin.core.board.audit_index import AuditIndex
 from bulletin.core.board.commands import secret_hash
 from bulletin.core.board.content.attachments import FileIndex, StoredFile
 from bulletin.core.board.content.polls import StoredPoll, read_poll
 from bulletin.core.board.content.reaction_index import ReactionIndex
+from bulletin.core.board.group_index import GroupIndex
 from bulletin.core.board.model import File, Post, ReactionCounts, StreamHead, post_key, split_post_key
 from bulletin.core.board.reading.seq_ranges import Ranges, range_of
 from bulletin.core.board.rows import PurgeRow, Row, SettingRow
@@ -19,6 +21,7 @@ from bulletin.core.board.settings import (
     ADMINISTRATOR,
     ANNOUNCING,
     ARCHIVED,
+    AUDIT_LOG,
     BANNED,
     BOT,
     BULK_DELETED,
@@ -56,6 +59,8 @@ from bulletin.core.board.text.reply_mention import reply_mention
 from bulletin.core.board.text.validation import ERASED_NAME
 
 _EMPTY: Final[Mapping[str, Any]] = {}
+
+_LIMIT_INPUTS: Final = frozenset({GROUP, REMOVED, GROUP_CREATOR, BANNED, BOT, AUDIT_LOG})
 
 
 class StoredToken(NamedTuple):
@@ -103,6 +108,8 @@ class SettingsStore:
         self.has_restrictions = False
         """Whether any setting restricts users. If none does, permissions need no check."""
         self.files: Final = FileIndex()
+        self.groups: Final = GroupIndex()
+        self._audit_index: AuditIndex | None = None
         self._reactions: Final = ReactionIndex()
         self._channels_by_title: Final[dict[str, str]] = {}
         """Maps the display title that a channel's owner has set to the channel's name."""
@@ -139,6 +146,8 @@ class SettingsStore:
                 continue
             if rule.of_channel if event is Ends.WITH_CHANNEL else rule.of_user:
                 self._remove(setting, [name], list)
+            elif setting == ROLE:
+                self._remove(ROLE, self._channels_by_user.get(name, ()), lambda _: [name])
             else:
                 self._remove(setting, self.by_subject(setting), lambda keys: [name] if name in keys else [])
 
@@ -182,6 +191,8 @@ class SettingsStore:
         places = self._values.setdefault(row.setting, {})
         values = places.setdefault(row.subject, {})
         self._update_indexes(row, values)
+        if row.setting in _LIMIT_INPUTS:
+            self._update_limit_indexes(row, values.get(row.which))
         self.size -= row.which in values
         if row.value is not None:
             self.size += 1
@@ -218,6 +229,22 @@ class SettingsStore:
         elif row.setting == WEBHOOK:
             self._count_webhook(values.get(row.which), -1)
             self._count_webhook(row.value, 1)
+
+    def _update_limit_indexes(self, row: SettingRow, old: Any) -> None:
+        """Update the indexes of group conversations and of the audit log for a row that replaces ``old``."""
+        name, new = row.subject, row.value
+        if row.setting == GROUP:
+            self.groups.put_group(name, exists=bool(new) and not self.is_deleted(name))
+        elif row.setting == REMOVED:
+            self.groups.put_group(name, exists=not new and self.is_group(name))
+        elif row.setting == GROUP_CREATOR:
+            self.groups.put_creator(name, old, new, is_removed=self.is_banned(new))
+        elif row.setting == BANNED:
+            self.groups.put_removal(row.which, is_removed=bool(new))
+        elif row.setting == BOT and new != old:
+            self._audit_index = None
+        elif row.setting == AUDIT_LOG and self._audit_index is not None:
+            self._audit_index.put(row.which, old, new)
 
     def index_channel(self, channel: str) -> None:
         """Update the sets of public and ownerless channels. A new channel may have no setting that would."""
@@ -384,13 +411,11 @@ class SettingsStore:
         """Return whether a channel is a group conversation, or was one until it was deleted."""
         return channel in self._values.get(GROUP, _EMPTY)
 
-    def count_orphaned_groups(self) -> int:
-        """Count the group conversations whose creator was removed from the board.
-
-        They don't count towards the board's limits: administrators can't delete them, and need a way to undo a flood.
-        """
-        removed = self.get_all(BANNED)
-        return sum(values[""] in removed for values in self.by_subject(GROUP_CREATOR).values())
+    @property
+    def audit_index(self) -> AuditIndex:
+        if self._audit_index is None:
+            self._audit_index = AuditIndex(self.get_all(AUDIT_LOG), self.account_of)
+        return self._audit_index
 
     def roles_in(self, channel: str) -> Mapping[str, str]:
         """Return the role of each member of a channel. The result is a live view, so do not keep it.

@@ -7,6 +7,7 @@ from typing import Final
 import attrs
 
 from bulletin.core.board.actor import Actor
+from bulletin.core.board.capacity import channel_usage
 from bulletin.core.board.commands import Command
 from bulletin.core.board.content.hash_chain import chain_post, chain_start, text_hash
 from bulletin.core.board.gates import Gate
@@ -16,7 +17,7 @@ from bulletin.core.board.settings import ERASED, RATE_EXEMPT, REMOVED
 from bulletin.core.board.settings_store import SettingsStore
 from bulletin.core.board.streams import StreamIndex
 from bulletin.core.board.text.names import NameIndex
-from bulletin.core.errors import Code, Refusal
+from bulletin.core.errors import Code, Reason, Refusal
 
 _CHANNEL: Final = StreamKind.CHANNEL
 _INBOX: Final = StreamKind.INBOX
@@ -116,12 +117,13 @@ class BoardState:
             raise Refusal(Code.NAME_IN_USE, "user")
         if self.settings.is_erased(name):
             raise Refusal(Code.USER_REMOVED, "user")
-        if stream is None and self.streams.is_full(_INBOX):
-            raise Refusal(Code.FULL, "user")
+        if stream is None and self.streams.is_at_user_limit():
+            raise Refusal(Code.FULL, "user", Reason.TOO_MANY_USERS)
 
-    def check_channel_name(self, name: str, revision: int) -> None:
+    def check_channel_name(self, name: str, revision: int, *, is_counted: bool = True) -> None:
         """Check that a channel exists or can be created.
 
+        :param is_counted: whether it counts towards the limit of channels.
         :raises Refusal: the name is a user's, a title or a deleted group conversation's, or the board has the maximum
             number of channels.
         """
@@ -131,10 +133,8 @@ class BoardState:
         if is_title or was_group or (stream is not None and stream.kind is not _CHANNEL):
             raise Refusal(Code.NAME_IN_USE, "canal")
         deleted = self.settings.by_subject(REMOVED) if revision >= Gate.DELETED_CHANNELS_UNCOUNTED else ()
-        if (stream is None or name in deleted) and self.streams.is_full(
-            _CHANNEL, deleted=len(deleted) + self.settings.count_orphaned_groups()
-        ):
-            raise Refusal(Code.FULL, "canal")
+        if is_counted and (stream is None or name in deleted):
+            channel_usage(self.streams, self.settings, revision).check("canal")
 
     def create_stream(self, kind: StreamKind, name: str, position: int) -> bool:
         """Create a user or a channel unless it exists, and return whether it did exist."""

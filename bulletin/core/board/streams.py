@@ -18,7 +18,6 @@ from bulletin.core.board.reading.history import take_within_size
 from bulletin.core.board.rows import StreamRow
 from bulletin.core.board.text.names import NameIndex
 from bulletin.core.board.text.validation import visible_form
-from bulletin.core.limits import FILES_MAX
 
 NAME_OVERHEAD_BYTES: Final = 3
 """Maximum encoding overhead of one name in a list: quotes and a comma, or a MessagePack header."""
@@ -27,8 +26,7 @@ NAME_OVERHEAD_BYTES: Final = 3
 class _Listing:
     """The streams of one kind, in order of creation."""
 
-    def __init__(self, streams_max: int) -> None:
-        self.streams_max: Final = streams_max
+    def __init__(self) -> None:
         self.streams: Final[list[StreamHead]] = []
         self._ends: Final = array("q")
         """The running total of the names' sizes. A binary search in it finds how many names fit on a page."""
@@ -62,7 +60,9 @@ class StreamIndex:
         :raises ValueError: the streams are not numbered 1, 2, 3, …, or two have the same name.
         """
         self._names: Final = names or NameIndex()
+        self._users_max: Final = users_max
         self.channels_max: Final = channels_max
+        """The limit that the board was created with. A setting overrides it."""
         self.by_name: Final[dict[str, StreamHead]] = {}
         """The streams of all kinds, by name. Only :meth:`create` adds to it."""
         self._in_order: Final[list[StreamHead]] = []
@@ -72,11 +72,7 @@ class StreamIndex:
         The key is a name's :func:`visible_form`, and the value is the first name with that key. A name that
         equals its key is not stored.
         """
-        self._listings: Final = {
-            StreamKind.INBOX: _Listing(users_max),
-            StreamKind.CHANNEL: _Listing(channels_max),
-            StreamKind.FILE: _Listing(FILES_MAX),
-        }
+        self._listings: Final = {kind: _Listing() for kind in StreamKind}
         for head in streams:
             if head.number != len(self.by_name) + 1 or head.name in self.by_name:
                 raise ValueError(
@@ -109,10 +105,8 @@ class StreamIndex:
     def by_number(self, number: int) -> StreamHead:
         return self._in_order[number - 1]
 
-    def is_full(self, kind: StreamKind, *, deleted: int = 0) -> bool:
-        """Return whether the limit of streams of this kind is reached. ``deleted`` of them don't count."""
-        listing = self._listings[kind]
-        return len(listing.streams) - deleted >= listing.streams_max
+    def is_at_user_limit(self) -> bool:
+        return self.count(StreamKind.INBOX) >= self._users_max
 
     def create(self, kind: StreamKind, name: str, position: int) -> StreamRow:
         """Create a stream, and return its row. The name must be unused."""

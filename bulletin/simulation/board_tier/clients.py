@@ -17,6 +17,9 @@ from bulletin.core.board.settings import (
     ACCOUNTS,
     ADMINISTRATOR,
     ARCHIVED,
+    CHANNEL_LIMIT,
+    FILE_LIMIT,
+    GROUP_LIMIT,
     INVITE_ONLY,
     KEEP_POSTS,
     LEGACY_WEBHOOK_DEVICE,
@@ -591,6 +594,9 @@ class SimulatedClient(Machine):
             )
         if rng.random() < 0.3:
             return SetSetting(user, SHARED_QUOTA, "", "", rng.choice((3 * PIECE_BYTES, None)))
+        if rng.random() < 0.3:
+            limit = rng.choice((CHANNEL_LIMIT, GROUP_LIMIT, FILE_LIMIT))
+            return SetSetting(user, limit, "", "", rng.choice((rng.randint(1, 6), None)))
         return SetSetting(user, POLICY, "", "", rng.choice((None, None, ACCOUNTS, INVITE_ONLY)))
 
     def _shared_write(self) -> tuple[Write, str]:

@@ -7,6 +7,7 @@ from attrs import evolve
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.board.access import audit_log
+from bulletin.core.board.capacity import item_usage
 from bulletin.core.board.commands import AuthMethod
 from bulletin.core.board.handlers import accounts, setting_changes
 from bulletin.core.board.handlers.accounts import NewToken
@@ -77,7 +78,7 @@ class CommandGenerator:
 class SettingsTests(SynchronousTestCase):
     def setUp(self):
         self.patch(setting_changes, "VALUES_PER_SETTING_MAX", 2)
-        self.patch(setting_changes, "SETTINGS_MAX", 20)
+        self.patch(setting_changes, "item_usage", lambda settings: item_usage(settings)._replace(limit=20))
         self.patch(accounts, "TOKENS_MAX", 2)
         self.patch(audit_log, "AUDIT_LOG_ENTRIES_MAX", 3)
 

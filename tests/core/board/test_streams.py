@@ -27,11 +27,11 @@ class StreamsTests(SynchronousTestCase):
     def test_maximum_numbers_of_users_and_of_channels_are_enforced_separately(self):
         streams = StreamIndex(1, 2, ())
         streams.create(INBOX, "ana", 1)
-        self.assertTrue(streams.is_full(INBOX))
-        self.assertFalse(streams.is_full(CHANNEL))
+        self.assertTrue(streams.is_at_user_limit())
+        self.assertLess(streams.count(CHANNEL), streams.channels_max)
         streams.create(CHANNEL, "geral", 2)
         streams.create(CHANNEL, "rust", 3)
-        self.assertTrue(streams.is_full(CHANNEL))
+        self.assertEqual(streams.count(CHANNEL), streams.channels_max)
 
     def test_channel_cannot_be_created_with_the_name_of_an_existing_user(self):
         streams = streams_of("ana")

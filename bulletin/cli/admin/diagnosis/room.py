@@ -14,21 +14,27 @@ from bulletin.storage.recovery.backup_room import ROOM_FOR_POSTS_BYTES
 
 LIMIT_WARNING_FRACTION: Final = 0.9
 
+CAPACITY_WARNING_FRACTION: Final = 0.7
+"""The limits in `_CAPACITY` warn earlier, since one enrolment can use a quarter of them within days."""
+
+_CAPACITY: Final = ("channels", "groups", "files", "items")
+
 FREE_INODES_MIN: Final = 2000
 """An attachment of 100 MiB takes over a thousand files."""
 
 _LIMITS: Final = {
     "users": N_("The board has {used} of at most {limit} users. Restrict who may join, or plan a new board."),
-    "channels": N_("The board has {used} of at most {limit} channels. Delete those that are not needed."),
-    "groups": N_(
-        "The board has {used} of at most {limit} group conversations. Ask their members to leave old ones."
+    "channels": N_(
+        "The board has {used} of at most {limit} channels. Archive old ones, or raise the limit: {command}"
     ),
+    "groups": N_("The board has {used} of at most {limit} group conversations. Raise the limit: {command}"),
     "files": N_(
-        "The board has had {used} of at most {limit} uploads, including deleted ones. Plan a new board."
+        "The board has had {used} of at most {limit} uploads, including deleted ones. A million take 1 GiB "
+        "of each server's memory. Raise the limit: {command}"
     ),
     "items": N_(
-        "The board has {used} of at most {limit} reactions, votes, memberships and other settings. Delete "
-        "old channels, or limit how long they keep posts."
+        "The board has {used} of at most {limit} reactions, votes, memberships and other settings. A million "
+        "take 300 MiB of each server's memory. Delete old channels, or raise the limit: {command}"
     ),
     "shared_quota": N_(
         "Users without a password have used {used} of the {limit} bytes that they share for attachments. "
@@ -48,7 +54,10 @@ def check_room(evidence: Evidence) -> Iterator[Verdict]:
         yield Finding("inodes", "board", template, {"number": evidence.free_inodes})
     for name, template in _LIMITS.items() if evidence.probe else ():
         used, limit = evidence.probe["limits"][name]
-        if limit and used >= LIMIT_WARNING_FRACTION * limit:  # a quota of 0 forbids uploads on purpose
+        if name in _CAPACITY and used >= CAPACITY_WARNING_FRACTION * limit:
+            command = "limits", f"--board-{name}", str(2 * max(used, limit))
+            yield Finding("limit", name, template, {"used": used, "limit": limit}, command)
+        elif limit and used >= LIMIT_WARNING_FRACTION * limit:  # a quota of 0 forbids uploads on purpose
             yield Finding("limit", name, template, {"used": used, "limit": limit})
     if not evidence.probe:
         yield Unchecked(N_("the board-wide limits"), is_transient=False)

@@ -5,6 +5,7 @@ from collections.abc import Container, Mapping
 from typing import Any, Final
 
 from bulletin.core.board.actor import Actor
+from bulletin.core.board.audit_index import BY_ADMINISTRATOR
 from bulletin.core.board.commands import AuthMethod
 from bulletin.core.board.gates import Gate
 from bulletin.core.board.settings import AUDIT_LOG, DISPLAY_NAME, PINNED
@@ -12,33 +13,33 @@ from bulletin.core.board.settings_store import SettingsStore
 from bulletin.core.board.text.validation import ERASED_NAME
 
 AUDIT_LOG_ENTRIES_MAX: Final = 1000
-"""Maximum number of entries in the audit log."""
+"""Maximum number of entries in each section of the audit log."""
 
 _BATCH_INTERVAL_SECONDS_MAX: Final = 60
-
-_BY_ADMINISTRATOR: Final = "+"
-"""The suffix of an entry's key if its user was an administrator at the time."""
 
 
 def audit(settings: SettingsStore, actor: Actor, *entry: Any) -> None:
     """Add an entry to the audit log.
 
-    If the log is full, the oldest entry of the user with the most entries is evicted. Otherwise one busy
-    user could push out everybody else's entries. What a user did as an administrator is counted separately, so that
-    they can't push it out after a demotion.
+    If its section is full, the oldest entry of the account with the most entries there is evicted.
+    Otherwise one busy user could push out everybody else's entries.
 
     :param entry: the values of the last four :data:`~bulletin.core.board.settings.AUDIT_ENTRY_FIELDS`.
     """
-    entries = settings.get_all(AUDIT_LOG)
-    if len(entries) >= AUDIT_LOG_ENTRIES_MAX:
-        settings.set(AUDIT_LOG, "", _audit_entry_to_evict(settings, entries), None)
     by = _logged_name(actor)
     suffix = (
-        _BY_ADMINISTRATOR
+        BY_ADMINISTRATOR
         if actor.revision >= Gate.AUDIT_MARKS_ADMINISTRATORS and settings.is_administrator(by)
         else ""
     )
-    settings.set(AUDIT_LOG, "", f"{actor.clock:014x}{suffix}", [actor.time, by, *entry])
+    key, stored = f"{actor.clock:014x}{suffix}", [actor.time, by, *entry]
+    if actor.revision >= Gate.AUDIT_SECTIONS:
+        section = settings.audit_index.section_of(key, stored)
+        while section.size >= AUDIT_LOG_ENTRIES_MAX:
+            settings.set(AUDIT_LOG, "", section.next_to_evict(), None)
+    elif len(entries := settings.get_all(AUDIT_LOG)) >= AUDIT_LOG_ENTRIES_MAX:
+        settings.set(AUDIT_LOG, "", _audit_entry_to_evict(settings, entries), None)
+    settings.set(AUDIT_LOG, "", key, stored)
 
 
 def audit_batch(settings: SettingsStore, actor: Actor, action: str, whom: str, count: int) -> None:
@@ -70,9 +71,9 @@ def anonymize_entries(settings: SettingsStore, names: Container[str]) -> None:
 
 
 def _audit_entry_to_evict(settings: SettingsStore, entries: Mapping[str, Any]) -> str:
+    """Choose from the whole log, as commands from before `Gate.AUDIT_SECTIONS` do."""
     holders = {
-        key: (settings.account_of(by), key.endswith(_BY_ADMINISTRATOR))
-        for key, (_, by, *_) in entries.items()
+        key: (settings.account_of(by), key.endswith(BY_ADMINISTRATOR)) for key, (_, by, *_) in entries.items()
     }
     counts = Counter(holders.values())
     busiest = max(counts, key=lambda holder: (counts[holder], holder))

@@ -9,19 +9,21 @@ from typing import Final
 
 from bulletin.core.board.access.permissions import has_admin_rights
 from bulletin.core.board.actor import Actor
+from bulletin.core.board.capacity import item_usage
 from bulletin.core.board.gates import Gate
 from bulletin.core.board.rows import SettingRow
 from bulletin.core.board.setting_rules import Scope
 from bulletin.core.board.settings import (
     BOT,
+    CHANNEL_SHARE,
     FILE,
     ITEM_SHARE,
     PASSWORD,
     REACTION,
     RULES,
-    SETTINGS_MAX,
     TOKEN,
     USAGE,
+    USER_SHARE,
     VOTE,
 )
 from bulletin.core.board.settings_store import SettingsStore
@@ -29,6 +31,12 @@ from bulletin.core.errors import Code, Reason, Refusal
 
 SHARES_WITHOUT_PASSWORD: Final = 5
 """How many shares all names without a password have together. They can't have one each: anybody can invent names."""
+
+_REASON_OF_SHARE: Final = {
+    CHANNEL_SHARE: Reason.CHANNEL_SHARE,
+    ITEM_SHARE: Reason.ITEM_SHARE,
+    USER_SHARE: Reason.USER_SHARE,
+}
 
 
 def take_share(settings: SettingsStore, actor: Actor, share: str, field: str, holder: str = "") -> None:
@@ -43,18 +51,9 @@ def take_share(settings: SettingsStore, actor: Actor, share: str, field: str, ho
         _add_usage(settings, share, holder or actor.owner, 1)
 
 
-def check_room(
-    settings: SettingsStore,
-    actor: Actor,
-    field: str,
-    setting: str = "",
-    subject: str = "",
-    values_max: int = 1,
-    reason: Reason | None = None,
-) -> None:
-    """Refuse to add a value of a setting if the board or the actor's share is full, or its subject has ``values_max``."""
-    if settings.size >= SETTINGS_MAX or len(settings.get_all(setting, subject)) >= values_max:
-        raise Refusal(Code.FULL, field, reason)
+def check_room(settings: SettingsStore, actor: Actor, field: str) -> None:
+    """Refuse to add a value of a setting if the board or the actor's share is full."""
+    item_usage(settings).check(field)
     check_item_share(settings, actor, field)
 
 
@@ -65,7 +64,7 @@ def check_item_share(settings: SettingsStore, actor: Actor, field: str) -> None:
 def has_room_for(settings: SettingsStore, user: str) -> bool:
     """Return whether a value of a setting can be added that counts for this user."""
     holder = user if settings.has_password(user) else ""
-    return settings.size < SETTINGS_MAX and not _is_used_up(settings, ITEM_SHARE, holder)
+    return item_usage(settings).has_room() and not _is_used_up(settings, ITEM_SHARE, holder)
 
 
 def count_items(settings: SettingsStore, actor: Actor) -> None:
@@ -115,7 +114,7 @@ def _is_counted(settings: SettingsStore, actor: Actor) -> bool:
 
 def _check_share(settings: SettingsStore, actor: Actor, share: str, field: str, holder: str) -> None:
     if _is_used_up(settings, share, holder) and _is_counted(settings, actor):
-        raise Refusal(Code.SHARE_USED_UP, field)
+        raise Refusal(Code.SHARE_USED_UP, field, _REASON_OF_SHARE[share])
 
 
 def _add_usage(settings: SettingsStore, share: str, holder: str, amount: int) -> None:

@@ -304,7 +304,7 @@ def _change_link(board: BoardState, actor: Actor, _command: Command, change: Lin
     if change.id in current:
         raise Refusal(Code.INVALID_LINK, "chave")
     if len(current) >= VALUES_PER_SETTING_MAX and change.kind != LinkKind.SETUP:
-        raise Refusal(Code.FULL, "chave")
+        raise Refusal(Code.FULL, "chave", Reason.TOO_MANY_LINKS)
     drop_links(settings, lambda link: link.expires_at <= actor.time)
     if change.kind != LinkKind.INVITE:
         drop_unused_links(settings, change.kind, change.user)

@@ -58,8 +58,8 @@ def _check_name(board: BoardState, owner: str, name: str) -> None:
         name in board.streams.by_name or settings.is_webhook_name(name) or settings.user_by_display_name(name)
     ):
         raise Refusal(Code.NAME_IN_USE, "nome")
-    elif board.streams.is_full(StreamKind.INBOX):
-        raise Refusal(Code.FULL, "nome")
+    elif board.streams.is_at_user_limit():
+        raise Refusal(Code.FULL, "nome", Reason.TOO_MANY_USERS)
     elif len(settings.bots_of(owner)) >= BOTS_PER_OWNER_MAX and not settings.is_administrator(owner):
         raise Refusal(Code.FULL, BOT, Reason.TOO_MANY_BOTS)
 

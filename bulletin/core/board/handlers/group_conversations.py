@@ -8,6 +8,7 @@ from typing import Final
 
 from bulletin.core.board.access.shares import check_room, take_share
 from bulletin.core.board.actor import Actor
+from bulletin.core.board.capacity import group_usage
 from bulletin.core.board.command_rules import BOARD, Access, CommandRule, Effect, anybody
 from bulletin.core.board.commands import AuthMethod, Command, Payload
 from bulletin.core.board.gates import Gate
@@ -57,20 +58,20 @@ def _open_group(board: BoardState, actor: Actor, command: Command, group: GroupM
     if actor.auth is not AuthMethod.TOKEN:
         raise Refusal(Code.NOT_AUTHORIZED, "user")
     _check_members(board, members)
-    groups = [name for name in settings.by_subject(GROUP) if not settings.is_deleted(name)]
+    groups = settings.groups_of(actor.user)
     existing = [
         board.streams.by_name[name] for name in groups if settings.get_all(ROLE, name).keys() == members
     ]
     if existing:  # There are several if somebody has left a larger group.
         latest = max(existing, key=lambda stream: (stream.received, stream.number))
         return Effect(existing=True, seq=latest.number)
-    # No administrator can delete a group conversation, so they must not be able to crowd out all other channels.
-    if len(groups) - settings.count_orphaned_groups() >= board.streams.channels_max // 2:
-        raise Refusal(Code.FULL, "membros")
+    group_usage(board.streams, settings).check("membros")
     name = f"grupo-{command.salt[:_NAME_RANDOM_BYTES].hex()}"
     if name in board.streams.by_name:
         raise Refusal(Code.NAME_IN_USE, "canal")
-    board.check_channel_name(name, actor.revision)
+    board.check_channel_name(
+        name, actor.revision, is_counted=actor.revision < Gate.ONLY_ACTIVE_CHANNELS_COUNTED
+    )
     check_room(settings, actor, "membros")
     take_share(settings, actor, CHANNEL_SHARE, "membros")
     board.create_stream(StreamKind.CHANNEL, name, actor.position)

@@ -13,6 +13,7 @@ import attrs
 
 from bulletin.core.board.access.audit_log import audit
 from bulletin.core.board.actor import Actor
+from bulletin.core.board.capacity import item_usage
 from bulletin.core.board.command_rules import BOARD, Access, CommandRule, Effect, operator_only
 from bulletin.core.board.commands import AuthMethod, Command, Payload, secret_hash
 from bulletin.core.board.content.reactions import StoredReaction
@@ -26,7 +27,6 @@ from bulletin.core.board.settings import (
     PASSWORD,
     PRIVATE,
     REACTION,
-    SETTINGS_MAX,
     TOPIC,
 )
 from bulletin.core.board.settings_store import SettingsStore
@@ -179,8 +179,8 @@ def _import_post(board: BoardState, actor: Actor, command: Command, new: NewPost
         for user in users
         if not settings.is_erased(user)
     ]
-    if reactions and settings.size + len(reactions) > SETTINGS_MAX:
-        raise Refusal(Code.FULL, "reacoes")
+    if reactions:
+        item_usage(settings).check("reacoes", len(reactions))
     post = board.append(attrs.evolve(actor, auth=AuthMethod.IMPORTED), command, stream, extras.reply)
     attach_files(settings, channel, post.seq, extras)
     # A reaction's value only orders it. Negative numbers keep this order, before the clocks of later ones.

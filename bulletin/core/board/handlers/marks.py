@@ -6,6 +6,7 @@ from bulletin.core.board.access.audit_log import audit
 from bulletin.core.board.access.permissions import may_pin
 from bulletin.core.board.access.shares import check_room
 from bulletin.core.board.actor import Actor
+from bulletin.core.board.capacity import item_usage
 from bulletin.core.board.command_rules import CHANNEL, POST, Access, CommandRule, Effect, anybody, in_channel
 from bulletin.core.board.commands import AuthMethod, Command, Payload
 from bulletin.core.board.content.polls import VOTERS_WITHOUT_PASSWORD_MAX, StoredPoll
@@ -20,7 +21,7 @@ from bulletin.core.board.content.reactions import (
 from bulletin.core.board.gates import Gate
 from bulletin.core.board.handlers.bulk_deletion import record_reaction_time
 from bulletin.core.board.model import post_key
-from bulletin.core.board.settings import BOT, PINNED, POLL, REACTION, SETTINGS_MAX, VOTE
+from bulletin.core.board.settings import BOT, PINNED, POLL, REACTION, VOTE
 from bulletin.core.board.settings_store import SettingsStore
 from bulletin.core.board.state import BoardState
 from bulletin.core.errors import Code, Reason, Refusal
@@ -63,7 +64,7 @@ def _react(board: BoardState, actor: Actor, command: Command, reaction: Reaction
         return
     different = len(set(map(key_of, emojis)))
     if actor.revision < Gate.SHARES:
-        is_full = different > EMOJIS_PER_USER_MAX or settings.size >= SETTINGS_MAX
+        is_full = different > EMOJIS_PER_USER_MAX or not item_usage(settings).has_room()
     elif actor.owner:
         names = (account := settings.account_of(actor.user), *settings.bots_of(account))
         used = len(
@@ -76,7 +77,7 @@ def _react(board: BoardState, actor: Actor, command: Command, reaction: Reaction
             (is_new and different > EMOJIS_PER_USER_MAX) or len(reactions) >= REACTIONS_WITHOUT_PASSWORD_MAX
         )
     if is_full:
-        raise Refusal(Code.FULL, "emoji")
+        raise Refusal(Code.FULL, "emoji", Reason.TOO_MANY_REACTIONS)
     if not own:
         check_room(settings, actor, "emoji")
         settings.set(REACTION, post, StoredReaction(reaction.emoji, actor.user).which, actor.clock)
@@ -103,7 +104,9 @@ def _pin(board: BoardState, actor: Actor, command: Command, pin: Pin) -> None:
     if settings.get(PINNED, channel, which) is None:
         if pin.removes:
             return
-        check_room(settings, actor, "seq", PINNED, channel, PINS_MAX, Reason.TOO_MANY_PINS)
+        if len(settings.get_all(PINNED, channel)) >= PINS_MAX:
+            raise Refusal(Code.FULL, "seq", Reason.TOO_MANY_PINS)
+        check_room(settings, actor, "seq")
     settings.set(PINNED, channel, which, None if pin.removes else actor.clock)
     if actor.auth is not AuthMethod.UNAUTHENTICATED:
         audit(settings, actor, PINNED, channel, which, None if pin.removes else True)
@@ -137,7 +140,7 @@ def _vote(board: BoardState, actor: Actor, command: Command, vote: Vote) -> Effe
         raise Refusal(Code.INVALID_FIELD, "varias", Reason.SINGLE_CHOICE)
     if vote.choices and actor.user not in votes:
         if not actor.owner and len(votes) >= VOTERS_WITHOUT_PASSWORD_MAX:
-            raise Refusal(Code.FULL, "opcoes")
+            raise Refusal(Code.FULL, "opcoes", Reason.TOO_MANY_VOTERS)
         check_room(settings, actor, "opcoes")
     if vote.choices != votes.get(actor.user, []):
         settings.set(VOTE, post, actor.user, vote.choices or None)

@@ -17,6 +17,7 @@ from bulletin.core.board.access.permissions import (
 )
 from bulletin.core.board.access.shares import check_item_share
 from bulletin.core.board.actor import Actor
+from bulletin.core.board.capacity import channel_usage, item_usage
 from bulletin.core.board.command_rules import Access, CommandRule, Draft, Target
 from bulletin.core.board.commands import AuthMethod, Command, Payload, Value
 from bulletin.core.board.gates import Gate
@@ -35,12 +36,12 @@ from bulletin.core.board.settings import (
     ADMINISTRATOR,
     ANNOUNCEMENTS,
     ANNOUNCING,
+    ARCHIVED,
     BANNED,
     BOARD_NAME,
     BOT,
     DISPLAY_NAME,
     FILE,
-    GROUP_CREATOR,
     KEEP_DAYS,
     KEEP_POSTS,
     MODERATOR,
@@ -57,7 +58,6 @@ from bulletin.core.board.settings import (
     REMOVED,
     ROLE,
     RULES,
-    SETTINGS_MAX,
     STORE_CLAIM,
     THREADED,
     TITLE,
@@ -75,6 +75,8 @@ CLAIM_TOKENS_MAX: Final = 16
 
 CONVERSATIONS_PER_USER_MAX: Final = 10_000
 """The limit of a user's read positions, and of their notification levels. It is far above one account's share of channels."""
+
+CHANNEL_MEMBERS_MAX: Final = 5000
 
 _REPLACED_KIND: Final = {ANNOUNCEMENTS: THREADED, THREADED: ANNOUNCEMENTS}
 
@@ -179,6 +181,7 @@ def _change_setting(board: BoardState, actor: Actor, _command: Command, change: 
     ):
         raise Refusal(Code.FORBIDDEN, BOT, Reason.NOT_FOR_BOTS)
     _check_an_administrator_remains(board.settings, actor, change)
+    _check_unarchiving(board, actor, change)
     _apply_change(board, actor, change)
     if (
         actor.revision >= Gate.WIDER_SANCTIONS
@@ -302,9 +305,9 @@ def _apply_consequences(board: BoardState, change: SettingChange) -> None:
 def end_membership(board: BoardState, user: str) -> None:
     """Apply the consequences of a user's removal from the board."""
     _revoke_access(board, Ends.WITH_REMOVAL, user)
-    for group, creator in sorted(board.settings.by_subject(GROUP_CREATOR).items()):
+    for group in board.settings.groups.created_by(user):
         # Pages don't list a group without posts, so its other members can't leave it.
-        if creator[""] == user and not board.last_seq(group):
+        if not board.last_seq(group):
             delete_channel(board, group)
 
 
@@ -426,6 +429,35 @@ def _check_value(board: BoardState, change: SettingChange) -> None:
         raise Refusal(Code.NO_PASSWORD, "ajuste")  # the next owner of the name would inherit it
 
 
+def _is_per_conversation(setting: str, revision: int) -> bool:
+    return revision >= Gate.MORE_READ_POSITIONS and setting in (READ_POSITION, NOTIFY)
+
+
+def _check_list_length(setting: str, length: int, revision: int) -> None:
+    """Refuse another value of a setting for a subject that has ``length`` of them, if that is its limit."""
+    if _is_per_conversation(setting, revision):
+        limit, reason = CONVERSATIONS_PER_USER_MAX, Reason.TOO_MANY_CONVERSATIONS
+    elif setting not in (ROLE, BANNED):
+        limit, reason = VALUES_PER_SETTING_MAX, Reason.TOO_MANY_NAMES
+    elif revision < Gate.LONGER_LISTS:
+        limit, reason = VALUES_PER_SETTING_MAX, Reason.UPGRADE_PENDING
+    elif setting == ROLE:
+        limit, reason = CHANNEL_MEMBERS_MAX, Reason.TOO_MANY_MEMBERS
+    else:
+        return  # Removals are bounded by the number of users.
+    if length >= limit:
+        raise Refusal(Code.FULL, "ajuste", reason)
+
+
+def _check_unarchiving(board: BoardState, actor: Actor, change: SettingChange) -> None:
+    """Refuse to unarchive a channel if the board has no room for another active one."""
+    unarchives = (
+        change.setting == ARCHIVED and not change.value and board.settings.is_archived(change.subject)
+    )
+    if unarchives and actor.revision >= Gate.ONLY_ACTIVE_CHANNELS_COUNTED:
+        channel_usage(board.streams, board.settings, actor.revision).check("ajuste")
+
+
 def _store_value(board: BoardState, actor: Actor, change: SettingChange) -> Any:
     """Store a setting's new value, and return it."""
     settings = board.settings
@@ -442,19 +474,15 @@ def _store_value(board: BoardState, actor: Actor, change: SettingChange) -> Any:
     if setting == MUTED and isinstance(value, int | float):
         value += actor.time
         expired = [name for name, until in values.items() if until <= actor.time and name != which]
-    values_max = VALUES_PER_SETTING_MAX
-    if actor.revision >= Gate.MORE_READ_POSITIONS and setting in (READ_POSITION, NOTIFY):
-        values_max = CONVERSATIONS_PER_USER_MAX
-        if which not in values and len(values) >= VALUES_PER_SETTING_MAX:
+    if which not in values:
+        if _is_per_conversation(setting, actor.revision) and len(values) >= VALUES_PER_SETTING_MAX:
             expired = sorted(name for name in values if not (board.has_channel(name) or board.has_user(name)))
-    # Administrators are exempt from the limit, so that other users cannot lock them out by reaching it.
-    is_full = settings.size >= SETTINGS_MAX and not has_admin_rights(settings, actor.user, actor.auth)
-    if which not in values and (is_full or len(values) - len(expired) >= values_max):
-        raise Refusal(Code.FULL, "ajuste")
-    if (
-        which not in values and which
-    ):  # a subject's single value is bounded, and may be how its owner deletes it
-        check_item_share(settings, actor, "ajuste")
+        _check_list_length(setting, len(values) - len(expired), actor.revision)
+        # Administrators are exempt from the limit, so that other users cannot lock them out by reaching it.
+        if not has_admin_rights(settings, actor.user, actor.auth):
+            item_usage(settings).check("ajuste")
+        if which:  # a subject's single value is bounded, and may be how its owner deletes it
+            check_item_share(settings, actor, "ajuste")
     settings.set(setting, subject, which, value)
     for name in expired:
         settings.set(setting, subject, name, None)

@@ -6,6 +6,7 @@ import attrs
 
 from bulletin.core.board.access.shares import check_room
 from bulletin.core.board.actor import Actor
+from bulletin.core.board.capacity import file_usage
 from bulletin.core.board.command_rules import BOARD, Access, CommandRule, Effect, anybody
 from bulletin.core.board.commands import Command, Payload
 from bulletin.core.board.content.attachments import (
@@ -91,8 +92,7 @@ def _accept_piece(board: BoardState, actor: Actor, file: str, piece: UploadPiece
     )
     if shortfall > 0 and not evicted:
         raise Refusal(Code.NO_SPACE, "tamanho")
-    if board.streams.is_full(StreamKind.FILE):
-        raise Refusal(Code.FULL, "arquivo")
+    file_usage(board.streams, settings).check("arquivo")
     check_room(settings, actor, "arquivo")
     for id_ in evicted:
         drop_file(board, id_)

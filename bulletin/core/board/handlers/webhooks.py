@@ -18,7 +18,7 @@ from bulletin.core.board.handlers.posts import PUBLISH
 from bulletin.core.board.settings import CHANNEL_SHARE, OWNER, RATE_EXEMPT, TOKEN, WEBHOOK
 from bulletin.core.board.settings_store import SettingsStore, StoredWebhook
 from bulletin.core.board.state import BoardState
-from bulletin.core.errors import Code, Refusal
+from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.value_class import value
 
 WEBHOOKS_MAX: Final = 100
@@ -67,7 +67,9 @@ def _create_webhook(settings: SettingsStore, actor: Actor, channel: str, change:
     is_exempt = actor.revision >= Gate.WEBHOOKS_EXEMPTED and settings.get(RATE_EXEMPT, "", change.name)
     if is_exempt and not has_admin_rights(settings, actor.user, actor.auth):
         raise Refusal(Code.NAME_IN_USE, "nome")
-    check_room(settings, actor, "canal", WEBHOOK, channel, WEBHOOKS_MAX)
+    if len(settings.get_all(WEBHOOK, channel)) >= WEBHOOKS_MAX:
+        raise Refusal(Code.FULL, "canal", Reason.TOO_MANY_WEBHOOKS)
+    check_room(settings, actor, "canal")
     take_share(settings, actor, CHANNEL_SHARE, "canal")
     settings.set(WEBHOOK, channel, change.id, list(StoredWebhook(change.name, actor.user, actor.time)))
 

@@ -10,7 +10,6 @@ from bulletin.core.board.access.links import find_link
 from bulletin.core.board.actor import Actor
 from bulletin.core.board.commands import AuthMethod, invite_hash, secret_hash, token_id
 from bulletin.core.board.handlers.accounts import LOGIN, NewToken, is_invited, link_of_login, login_refusal
-from bulletin.core.board.model import StreamKind
 from bulletin.core.board.settings import INVITE, INVITE_ONLY, PASSWORD, TOKEN
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.board.text.invitation_codes import looks_generated
@@ -167,8 +166,8 @@ class PasswordLogins:
             if uninvited is not None:
                 return uninvited
         refusal = finding or refusal
-        if refusal is None and not board.has_user(login.user) and board.streams.is_full(StreamKind.INBOX):
-            return Refusal(Code.FULL, "user")
+        if refusal is None and not board.has_user(login.user) and board.streams.is_at_user_limit():
+            return Refusal(Code.FULL, "user", Reason.TOO_MANY_USERS)
         return refusal
 
     def _check_invitation(self, request: Request, code: str | None, board: StateMachine) -> Refusal | None:

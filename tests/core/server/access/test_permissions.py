@@ -257,6 +257,7 @@ TABLE = (
     setting("pagina", "https://board.example.org", ADMINISTER),
     setting("convite", "código", ADMINISTER),
     *(setting(limit, 1 << 30, ADMINISTER) for limit in ("arquivo_max", "espaco_conta", "espaco_aberto")),
+    *(setting(f"limite_{name}", 1 << 30, ADMINISTER) for name in ("canais", "grupos", "itens", "arquivos")),
     *(setting(share, 1 << 30, ADMINISTER) for share in ("cota_canais", "cota_itens", "cota_usuarios")),
     # These change the state, so they are last.
     setting("banido", True, ADMINISTER, which="bystander"),

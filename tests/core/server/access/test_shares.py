@@ -80,7 +80,7 @@ class ShareEvasionTests(SetUpBoardTestCase):
         for number in range(15):
             self.change(self.bia, "topico", str(number), channel="sala")
         entries = self.done("settings", **self.ana, log=True)["settings"]["registro"]
-        self.assertEqual(len(entries), 12)
+        self.assertEqual(sum(entry["ajuste"] == "topico" for entry in entries), 12)
         self.assertIn(("bia", "papel"), [(entry["user"], entry["ajuste"]) for entry in entries])
 
 

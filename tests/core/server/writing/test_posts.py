@@ -1,6 +1,5 @@
 """Tests of editing, deleting, moderating, replying, reacting, searching and presence on an in-memory board."""
 
-from bulletin.core.board.handlers import setting_changes
 from bulletin.core.server.writing import post_inspection
 from bulletin.core.wire.publications import ChangeNotice, read
 from tests.core.server.case import AccountsTestCase, AttachmentTestCase
@@ -80,7 +79,8 @@ class PostTests(AccountsTestCase):
         self.done("publish", user="ana", channel="geral", message="de volta", token=self.ana)
 
     def test_administrator_can_add_a_setting_even_if_the_board_stores_the_maximum_number_of_settings(self):
-        self.patch(setting_changes, "SETTINGS_MAX", self.cluster.leader.replica.board.settings.size + 1)
+        size = self.cluster.leader.replica.board.settings.size + 2  # with the limit and its audit entry
+        self.administer("set", setting="limite_itens", value=size + 1)
         self.done("set", user="ana", setting="lido", which="geral", value=1, token=self.ana)
         self.refused("cheio", "set", user="ana", setting="lido", which="bia", value=1, token=self.ana)
         self.done("set", user="ana", setting="lido", which="geral", value=2, token=self.ana)

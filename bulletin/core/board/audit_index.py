@@ -1,0 +1,71 @@
+"""Divides the audit log into sections, and finds the entry to evict from one without a scan.
+
+Each section has a limit of its own. So members can't evict what administrators did, and enrolment, which
+is most of a large board's log, evicts nothing else.
+"""
+
+from bisect import bisect_left, insort
+from collections import defaultdict
+from collections.abc import Callable, Mapping, Sequence
+from typing import Any, Final
+
+from bulletin.core.board.settings import ANNOUNCEMENTS, ARCHIVED, PRIVATE, ROLE, THREADED, TITLE, TOPIC
+
+BY_ADMINISTRATOR: Final = "+"
+"""The suffix of an entry's key if its user was an administrator at the time."""
+
+_COURSE_SETTINGS: Final = frozenset({ANNOUNCEMENTS, ARCHIVED, PRIVATE, THREADED, TITLE, TOPIC})
+"""Setting one of these is part of running a course, and counts as enrolment."""
+
+
+class Section:
+    """The keys of a section's entries, by account. Keys sort by age."""
+
+    def __init__(self) -> None:
+        self.size = 0
+        self._keys: Final[dict[str, list[str]]] = {}
+        self._ranking: Final[list[tuple[int, str]]] = []
+        """Each account's negated number of entries and its oldest key, sorted."""
+
+    def next_to_evict(self) -> str:
+        """Return the oldest entry of the accounts that have the most."""
+        return self._ranking[0][1]
+
+    def update(self, account: str, key: str, *, adds: bool) -> None:
+        keys = self._keys.pop(account, [])
+        if keys:
+            del self._ranking[bisect_left(self._ranking, (-len(keys), keys[0]))]
+        if adds:
+            insort(keys, key)
+        else:
+            del keys[bisect_left(keys, key)]
+        self.size += 1 if adds else -1
+        if keys:
+            self._keys[account] = keys
+            insort(self._ranking, (-len(keys), keys[0]))
+
+
+class AuditIndex:
+    """The sections of the audit log.
+
+    :param account_of: maps a bot to its owner. The index must be rebuilt when that mapping changes.
+    """
+
+    def __init__(self, entries: Mapping[str, Any], account_of: Callable[[str], str]) -> None:
+        self._account_of: Final = account_of
+        self._sections: Final[defaultdict[tuple[bool, bool], Section]] = defaultdict(Section)
+        for key, entry in entries.items():
+            self.put(key, None, entry)
+
+    def section_of(self, key: str, entry: Sequence[Any]) -> Section:
+        _time, by, action, _channel, whom, value = entry
+        is_administrator = key.endswith(BY_ADMINISTRATOR) or not by
+        if action == ROLE:
+            # An administrator who joins a private channel can read it, which no roster may cover up.
+            return self._sections[is_administrator, not (value and whom == by)]
+        return self._sections[is_administrator, action in _COURSE_SETTINGS and bool(value)]
+
+    def put(self, key: str, old: Sequence[Any] | None, new: Sequence[Any] | None) -> None:
+        for entry, adds in ((old, False), (new, True)):
+            if entry is not None:
+                self.section_of(key, entry).update(self._account_of(entry[1]), key, adds=adds)

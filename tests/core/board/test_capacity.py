@@ -1,0 +1,134 @@
+"""Tests of the limits that a large board meets: lengths of lists, and the audit log's sections."""
+
+from collections import Counter
+from itertools import count
+from random import Random
+
+from twisted.trial.unittest import SynchronousTestCase
+
+from bulletin.core.board.access import audit_log
+from bulletin.core.board.actor import Actor
+from bulletin.core.board.commands import AuthMethod
+from bulletin.core.board.gates import REVISION, REVISION_OF_LEVEL
+from bulletin.core.board.handlers.setting_changes import SET, SettingChange
+from bulletin.core.board.model import StreamKind
+from bulletin.core.board.rows import SettingRow, StoredState
+from bulletin.core.board.settings import (
+    ADMINISTRATOR,
+    ARCHIVED,
+    AUDIT_LOG,
+    BANNED,
+    BOT,
+    GROUP,
+    GROUP_CREATOR,
+    MEMBER,
+    MUTED,
+    PASSWORD,
+    PRIVATE,
+    REMOVED,
+    ROLE,
+    RULES,
+)
+from bulletin.core.board.settings_store import SettingsStore
+from bulletin.core.board.state import BoardState
+from bulletin.core.errors import Reason, Refusal
+
+OLD_REVISION = REVISION_OF_LEVEL[19]
+
+
+def reloaded(settings, rng):
+    rows = [
+        SettingRow(setting, subject, which, value)
+        for setting in RULES
+        for subject, values in settings.by_subject(setting).items()
+        for which, value in values.items()
+    ]
+    return SettingsStore(rng.sample(rows, len(rows)), [])
+
+
+class CapacityTests(SynchronousTestCase):
+    def setUp(self):
+        self.board, self.clocks = BoardState(StoredState.empty(9999, 1)), count(1)
+        self.settings = self.board.settings
+        self.board.create_stream(StreamKind.CHANNEL, "curso", 1)
+        self.settings.set(ADMINISTRATOR, "", "ana", True)
+
+    def actor(self, user="ana", revision=REVISION):
+        return Actor(user, AuthMethod.TOKEN, 0.0, next(self.clocks), revision)
+
+    def fill(self, setting, subject, value, revision):
+        """Add up to 5,001 users to a list. Return how many fitted, and the reason for refusing the next."""
+        for number in range(5001):
+            self.board.create_stream(StreamKind.INBOX, user := f"u{number}", 1)
+            self.settings.set(PASSWORD, user, "", b"verifier")
+            try:
+                SET.handler(
+                    self.board,
+                    self.actor(revision=revision),
+                    None,
+                    SettingChange(setting, subject, user, value),
+                )
+            except Refusal as refusal:
+                return number, refusal.reason
+        return 5001, None
+
+    def test_members_of_a_channel(self):
+        self.assertEqual(self.fill(ROLE, "curso", MEMBER, OLD_REVISION), (1000, Reason.UPGRADE_PENDING))
+        self.assertEqual(self.fill(ROLE, "curso", MEMBER, REVISION), (5000, Reason.TOO_MANY_MEMBERS))
+
+    def test_removals(self):
+        self.assertEqual(self.fill(BANNED, "", True, OLD_REVISION), (1000, Reason.UPGRADE_PENDING))
+        self.assertEqual(self.fill(BANNED, "", True, REVISION), (5001, None))
+
+    def test_archived_channel_counts_only_for_commands_of_earlier_levels(self):
+        self.settings.set(ARCHIVED, "curso", "", True)
+        self.board.check_channel_name("novo", REVISION)
+        self.assertRaises(Refusal, self.board.check_channel_name, "novo", OLD_REVISION)
+
+    def test_enrolment_and_members_evict_no_action_of_an_administrator(self):
+        for number in range(20):
+            audit_log.audit(self.settings, self.actor(), BANNED, "", f"u{number}", True)
+        audit_log.audit(self.settings, self.actor(), ROLE, "curso", "ana", MEMBER)
+        kept = set(self.settings.get_all(AUDIT_LOG))
+        for number in range(1500):
+            for user in ("ana", f"teacher{number}"):
+                audit_log.audit(self.settings, self.actor(user), PRIVATE, f"c{number}", "", True)
+                audit_log.audit(self.settings, self.actor(user), ROLE, f"c{number}", "bia", MEMBER)
+            audit_log.audit(self.settings, self.actor(f"teacher{number}"), MUTED, f"c{number}", "bia", 60)
+        entries = self.settings.get_all(AUDIT_LOG)
+        self.assertLessEqual(kept, set(entries))
+        self.assertEqual(len(entries), len(kept) + 3 * audit_log.AUDIT_LOG_ENTRIES_MAX)
+        by_user = Counter(user for _, user, *_ in entries.values())
+        self.assertEqual((by_user["teacher0"], by_user["teacher1498"]), (0, 2))
+
+    def test_restarted_server_evicts_the_same_entries(self):
+        self.patch(audit_log, "AUDIT_LOG_ENTRIES_MAX", 5)
+        rng, users = Random(1), ["ana", "bia", "caio", "robo"]
+        for number in range(400):
+            if number == 100:
+                self.settings.set(BOT, "robo", "", "bia")
+            if number % 70 == 0:
+                audit_log.anonymize_entries(self.settings, {"bia", "caio"})
+            restarted = reloaded(self.settings, rng)
+            entry = self.actor(rng.choice(users)), rng.choice((ROLE, MUTED)), "curso", rng.choice(users), 1
+            for settings in (self.settings, restarted):
+                audit_log.audit(settings, *entry)
+            self.assertEqual(restarted.get_all(AUDIT_LOG), self.settings.get_all(AUDIT_LOG))
+
+    def test_index_of_groups_matches_the_settings_in_any_order(self):
+        rng, settings = Random(1), self.settings
+        for _ in range(300):
+            name, user = rng.choice("abcd"), rng.choice(("bia", "caio"))
+            *address, value = rng.choice(
+                (
+                    (GROUP, name, "", True),
+                    (REMOVED, name, "", True),
+                    (GROUP_CREATOR, name, "", user),
+                    (BANNED, "", user, True),
+                )
+            )
+            settings.set(*address, rng.choice((value, None)))
+            undeleted = settings.by_subject(GROUP).keys() - settings.by_subject(REMOVED).keys()
+            orphaned = {name for name in "abcd" if settings.is_banned(settings.get(GROUP_CREATOR, name))}
+            for groups in (settings.groups, reloaded(settings, rng).groups):
+                self.assertEqual((groups.undeleted, groups.orphaned), (undeleted, orphaned))
