@@ -64,13 +64,16 @@ from bulletin.core.client.reader import Delivered, Event, Failed, WasReset
 from bulletin.core.client.streams import Stream
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.formatting.captions import split_attachment_lines
-from bulletin.core.limits import CHANNELS_MAX, NAME_BYTES_MAX, PAGE_POSTS_DEFAULT, USERS_MAX
+from bulletin.core.limits import NAME_BYTES_MAX, PAGE_POSTS_DEFAULT, USERS_MAX
 from bulletin.core.wire import replies, requests, setting_requests, webhook_requests
 from bulletin.core.wire.english import english_settings, wire_setting
 from bulletin.core.wire.operations import Query, ReadLevel, Write
 from bulletin.core.wire.poll_requests import CreatePoll
 from bulletin.core.wire.publications import Published
 from bulletin.core.wire.replies import LoggedIn, Posted, PublishedPage
+
+CHANNELS_MAX: Final = 1_000_000
+"""Ends a listing that never would. With archived channels, a board can have far more than its limit."""
 
 LOGIN_ATTEMPTS_MAX: Final = 20
 """Maximum login attempts while the board is overloaded, as it is when a whole class logs in at once."""
