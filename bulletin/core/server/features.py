@@ -24,7 +24,10 @@ F = TypeVar("F", bound=Callable[..., Awaitable[Any]])
 
 @value
 class RequestContext:
-    """An authenticated request, and the parts of the server that its handler may use."""
+    """A request, and the parts of the server that its handler may use.
+
+    Its token is checked, but only ``request.auth_method`` says whether there was a valid one.
+    """
 
     request: Request
     board: StateMachine

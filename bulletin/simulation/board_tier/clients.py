@@ -594,7 +594,7 @@ class SimulatedClient(Machine):
             )
         if rng.random() < 0.3:
             return SetSetting(user, SHARED_QUOTA, "", "", rng.choice((3 * PIECE_BYTES, None)))
-        if rng.random() < 0.3:
+        if self._cluster.options.favours_conversations and rng.random() < 0.3:
             limit = rng.choice((CHANNEL_LIMIT, GROUP_LIMIT, FILE_LIMIT))
             return SetSetting(user, limit, "", "", rng.choice((rng.randint(1, 6), None)))
         return SetSetting(user, POLICY, "", "", rng.choice((None, None, ACCOUNTS, INVITE_ONLY)))

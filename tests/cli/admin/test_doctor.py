@@ -11,6 +11,7 @@ from bulletin.cli.admin import cluster_view
 from bulletin.cli.admin.cluster_view import ClusterView, ServerRow
 from bulletin.cli.admin.diagnosis.evidence import Evidence
 from bulletin.cli.admin.diagnosis.report import diagnose
+from bulletin.cli.admin.diagnosis.room import check_room
 from bulletin.cli.admin.health_check import HealthReport
 from bulletin.cli.admin.tolerance import LAG_ENTRIES_MAX
 from bulletin.client.connection import NO_ANSWER_MESSAGE
@@ -232,6 +233,14 @@ class EvidenceTests(SynchronousTestCase):
         healthy = Evidence(attrs.evolve(cluster, **view or {}), probe={"limits": limits}, commit=7)
         findings, unchecked = diagnose(attrs.evolve(healthy, **changes))
         return [each.code for each in findings], len(unchecked)
+
+    def test_nearly_reached_limit_comes_with_the_command_that_raises_it(self):
+        names = "users", "channels", "groups", "files", "items", "shared_quota"
+        limits = dict.fromkeys(names, (69, 100)) | {"groups": (70, 100), "users": (70, 100)}
+        evidence = Evidence(ClusterView([], "tcp://r:5560", CLOCKS, []), probe={"limits": limits})
+        self.assertEqual(
+            [each.command for each in check_room(evidence)], [("limits", "--board-groups", "200")]
+        )
 
     def test_board_is_well_only_with_evidence_for_each_promise(self):
         etcd = {"votes": False}

@@ -269,8 +269,8 @@ class AdminCommandTests(SynchronousTestCase):
 
     def test_limits_command_changes_only_the_given_limits(self):
         _, (before,) = self.admin("limits")
-        _, (after,) = self.admin("limits", "--file-max", "500M", "--open-space=2gib")
-        self.assertEqual(after, before | {"file_max": 500 << 20, "open_space": 2 << 30})
+        _, (after,) = self.admin("limits", "--file-max", "500M", "--open-space=2gib", "--board-groups=200")
+        self.assertEqual(after, before | {"file_max": 500 << 20, "open_space": 2 << 30, "board_groups": 200})
 
     def test_audit_log_lists_administrator_and_moderator_actions(self):
         self.assertEqual(self.admin("log"), (0, []))

@@ -2,6 +2,7 @@
 
 import subprocess
 import sys
+from types import SimpleNamespace
 from typing import Annotated
 from unittest.mock import patch
 
@@ -10,10 +11,14 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.board import settings
 from bulletin.core.board.command_rules import COMMAND_RULES, POST, Access, CommandRule, authenticated
-from bulletin.core.board.commands import Payload
+from bulletin.core.board.commands import NO_FINDINGS, Payload
 from bulletin.core.board.handlers.marks import PIN
 from bulletin.core.board.model import post_key
 from bulletin.core.board.setting_rules import INTERNAL, TRUE, Audit, Closure, Ends, Key, Reader, Scope, Writer
+from bulletin.core.errors import Code, Refusal
+from bulletin.core.server.features import handles, inspects
+from bulletin.core.server.request_steps import CATCH_UP
+from bulletin.core.server.writing.post_inspection import require_post
 from bulletin.core.value_class import value
 from bulletin.core.wire import budgets
 from bulletin.core.wire.operations import OPERATIONS_BY_NAME, Write, operation
@@ -61,6 +66,7 @@ class NewFeatureTests(AccountsTestCase):
             def draft(self):
                 return rule.draft(self.channel, Flag(self.seq))
 
+        self.rule, self.request_class = rule, FlagPost
         super().setUp()
 
     def open_room(self):
@@ -72,6 +78,35 @@ class NewFeatureTests(AccountsTestCase):
 
     def flags(self, **asker):
         return self.done("settings", **asker)["settings"].get(FLAGGED)
+
+    def register(self, function):
+        self.cluster.leader.core.requests.register(SimpleNamespace(function=function))
+
+    def test_inspector_replaces_the_default_of_its_target(self):
+        @inspects(self.rule)
+        async def refuse_own_posts(context, draft):
+            post = await require_post(context.request, draft)
+            if post.user == context.request.user:
+                context.request.finding = Refusal(Code.FORBIDDEN, "seq")
+            return NO_FINDINGS
+
+        self.open_room()
+        self.register(refuse_own_posts)
+        self.refused("sem_permissao", "flag", seq=1, **self.owner)
+        self.done("flag", seq=1, **self.guest)
+        self.assertRaises(ValueError, self.register, refuse_own_posts)
+
+    def test_handler_takes_over_after_the_check_of_the_token(self):
+        @handles(self.request_class)
+        async def flag_last_post(context, request):
+            await CATCH_UP
+            last = context.board.last_seq(request.channel)
+            return await context.propose(self.rule.draft(request.channel, Flag(last)))
+
+        self.open_room()
+        self.register(flag_last_post)
+        self.refused("nao_autorizado", "flag", seq=1, **self.guest | {"token": self.ana["token"]})
+        self.assertEqual(self.done("flag", seq=1, **self.guest)["seq"], 3)
 
     def test_command_is_refused_as_declared(self):
         self.open_room()
