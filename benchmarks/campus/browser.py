@@ -51,9 +51,9 @@ class Browser(Person):
             requests += more
 
     @contextmanager
-    def step(self, label):
+    def step(self, label, *, reloads=False):
         self.run(_TAKE_REQUESTS)
-        before = self._cpu_seconds()
+        before = 0 if reloads else self._cpu_seconds()  # The counter restarts with each document.
         yield
         requests = self.take_requests()
         names = Counter(urlsplit(url).path.removeprefix("/api/") for url, *_ in requests)
@@ -90,7 +90,7 @@ def _watch_stranger(deployment, browser):
     if deployment.cluster:
         with browser.step("a stranger is erased"):
             result = run(
-                "bulletin-admin", "--data", deployment.cluster.folder, "user", user, "erase", "--yes"
+                "bulletin-admin", "--data", deployment.cluster.folder, "users", user, "erase", "--yes"
             )
             assert result.returncode == 0, result.stderr
 
@@ -102,7 +102,7 @@ def measure_browser(deployment):
         with student.step("the first visit, with the login"):
             student.press(Keys.ENTER)
             student.find(".post")
-        with student.step("a repeated visit"):
+        with student.step("a repeated visit", reloads=True):
             student.driver.refresh()
             student.find(".post")
         _watch_stranger(deployment, student)

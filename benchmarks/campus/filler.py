@@ -96,6 +96,9 @@ class CampusFiller(DatabaseFiller):
             self._register(user)
         self._send(SetSetting("", settings.ADMINISTRATOR, "", ADMINISTRATOR, True))
         self._send(SetSetting("", settings.BOARD_NAME, "", "", "Campus"))
+        total = self._population.people * self._population.semesters
+        for limit, needed in ((settings.GROUP_LIMIT, total), (settings.ITEM_LIMIT, 50 * total)):
+            self._send(SetSetting("", limit, "", "", needed))
         for channel in PUBLIC_CHANNELS:
             self._send(CreateChannel(ADMINISTRATOR, channel))
 
