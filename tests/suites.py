@@ -49,6 +49,7 @@ SLOW = (
     "cli.chat.test_renderer",
     "core.etcd.test_log",
     "core.server.test_claim",
+    "core.server.reading.test_budgets",
     "core.server.cluster.test_log_compaction",
     "core.server.admission.test_overload",
     "core.server.cluster.test_placement",

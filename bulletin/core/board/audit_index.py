@@ -27,6 +27,9 @@ class Section:
         self._ranking: Final[list[tuple[int, str]]] = []
         """Each account's negated number of entries and its oldest key, sorted."""
 
+    def __contains__(self, account: str) -> bool:
+        return account in self._keys
+
     def next_to_evict(self) -> str:
         """Return the oldest entry of the accounts that have the most."""
         return self._ranking[0][1]
@@ -56,6 +59,9 @@ class AuditIndex:
         self._sections: Final[defaultdict[tuple[bool, bool], Section]] = defaultdict(Section)
         for key, entry in entries.items():
             self.put(key, None, entry)
+
+    def has_entries_of(self, account: str) -> bool:
+        return any(account in section for section in self._sections.values())
 
     def section_of(self, key: str, entry: Sequence[Any]) -> Section:
         _time, by, action, _channel, whom, value = entry

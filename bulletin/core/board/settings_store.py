@@ -242,7 +242,8 @@ class SettingsStore:
         elif row.setting == BANNED:
             self.groups.put_removal(row.which, is_removed=bool(new))
         elif row.setting == BOT and new != old:
-            self._audit_index = None
+            if self._audit_index is not None and self._audit_index.has_entries_of(old or row.subject):
+                self._audit_index = None
         elif row.setting == AUDIT_LOG and self._audit_index is not None:
             self._audit_index.put(row.which, old, new)
 

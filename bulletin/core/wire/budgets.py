@@ -26,11 +26,11 @@ LOOKUP: Final = Budget(0, 4 * KIB)
 """It is answered from memory."""
 PAGE: Final = Budget(150, KIB, "result")
 NAMES: Final = Budget(0, KIB, "result")
-BATCH: Final = Budget(100, KIB, "result")
+BATCH: Final = Budget(100, KIB, "result, and conversation with a post in the last day")
 SCAN: Final = Budget(40_000, 200 * KIB)
 """It examines a fixed number of rows, and returns a cursor."""
 ERASURE: Final = Budget(40_000, KIB)
 """It deletes one batch."""
 PIECES: Final = Budget(300, 300 * KIB, "result")
-THREAD_SUMMARIES: Final = Budget(100, KIB, "undeleted post that the listed range of threads has")
+THREAD_SUMMARIES: Final = Budget(100, KIB, "listed thread, and undeleted reply in it")
 UNREAD: Final = Budget(100, KIB, "listed conversation, mention or private message")

@@ -1,15 +1,15 @@
-"""Each operation keeps to its budget, on a board and on one with ten times as much of everything."""
+"""Each operation keeps to its budget, and costs no more with ten times as many strangers."""
 
 import json
 
 from bulletin.core.board.commands import token_id
+from bulletin.core.server.admission.traffic import PERIOD_SECONDS
 from bulletin.core.wire import budgets
 from bulletin.core.wire.operations import OPERATIONS_BY_NAME
-from bulletin.simulation import store
-from bulletin.storage.sql import tables
 from tests.core.server.case import PHOTO, PLAN
 from tests.core.server.push.test_push import KEYS, SERVICE, ScriptedGateway
 from tests.core.server.set_up_case import SETUP, SETUP_KEY, SetUpBoardTestCase
+from tests.support.cost_meter import CostMeter
 from tests.support.memory_cluster import MemoryCluster
 
 KEY, LINK = "bib_" + "k" * 32, "l" * 22
@@ -18,17 +18,32 @@ FIRST, SKIP = HERE | {"seq": 1}, {"skip_bulk_deleted": True}
 BY_OPERATOR = {"import_user", "import_channel", "import_post", "imports", "create_link"}
 BY_OPERATOR |= {"user_posts", "audit_export", "erase_user"}
 
+WHOLE_BOARD = [(name, {}) for name in ("users", "channels", "people", "settings")]
+"""Without a filter, these list other people's names."""
+
+SEARCH_EVERYWHERE = {"user_posts", "delete_recent", "erase_user"}
+"""Administrators' operations that look for what one person has left anywhere."""
+
+GROWTH_MAX = 1.2
+SLACK = {"steps": 150, "lines": 150, "memory": 4096, "bytes": 100}
+"""Less than a loop over the added strangers would cost."""
+
 REQUESTS = (
+    *WHOLE_BOARD,
+    *((name, {}) for name in ("about", "busiest", "present", "login")),
+    *((name, {"mine": True}) for name in ("channels", "settings")),
+    ("channels", {"which": "geral"}),
+    ("people", {"which": "bia"}),
     *(
-        (name, {})
-        for name in ("about", "users", "channels", "people", "settings", "busiest", "present", "login")
+        ("find_people", {"limit": 10} | extra)
+        for extra in ({"names": ["bia"]}, {"manage": True, "matching": "bi"})
     ),
     *(("history", PAGE | extra) for extra in ({}, SKIP, SKIP | {"since": 20}, {"quotes": True})),
     *(("history", {"with": "bia", "limit": 10} | extra) for extra in ({}, SKIP)),
     ("history", {"limit": 10} | SKIP),
     *(
         ("search", {"text": text, "limit": 10})
-        for text in ("pergunta", "spam", "from:bia", "in:geral pergunta")
+        for text in ("pergunta", "spam", "from:bia", "in:geral pergunta", "in:ger", "alheio")
     ),
     *(("thread", FIRST | PAGE | extra) for extra in ({}, SKIP | {"before": 10**9})),
     *(("threads", PAGE | extra) for extra in ({}, {"open": True}, {"by_last_reply": True}, {"before": 2})),
@@ -36,7 +51,7 @@ REQUESTS = (
     ("mentions", {"limit": 10}),
     *(("unread", extra) for extra in ({}, {"uncounted": True}, {"private": True}, {"final": True})),
     ("updates", {"cursor": ..., "limit": 10}),
-    ("changes", {}),
+    ("changes", {"cursor": ..., "caches_people": True}),
     ("settings", HERE),
     *(("find_people", {"limit": 10} | extra) for extra in ({"near": True}, HERE | {"matching": "pes"})),
     ("read_roster", {"text": "bia\ndora"}),
@@ -89,25 +104,40 @@ REQUESTS = (
 )
 
 
-def count_results(reply):
-    return max(
+def count_items(budget, reply):
+    """Count what a budget is proportional to. Only the reply tells, so the board's size can't."""
+    if budget.item == "request":
+        return 1
+    items = max(
         [1, reply.get("deleted", 0), *(len(each) for each in reply.values() if isinstance(each, list))]
     )
+    if budget is budgets.UNREAD:
+        items += sum(len(channel["mentions"]) for channel in reply["channels"])
+        for each in reply.get("conversations", ()):
+            items += each["count"] if each.get("private") else len(each["mentions"])
+    if budget is budgets.THREAD_SUMMARIES:
+        items += sum(thread["replies"] for thread in reply.get("threads", ()))
+        items += sum(1 + count for count in reply.get("replies", {}).values())
+    return max(items, sum(len(delivery["events"]) for delivery in reply.get("deliveries", ())))
 
 
 class BudgetTests(SetUpBoardTestCase):
+    maxDiff = None
+
     def setUp(self):
+        self.meter = CostMeter(self)
+
+    def start_board(self):
         self.cluster = MemoryCluster(7, size=1)
         self.cluster.push_gateway = ScriptedGateway(self.cluster)
         self.cluster.form()
         self.administer("create_link", kind="setup", key=SETUP_KEY)
         self.ana = {"user": "ana", "token": self.done("setup", **SETUP)["token"]}
         self.bia, _ = ({"user": user, "token": self.token(user)} for user in ("bia", "dora"))
-        self.steps = 0
 
     def fill(self, scale):
         """Write open threads, then many resolved ones, and end with a flood that is deleted."""
-        self.cursor = self.done("updates", **self.ana)["cursor"]
+        self.cursors = {"updates": self.done("updates", **self.ana)["cursor"]}
         self.say(self.ana, "primeira")
         for number in range(20 * scale):
             person = {"user": f"pessoa {number}"}
@@ -118,7 +148,6 @@ class BudgetTests(SetUpBoardTestCase):
             self.done("message", user="caio", dst="ana", message="oi")
             if number > 10:
                 self.done("resolve", **self.ana, **HERE, seq=root)
-        self.undeleted = 60 * scale
         for number in range(50 * scale):
             self.say(self.bia, "spam @ana", reply=number % 2)
             self.done("message", **self.bia, dst="ana", message="spam")
@@ -126,62 +155,74 @@ class BudgetTests(SetUpBoardTestCase):
             pass
         self.cluster.run(2)
 
-    def count_steps(self):
-        """Count SQLite's instructions in queries and writes, not where the simulation builds its index."""
+    def add_strangers(self, count):
+        """Add accounts, each with a private channel, a group and a conversation that ``ana`` can't read."""
+        names = [f"estranho {number}" for number in range(count)]
+        strangers = [{"user": name, "token": self.token(name)} for name in names]
+        for number, stranger in enumerate(strangers):
+            channel = f"turma {number}"
+            self.done("channel", **stranger, channel=channel, private=True, threads=True)
+            self.say(stranger, "@todos pergunta de um assunto alheio", channel)
+            self.done("group", **stranger, members=[names[number - 1], names[number - 2]])
+            self.done("message", **stranger, dst=names[number - 1], message="alheio")
+        self.cluster.run(
+            2 * PERIOD_SECONDS
+        )  # until the rate limit and the traffic counts have forgotten them
 
-        def step():
-            self.steps += 1
-            return False
+    def add_recent_changes(self):
+        self.cursors["changes"] = self.done("changes", **self.ana)["cursor"]
+        for _ in range(3):
+            seq = self.say({"user": "caio"}, "nova")
+        self.done("react", user="caio", **HERE, seq=seq, emoji="👍")
+        self.done("message", user="caio", dst="ana", message="oi")
+        self.cluster.run(2)
 
-        def counted(function):
-            def call(first, *arguments):
-                connections = {self.cluster.leader.disk.database}
-                if hasattr(first, "query"):
-                    connections.add(first.query(lambda connection: connection))
-                for connection in connections:
-                    connection.set_progress_handler(step, 1)
-                result = function(first, *arguments)
-                for connection in connections:
-                    connection.set_progress_handler(None)
-                return result
-
-            return call
-
-        for name in ("read_page", "run_query", "run_without_index"):
-            self.patch(store, name, counted(getattr(store, name)))
-        self.patch(tables, "write_rows", counted(tables.write_rows))
-
-    def check(self, scale):
+    def measure(self, scale, strangers):
+        """Return the cost of each request on a new board, and check it against the operation's budget."""
+        self.start_board()
+        self.add_strangers(strangers)
         self.fill(scale)
-        self.count_steps()
-        exceeded = []
+        self.add_recent_changes()
+        costs, exceeded = [], []
         for name, given in REQUESTS:
-            fields = {key: self.cursor if value is ... else value for key, value in given.items()}
-            self.steps, budget = 0, OPERATIONS_BY_NAME[name].budget
-            reply = (
-                self.administer(name, **fields)
-                if name in BY_OPERATOR
-                else self.ask(name, **self.ana | fields)
-            )
+            fields = {key: self.cursors[name] if value is ... else value for key, value in given.items()}
+            with self.meter.measure(self.cluster.leader.disk.database) as cost:
+                if name in BY_OPERATOR:
+                    reply = self.administer(name, **fields)
+                else:
+                    reply = self.ask(name, **self.ana | fields)
+                self.cluster.run(0.5)
             self.assertNotIn("erro", reply, name)
-            self.cluster.run(0.5)
-            items = 1 if budget.item == "request" else count_results(reply)
-            if budget is budgets.UNREAD:
-                items += sum(len(channel["mentions"]) for channel in reply["channels"])
-                for each in reply.get("conversations", ()):
-                    items += each["count"] if each.get("private") else len(each["mentions"])
-            if budget is budgets.THREAD_SUMMARIES:
-                items = 3 * items if given == PAGE else self.undeleted
-            size = len(json.dumps(reply))
-            if self.steps > budget.steps * items or size > budget.reply_bytes * items:
-                exceeded.append((name, given, f"{self.steps} steps and {size} bytes for {items} items"))
+            if ... in given.values():
+                self.assertGreater(cost["steps"], 0, f"the cursor of {name} selects no post")
+            cost["bytes"], budget = len(json.dumps(reply)), OPERATIONS_BY_NAME[name].budget
+            items = count_items(budget, reply)
+            if budget is budgets.BATCH:
+                items += 2 * strangers
+            others_names = (
+                json.dumps(reply["settings"]["privados"]) if (name, given) == ("settings", {}) else ""
+            )
+            # The settings are in the reply twice, under both of their names.
+            is_too_large = cost["bytes"] - 2 * len(others_names) > budget.reply_bytes * items
+            if cost["steps"] > budget.steps * items or is_too_large:
+                exceeded.append((name, given, cost, f"for {items} items"))
+            costs.append(cost)
         self.assertEqual(exceeded, [])
+        return costs
 
     def test_every_operation_is_measured(self):
         self.assertEqual({OPERATIONS_BY_NAME[name] for name, _ in REQUESTS}, set(OPERATIONS_BY_NAME.values()))
 
-    def test_board(self):
-        self.check(1)
+    def test_ten_times_as_many_own_posts(self):
+        self.measure(10, strangers=3)
 
-    def test_ten_times_as_large(self):
-        self.check(10)
+    def test_ten_times_as_many_strangers(self):
+        few, many = self.measure(1, strangers=12), self.measure(1, strangers=120)
+        grown = [
+            (request, unit, before[unit], after[unit])
+            for request, before, after in zip(REQUESTS, few, many, strict=True)
+            if request not in WHOLE_BOARD and request[0] not in SEARCH_EVERYWHERE
+            for unit, slack in SLACK.items()
+            if after[unit] > GROWTH_MAX * before[unit] + slack
+        ]
+        self.assertEqual(grown, [])
