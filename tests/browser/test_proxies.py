@@ -1,7 +1,7 @@
 """The page behind each of the misbehaving proxies."""
 
 from tests.browser.base import BrowserCase
-from tests.support.proxies import CASES, SUSPECT, Outcome, Proxy, Request
+from tests.support.proxies import CASES, SUSPECT, Outcome, Proxy, Request, answers, firewall
 
 TAKE_DRAFT = """
     const field = document.getElementById('text');
@@ -41,6 +41,35 @@ class ProxyTests(BrowserCase):
         self.ana.wait_for_posts(list(texts))
         posts = self.page.write("history", channel="geral", limit=100)["messages"]
         self.assertEqual([post["message"] for post in posts], self.expected)
+
+    def test_waiting_posts_and_threads_can_be_cancelled(self):
+        """A 502 doesn't show whether the post is at fault, so only the user can give it up."""
+        ana = self.ana
+        self.proxy.use(firewall(answers(502)))
+        self.send(SUSPECT, "never tried", "the last")
+        ana.driver.refresh()
+        ana.find(".waiting .cancel")
+        self.check_screen(ana, "waiting-posts")
+        ana.find(".waiting + .waiting .cancel").click()
+        self.assertEqual(ana.run(TAKE_DRAFT), "never tried")
+        ana.wait_until(lambda: len(ana.find_all(".waiting")) == 2, "two waiting posts")
+        self.assertEqual(ana.find_all("#notice.problem"), [])
+        ana.find(".waiting .cancel").click()
+        ana.find("#notice.problem")
+        self.assertEqual(ana.run(TAKE_DRAFT), SUSPECT)
+        self.assert_posted("the last")
+
+        token = self.page.write("login", user="caio", password="segredos")["token"]
+        self.page.write("channel", token=token, channel="forum")
+        self.page.write("set", token=token, channel="forum", setting="fios", value=True)
+        ana.open("/#forum")
+        ana.find("#threads")
+        self.send(SUSPECT)
+        button = ana.find("#threads .cancel")
+        self.check_screen(ana, "waiting-thread")
+        button.click()
+        self.assertEqual(ana.run(TAKE_DRAFT), SUSPECT)
+        ana.wait_until_gone("#threads .waiting")
 
     def test_table(self):
         for case in CASES:

@@ -73,7 +73,7 @@ async function isOutdated(conversation, { user, seq, time }) {
   if (Date.now() / 1000 - time < LATE_SECONDS) return false;
   const name = conversation.slice(1);
   const [{ settings }, { messages }] = await Promise.all([
-    read('settings', { user }),
+    read('settings', { user, mine: 'true' }),
     read('history', { user, ...(conversation[0] === '#' && { channel: name }), since: `${seq - 1}`, limit: '1' }),
   ]);
   const isLoggedIn = Boolean(settings?.canais);

@@ -109,7 +109,9 @@ const summaryFields = (name) => me && WITH_SUMMARIES.includes(name) && { voter: 
 /** A large poll lists only the user's own vote, and a popular post only a few of those who reacted, unless `allNames` is set. */
 export function read(name, fields = {}, { allNames = false } = {}) {
   const reader = me && { user: me, ...(!allNames && summaryFields(name)) };
-  return ask(`${name}?${new URLSearchParams({ ...reader, ...fields })}`, {});
+  // On a large board, other people's private channels would be most of these lists.
+  const scope = ['settings', 'channels'].includes(name) && !fields.which && !fields.channel && { mine: true };
+  return ask(`${name}?${new URLSearchParams({ ...reader, ...scope, ...fields })}`, {});
 }
 
 const REQUEST_MAX = 1024 * 1024; // bytes

@@ -51,7 +51,7 @@ export class Poller {
     try {
       /** @type {{cursor: string, complete: boolean, deliveries: {events: BoardEvent[]}[]}} */
       const { cursor, complete, deliveries } =
-        await read('changes', since ? { cursor: since, reaction_counts: true } : {});
+        await read('changes', since ? { cursor: since, reaction_counts: true, caches_people: true } : {});
       return { since: complete ? since : cursor, cursor, events: deliveries.flatMap(({ events }) => events) };
     } catch (error) {
       if (!(error instanceof Refused || error instanceof Unavailable)) throw error;

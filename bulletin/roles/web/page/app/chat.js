@@ -99,7 +99,7 @@ export class Chat {
       },
     });
     this.hint = new MentionHint(this.board, find('mention-hint'), find('text'));
-    this.threads = new ThreadPane(this.board, this.outbox, () => this.show());
+    this.threads = new ThreadPane(this.board, this.sender, () => this.show());
     this.threadButtons = new ThreadButtons(this.board, {
       change: (operation, root, fields) => this.sender.change(operation, root, fields),
       pending: this.outbox.changes,

@@ -2,7 +2,8 @@
 // Puts the user's posts and changes into the outbox, and handles the board's answers.
 // An answer may come much later, so each entry names its own conversation.
 
-import { write } from '../../api/ask.js';
+import { RefusedByProxy, write } from '../../api/ask.js';
+import { retryNow } from '../../api/backoff.js';
 import { say } from '../../basics/sentences.js';
 import { joined } from '../../basics/storage.js';
 import { withLines } from '../../model/files.js';
@@ -79,11 +80,14 @@ export class Sender {
 
   /** @param {PostEntry} entry Its uploads stop, and its text returns to the composer. */
   cancel(entry) {
-    if (!this.outbox.remove(entry)) return;
+    const mayHaveArrived = this.outbox.current(entry)?.mayHaveArrived;
+    if (!this.outbox.remove(entry)) return this.hooks.changed(say('alreadySent'));
     for (const key of entry.uploads ?? []) this.outbox.uploads.cancel(key);
     this.#giveBack({ ...entry, files: [] }, false);
     this.outbox.flush();
-    this.hooks.changed('');
+    retryNow(); // the next entry need not wait out this one's backoff
+    this.hooks.composer().focus();
+    this.hooks.changed(mayHaveArrived ? say('mayHaveArrived') : '');
   }
 
   /** The board was replaced, so nothing that was written for it may be sent. */
@@ -136,6 +140,9 @@ export class Sender {
   #explain = (entry, error) => {
     if (error instanceof DOMException) return say('fileNotKept');
     if (error.isOtherBoard) return say('boardReplaced');
+    if (entry.mayHaveArrived && error instanceof RefusedByProxy) {
+      return `${error.message} ${say('mayHaveArrived')}`;
+    }
     if (error.code !== 'sem_permissao') return error.message;
     if (this.board.isArchived(conversationOf(entry))) return say('isArchived');
     const isTooLate = 'operation' in entry && NEED_SECRET.includes(entry.operation) && !this.board.proven;

@@ -20,6 +20,7 @@ import { avatar, botTag } from '../../widgets/people/avatar.js';
 import { badgeOf, shieldOf } from '../../widgets/people/badge.js';
 import { importedTag } from '../../widgets/posts/imported.js';
 import { filesOf } from '../../widgets/posts/pictures.js';
+import { waitingLabel } from '../../widgets/posts/waiting.js';
 import { pollOf } from '../polls/view.js';
 import { Actions, DRAWINGS } from './actions.js';
 import { labelChip } from './reaction-names.js';
@@ -242,7 +243,9 @@ function content(row, context, shown, oldText) {
     ...(note ? [element('p', { className: 'muted edited' }, say(note))] : []),
     ...(post?.reacoes ? [reactions(post, context)] : []),
     ...(post && context.repliesTo(post) ? [replies(post, context)] : []),
-    ...(row.kind === 'waiting' ? [element('p', { className: 'state muted' }, say('waiting'))] : []),
+    ...(row.kind === 'waiting'
+      ? [element('p', { className: 'state muted' }, ...waitingLabel(() => context.sender.cancel(row.entry)))]
+      : []),
   ];
 }
 

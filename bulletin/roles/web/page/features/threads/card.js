@@ -8,6 +8,7 @@ import { newCount, showCount } from '../../widgets/count.js';
 import { avatar } from '../../widgets/people/avatar.js';
 import { SHIELD } from '../../widgets/people/badge.js';
 import { preview, previewKey } from '../../widgets/posts/preview.js';
+import { waitingLabel } from '../../widgets/posts/waiting.js';
 import { say as sayOfPolls } from '../polls/sentences.js';
 import { say } from './sentences.js';
 
@@ -20,6 +21,7 @@ const CIRCLE = 'M10 15.5a5.5 5.5 0 1 1 0-11 5.5 5.5 0 0 1 0 11Z';
  * @property {string} key
  * @property {import('../../state/thread-list.js').Thread} thread
  * @property {string} [href] Missing while the first post is in the outbox.
+ * @property {() => void} [cancel] Takes that post out of the outbox.
  * @property {'' | 'newThread' | 'newReplies'} news
  * @property {number} calls How many of its unread posts are for the user.
  */
@@ -28,8 +30,8 @@ const CIRCLE = 'M10 15.5a5.5 5.5 0 1 1 0-11 5.5 5.5 0 0 1 0 11Z';
 const tag = (name, ...children) => element('span', { className: `tag ${name}` }, ...children);
 
 /** @param {Card} card */
-function facts({ thread: { post, replies, participants, answered }, href, news, calls }) {
-  if (!href) return [element('span', { className: 'muted' }, sayOfPage('waiting'))];
+function facts({ thread: { post, replies, participants, answered }, href, news, calls, cancel }) {
+  if (!href) return [element('span', { className: 'muted' }, ...waitingLabel(cancel))];
   const names = say('participants', { names: participants.map(displayName).join(', ') });
   const badge = newCount('calls');
   showCount(badge, calls, 'unreadForYou');

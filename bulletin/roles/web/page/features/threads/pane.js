@@ -55,12 +55,13 @@ export class ThreadPane {
 
   /**
    * @param {import('../../state/store.js').Store} board
-   * @param {{entries: () => Entry[]}} outbox
+   * @param {{outbox: {entries: () => Entry[]}, cancel: (entry: Entry) => void}} sender
    * @param {() => void} changed Has the page drawn again.
    */
-  constructor(board, outbox, changed) {
+  constructor(board, sender, changed) {
     this.board = board;
-    this.outbox = outbox;
+    this.sender = sender;
+    this.outbox = sender.outbox;
     this.changed = changed;
     find('pinned')?.after(this.#section);
     this.#scroller.addEventListener('scroll', () => {
@@ -174,10 +175,12 @@ export class ThreadPane {
     const listed = new Set(list.threads.map(({ post }) => post.id));
     this.#sent = this.#sent.filter(({ id }) => !listed.has(id));
     const entries = [...this.#sent, ...this.outbox.entries()].filter((entry) => this.#beginsThread(entry) && !listed.has(entry.id));
-    return entries.reverse().map(({ id, text, time }) => {
+    return entries.reverse().map((entry) => {
+      const { id, text, time } = entry;
       /** @type {Post} */
       const post = { type: 'channel', id, seq: -1, clock: 0, user: this.board.user, message: text, recebido: time / 1000, timestamp: time / 1000 };
-      return { key: `waiting ${id}`, thread: { post, replies: 0, last: 0, participants: [], answered: false }, news: '', calls: 0 };
+      const thread = { post, replies: 0, last: 0, participants: [], answered: false };
+      return { key: `waiting ${id}`, thread, news: '', calls: 0, cancel: () => this.sender.cancel(entry) };
     });
   }
 
