@@ -9,7 +9,7 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.board.model import Post
 from bulletin.core.board.reading.history import InterruptedSearch
-from bulletin.core.board.reading.search import CHANNEL_TERMS_MAX, Filters
+from bulletin.core.board.reading.search import CHANNEL_TERMS_MAX, COMPLETIONS_MAX, Filters
 from bulletin.core.board.reading.selections import ReceivedSince, ThreadRoots
 from bulletin.core.limits import CLOCK_MAX, PAGE_BYTES_MAX
 from bulletin.storage.disk.server_directory import SEARCH_INDEX_FILE
@@ -94,6 +94,13 @@ class SearchTestsMixin:
             self.assertEqual(visible(readable=frozenset(others), inbox="ana"), "34")
             self.assertEqual(visible(readable=frozenset({"geral", *others}), inbox="ana"), "134")
             self.assertEqual(visible(readable=frozenset({"geral", *others}), inbox="ana", limit=2), "34")
+
+    def test_prefix_finds_every_word_however_many_there_are(self):
+        words = ["prova", "provaя", *(f"prova{number}" for number in range(COMPLETIONS_MAX))]
+        self.write(self.core.post("geral", "prov prove"))
+        for count, word in enumerate(words, 1):
+            self.write(self.core.post("geral", word))
+            self.assertEqual(self.search_texts("prova")[::-1], words[:count])
 
     def test_search_does_not_match_the_old_text_of_edited_or_deleted_posts(self):
         self.write(*(self.core.post("geral", f"café {number}") for number in range(4)))

@@ -25,6 +25,7 @@ WRITE: Final = Budget(400, KIB)
 LOOKUP: Final = Budget(0, 4 * KIB)
 """It is answered from memory."""
 PAGE: Final = Budget(150, KIB, "result")
+SEARCH: Final = Budget(150, KIB, "result, and channel that the user may read")
 NAMES: Final = Budget(0, KIB, "result")
 BATCH: Final = Budget(100, KIB, "result, and conversation with a post in the last day")
 SCAN: Final = Budget(40_000, 200 * KIB)

@@ -323,7 +323,7 @@ class History(Query):
     summary_for: Annotated[str, SUMMARY_FOR] = ""
 
 
-@operation("buscar", "search", result=PublishedPage, budget=budgets.PAGE)
+@operation("buscar", "search", result=PublishedPage, budget=budgets.SEARCH)
 @value
 class Search(Query):
     """A request for the posts that match a text, newest first.

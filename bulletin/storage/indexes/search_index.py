@@ -49,6 +49,10 @@ _TABLES: Final = (
         content='', contentless_delete=1, contentless_unindexed=1, tokenize='ascii', prefix='2'
     )""",
 )
+# The other kinds of vocabulary table count all occurrences of a word before they return it.
+_VOCABULARY: Final = (
+    "CREATE VIRTUAL TABLE IF NOT EXISTS temp.vocabulary USING fts5vocab(main, posts, instance)"
+)
 
 
 class IndexEntry(NamedTuple):
@@ -260,6 +264,20 @@ class SearchIndex:
             with contextlib.closing(rows):
                 found = (row for row in rows if is_searched is None or is_searched((row[1] or 0) >> SEQ_BITS))
                 return list(islice(found, limit))
+
+    def words_beginning(self, prefix: str) -> Iterator[str]:
+        """Yield the indexed words that begin with a prefix, with one seek for each.
+
+        :raises IndexUnusable: the index is damaged.
+        """
+        statement = "SELECT term FROM temp.vocabulary WHERE term >= ? ORDER BY term LIMIT 1"
+        with _translate_errors():
+            self._connection.execute(_VOCABULARY)
+            word = self._connection.execute(statement, (prefix,)).get
+            while word is not None and word.startswith(prefix):
+                yield word
+                # A space sorts before every character of a word.
+                word = self._connection.execute(statement, (f"{word} ",)).get
 
     def open_roots(
         self, after: int, before: int, resolved: Container[str], last_reopening: object

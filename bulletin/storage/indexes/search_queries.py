@@ -203,7 +203,7 @@ def _matching_posts(
     index: SearchIndex, tables: apsw.Connection, query: SearchQuery, readable: frozenset[int]
 ) -> Iterator[Post]:
     phrases = parse_phrases(query.text)
-    fts, filters = fts_queries(query, phrases), query.filters
+    fts, filters = fts_queries(query, phrases, index.words_beginning), query.filters
 
     def is_searched(stream: int) -> bool:
         return (stream in readable) != filters.only_unreadable

@@ -10,8 +10,9 @@ quotation mark or has only one letter. :func:`fts_queries` implements these rule
 
 import re
 import unicodedata
-from collections.abc import Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from enum import StrEnum
+from itertools import islice
 from typing import Final, NamedTuple
 
 import attrs
@@ -276,11 +277,28 @@ class FtsQuery(NamedTuple):
     needs_filter: bool = False
 
 
-def fts_queries(query: SearchQuery, phrases: tuple[Phrase, ...]) -> list[FtsQuery]:
+COMPLETIONS_MAX: Final = 12
+INDEXED_PREFIX_LETTERS: Final = 2
+
+Complete = Callable[[str], Iterator[str]]
+"""Yields the indexed words that begin with a prefix."""
+
+
+def _phrase_expression(phrase: Phrase, complete: Complete) -> str:
+    text = " ".join(phrase.words)
+    if phrase.is_prefix and len(phrase.words) == 1 and len(text) > INDEXED_PREFIX_LETTERS:
+        # For a prefix, FTS5 first collects its matches on the whole board. For whole words, it can seek.
+        words = [f'"{word}"' for word in islice(complete(text), COMPLETIONS_MAX + 1)]
+        if 0 < len(words) <= COMPLETIONS_MAX:
+            return f"({' OR '.join(words)})"
+    return f'"{text}"{"*" * phrase.is_prefix}'
+
+
+def fts_queries(query: SearchQuery, phrases: tuple[Phrase, ...], complete: Complete) -> list[FtsQuery]:
     """Return the index queries that together find the candidates of a search. No post matches two."""
     conditions = []
     if phrases:
-        terms = " AND ".join(f'"{" ".join(phrase.words)}"{"*" * phrase.is_prefix}' for phrase in phrases)
+        terms = " AND ".join(_phrase_expression(phrase, complete) for phrase in phrases)
         conditions.append(f"words : ({terms})")
     if query.filters.authors:
         conditions.append(_any_of(_AUTHOR, query.filters.authors))

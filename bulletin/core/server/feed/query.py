@@ -109,7 +109,8 @@ async def list_changes(
     if not query.only_read and await posts.read(journal.posts_after(since), changes, listeners, posts_max):
         # Table reads finish in batches, so wait for a reactor turn that no other slow operation has.
         await Read(Query(ReadLevel.LOCAL), trusted=True)
-        listeners = Listeners(board.settings, credentials, request.time)
+        if board.applied_state().applied != applied:
+            listeners = Listeners(board.settings, credentials, request.time)
     events = _events(board, changes, posts, listeners, request.time, query)
     deliveries = _group(events) if listeners else ()
     return Changes(cursor, listeners.users, deliveries is not None, deliveries or ())

@@ -111,6 +111,8 @@ def count_items(budget, reply):
     items = max(
         [1, reply.get("deleted", 0), *(len(each) for each in reply.values() if isinstance(each, list))]
     )
+    if budget is budgets.SEARCH:
+        items += 1  # the one readable channel
     if budget is budgets.UNREAD:
         items += sum(len(channel["mentions"]) for channel in reply["channels"])
         for each in reply.get("conversations", ()):
