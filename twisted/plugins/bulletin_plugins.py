@@ -1,6 +1,12 @@
 """Registers this package's twistd commands. A command's module is imported only when it is run."""
 
+import sys
+from copy import copy
+from importlib.util import find_spec
+from pathlib import Path
+
 from twisted.application.service import ServiceMaker
+from twisted.plugins import twisted_trial
 
 
 class LinuxServiceMaker(ServiceMaker):
@@ -74,3 +80,14 @@ admin = LinuxServiceMaker(
     "Manages a board's servers, users and data.",
     "bulletin-admin",
 )
+
+# Make "trial tests" work in a checkout: the script doesn't put the working directory on the path. Reporters are
+# the only plugins that it loads first, hence this alias of the default one. It stops at the first match, so a
+# new module, which would come last in an existing plugin cache, would not be loaded.
+reporter = copy(twisted_trial.Tree)
+reporter.longOpt, reporter.shortOpt = "bulletin", None
+
+if Path(sys.argv[0]).name == "trial" and Path("twisted", "plugins", Path(__file__).name).is_file():
+    sys.path.insert(0, str(Path.cwd()))
+    if find_spec("hypothesis") is None:
+        sys.stderr.write("Some tests need more packages. Install them with: pip install '.[test]'\n")
