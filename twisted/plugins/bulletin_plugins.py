@@ -6,6 +6,7 @@ from importlib.util import find_spec
 from pathlib import Path
 
 from twisted.application.service import ServiceMaker
+
 from twisted.plugins import twisted_trial
 
 
