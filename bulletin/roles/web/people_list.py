@@ -1,4 +1,4 @@
-"""Serves ``/api/people``. Pages that load at the same time share one read of a long list."""
+"""Serves ``/api/people``. Pages that load a long list at the same time, as below level 20, share one read."""
 
 from typing import Final
 

@@ -12,7 +12,6 @@ import { knownBoard, setKnownBoard } from './known-users.js';
 import { NameLookup, loadNearPeople } from './people-requests.js';
 import { fetchUnread } from './unread/requests.js';
 
-const MINE = { mine: true };
 const STALE_MS_MIN = 500;
 const STALE_MS_MAX = 8000;
 
@@ -73,13 +72,13 @@ export class Loader {
 
   async #loadSettings() {
     const { store } = this;
-    store.setSettings((await ask('settings', MINE)).settings);
+    store.setSettings((await ask('settings')).settings);
     // No event names a group that the user has left, and an older post or list may have brought its channel back.
     if (store.namedChannels().some(hasGroupName)) await this.#loadLists();
   }
 
   async #loadLists() {
-    const [{ settings }, list] = await Promise.all([ask('settings', MINE), this.#channels()]);
+    const [{ settings }, list] = await Promise.all([ask('settings'), this.#channels()]);
     this.store.setSettings(settings);
     const isNewBrowser = !this.store.proven && !this.store.unread.positions.all.size;
     // Not in parallel: if the settings were newer than the count, the events in between would seem to change
@@ -91,9 +90,9 @@ export class Loader {
 
   /** @returns {Promise<ChannelList>} */
   async #channels() {
-    const list = await ask('channels', MINE);
+    const list = await ask('channels');
     while (list.more) {
-      const page = await ask('channels', { ...MINE, since: list.channels.at(-1) });
+      const page = await ask('channels', { since: list.channels.at(-1) });
       for (const name of ['channels', 'seqs', 'arquivados']) list[name] = [...(list[name] ?? []), ...(page[name] ?? [])];
       Object.assign(list, { titulos: { ...list.titulos, ...page.titulos }, more: page.more });
     }

@@ -60,7 +60,7 @@ export function boardTab(admin) {
   return {
     content: element('div', {}, form, ownerless.section),
     async load() {
-      const { settings } = await read('settings', { mine: true });
+      const { settings } = await read('settings');
       ownerless.show(settings.sem_dono);
       if (form.firstChild) return; // a reload must not overwrite what is being typed
       stored = { name: settings.nome, policy: settings.politica, channelPolicy: settings.criar_canais };
