@@ -113,11 +113,7 @@ export class NameLookup {
     this.#queued.clear();
     while (users.length) {
       const names = users.splice(0, LOOKUP_NAMES_MAX);
-      // One invalid name, as in a mistyped address, makes the board refuse the whole list.
-      const request = () => askForPeople(store, { names }).catch((error) => {
-        if (isUnsupported(error) || error.code === 'campo_invalido') return readOneByOne(names);
-        throw error;
-      });
+      const request = () => askForPeople(store, { names }, () => readOneByOne(names));
       await insist(() => store.directory.fill(request, names)).catch(ignoreRefusal);
     }
   });
