@@ -16,6 +16,7 @@ benchmark writes to it, but leaves out what needs its processes: CPU times, the 
 
 import argparse
 import asyncio
+import gc
 import multiprocessing
 import resource
 import sys
@@ -73,8 +74,8 @@ def board_folder(options, people):
 def filled_board(options, people):
     folder = board_folder(options, people)
     if not folder.exists():
-        # A separate process returns the board's memory when it ends.
-        with ProcessPoolExecutor(1, multiprocessing.get_context("spawn")) as pool:
+        # A separate process returns the board's memory when it ends, so it needs no garbage collector.
+        with ProcessPoolExecutor(1, multiprocessing.get_context("spawn"), gc.disable) as pool:
             pool.submit(fill, folder, people, options.semesters).result()
     if not (folder / MANIFEST).exists():
         sys.exit(f"{folder} was not filled completely. Remove it, and try again.")

@@ -1,6 +1,5 @@
 """Fills three servers' directories with a university's semesters, through the real state machine."""
 
-import gc
 import os
 import secrets
 import shutil
@@ -198,7 +197,6 @@ def _build_index(directory: Path, filler: CampusFiller) -> None:
 
 def fill(folder: Path, people: int, semesters: int) -> None:
     """Create a board in a new folder. The manifest is written last, so it marks a complete one."""
-    gc.disable()  # It would scan the growing state again and again.
     folder.mkdir(mode=0o700, parents=True)
     population, source = Population(people, semesters, secrets.token_urlsafe(12)), folder / SERVERS[0]
     filler, started = CampusFiller(source, population), time.process_time()

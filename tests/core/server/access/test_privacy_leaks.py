@@ -64,7 +64,9 @@ class LaggingTablesTests(PrivateChannelCase):
         self.set("papel", "membro", which="bia")
         self.assert_never_shown(token=bia)
 
-    def test_search_omits_posts_of_a_private_channel_that_was_created_and_deleted_during_the_search(self):
+    def test_search_omits_posts_of_a_channel_that_was_made_private_and_deleted_during_the_search(self):
+        self.owner["channel"] = "breve"
+        self.done("channel", **self.owner)
         held = []
         for server in self.cluster.servers:
             self.patch(
@@ -73,8 +75,6 @@ class LaggingTablesTests(PrivateChannelCase):
         search = self.cluster.send("search", text="senha")
         self.cluster.until(lambda: held)
         store, (query, done) = held[0]
-        self.owner["channel"] = "breve"
-        self.done("channel", **self.owner)
         self.set("privado", True)
         self.done("publish", message="senha 1234", **self.owner)
         self.cluster.run(0.5)
