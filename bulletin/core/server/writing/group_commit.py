@@ -67,6 +67,8 @@ class GroupCommit:
     def submit(self, request: Request, sender: str, now: float) -> list[Request]:
         """Return the writes to start now, in order of arrival. One that can't wait takes the others along."""
         delay = _delay_of(request.operation)
+        if not (delay or self._waiting):
+            return [request]
         self._waiting.append(request)
         if not delay or not self._observe(request, sender, now) or request.attempt > 1:
             return self.release(now)
