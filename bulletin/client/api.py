@@ -498,7 +498,7 @@ class Board(BotOperations):
     @overload
     async def edit(self, channel: str, seq: int, text: str | bytes) -> None: ...
     async def edit(self, channel: Any, seq: Any = None, text: Any = None) -> None:  # type: ignore[misc]
-        """Change a post's text, and keep its attachments: ``edit(post, text)`` or ``edit(channel, seq, text)``.
+        """Change a post's text, but not its files: ``edit(post, text)`` or ``edit(channel, seq, text)``.
 
         In the first form, ``post`` may be the result of posting, and an edit that would leave nothing is
         skipped with a logged warning. In the second, an empty text deletes the post. Without a password,

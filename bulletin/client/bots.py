@@ -45,7 +45,7 @@ class BotOperations(ConversationOperations):
     """The number of replies so far, by the post's clock."""
 
     cursor = ""
-    """The position after the last post that `updates` yielded or `serve` finished, for programs that store it."""
+    """The position after the last post that `updates` yielded or `serve` finished."""
 
     @abstractmethod
     async def _post(self, request: Publish | Send, *, id: str, files: Files) -> Posted: ...  # noqa: A002
@@ -165,7 +165,7 @@ class BotOperations(ConversationOperations):
     async def _open_cursor(
         self, path: str | Path | None, cursor: str, *, wait: bool
     ) -> AsyncIterator[tuple[str | None, Callable[[str], None]]]:
-        """Lock the cursor file. Yield the cursor (None if the file is busy), and a function that saves one."""
+        """Lock the cursor file. Yield the cursor (None if it is busy), and a function that saves one."""
         file = None if path is None else CursorFile(path, self.user)
 
         def save(position: str) -> None:

@@ -106,7 +106,7 @@ class Post:
     :param bulk_deleted: whether ``delete_recent`` has deleted it. Clients show nothing in its place.
     :param parent_author: the author of the post that it replies to, if its text begins with ``@``. It is
         neither stored nor sent.
-    :param reply_mention: the text's leading mention of that author, which clients hide; or empty.
+    :param reply_mention: a reply's leading mention of the author whom it answers, which clients hide.
     """
 
     kind: StreamKind
