@@ -42,8 +42,8 @@ class LargeBoardTests(BrowserCase):
 
         ana.find("#text").send_keys("@lukasz")
         self.wait_for("#names bdi:not(.muted)", ["Łukasz Nowak"])
-        ana.press(Keys.TAB, Keys.ENTER)
-        ana.wait_for_posts(["oi", "@Łukasz Nowak"])
+        ana.press(Keys.TAB, "veja", Keys.ENTER)
+        ana.wait_for_posts(["oi", "@Łukasz Nowak veja"])
 
         erased = run("bulletin-admin", "--data", self.board.folder, "user", "rui", "erase", "--yes")
         self.assertEqual(erased.returncode, 0, erased.stderr)
