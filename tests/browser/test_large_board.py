@@ -56,7 +56,7 @@ class LargeBoardTests(BrowserCase):
         ana.find("#privacy")
 
         ana.find("#menu").click()
-        ana.find("#filter").send_keys("vitoria", Keys.ENTER)
+        ana.find("#filter").send_keys("ramos vitoria", Keys.ENTER)
         self.wait_for("#title", ["Vitória Ramos"])
 
         ana.find("#menu").click()

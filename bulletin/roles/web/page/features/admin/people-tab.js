@@ -9,7 +9,7 @@ import { badges, fetchPeople, shownName } from './people.js';
 import { personView } from './person-view.js';
 import { say } from './sentences.js';
 
-const ROWS_MAX = 200; // with more people, searching is quicker than scrolling
+const ROWS_MAX = 300; // with more people, searching is quicker than scrolling
 
 /**
  * @param {import('./dialog.js').AdminDialog} admin

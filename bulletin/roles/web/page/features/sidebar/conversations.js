@@ -4,6 +4,7 @@
 import { local, session } from '../../basics/storage.js';
 import { choose, fold } from '../../basics/text.js';
 import { displayName } from '../../model/names/directory.js';
+import { PeopleFinder } from '../../model/names/finder.js';
 import { parsePlace } from '../../model/places.js';
 
 const RECENT = 20; // conversations that are listed although they have nothing unread
@@ -54,8 +55,10 @@ export function findConversations(board, text, most) {
   const hasHistory = (/** @type {string} */ user) =>
     board.unread.posts.has(`@${user}`) || board.latest.has(`@${user}`);
   const others = [...board.people].filter((user) => user !== board.user && (!board.removed.has(user) || hasHistory(user)));
-  const { names, left } = choose(others, text, hasHistory, most, displayName);
   const fits = (/** @type {string} */ user) => user !== board.user && fold(`${user} ${displayName(user)}`).includes(fold(text));
+  const byWords = new Set(new PeopleFinder([...board.profiles.values()]).complete(text)); // as the servers do
+  const found = others.filter((user) => byWords.has(user) || fits(user));
+  const { names, left } = choose(found, '', hasHistory, most, displayName);
   const groups = groupsOf(board).filter((name) => board.groups.get(name.slice(1))?.some(fits) || fold(board.shown(name)).includes(fold(text)));
   return { names: [...names.map((/** @type {string} */ user) => `@${user}`), ...groups], left };
 }
