@@ -37,10 +37,11 @@ class BoardState:
         """The rows produced so far by the command that is being applied."""
         self.names: Final = NameIndex()
         """The users by name and display name. Applying a command must not depend on it."""
+        # The settings come first, so that each user is indexed once, together with the display name.
+        self.settings: Final = SettingsStore(restored.settings, self.rows, self.names)
         self.streams: Final = StreamIndex(
             restored.users_max, restored.channels_max, restored.streams, self.names
         )
-        self.settings: Final = SettingsStore(restored.settings, self.rows, self.names)
         for head in self.heads():
             self.settings.index_channel(head.name)
 
