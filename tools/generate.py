@@ -2,7 +2,6 @@
 
 pages         the generated pages in docs/reference
 translations  the gettext catalogues
-commands      tests/recorded/commands.txt, which is recorded on a temporary board
 """
 
 import subprocess
@@ -11,7 +10,6 @@ import sys
 MODULES = {
     "pages": "tools.reference",
     "translations": "tools.translations",
-    "commands": "tests.recorded.commands",  # last, because it records translated output
 }
 
 
