@@ -45,7 +45,7 @@ class LargeBoardTests(BrowserCase):
         ana.press(Keys.TAB, "veja", Keys.ENTER)
         ana.wait_for_posts(["oi", "@Łukasz Nowak veja"])
 
-        erased = run("bulletin-admin", "--data", self.board.folder, "user", "rui", "erase", "--yes")
+        erased = run("bulletin-admin", "--data", self.board.folder, "users", "rui", "erase", "--yes")
         self.assertEqual(erased.returncode, 0, erased.stderr)
         ana.wait_until(lambda: "rui" not in ana.find("#list").text.lower(), "no trace of the erased author")
 

@@ -132,7 +132,8 @@ export class Sidebar {
     this.#list(find('channels'), '#', channels.names.filter((name) => !board.isMuted(name)));
     this.#listMuted(channels.names.filter(board.isMuted), Boolean(filter));
     this.#list(find('people'), '', people.names);
-    const alone = board.directory.isComplete && !board.others().length && !people.names.length;
+    const isLarge = board.directory.isLive && !board.directory.isComplete;
+    const alone = !isLarge && !board.others().length && !people.names.length;
     const local = ['localhost', '127.0.0.1', '[::1]'].includes(location.hostname);
     find('alone').textContent = filter || people.names.length || !board.ready ? '' : say(!alone ? 'noConversations' : local ? 'alone' : 'invite');
     const filtering = filter || document.activeElement === find('filter');
