@@ -16,6 +16,7 @@ from bulletin.torture.cluster import LOOPBACK, ProcessCluster, RoleProcess
 
 _WEB_PORT_OFFSETS = (12, 14, 16)
 _START_SECONDS_MAX = 600
+_IDLE_CORES_MAX = 0.12
 
 
 @attrs.frozen
@@ -38,8 +39,9 @@ class Deployment:
 
     async def idle_rate(self) -> float:
         """Wait until the servers have checked their indexes, and return the idle CPU time per second."""
-        rate = 1.0
-        while rate > 0.12:
+        rate, deadline = 1.0, time.monotonic() + _START_SECONDS_MAX
+        while rate > _IDLE_CORES_MAX:
+            assert time.monotonic() < deadline, f"without load, the board still uses {rate:.0%} of a core"
             before, started = self.cpu(), time.monotonic()
             await asyncio.sleep(6)  # The indexer pauses for up to 5 s.
             rate = (self.cpu() - before).total() / (time.monotonic() - started)

@@ -54,5 +54,7 @@ class Listeners:
         if not is_private(self._settings, channel):
             return None
         if channel not in self._readers:
-            self._readers[channel] = self.of_users(self._settings.roles_in(channel))
+            # An intersection iterates over the smaller side, which for a page that catches up is one name.
+            members = self._settings.roles_in(channel).keys() & self._positions.keys()
+            self._readers[channel] = self.of_users(members)
         return self._readers[channel]
