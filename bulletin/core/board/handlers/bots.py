@@ -95,9 +95,9 @@ def revoke_tokens(settings: SettingsStore, bot: str) -> None:
 
 def update_roles(settings: SettingsStore, actor: Actor, channel: str, user: str, *, had_role: bool) -> None:
     """Apply to bots that a user's role has changed: they leave with their owner, and join at the present."""
-    if settings.get(ROLE, channel, user) is None:
+    if settings.role_in(channel, user) is None:
         for bot in settings.bots_of(user):
-            if had_role and settings.get(ROLE, channel, bot):
+            if had_role and settings.role_in(channel, bot):
                 settings.set(ROLE, channel, bot, None)
     elif settings.owner_of(user) and not had_role and is_private(settings, channel):
         settings.set(BOT_JOINED, channel, user, actor.clock)

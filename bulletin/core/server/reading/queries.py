@@ -405,6 +405,6 @@ def _unopened_channels(board: StateMachine, user: str, readable: list[StreamHead
     Only private channels and channels created after the user registered are considered.
     """
     read, joined = board.settings.get_all(READ_POSITION, user), board.streams.by_name[user].number
-    private = [head.name for head in readable if is_private(board.settings, head.name)]
+    private = sorted(head.name for head in readable if is_private(board.settings, head.name))
     newer = [head.name for head in readable[-VALUES_PER_SETTING_MAX:] if head.number > joined]
     return [name for name in dict.fromkeys(private + newer) if name not in read]
