@@ -5,6 +5,7 @@ from concurrent.futures import ThreadPoolExecutor
 from selenium.webdriver.common.keys import Keys
 
 from bulletin.core.server.feed.people import SMALL_BOARD_PEOPLE
+from bulletin.roles.web.presence import PUSHED_USERS_MAX
 from bulletin.torture.forked import run
 from tests.browser.base import BrowserCase
 
@@ -49,6 +50,8 @@ class LargeBoardTests(BrowserCase):
         self.assertEqual(erased.returncode, 0, erased.stderr)
         ana.wait_until(lambda: "rui" not in ana.find("#list").text.lower(), "no trace of the erased author")
 
+        for user in (*users[:PUSHED_USERS_MAX], "zr"):
+            write("present", user=user)
         ana.open("/#@ninguem")
         ana.find("#nothing")
         ana.open("/#@zr")
@@ -56,6 +59,7 @@ class LargeBoardTests(BrowserCase):
         ana.find("#privacy")
 
         ana.find("#menu").click()
+        ana.find("#people .here[href='#@zr']")  # in a crowd, only a poll tells
         ana.find("#filter").send_keys("ramos vitoria", Keys.ENTER)
         self.wait_for("#title", ["Vitória Ramos"])
 
