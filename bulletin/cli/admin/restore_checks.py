@@ -11,7 +11,7 @@ from bulletin.cli.output import format_time
 from bulletin.core.errors import N_
 from bulletin.i18n import UserError
 from bulletin.runtime.escape import escape_controls
-from bulletin.storage.recovery.backup_choice import Backup, describe_backup, survey_backups
+from bulletin.storage.recovery.backup_choice import Backup, count_posts, describe_backup, survey_backups
 from bulletin.storage.recovery.restore import find_missing_files
 from bulletin.system.paths import is_directory
 
@@ -43,7 +43,7 @@ async def choose_backup(admin: Admin, path: Path) -> Backup:
 
 def _describe(admin: Admin, backup: Backup) -> str:
     language = admin.show.language
-    facts = [language.count("{number} post", "{number} posts", backup.posts)]
+    facts = [language.count("{number} post", "{number} posts", count_posts(backup.file))]
     if backup.provenance.backed_up:
         facts.append(format_time(backup.provenance.backed_up / 1e9))
     if not backup.is_complete:

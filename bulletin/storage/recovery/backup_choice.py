@@ -3,11 +3,14 @@
 from collections.abc import Mapping, Sequence
 from contextlib import closing, suppress
 from pathlib import Path
+from typing import Any
 
 import apsw
 import attrs
 
+from bulletin.core.board.model import StreamKind
 from bulletin.core.log.lineage import Relation, compare
+from bulletin.core.store.records import decode_stream
 from bulletin.i18n import UserError
 from bulletin.storage.offline.backup_file import (
     has_database_header,
@@ -26,7 +29,6 @@ class Backup:
     """What a backup says of itself.
 
     :param end: the term and the index of its last entry.
-    :param posts: how many posts the board has had, including deleted ones.
     :param is_empty: whether it has neither users nor channels, like a board that has lost its data.
     """
 
@@ -34,7 +36,7 @@ class Backup:
     cluster: bytes
     provenance: Provenance
     end: tuple[int, int]
-    posts: int
+    has_posts: bool
     is_empty: bool
     is_complete: bool
 
@@ -87,10 +89,19 @@ def describe_backup(file: Path) -> Backup:
             history.cluster,
             read_provenance(tables, history.cluster),
             history.end,
-            posts=sum(seq for seq, _ in history.heads.values()),
+            has_posts=bool(history.heads),
             is_empty=tables.execute("SELECT 1 FROM streams LIMIT 1").get is None,
             is_complete=not may_be_incomplete(tables),
         )
+
+
+def count_posts(file: Path) -> int:
+    """Return the number of posts, as ``backup`` reported it. The streams of attachments don't count."""
+    with reading_backup(file) as backup:
+        query = "SELECT number, streams.body, heads.body FROM streams JOIN heads USING (number)"
+        rows: Any = backup.connection.execute(query)
+        streams = (decode_stream(*row) for row in rows)
+        return sum(each.seq for each in streams if each.kind in {StreamKind.CHANNEL, StreamKind.INBOX})
 
 
 def _supersedes(one: Backup, other: Backup) -> bool:
@@ -102,7 +113,7 @@ def _supersedes(one: Backup, other: Backup) -> bool:
         if own.origin == others.origin:
             return own.recovered > max(others.backed_up, others.recovered)
         # Earlier versions recorded no recovery, so only the posts' hash chains can show one.
-        return other.posts > 0 and _compare(one, other) in {Relation.SAME, Relation.DESCENDANT}
+        return other.has_posts and _compare(one, other) in {Relation.SAME, Relation.DESCENDANT}
     match _compare(one, other):
         case Relation.SAME:
             return one.is_complete or not other.is_complete

@@ -18,7 +18,7 @@ from bulletin.storage.disk.filesystem import SystemFiles
 from bulletin.storage.offline.offline_reader import rank_servers
 from bulletin.storage.recovery import backup_blobs
 from bulletin.storage.recovery.backup import Freshness, back_up
-from bulletin.storage.recovery.backup_choice import survey_backups
+from bulletin.storage.recovery.backup_choice import count_posts, survey_backups
 from bulletin.storage.recovery.backup_directory import (
     MARKER_FILE,
     back_up_to,
@@ -182,6 +182,10 @@ class IncrementalBackupTests(SynchronousTestCase):
         self.assertEqual(candidates(self.target), [good])
         self.assertEqual(self.back_up(keep=2).dropped, [self.first])
         self.assertEqual(self.back_up(keep=2).dropped, [good, stale.file])
+
+    def test_candidate_has_the_number_of_posts_that_its_backup_reported(self):
+        result = self.back_up()
+        self.assertEqual(count_posts(result.file), result.contents.posts)
 
     def test_renaming_changes_no_choice(self):
         self.board.attach("b.pdf")
