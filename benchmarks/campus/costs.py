@@ -42,7 +42,7 @@ class Actions:
         ask, channel = self._administrator.ask, f"turma-{time.time_ns()}"
         users = list(itertools.islice(self._people, COURSE_SIZE))
         await ask("channel", write=True, channel=channel, private=True)
-        roster = await ask("read_roster", write=True, text="\n".join(map(display_name, users)))
+        roster = await ask("read_class_list", write=True, text="\n".join(map(display_name, users)))
         assert len(roster["entries"]) == len(users), roster
         for user in users:
             await ask("set", write=True, setting="papel", channel=channel, which=user, value="membro")

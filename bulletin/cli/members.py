@@ -14,7 +14,7 @@ from bulletin.core.board.settings import MEMBER, ROLE
 from bulletin.core.board.text.class_lists.table import SEPARATOR
 from bulletin.core.errors import N_, Code, Refusal
 from bulletin.core.limits import NAME_BYTES_MAX
-from bulletin.core.wire.directory_requests import CLASS_LIST_BYTES_MAX, RosterEntry
+from bulletin.core.wire.directory_requests import CLASS_LIST_BYTES_MAX, ClassListEntry
 from bulletin.core.wire.people_replies import Person
 from bulletin.i18n import UserError
 from bulletin.runtime.errors import UsageError
@@ -41,9 +41,9 @@ async def find_people(board: Board, words: Sequence[str]) -> list[Person]:
     :raises UserError: an entry is uncertain, or several are wrong.
     """
     people = await board.people_named(*(word for word in words if len(word) <= NAME_BYTES_MAX))
-    entries: list[RosterEntry] = []
+    entries: list[ClassListEntry] = []
     for word in words:
-        entries += [RosterEntry(word, (word,))] if word in people else await board.read_roster(word)
+        entries += [ClassListEntry(word, (word,))] if word in people else await board.read_class_list(word)
     if problems := [entry for entry in entries if len(entry.users) != 1]:
         raise await _list_error(board, problems)
     users = dict.fromkeys(entry.users[0] for entry in entries)
@@ -51,7 +51,7 @@ async def find_people(board: Board, words: Sequence[str]) -> list[Person]:
     return [people[user] for user in users if user in people]
 
 
-async def _list_error(board: Board, problems: list[RosterEntry]) -> Refused | UserError:
+async def _list_error(board: Board, problems: list[ClassListEntry]) -> Refused | UserError:
     """Return the error for the entries of a list that choose nobody."""
     parts = {entry: entry.entry.split(", ") for entry in problems[:PROBLEMS_SHOWN_MAX]}
     known = await board.people_named(*(part for each in parts.values() for part in each))

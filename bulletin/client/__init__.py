@@ -50,7 +50,7 @@ from bulletin.core.client.streams import Stream
 from bulletin.core.errors import Character, Code, Reason, Refusal, Subject
 from bulletin.core.wire.bot_requests import Bot
 from bulletin.core.wire.channel_replies import ConversationState, MentionReport, Unread, UnreadChannels
-from bulletin.core.wire.directory_requests import RosterEntry
+from bulletin.core.wire.directory_requests import ClassListEntry
 from bulletin.core.wire.people_replies import About, Link, LinkChecked, Person
 from bulletin.core.wire.publications import Published
 from bulletin.core.wire.replies import LoggedIn, Posted, PublishedPage, Receipt, Webhook
@@ -62,6 +62,7 @@ __all__ = [
     "Bot",
     "Caught",
     "Character",
+    "ClassListEntry",
     "Code",
     "ConversationState",
     "Delivered",
@@ -87,7 +88,6 @@ __all__ = [
     "Refusal",
     "Refused",
     "Revised",
-    "RosterEntry",
     "Stream",
     "StreamKind",
     "Subject",

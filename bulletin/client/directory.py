@@ -20,13 +20,13 @@ from bulletin.core.wire.directory_requests import (
     CLASS_LIST_BYTES_MAX,
     FOUND_DEFAULT,
     FOUND_MAX,
+    ClassListEntry,
+    ClassListRead,
     FindPeople,
     ListPartners,
     Partners,
     PeopleFound,
-    ReadRoster,
-    RosterEntry,
-    RosterRead,
+    ReadClassList,
 )
 from bulletin.core.wire.operations import ReadLevel
 from bulletin.core.wire.people_replies import Person
@@ -124,7 +124,7 @@ class DirectoryOperations(CommunityOperations):
         meant = _index(people).meant_by(name)
         return [person for person in people if person.name in meant]
 
-    async def read_roster(self, text: str) -> list[RosterEntry]:
+    async def read_class_list(self, text: str) -> list[ClassListEntry]:
         """Return whom each entry of a class list may mean. It holds names, or a person in each row.
 
         :raises Refused: the list has more than 5,000 people, or 768 KiB.
@@ -134,13 +134,13 @@ class DirectoryOperations(CommunityOperations):
             raise too_long
         if not text.strip():
             return []
-        if read := await if_supported(self.ask(ReadRoster(_LEVEL, self.user, text), RosterRead)):
+        if read := await if_supported(self.ask(ReadClassList(_LEVEL, self.user, text), ClassListRead)):
             return list(read.entries)
         try:
             entries = read_class_list(text, _index(await self._everybody()))
         except ListTooLong:
             raise too_long from None
-        return [RosterEntry(entry.text, tuple(entry.users), entry.is_partial) for entry in entries]
+        return [ClassListEntry(entry.text, tuple(entry.users), entry.is_partial) for entry in entries]
 
     async def partners(self) -> list[str]:
         """Return the users with whom this user has exchanged private messages, sorted."""

@@ -6,7 +6,7 @@ from pathlib import Path
 
 from bulletin.cli.export import exporter
 from bulletin.core.errors import Code, Refusal
-from bulletin.core.wire.directory_requests import FindPeople, ListPartners, ReadRoster
+from bulletin.core.wire.directory_requests import FindPeople, ListPartners, ReadClassList
 from bulletin.core.wire.people_requests import ListPeople
 from bulletin.core.wire.requests import ListUsers
 from tests.cli.test_conversations import ConversationTestCase
@@ -59,4 +59,4 @@ class FindingPeopleTests(ConversationTestCase):
 
 
 class OlderBoardTests(FindingPeopleTests):
-    unavailable = FindPeople, ListPartners, ReadRoster
+    unavailable = FindPeople, ListPartners, ReadClassList

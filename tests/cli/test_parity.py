@@ -56,7 +56,7 @@ ENTRY_POINTS = {
     "delete_recent": ("delete_recent", "channel", "delete-recent"),
     "left_posts": ("left_posts", "left-posts", None),
     "find_people": ("find_people", "people", "users"),
-    "read_roster": ("read_roster", "channel", "member"),
+    "read_class_list": ("read_class_list", "channel", "member"),
     "partners": ("partners", "export", None),
     "check_mentions": ("check_mentions", "publish", "say"),
     # Links are issued by the administration commands, and opened in a browser.

@@ -17,7 +17,7 @@ PUBLIC_OPERATIONS = {
     "about",
     "people",
     "find_people",
-    "read_roster",
+    "read_class_list",
     "push_key",
 }
 
@@ -174,7 +174,7 @@ class AccessControlTests(BoardTestCase):
             "push_key": ({},),
             "people": ({},),
             "find_people": ({"channel": private},),
-            "read_roster": ({"text": ana},),
+            "read_class_list": ({"text": ana},),
             "partners": ({"user": ana},),
             "users": ({},),
             "channels": ({},),

@@ -86,7 +86,7 @@ class FindPeople(Query):
 
 
 @value
-class RosterEntry:
+class ClassListEntry:
     """One person of a class list.
 
     :param users: whom the entry may mean. It chooses somebody only if there is exactly one.
@@ -99,16 +99,18 @@ class RosterEntry:
 
 
 @value
-class RosterRead(Reply):
+class ClassListRead(Reply):
     """The entries of a class list, and the people whom they name."""
 
-    entries: Annotated[tuple[RosterEntry, ...], objects_field("entries", RosterEntry)]
+    entries: Annotated[tuple[ClassListEntry, ...], objects_field("entries", ClassListEntry)]
     people: Annotated[tuple[Profile, ...], objects_field("people", Profile)]
 
 
-@operation("ler lista", "read_roster", result=RosterRead, budget=budgets.NAMES, safe=False, first_level=20)
+@operation(
+    "ler lista", "read_class_list", result=ClassListRead, budget=budgets.NAMES, safe=False, first_level=20
+)
 @value
-class ReadRoster(Query):
+class ReadClassList(Query):
     """A request for the people in a class list: names, or a table with a person in each row."""
 
     user: Annotated[str, OPTIONAL_USER]

@@ -3,7 +3,7 @@ import test from 'node:test';
 
 import { load, newStore, post } from './page.js';
 
-const { NameLookup, PeopleSearch, displayName, loadNames, lookUpNamesWith, readRoster, withMention } =
+const { NameLookup, PeopleSearch, displayName, loadNames, lookUpNamesWith, readClassList, withMention } =
   await load(
     'model/formatting/mention', 'model/names/directory', 'state/people-requests', 'state/people-search',
   );
@@ -83,6 +83,6 @@ test('servers of the previous release look up exact names, and refuse a list', a
   const { store } = largeBoard(({ which }) => (which ? { people: [person(which)] } : OLD_SERVER));
   await loadNames(['bia']);
   assert.equal(displayName('bia'), 'BIA');
-  assert.deepEqual(await readRoster(store, 'bia'), [{ entry: 'bia', users: ['bia'] }]);
-  await assert.rejects(readRoster(store, 'ana\nbia'), { code: OLD_SERVER.erro });
+  assert.deepEqual(await readClassList(store, 'bia'), [{ entry: 'bia', users: ['bia'] }]);
+  await assert.rejects(readClassList(store, 'ana\nbia'), { code: OLD_SERVER.erro });
 });

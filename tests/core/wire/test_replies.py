@@ -18,7 +18,13 @@ from bulletin.core.limits import CLOCK_MAX
 from bulletin.core.wire import replies, request_codec, requests
 from bulletin.core.wire.bot_requests import Bot, BotList, Updates
 from bulletin.core.wire.channel_replies import MentionReport, ReplyCounts, Unread, UnreadChannels
-from bulletin.core.wire.directory_requests import Partners, PeopleFound, Profile, RosterEntry, RosterRead
+from bulletin.core.wire.directory_requests import (
+    ClassListEntry,
+    ClassListRead,
+    Partners,
+    PeopleFound,
+    Profile,
+)
 from bulletin.core.wire.envelope import Dialect, Encoding, Header, fallback_header
 from bulletin.core.wire.erasure_requests import UserPosts
 from bulletin.core.wire.feed import Changes, Delivery
@@ -115,7 +121,7 @@ EXAMPLES = {
     PushKey: PushKey("BAAA"),
     PushTested: PushTested(410, "gone"),
     PeopleFound: PeopleFound((Profile("ana", "Ana", True, False, False, 0.0),), True, ("ana",), 3, 0, 1),
-    RosterRead: RosterRead((RosterEntry("Ana", (), partial=True),), ()),
+    ClassListRead: ClassListRead((ClassListEntry("Ana", (), partial=True),), ()),
     Partners: Partners(("ana",)),
     MentionReport: MentionReport(("ana",), ("bia",), ("caio",), all_denied=True),
 }

@@ -24,14 +24,14 @@ from bulletin.core.server.similar_names import unknown_name_refusal
 from bulletin.core.wire.directory_requests import (
     CLASS_LIST_BYTES_MAX,
     FOUND_MAX,
+    ClassListEntry,
+    ClassListRead,
     FindPeople,
     ListPartners,
     Partners,
     PeopleFound,
     Profile,
-    ReadRoster,
-    RosterEntry,
-    RosterRead,
+    ReadClassList,
 )
 
 NEIGHBOURS_MAX: Final = 2000
@@ -135,22 +135,24 @@ def _list_too_long() -> Refusal:
     return Refusal(Code.INVALID_FIELD, "texto", Reason.LIST_TOO_LONG)
 
 
-@resolves(ReadRoster, Askers.MEMBERS)
-def _read_roster(board: StateMachine, _request: Request, query: ReadRoster) -> SearchQuery:
+@resolves(ReadClassList, Askers.MEMBERS)
+def _read_class_list(board: StateMachine, _request: Request, query: ReadClassList) -> SearchQuery:
     if len(query.text.encode()) > CLASS_LIST_BYTES_MAX:
         raise _list_too_long()
     return SearchQuery("", None, frozenset(), "", None, 0, selection=ClassList(query.text, board.names))
 
 
-def roster_reply(board: StateMachine, request: Request, page: ClassListPage) -> RosterRead | Refusal:
+def class_list_reply(board: StateMachine, request: Request, page: ClassListPage) -> ClassListRead | Refusal:
     if page.more:
         return _list_too_long()
     entries = tuple(
         # Somebody may have been erased while the list was being read.
-        RosterEntry(text, tuple(users) if all(map(board.names.is_listed, users)) else (), is_partial)
+        ClassListEntry(text, tuple(users) if all(map(board.names.is_listed, users)) else (), is_partial)
         for text, users, is_partial in page.entries
     )
-    return RosterRead(entries, _profiles(board, request, (user for each in entries for user in each.users)))
+    return ClassListRead(
+        entries, _profiles(board, request, (user for each in entries for user in each.users))
+    )
 
 
 @resolves(ListPartners, Askers.MEMBERS)

@@ -50,7 +50,7 @@ from bulletin.core.server.reading import (
     people_queries,  # noqa: F401 - they declare resolvers
 )
 from bulletin.core.server.reading.author_queries import authors_page
-from bulletin.core.server.reading.directory_queries import partners_reply, roster_reply
+from bulletin.core.server.reading.directory_queries import class_list_reply, partners_reply
 from bulletin.core.server.reading.queries import resolve
 from bulletin.core.server.reading.read_access import TableQuery
 from bulletin.core.server.reading.read_queue import ReadQueue, WorkerSlots
@@ -241,7 +241,7 @@ class Reads:
         if isinstance(reading.query, ListUserPosts | ListLeftPosts):
             return authors_page(self._board, page)
         if isinstance(page, ClassListPage):
-            return roster_reply(self._board, reading.request, page)
+            return class_list_reply(self._board, reading.request, page)
         if isinstance(page, PartnerPage):
             return partners_reply(self._board, reading.request, page)
         if isinstance(page, PostCounts):

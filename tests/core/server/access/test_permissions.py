@@ -151,7 +151,7 @@ TABLE = (
     Row("unread", {"user": "member"}, allow({"member"})),
     Row("people", {}, LIST),
     Row("find_people", {"matching": "o"}, LIST),
-    Row("read_roster", {"text": "owner"}, LIST),
+    Row("read_class_list", {"text": "owner"}, LIST),
     Row("partners", {"user": "member"}, allow({"member"})),
     Row("changes", {}, {state: callers - ANONYMOUS for state, callers in LIST.items()}),
     Row("changes", {"user": "owner"}, allow({"owner"})),

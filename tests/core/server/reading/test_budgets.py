@@ -54,7 +54,7 @@ REQUESTS = (
     ("changes", {"cursor": ..., "caches_people": True}),
     ("settings", HERE),
     *(("find_people", {"limit": 10} | extra) for extra in ({"near": True}, HERE | {"matching": "pes"})),
-    ("read_roster", {"text": "bia\ndora"}),
+    ("read_class_list", {"text": "bia\ndora"}),
     ("partners", {}),
     ("check_mentions", HERE | {"text": "@bia"}),
     *(("upload", {"file": file, "size": 3, "part": 1, "data": "YWJj"}) for file in (PHOTO, PLAN)),

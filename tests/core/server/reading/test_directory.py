@@ -55,13 +55,13 @@ class DirectoryTests(AccountsTestCase):
         self.assertEqual(self.found(names=["lk", "lu"]), ["lu"])
         after = self.done("find_people", manage=True)
         self.assertEqual([after[n] - before[n] for n in ("total", "removed", "without_password")], [0, 1, 1])
-        roster = self.done("read_roster", text="Novo, Zé\nLuana Reis\nlk")
+        roster = self.done("read_class_list", text="Novo, Zé\nLuana Reis\nlk")
         self.assertEqual([entry["users"] for entry in roster["entries"]], [["zl"], [], []])
         self.assertEqual(roster["people"], [{"name": "zl", "display_name": "Zé Novo", "has_password": True}])
 
     def test_long_list_is_refused(self):
         for text in ("zl\n" * 6000, "z" * 800_000):
-            self.assertEqual(self.ask("read_roster", text=text)["motivo"], "lista_longa")
+            self.assertEqual(self.ask("read_class_list", text=text)["motivo"], "lista_longa")
 
     def test_search_finds_an_author_by_a_prefix_on_a_large_board(self):
         self.patch(lookalikes, "SCANNED_NAMES_MAX", 1)

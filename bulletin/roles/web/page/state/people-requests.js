@@ -60,9 +60,9 @@ export const readOneByOne = async (users) => {
  * @param {string} text
  * @returns {Promise<{entry: string, users: string[], partial?: boolean}[]>}
  */
-export async function readRoster({ user, directory }, text) {
+export async function readClassList({ user, directory }, text) {
   try {
-    return (await directory.fill(() => write('read_roster', { user, text }))).entries;
+    return (await directory.fill(() => write('read_class_list', { user, text }))).entries;
   } catch (error) {
     const entry = text.trim();
     if (/[\s,;]/.test(entry) || !directory.people.has(entry) || directory.removed.has(entry)) throw error;

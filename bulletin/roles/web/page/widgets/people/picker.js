@@ -4,7 +4,7 @@
 import { CLOSE, arrange, element, icon } from '../../basics/dom.js';
 import { displayName } from '../../model/names/directory.js';
 import { PeopleFinder } from '../../model/names/finder.js';
-import { isUnsupported, readRoster } from '../../state/people-requests.js';
+import { isUnsupported, readClassList } from '../../state/people-requests.js';
 import { PeopleSearch } from '../../state/people-search.js';
 import { reason } from '../question.js';
 import { avatar } from './avatar.js';
@@ -132,7 +132,7 @@ export class PeoplePicker {
   async #read(text, completion) {
     const reading = this.#reading;
     try {
-      const entries = await readRoster(this.board, text);
+      const entries = await readClassList(this.board, text);
       if (reading !== this.#reading) return false; // the picker may be another channel's by now
       for (const { entry, users, partial } of entries) {
         const [user = completion, rival] = users;
