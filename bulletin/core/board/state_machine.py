@@ -22,7 +22,6 @@ from hashlib import sha256
 from typing import Any, Final, Self
 
 import msgpack
-from attrs import evolve
 
 from bulletin.core.board.access.permissions import check_permission, may_read
 from bulletin.core.board.access.shares import count_items
@@ -53,6 +52,7 @@ from bulletin.core.board.handlers import (  # noqa: F401 - importing a module de
     webhooks,
 )
 from bulletin.core.board.legacy_mentions import freeze_names
+from bulletin.core.board.legacy_reasons import with_inferred_reason
 from bulletin.core.board.model import Post, StreamKind
 from bulletin.core.board.outcome import Answer, Outcome
 from bulletin.core.board.retries import Retries
@@ -173,12 +173,12 @@ class StateMachine(BoardState):
                 findings.lacks_blobs or findings.content
             ) and answer.code == Code.TIMED_OUT.value.code
             if is_recorded and not needs_retry:
-                omits_reason = answer.reason and command.revision < Gate.REASONS_RECORDED
-                self._retries.record(attempt, findings, evolve(answer, reason="") if omits_reason else answer)
+                self._retries.record(attempt, findings, answer)
             elif findings.rejected_token:
                 self._drop_if_expired(actor, findings.rejected_token.hex())
             if self.settings.added_or_removed:
                 count_items(self.settings, actor)
+        answer = with_inferred_reason(answer, payload) if answer.code and not answer.reason else answer
         duplicate, rows = attempt.original is not None, tuple(self.rows)
         self.rows.clear()
         # The digest covers the rest indirectly: the post by its chain hash, a new stream by the number of streams.
@@ -267,7 +267,8 @@ class StateMachine(BoardState):
         try:
             effect = self._execute(command, payload, actor)
         except Refusal as error:
-            field, reason = error.field or "", error.reason.word if error.reason else ""
+            field = error.field or ""
+            reason = error.reason.word if error.reason and command.revision >= Gate.REASONS_RECORDED else ""
             return Answer(
                 error.word, field, command.id, False, 0, index, term, b"", actor.clock, reason
             ), None
