@@ -9,13 +9,15 @@ from collections import defaultdict
 from collections.abc import Callable, Mapping, Sequence
 from typing import Any, Final
 
-from bulletin.core.board.settings import ANNOUNCEMENTS, ARCHIVED, PRIVATE, ROLE, THREADED, TITLE, TOPIC
-
 BY_ADMINISTRATOR: Final = "+"
 """The suffix of an entry's key if its user was an administrator at the time."""
 
-_COURSE_SETTINGS: Final = frozenset({ANNOUNCEMENTS, ARCHIVED, PRIVATE, THREADED, TITLE, TOPIC})
-"""Setting one of these is part of running a course, and counts as enrolment."""
+ENROLMENT: Final = "="
+STAFFING: Final = "^"
+"""These mark the key of an entry about a channel's setup or members, and about its owners or moderators."""
+
+CLOCK_DIGITS: Final = 14
+"""A key is a hexadecimal clock of this length, followed by the marks that select its section."""
 
 
 class Section:
@@ -56,7 +58,7 @@ class AuditIndex:
 
     def __init__(self, entries: Mapping[str, Any], account_of: Callable[[str], str]) -> None:
         self._account_of: Final = account_of
-        self._sections: Final[defaultdict[tuple[bool, bool], Section]] = defaultdict(Section)
+        self._sections: Final[defaultdict[str, Section]] = defaultdict(Section)
         for key, entry in entries.items():
             self.put(key, None, entry)
 
@@ -64,12 +66,8 @@ class AuditIndex:
         return any(account in section for section in self._sections.values())
 
     def section_of(self, key: str, entry: Sequence[Any]) -> Section:
-        _time, by, action, _channel, whom, value = entry
-        is_administrator = key.endswith(BY_ADMINISTRATOR) or not by
-        if action == ROLE:
-            # An administrator who joins a private channel can read it, which no roster may cover up.
-            return self._sections[is_administrator, not (value and whom == by)]
-        return self._sections[is_administrator, action in _COURSE_SETTINGS and bool(value)]
+        marks, is_by_operator = key[CLOCK_DIGITS:], not entry[1]
+        return self._sections[marks + BY_ADMINISTRATOR if is_by_operator else marks]
 
     def put(self, key: str, old: Sequence[Any] | None, new: Sequence[Any] | None) -> None:
         for entry, adds in ((old, False), (new, True)):

@@ -23,6 +23,7 @@ from bulletin.core.board.settings import (
     GROUP_CREATOR,
     MEMBER,
     MUTED,
+    OWNER,
     PASSWORD,
     PRIVATE,
     REMOVED,
@@ -100,6 +101,25 @@ class CapacityTests(SynchronousTestCase):
         self.assertEqual(len(entries), len(kept) + 3 * audit_log.AUDIT_LOG_ENTRIES_MAX)
         by_user = Counter(user for _, user, *_ in entries.values())
         self.assertEqual((by_user["teacher0"], by_user["teacher1498"]), (0, 2))
+
+    def test_rosters_evict_no_change_of_staff_and_neither_evicts_a_role_for_the_own_bot(self):
+        self.patch(audit_log, "AUDIT_LOG_ENTRIES_MAX", 3)
+        self.settings.set(BOT, "robo", "", "ana")
+
+        def give(role, *users):
+            for user in users:
+                if not self.board.has_inbox(user):
+                    self.board.create_stream(StreamKind.INBOX, user, 1)
+                    self.settings.set(PASSWORD, user, "", b"verifier")
+                SET.handler(self.board, self.actor(), None, SettingChange(ROLE, "curso", user, role))
+
+        give(MEMBER, "robo")
+        give(OWNER, *"abcd")
+        give(None, "a")
+        give(MEMBER, "b", *"vwxyz")
+        give(None, "v")
+        kept = [whom for _, (*_, whom, _) in sorted(self.settings.get_all(AUDIT_LOG).items())]
+        self.assertEqual(kept, ["robo", *"dab", *"yzv"])
 
     def test_restarted_server_evicts_the_same_entries(self):
         self.patch(audit_log, "AUDIT_LOG_ENTRIES_MAX", 5)

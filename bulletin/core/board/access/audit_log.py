@@ -5,10 +5,22 @@ from collections.abc import Container, Mapping
 from typing import Any, Final
 
 from bulletin.core.board.actor import Actor
-from bulletin.core.board.audit_index import BY_ADMINISTRATOR
+from bulletin.core.board.audit_index import BY_ADMINISTRATOR, CLOCK_DIGITS, ENROLMENT, STAFFING
 from bulletin.core.board.commands import AuthMethod
 from bulletin.core.board.gates import Gate
-from bulletin.core.board.settings import AUDIT_LOG, DISPLAY_NAME, PINNED
+from bulletin.core.board.settings import (
+    ANNOUNCEMENTS,
+    ARCHIVED,
+    AUDIT_LOG,
+    DISPLAY_NAME,
+    MEMBER,
+    PINNED,
+    PRIVATE,
+    ROLE,
+    THREADED,
+    TITLE,
+    TOPIC,
+)
 from bulletin.core.board.settings_store import SettingsStore
 from bulletin.core.board.text.validation import ERASED_NAME
 
@@ -17,14 +29,18 @@ AUDIT_LOG_ENTRIES_MAX: Final = 1000
 
 _BATCH_INTERVAL_SECONDS_MAX: Final = 60
 
+_COURSE_SETTINGS: Final = frozenset({ANNOUNCEMENTS, ARCHIVED, PRIVATE, THREADED, TITLE, TOPIC})
+"""Setting one of these is part of running a course, and counts as enrolment."""
 
-def audit(settings: SettingsStore, actor: Actor, *entry: Any) -> None:
+
+def audit(settings: SettingsStore, actor: Actor, *entry: Any, previous: object = None) -> None:
     """Add an entry to the audit log.
 
     If its section is full, the oldest entry of the account with the most entries there is evicted.
     Otherwise one busy user could push out everybody else's entries.
 
     :param entry: the values of the last four :data:`~bulletin.core.board.settings.AUDIT_ENTRY_FIELDS`.
+    :param previous: the value that the action has replaced.
     """
     by = _logged_name(actor)
     suffix = (
@@ -32,14 +48,25 @@ def audit(settings: SettingsStore, actor: Actor, *entry: Any) -> None:
         if actor.revision >= Gate.AUDIT_MARKS_ADMINISTRATORS and settings.is_administrator(by)
         else ""
     )
-    key, stored = f"{actor.clock:014x}{suffix}", [actor.time, by, *entry]
-    if actor.revision >= Gate.AUDIT_SECTIONS:
+    has_sections = actor.revision >= Gate.AUDIT_SECTIONS
+    mark = _section_mark(settings, by, entry, previous) if has_sections else ""
+    key, stored = f"{actor.clock:0{CLOCK_DIGITS}x}{mark}{suffix}", [actor.time, by, *entry]
+    if has_sections:
         section = settings.audit_index.section_of(key, stored)
         while section.size >= AUDIT_LOG_ENTRIES_MAX:
             settings.set(AUDIT_LOG, "", section.next_to_evict(), None)
     elif len(entries := settings.get_all(AUDIT_LOG)) >= AUDIT_LOG_ENTRIES_MAX:
         settings.set(AUDIT_LOG, "", _audit_entry_to_evict(settings, entries), None)
     settings.set(AUDIT_LOG, "", key, stored)
+
+
+def _section_mark(settings: SettingsStore, by: str, entry: tuple[Any, ...], previous: object) -> str:
+    action, _channel, whom, value = entry
+    if action != ROLE:
+        return ENROLMENT if action in _COURSE_SETTINGS and value else ""
+    if value and settings.account_of(whom) == settings.account_of(by):
+        return ""  # An administrator who joins a private channel can read it, which no roster may cover up.
+    return ENROLMENT if {previous, value} <= {None, MEMBER} else STAFFING
 
 
 def audit_batch(settings: SettingsStore, actor: Actor, action: str, whom: str, count: int) -> None:

@@ -267,11 +267,11 @@ def draft_change(setting: str, subject: str, which: str, value: Value, **options
 
 def _store_and_audit(board: BoardState, actor: Actor, change: SettingChange) -> None:
     rule, row_count = RULES[change.setting], len(board.rows)
-    had_value = board.settings.get(change.setting, change.subject, change.which) is not None
+    previous = board.settings.get(change.setting, change.subject, change.which)
     stored = _store_value(board, actor, change)
     is_audited = len(board.rows) > row_count and actor.auth is not AuthMethod.UNAUTHENTICATED
     if change.setting == ROLE:
-        update_roles(board.settings, actor, change.subject, change.which, had_role=had_value)
+        update_roles(board.settings, actor, change.subject, change.which, had_role=previous is not None)
     _apply_consequences(board, change)
     if (
         is_audited
@@ -280,7 +280,7 @@ def _store_and_audit(board: BoardState, actor: Actor, change: SettingChange) -> 
     ):
         place = ("", change.subject) if rule.of_user else (change.subject, change.which)
         shown = stored if rule.audit is Audit.VALUE else stored is not None
-        audit(board.settings, actor, change.setting, *place, shown)
+        audit(board.settings, actor, change.setting, *place, shown, previous=previous)
 
 
 def _apply_consequences(board: BoardState, change: SettingChange) -> None:
