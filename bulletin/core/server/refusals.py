@@ -12,7 +12,6 @@ from bulletin.core.board.settings_store import SettingsStore
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.server.request_steps import Request
 from bulletin.core.wire.operations import Write
-from bulletin.core.wire.webhook_requests import PublishByWebhook
 
 
 def adjust_refusal(settings: SettingsStore, request: Request, refusal: Refusal) -> Refusal:
@@ -37,10 +36,10 @@ def adjust_refusal(settings: SettingsStore, request: Request, refusal: Refusal) 
     operation = request.operation
     if refusal.code is Code.NOT_AUTHORIZED and request.token:
         return attrs.evolve(refusal, reason=Reason.INVALID_TOKEN)
-    if refusal.reason is not None:
+    if refusal.reason is not None or not isinstance(operation, Write) or operation.operation.by_webhook:
         return refusal
-    draft = operation.draft() if refusal.code is Code.FORBIDDEN and isinstance(operation, Write) else None
-    if draft is None or isinstance(operation, PublishByWebhook) or not is_readable(draft.target):
+    draft = operation.draft() if refusal.code is Code.FORBIDDEN else None
+    if draft is None or not is_readable(draft.target):
         return refusal
     reasons = [
         closure.reason for closure in closures_of(settings, draft.target, draft.rule.needs) if closure.reason

@@ -30,7 +30,7 @@ from bulletin.core.board.text.confusables import load_prototypes
 from bulletin.core.clocks import CorrectedClock, Instant, LamportClock
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.levels import NEWEST_LEVEL
-from bulletin.core.server.auth.tokens import authenticate, authenticate_or_refuse, needs_token
+from bulletin.core.server.auth.tokens import authenticate, authenticate_or_refuse
 from bulletin.core.server.features import Features, RequestContext
 from bulletin.core.server.refusals import adjust_refusal
 from bulletin.core.server.reporting.trace import Trace
@@ -126,7 +126,7 @@ class Requests:
             return request.refusal(Code.NO_SERVERS)
         if board.level < NEWEST_LEVEL and board.level < first_level_of(operation):
             return Refusal(Code.UNKNOWN_OPERATION, reason=Reason.UPGRADE_PENDING)
-        if incoming.token is None and needs_token(operation):
+        if incoming.token is None and operation.operation.by_webhook:
             return Refusal(Code.NOT_AUTHORIZED)
         handler = self._features.handlers.get(type(operation))
         is_authenticated = (

@@ -49,6 +49,12 @@ class ReadLevel(StrEnum):
 
 READ_LEVEL: Final = Field("leitura", OneOf(ReadLevel), ReadLevel.LINEARIZABLE)
 
+BACKGROUND_DELAY_SECONDS: Final = 0.25
+"""The commit delay of small writes that nobody waits for."""
+
+VISIBLE_DELAY_SECONDS: Final = 0.05
+"""The commit delay of small writes whose result people watch for."""
+
 
 _RESULT_OF_ANSWER: Final[dict[type[Reply], Callable[[Answer], Reply]]] = {
     Posted: lambda answer: Posted(answer.id, answer.seq, Receipt(answer.index, answer.term, answer.chain)),
@@ -74,6 +80,10 @@ class Write:
     def first_level(self) -> int:
         """Return the lowest level of a board that can execute this request."""
         return self.operation.first_level
+
+    def commit_delay(self) -> float:
+        """Return how many seconds this request may wait for other accounts' writes, to share their commit."""
+        return self.operation.commit_delay
 
     def result(self, answer: Answer, /) -> Reply:
         """Return the result for the client, given the state machine's answer that the write succeeded."""
@@ -102,6 +112,8 @@ class Operation:
     :param first_level: the lowest level of a board that offers the operation (:mod:`bulletin.core.levels`).
     :param request: the class whose annotations and docstring describe the operation.
     :param summary: replaces that docstring, where operations share a class.
+    :param commit_delay: the default of `Write.commit_delay`.
+    :param by_webhook: whether the write needs the key of a webhook of its channel, even on an open board.
     """
 
     names: tuple[str, ...]
@@ -114,6 +126,8 @@ class Operation:
     fields: Schema
     summary: str
     budget: budgets.Budget
+    commit_delay: float
+    by_webhook: bool
 
     def name_in(self, dialect: Dialect) -> str:
         """Return the operation's canonical name in an envelope format."""
@@ -140,6 +154,8 @@ def operation(
     summary: str = "",
     has_steps: bool = False,
     first_level: int = FIRST_LEVEL,
+    commit_delay: float = 0.0,
+    by_webhook: bool = False,
 ) -> Callable[[type[Request]], type[Request]]:
     """Return a class decorator that adds a request to the table of operations.
 
@@ -171,6 +187,8 @@ def operation(
             tuple(fields.items()),
             summary,
             budget,
+            commit_delay,
+            by_webhook,
         )
         OPERATIONS_BY_NAME.update(dict.fromkeys(names, cls.operation))
         RESULTS.update(dict.fromkeys(names, result))

@@ -17,7 +17,7 @@ from bulletin.core.limits import CLOCK_MAX
 from bulletin.core.value_class import value
 from bulletin.core.wire import budgets
 from bulletin.core.wire.fields import Field, list_of, of_type, string
-from bulletin.core.wire.operations import Write, operation
+from bulletin.core.wire.operations import VISIBLE_DELAY_SECONDS, Write, operation
 from bulletin.core.wire.replies import Amended, Posted
 from bulletin.core.wire.request_fields import CAREFUL, CHANNEL, SEQ, USER, is_true, number_field
 from bulletin.core.wire.requests import REPLY, SECRET, secret_of
@@ -63,7 +63,7 @@ class CreatePoll(Write):
         return posts.PUBLISH.draft(self.channel, extras, poll_text(self.question, self.options))
 
 
-@operation("votar", "vote", result=Amended, budget=budgets.WRITE)
+@operation("votar", "vote", result=Amended, budget=budgets.WRITE, commit_delay=VISIBLE_DELAY_SECONDS)
 @value
 class CastVote(Write):
     """A request to replace the user's vote in a poll.

@@ -49,7 +49,6 @@ from bulletin.core.wire.replies import (
 from bulletin.core.wire.requests import PAGE_FIELDS, EditPost, History, Publish, React, Send
 from bulletin.core.wire.texts import locate_invalid_character
 from bulletin.core.wire.timestamps import parse_first_timestamp
-from bulletin.core.wire.webhook_requests import PublishByWebhook
 
 _OPERATION_PREFIX: Final = re.compile(rb"[^a-z]*(?:opcao|service)[^A-Za-z]*([A-Za-z_ ]+)")
 """Matches the start of a body in either encoding, and captures the operation's name."""
@@ -59,7 +58,7 @@ def result_of(request: Write, answer: Answer) -> Result | Refusal:
     """Convert the state machine's answer to a write into the result for the client."""
     if answer.code:
         code = CODE_BY_WIRE_NAME[answer.code]
-        if isinstance(request, PublishByWebhook) and code in (Code.NAME_IN_USE, Code.FULL):
+        if request.operation.by_webhook and code in (Code.NAME_IN_USE, Code.FULL):
             # Without a valid key, the state machine treats the webhook's name as a new user's, and checks
             # that first.
             return Refusal(Code.NOT_AUTHORIZED, answer.field or None)
@@ -95,7 +94,7 @@ def _read_as_token_holder(operation: Operation, fields: Fields) -> Write | Query
         if refusal.field != "user" or fields.get("user") not in (None, ""):
             raise
         request: Any = operation.read({**fields, "user": "placeholder"})
-        if hasattr(request, "password") or isinstance(request, PublishByWebhook):
+        if hasattr(request, "password") or request.operation.by_webhook:
             raise  # the token is not the user's
     return cast("Write | Query", attrs.evolve(request, user=""))
 

@@ -26,6 +26,7 @@ from bulletin.core.wire.fields import (
 from bulletin.core.wire.file_requests import FILES, Attachment, CancelUpload, Download, Upload  # noqa: F401
 from bulletin.core.wire.operations import (
     READ_LEVEL,
+    VISIBLE_DELAY_SECONDS,
     Query,
     ReadLevel,
     Write,
@@ -404,7 +405,13 @@ def _read_reaction(fields: Fields) -> "React":
 
 
 @operation(
-    "reagir", "react", result=Amended, budget=budgets.WRITE, read=_read_reaction, extra_fields=_PLACE_OF_POST
+    "reagir",
+    "react",
+    result=Amended,
+    budget=budgets.WRITE,
+    read=_read_reaction,
+    extra_fields=_PLACE_OF_POST,
+    commit_delay=VISIBLE_DELAY_SECONDS,
 )
 @value
 class React(Write):

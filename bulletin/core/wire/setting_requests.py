@@ -24,6 +24,7 @@ from bulletin.core.wire.fields import (
     Fields,
 )
 from bulletin.core.wire.operations import (
+    BACKGROUND_DELAY_SECONDS,
     Query,
     Write,
     operation,
@@ -116,6 +117,9 @@ class SetSetting(Write):
 
     def first_level(self) -> int:
         return RULES[self.what if self.generation is None else READ_GENERATION].first_level
+
+    def commit_delay(self) -> float:
+        return BACKGROUND_DELAY_SECONDS if self.what == READ_POSITION else 0.0
 
     def draft(self) -> Draft:
         what, subject, which, new = self.what, self.channel, self.which, self.value

@@ -10,7 +10,7 @@ from bulletin.core.value_class import value
 from bulletin.core.wire import budgets
 from bulletin.core.wire.channel_requests import ChannelQuery, PostMark
 from bulletin.core.wire.fields import FLAG, Field, Integer, list_of
-from bulletin.core.wire.operations import Write, operation
+from bulletin.core.wire.operations import BACKGROUND_DELAY_SECONDS, Write, operation
 from bulletin.core.wire.people_replies import objects_field
 from bulletin.core.wire.replies import Amended, Noted, PublishedPage
 from bulletin.core.wire.request_fields import BEFORE, LIMIT, ONLY_HIGHER, OPTIONAL_USER, is_true, number_field
@@ -77,7 +77,9 @@ class FollowThread(PostMark):
         return threads.FOLLOW.draft(self.stream, threads.ThreadFlag(self.seq, self.removes))
 
 
-@operation("marcar fio", "mark_thread", result=Noted, budget=budgets.WRITE)
+@operation(
+    "marcar fio", "mark_thread", result=Noted, budget=budgets.WRITE, commit_delay=BACKGROUND_DELAY_SECONDS
+)
 @value
 class MarkThread(Write):
     """A request to save that the user has read a thread up to post ``seq``.

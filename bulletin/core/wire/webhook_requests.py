@@ -103,7 +103,7 @@ class CheckWebhook(Query):
     key: Annotated[str, Field("chave key", validation.secret)]
 
 
-@operation("publicar por gancho", "hook", result=Posted, budget=budgets.WRITE)
+@operation("publicar por gancho", "hook", result=Posted, budget=budgets.WRITE, by_webhook=True)
 @value
 class PublishByWebhook(Write):
     """A request to post to a channel through a webhook.

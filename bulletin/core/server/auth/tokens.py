@@ -9,9 +9,8 @@ from bulletin.core.board.commands import (
 from bulletin.core.board.settings_store import SettingsStore
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.server.request_steps import Request
-from bulletin.core.wire.operations import Query, Write
+from bulletin.core.wire.operations import Write
 from bulletin.core.wire.requests import Present
-from bulletin.core.wire.webhook_requests import PublishByWebhook
 
 
 def authenticate(request: Request, settings: SettingsStore, time: float) -> bool:
@@ -19,8 +18,8 @@ def authenticate(request: Request, settings: SettingsStore, time: float) -> bool
     token, operation = request.incoming.token, request.operation
     assert token is not None
     request.token = token_id(token)
-    if isinstance(operation, PublishByWebhook):
-        if settings.webhook_name(operation.channel, request.token) == operation.user:
+    if isinstance(operation, Write) and operation.operation.by_webhook and (draft := operation.draft()):
+        if settings.webhook_name(draft.target, request.token) == operation.user:
             request.auth_method = AuthMethod.WEBHOOK
             return True
     elif settings.legacy_webhook_user(request.token) is not None:
@@ -45,8 +44,3 @@ def authenticate_or_refuse(request: Request, settings: SettingsStore, time: floa
     # An earlier attempt may have taken effect while the token was valid. The state machine then repeats
     # its result, and refuses anything else.
     request.auth_method = AuthMethod.INVALID_TOKEN
-
-
-def needs_token(operation: Write | Query) -> bool:
-    """Return whether an operation is refused without a token even on an open board."""
-    return isinstance(operation, PublishByWebhook)

@@ -21,7 +21,6 @@ from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.board.text.mentions import find_mentions
 from bulletin.core.server.request_steps import Request
 from bulletin.core.wire.operations import Write
-from bulletin.core.wire.webhook_requests import PublishByWebhook
 
 UNCHECKED_TEXT_MAX: Final = 200
 """A longer text is left out of the log if its command will be refused. Shorter ones aren't worth a check."""
@@ -71,10 +70,11 @@ def with_findings_of(request: Request, findings: Findings) -> Findings:
         findings = attrs.evolve(findings, refusal=request.finding.word, field=request.finding.field or "")
     if request.auth_method is AuthMethod.INVALID_TOKEN:
         return attrs.evolve(findings, rejected_token=bytes.fromhex(request.token))
-    if request.auth_method is AuthMethod.TOKEN and isinstance(request.operation, PublishByWebhook):
-        return attrs.evolve(findings, is_hook=True)
     sent = request.incoming.request
-    if sent is not request.operation and isinstance(sent, Write) and (draft := sent.draft()) is not None:
+    assert isinstance(sent, Write)
+    if request.auth_method is AuthMethod.TOKEN and sent.operation.by_webhook:
+        return attrs.evolve(findings, is_hook=True)
+    if sent is not request.operation and (draft := sent.draft()) is not None:
         payload = b"" if draft.payload is None else draft.payload.pack()
         content = hash_request(draft.rule.kind, "", draft.target, draft.message, payload)
         return attrs.evolve(findings, anonymous_content=content)

@@ -10,16 +10,8 @@ from collections.abc import Callable, Container
 from math import inf
 from typing import Final
 
-from bulletin.core.board.settings import READ_POSITION
 from bulletin.core.server.request_steps import Request
-from bulletin.core.wire.poll_requests import CastVote
-from bulletin.core.wire.requests import React
-from bulletin.core.wire.setting_requests import SetSetting
-from bulletin.core.wire.thread_requests import MarkThread
-
-POSITION_DELAY_SECONDS: Final = 0.25
-VISIBLE_DELAY_SECONDS: Final = 0.05
-"""The delay of the writes whose result people watch for."""
+from bulletin.core.wire.operations import Write
 
 CONTENTION_SECONDS: Final = 1.0
 """Small writes wait for this long after the last overlap."""
@@ -32,18 +24,6 @@ PENDING_MAX: Final = 32
 
 CallLater = Callable[[float, Callable[[], None]], Callable[[], object]]
 """Schedules a function after some seconds, and returns a function that cancels the call."""
-
-_DELAYS: Final[dict[type, float]] = {
-    MarkThread: POSITION_DELAY_SECONDS,
-    React: VISIBLE_DELAY_SECONDS,
-    CastVote: VISIBLE_DELAY_SECONDS,
-}
-
-
-def _delay_of(operation: object) -> float:
-    if isinstance(operation, SetSetting) and operation.what == READ_POSITION:
-        return POSITION_DELAY_SECONDS
-    return _DELAYS.get(type(operation), 0.0)
 
 
 class GroupCommit:
@@ -66,7 +46,8 @@ class GroupCommit:
 
     def submit(self, request: Request, sender: str, now: float) -> list[Request]:
         """Return the writes to start now, in order of arrival. One that can't wait takes the others along."""
-        delay = _delay_of(request.operation)
+        assert isinstance(request.operation, Write)
+        delay = request.operation.commit_delay()
         if not (delay or self._waiting):
             return [request]
         self._waiting.append(request)
