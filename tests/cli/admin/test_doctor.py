@@ -234,13 +234,19 @@ class EvidenceTests(SynchronousTestCase):
         findings, unchecked = diagnose(attrs.evolve(healthy, **changes))
         return [each.code for each in findings], len(unchecked)
 
+    def limit_commands(self, level, **percentages):
+        cluster = ClusterView([{"board_level": level}], "tcp://r:5560", CLOCKS, [])
+        limits = {name: (used, 100) for name, used in percentages.items()}
+        return [" ".join(each.command) for each in check_room(Evidence(cluster, probe={"limits": limits}))]
+
     def test_nearly_reached_limit_comes_with_the_command_that_raises_it(self):
-        names = "users", "channels", "groups", "files", "items", "shared_quota"
-        limits = dict.fromkeys(names, (69, 100)) | {"groups": (70, 100), "users": (70, 100)}
-        evidence = Evidence(ClusterView([], "tcp://r:5560", CLOCKS, []), probe={"limits": limits})
         self.assertEqual(
-            [each.command for each in check_room(evidence)], [("limits", "--board-groups", "200")]
+            self.limit_commands(20, users=70, channels=69, groups=70, account_channels=70),
+            ["limits --board-groups 200", "limits --account-channels 200"],
         )
+
+    def test_limit_that_a_held_upgrade_fixes_is_reported_later_and_without_a_command(self):
+        self.assertEqual(self.limit_commands(19, channels=89, items=90), [""])
 
     def test_board_is_well_only_with_evidence_for_each_promise(self):
         etcd = {"votes": False}

@@ -92,6 +92,19 @@ def count_items(settings: SettingsStore, actor: Actor) -> None:
     settings.added_or_removed.clear()
 
 
+def largest_usage(settings: SettingsStore, share: str) -> int:
+    """Return the most that an invitation, or an account that is not removed, has used of a share."""
+    usages = ((*key.split(" ", 1), used) for key, used in settings.get_all(USAGE).items())
+    return max(
+        (
+            used
+            for name, holder, used in usages
+            if name == share and holder and not settings.is_banned(holder)
+        ),
+        default=0,
+    )
+
+
 def _user_of(row: SettingRow) -> str:
     """Return the user for whom a value counts, or an empty string if that is the actor."""
     if row.setting == REACTION:

@@ -28,6 +28,13 @@ class BoardLimitTests(AttachmentTestCase):
         self.change("removido", True, channel="novo")
         self.assertEqual(self.usage("channels"), (1, 2))
 
+    def test_largest_use_of_a_lifetime_share_is_measured_unless_the_share_was_lowered(self):
+        for user, channel in (("ana", "um"), ("ana", "dois"), ("bia", "tres")):
+            self.done("channel", user=user, token=self.token(user), channel=channel)
+        self.assertEqual(self.usage("account_channels"), (2, 1000))
+        self.change("cota_canais", 2)
+        self.assertRaises(KeyError, self.usage, "account_channels")
+
     def test_groups_have_a_limit_of_their_own(self):
         token, *_ = map(self.token, ("ana", "bia", "caio", "dora"))
         self.change("limite_canais", 1)
