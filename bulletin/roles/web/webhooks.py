@@ -22,7 +22,7 @@ from bulletin.core.wire.replies import TOKEN_PREFIX, Noted, Posted
 from bulletin.core.wire.webhook_requests import CheckWebhook, PublishByWebhook
 from bulletin.roles.web.errors import HttpResponse, header
 from bulletin.roles.web.http_channel import StreamingRequest
-from bulletin.roles.web.slack.message import message_to_text
+from bulletin.roles.web.slack.message import webhook_text
 from bulletin.roles.web.slack.payload import parse_payload
 
 _SLACK_ERRORS: Final = {
@@ -85,7 +85,7 @@ async def handle_webhook(link: BoardConnection, request: StreamingRequest) -> Ht
 
 async def _convert(link: BoardConnection, check: CheckWebhook, body: bytes, content_type: str) -> str:
     def convert() -> str:
-        return message_to_text(parse_payload(body, content_type))
+        return webhook_text(parse_payload(body, content_type))
 
     if len(body) <= _INLINE_BYTES_MAX:
         return convert()

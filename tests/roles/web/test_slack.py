@@ -9,7 +9,7 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.board.text import validation
 from bulletin.core.errors import Refusal
-from bulletin.roles.web.slack.message import message_to_text
+from bulletin.roles.web.slack.message import message_to_text, webhook_text
 from bulletin.roles.web.slack.payload import parse_payload
 
 ALERT = {
@@ -86,8 +86,11 @@ class TextTests(SynchronousTestCase):
             ({"version": "1.0", "title": "Backup", "message": "a <b>", "type": "info"}, "Backup\na <b>"),
             ({"title": "", "message": "a", "attachments": [{"filename": "b", "base64": "AA=="}]}, "a\n📎 b"),
             ({"text": "a", "message": "a", "body": "b"}, "b\na"),
-            ({"title": "Backup", "erro": {"disco": 1}, "api_key": "x"}, 'Backup\nerro: {"disco": 1}'),
-            ({"title": "Backup", "text": ["a"]}, 'Backup\ntext: ["a"]'),
+            ({"subject": "S", "body": "b"}, "S\nb"),
+            ({"title": "T", "text": "T", "details": "disco"}, "T\ndisco"),
+            ({"title": "T", "message": "disco", "alerts": [{"token": "S3"}]}, "T\ndisco"),
+            ({"text": "oi", "body": {"password": "p"}, "message": False}, "oi"),
+            ({"text": "<http://a|b>", "content": "<http://a|b>"}, "b (http://a)"),
             ({"version": "1.0", "title": "Backup", "message": "", "attachments": []}, "Backup"),
             (GRAFANA, "🔴 [FIRING:1] Disco abrir (http://grafana/alerting)\nGrafana v12"),
             (
@@ -102,7 +105,17 @@ class TextTests(SynchronousTestCase):
             ({"text": [5], "attachments": "x", "blocks": None}, ""),
         ):
             with self.subTest(text):
-                self.assertEqual(message_to_text(message), text)
+                self.assertEqual(webhook_text(message), text)
+
+    def test_nothing_is_posted_if_the_body_is_not_understood(self):
+        for body in (
+            {"content": "Alerta", "embeds": [{"description": "disco"}]},
+            {"attachments": ["disco"]},
+            {"data": {"token": "S3"}},
+            {"issue_key": "A-1"},
+            {"text": ["a"]},
+        ):
+            self.assertEqual(webhook_text({"title": "T", **body}), "", body)
 
     def test_link_that_is_labelled_with_its_address_stays_a_link(self):
         for url in ("https://example.com", "http://example.com/a/b", "http://ci:8080", "http://a.org?b"):

@@ -4,7 +4,6 @@ Values of the wrong type are skipped, and unknown block types are searched for t
 garbled alert is better than a lost one.
 """
 
-import json
 import re
 from collections.abc import Iterable, Iterator
 from typing import Any, Final
@@ -44,15 +43,11 @@ _MENTIONS: Final = {
 }
 """Maps rich text element types, such as mentions, to the prefix and the field that make up their text."""
 
-_BODY_FIELDS: Final = ("message", "body", "content", "msg", "description")
+_TITLE_FIELDS: Final = ("title", "subject")
+_BODY_FIELDS: Final = ("message", "body", "content", "msg", "description", "details")
 """Where senders that don't use Slack's format, such as Apprise, put their text."""
 
-_NOT_CONTENT: Final = re.compile(
-    r"^(?:title|version|type|channel|username|mrkdwn|parse|link_names|blocks|attachments)$"
-    r"|^(?:icon|unfurl)_|token|secret|pass|key|auth(?!or$)|signature",
-    re.IGNORECASE,
-)
-"""Matches the top-level fields that are options, may be credentials, or are converted elsewhere."""
+_OPTION_FIELDS: Final = ("version", "type", "channel", "username", "parse", "icon_url", "icon_emoji", "token")
 
 _STYLES: Final = {"code": "`", "bold": "*", "italic": "_", "strike": "~~"}
 _INDENT_MAX: Final = 8
@@ -77,23 +72,32 @@ def message_to_text(message: Node) -> str:
     text = _clean(convert(_string(message, "text")))
     if text and text not in parts and text != "\n".join(parts):
         shown.insert(0, text)
-    title = _clean(from_plain_text(_string(message, "title")))  # Slack has none, but Apprise sends one
-    bodies = _cleaned(_literal(message.get(field)) for field in _BODY_FIELDS)
-    shown = [body for body in dict.fromkeys(bodies) if body not in shown] + shown
-    if title and not shown:  # a title alone would get status 200, and hide that the body was not understood
-        others = ((name, _literal(value)) for name, value in message.items() if not _NOT_CONTENT.search(name))
-        shown = _cleaned(f"{name}: {value}" for name, value in others if value.strip())
-    if title and title not in shown:
-        shown.insert(0, title)
+    return "\n".join(shown)
+
+
+def webhook_text(message: Node) -> str:
+    """Return the text to post for a message in Slack's format, or with a plain title and body.
+
+    It is empty if the body was not understood, so that the sender gets an error. Unknown fields are never
+    posted, since they may hold credentials.
+    """
+    titles = _cleaned(from_plain_text(_string(message, field)) for field in _TITLE_FIELDS)
+    values = (message.get(field) for field in _BODY_FIELDS)
+    bodies = _cleaned(
+        str(value) for value in values if type(value) in (str, int, float) and value != message.get("text")
+    )
     files = _cleaned(_string(each, "filename") for each in _nodes(message.get("attachments")))
-    return "\n".join([*shown, *(f"📎 {name}" for name in files)])
-
-
-def _literal(value: object) -> str:
-    """Return a value of an unknown format as text, with nested data as JSON."""
-    if value in (None, [], {}):
-        return ""
-    return value if isinstance(value, str) else json.dumps(value, ensure_ascii=False)
+    slack_text = message_to_text(message)
+    if not slack_text or slack_text in titles:
+        nested = {field for field, value in message.items() if value and isinstance(value, list | dict)}
+        texts = {field for field, value in message.items() if value and isinstance(value, str)}
+        unread = (nested | texts) - {*_TITLE_FIELDS, *_BODY_FIELDS, *_OPTION_FIELDS, "text"}
+        has_only_title = not (slack_text or bodies or files)
+        if nested & {*_BODY_FIELDS, "text", "embeds"} or (has_only_title and unread):
+            return ""
+    extras = [text for text in dict.fromkeys(titles + bodies) if f"\n{text}\n" not in f"\n{slack_text}\n"]
+    parts = [slack_text, *extras] if slack_text in titles else [*extras, slack_text]
+    return "\n".join(filter(None, (*parts, *(f"📎 {name}" for name in files))))
 
 
 def _cleaned(texts: Iterable[str]) -> list[str]:
