@@ -1,7 +1,7 @@
 """The page behind each of the misbehaving proxies."""
 
 from tests.browser.base import BrowserCase
-from tests.support.proxies import CASES, SUSPECT, Outcome, Proxy, Request, answers, firewall
+from tests.support.proxies import CASES, SUSPECT, Outcome, Proxy, Request, firewall
 
 TAKE_DRAFT = """
     const field = document.getElementById('text');
@@ -43,9 +43,9 @@ class ProxyTests(BrowserCase):
         self.assertEqual([post["message"] for post in posts], self.expected)
 
     def test_waiting_posts_and_threads_can_be_cancelled(self):
-        """A 502 doesn't show whether the post is at fault, so only the user can give it up."""
+        """After a 502 the post may have arrived, and a 429 keeps it waiting."""
         ana = self.ana
-        self.proxy.use(firewall(answers(502)))
+        self.proxy.use(firewall(lambda request: request.answer(502 if request.is_first_suspect else 429)))
         self.send(SUSPECT, "never tried", "the last")
         ana.driver.refresh()
         ana.find(".waiting .cancel")

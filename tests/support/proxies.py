@@ -155,6 +155,7 @@ class Case:
 
     :param cause: a part of the error message.
     :param pause: the least time between the first two attempts, in seconds.
+    :param is_definite: whether a client can know that the refused post did not arrive.
     """
 
     name: str
@@ -162,6 +163,7 @@ class Case:
     behave: Callable[[Request], None]
     cause: str = ""
     pause: float = 0
+    is_definite: bool = True
 
 
 _JSON = {"Content-Type": "application/json"}
@@ -172,6 +174,7 @@ CASES = (
     Case("firewall JSON", Outcome.RETURNED, firewall(answers(406, _JSON, b'{"error": 1}')), "firewall"),
     Case("firewall page", Outcome.RETURNED, firewall(answers(200)), "firewall"),
     Case("firewall redirect", Outcome.RETURNED, firewall(redirect), "firewall"),
+    Case("firewall hang-up", Outcome.RETURNED, firewall(Request.hang_up), "firewall", is_definite=False),
     Case("size limit", Outcome.RETURNED, firewall(answers(413)), "too large"),
     Case("login 401", Outcome.HELD, answers(401), "login"),
     Case("login 403", Outcome.HELD, answers(403), "login"),

@@ -217,3 +217,14 @@ test('a conversation that was never opened shows the received messages offline, 
   store.isOffline = true;
   assert.deepEqual([(await open()).log.keys.length, counts()[0]], [3, 3]);
 });
+
+test('an unopened private conversation is read again after a reload', async (t) => {
+  const { store: { recent }, wait } = setUp(t, 3, [], message);
+  const [name] = recent.places.keys();
+  recent.invalidate();
+  const done = refill(recent);
+  t.mock.timers.tick(60_000);
+  await wait();
+  await done;
+  assert.equal(recent.find(name).items.length, 3);
+});

@@ -141,7 +141,8 @@ const cached = (kind, url) =>
 async function servePage(request) {
   const stored = await cached('page', PAGE);
   if (!stored) return fetch(request);
-  const isOutage = (/** @type {Response} */ { status }) => status >= 500 && status !== 511; // a login page
+  // 511 is a proxy's login page, which the user must see.
+  const isOutage = (/** @type {Response} */ { status }) => status >= 500 && status !== 511;
   const fresh = fetch(request).then((response) => (isOutage(response) ? stored : response), () => stored);
   return Promise.race([fresh, new Promise((resolve) => setTimeout(resolve, PAGE_TIMEOUT_MS, stored))]);
 }

@@ -2,7 +2,9 @@
 
 import { say } from '../basics/sentences.js';
 import { backOff } from './backoff.js';
-import { exchange, pauseSeconds } from './proxies.js';
+import { exchange, pauseSeconds, timeout } from './proxies.js';
+
+export { timeout };
 
 /** No answer, or one that says: send the same request again in `after` seconds. `code` is the board's reason, if it gave one. */
 export class Unavailable extends Error {
@@ -42,6 +44,11 @@ export class ProxyLoginNeeded extends Unavailable {
   }
 }
 
+/** For callers that draw conclusions from a refusal. A proxy's says nothing about the board, so they retry. */
+export function blockedAsOutage(error) {
+  throw error instanceof RefusedByProxy ? new Unavailable(8, undefined, false) : error;
+}
+
 /** For reads in the background: if a channel is gone or closed to this person, the list of channels tells. */
 export function ignoreRefusal(error) {
   if (!(error instanceof Refused)) throw error;
@@ -77,17 +84,10 @@ export function expectBoard(id) {
   expectedBoard = id;
 }
 
-/** A signal that ends a request after some milliseconds. Safari 15 has no AbortSignal.timeout. */
-export function timeout(duration) {
-  const controller = new AbortController();
-  setTimeout(() => controller.abort(), duration);
-  return controller.signal;
-}
-
-async function ask(name, request) {
+async function ask(name, request, id) {
   const headers = { 'Bulletin-Names': 'wire', ...request.headers };
   const { kind, response, answer, mayHaveArrived = false } =
-    await exchange(`api/${name}`, { signal: timeout(15000), ...request, headers });
+    await exchange(`api/${name}`, { signal: timeout(15000), ...request, headers }, id);
   if (kind === 'tooLarge') throw new TooLargeForProxy();
   if (kind === 'blocked') throw new RefusedByProxy({ description: say('blockedByProxy') });
   if (kind === 'login') throw new ProxyLoginNeeded();
@@ -121,7 +121,7 @@ export async function write(name, fields, { board = expectedBoard, keepalive = f
   // A server may close the connection while such a body is being sent, which looks like an outage: the outbox would retry for ever.
   if (fields.message && new Blob([body]).size > REQUEST_MAX) throw new Refused({ erro: 'grande_demais', description: say('textTooLong') });
   const headers = { 'Content-Type': 'application/json', ...(board && name !== 'login' && { 'Bulletin-Board': board }) }; // a new board needs a login first
-  return ask(name, { method: 'POST', headers, body, keepalive });
+  return ask(name, { method: 'POST', headers, body, keepalive }, fields.id);
 }
 
 export const writeBytes = (name, fields, body, options) =>

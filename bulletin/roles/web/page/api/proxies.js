@@ -5,7 +5,9 @@
 const RETRY_AFTER_SECONDS_MAX = 300;
 const SUCCESS = ['OK', 'sucesso'];
 const PROBE = 'api/about';
-const CONFIRMED = [PROBE, 'api/publish', 'api/message', 'api/edit', 'api/delete'];
+const PROBE_TIMEOUT_MS = 3000;
+const ROUTES_WITH_STATUS = /^api\/(about|publish|message|edit|delete|react|vote)$/;
+const BLOCKED_AFTER_FAILURES = 5; // with the outbox's backoff, about 15 s
 
 /**
  * @typedef {object} Outcome
@@ -14,7 +16,15 @@ const CONFIRMED = [PROBE, 'api/publish', 'api/message', 'api/edit', 'api/delete'
  * @property {Response} [response]
  * @property {any} [answer] The board's JSON.
  * @property {boolean} [mayHaveArrived] For `none`.
+ * @property {boolean} [mayBeBlocked] For `none`: a firewall may have caused it because of the content.
  */
+
+/** @param {number} duration In ms. Safari 15 has no AbortSignal.timeout. */
+export function timeout(duration) {
+  const controller = new AbortController();
+  setTimeout(() => controller.abort(), duration);
+  return controller.signal;
+}
 
 let pausedUntil = 0;
 
@@ -35,11 +45,11 @@ const attempt = async (url, request) => {
   const wasOnline = navigator.onLine !== false;
   // Following a redirect to a login page of another origin would look like a network error.
   const response = await fetch(url, { ...request, redirect: 'manual' }).catch(() => null);
-  if (!response) return { kind: 'none', mayHaveArrived: wasOnline };
+  if (!response) return { kind: 'none', mayHaveArrived: wasOnline, mayBeBlocked: wasOnline };
   const answer = await response.json().catch(() => null);
   const { ok, status, headers } = response;
-  // A proxy's own JSON must not pass for the confirmation of a post. Some other routes have no `status`.
-  const isSuccess = ok && (SUCCESS.includes(answer?.status) || !CONFIRMED.includes(url));
+  // A proxy's own JSON must not pass for the board's.
+  const isSuccess = ok && (SUCCESS.includes(answer?.status) || !ROUTES_WITH_STATUS.test(url));
   if (answer && (isSuccess || answer.erro)) return { kind: 'board', response, answer };
   const pause = retryAfter(headers);
   if (pause) pausedUntil = performance.now() + 1000 * pause;
@@ -47,7 +57,7 @@ const attempt = async (url, request) => {
   const mayHaveArrived = isTruncated || (status >= 500 && ![501, 511].includes(status));
   // Some proxies answer 404 while the web role restarts.
   if (mayHaveArrived || pause || [404, 408, 425, 429].includes(status)) {
-    return { kind: 'none', mayHaveArrived };
+    return { kind: 'none', mayHaveArrived, mayBeBlocked: !pause && (status >= 500 || status === 404) };
   }
   return { kind: [413, 414, 431].includes(status) ? 'tooLarge' : 'blocked' };
 };
@@ -70,9 +80,29 @@ export function onProxyLogin(listener) {
   reportLogin = listener;
 }
 
-/** @type {(url: string, request: RequestInit) => Promise<Outcome>} */
-export const exchange = async (url, request) => {
+/** @type {Map<string, number>} By request id: the failures in a row after which the board still answered. */
+const failuresById = new Map();
+
+const isBoardUp = async () =>
+  Boolean((await attempt(PROBE, { signal: timeout(PROBE_TIMEOUT_MS), cache: 'no-store' })).response?.ok);
+
+/**
+ * Recognizes a firewall that imitates an outage for one request, for example by hanging up.
+ * @type {(id: string, outcome: Outcome) => Promise<boolean>}
+ */
+const keepsFailingAlone = async (id, { mayBeBlocked }) => {
+  const failures = (failuresById.get(id) ?? 0) + 1;
+  failuresById.delete(id);
+  // Two probes, since a load balancer may alternate between a dead backend and a live one.
+  if (!(mayBeBlocked && (await isBoardUp()) && (await isBoardUp()))) return false;
+  if (failures < BLOCKED_AFTER_FAILURES) failuresById.set(id, failures);
+  return failures >= BLOCKED_AFTER_FAILURES;
+};
+
+/** @type {(url: string, request: RequestInit, id?: string) => Promise<Outcome>} A retry has the same `id`. */
+export const exchange = async (url, request, id) => {
   const outcome = await attemptWithProbe(url, request);
+  if (id && (await keepsFailingAlone(id, outcome))) outcome.kind = 'blocked';
   if (outcome.kind !== 'none') reportLogin(outcome.kind === 'login');
   return outcome;
 };

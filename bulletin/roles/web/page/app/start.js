@@ -1,6 +1,6 @@
 // The start of the page: who is it?
 
-import { Refused, askAs, insist, pause, write } from '../api/ask.js';
+import { Refused, askAs, blockedAsOutage, insist, pause, write } from '../api/ask.js';
 import { database } from '../basics/database.js';
 import { element, find, ignoreDoubleClicks } from '../basics/dom.js';
 import { say, translate } from '../basics/sentences.js';
@@ -103,7 +103,7 @@ async function start() {
     if (checking) return;
     checking = true;
     try {
-      await insist(() => write('login', { user }));
+      await insist(() => write('login', { user }).catch(blockedAsOutage));
       dropLink();
     } catch (error) {
       if (!(error instanceof Refused)) throw error;

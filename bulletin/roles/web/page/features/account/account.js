@@ -1,6 +1,6 @@
 // What the board keeps of this person for all devices: a password, and settings.
 
-import { Refused, read, write } from '../../api/ask.js';
+import { Refused, blockedAsOutage, read, write } from '../../api/ask.js';
 import { enter, objection } from '../../api/passwords.js';
 import { find } from '../../basics/dom.js';
 import { setPageUrl } from '../../basics/page-url.js';
@@ -22,9 +22,9 @@ export function requireCookies() {
 /** Revokes the token in this browser's cookie for a user. Returns whether there was one. */
 export async function endLogin(user) {
   try {
-    const { settings } = await read('settings', { user });
+    const { settings } = await read('settings', { user }).catch(blockedAsOutage);
     const [token] = Object.entries(settings.ficha ?? {}).find(([, { este: mine }]) => mine) ?? [];
-    if (token) await write('set', { user, setting: 'ficha', which: token });
+    if (token) await write('set', { user, setting: 'ficha', which: token }).catch(blockedAsOutage);
     return Boolean(token);
   } catch (error) {
     if (!(error instanceof Refused)) throw error; // it has ended already

@@ -78,16 +78,19 @@ export class Sender {
     if (text !== original) this.change('edit', target, { message }, edit);
   }
 
-  /** @param {PostEntry} entry Its uploads stop, and its text returns to the composer. */
-  cancel(entry) {
-    const mayHaveArrived = this.outbox.current(entry)?.mayHaveArrived;
+  /**
+   * @param {PostEntry} entry It returns to the composer.
+   * @param {{dropsFiles?: boolean}} options Whether to stop its uploads, and return only the text.
+   */
+  cancel(entry, { dropsFiles = false } = {}) {
+    const current = { ...entry, ...this.outbox.current(entry) };
     if (!this.outbox.remove(entry)) return this.hooks.changed(say('alreadySent'));
-    for (const key of entry.uploads ?? []) this.outbox.uploads.cancel(key);
-    this.#giveBack({ ...entry, files: [] }, false);
+    if (dropsFiles) for (const key of entry.uploads ?? []) this.outbox.uploads.cancel(key);
+    this.#giveBack(dropsFiles ? { ...entry, files: [] } : current, false);
     this.outbox.flush();
     retryNow(); // the next entry need not wait out this one's backoff
     this.hooks.composer().focus();
-    this.hooks.changed(mayHaveArrived ? say('mayHaveArrived') : '');
+    this.hooks.changed(current.mayHaveArrived ? say('mayHaveArrived') : '');
   }
 
   /** The board was replaced, so nothing that was written for it may be sent. */

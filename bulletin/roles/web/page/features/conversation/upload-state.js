@@ -27,6 +27,7 @@ export function showUploadState(row, entry, sender) {
     image.onload = image.onerror = () => URL.revokeObjectURL(image.src);
   });
   if (!isUploading(entry)) return row.querySelector('.upload')?.remove();
+  const cancel = () => sender.cancel(entry, { dropsFiles: true });
   const line =
     row.querySelector('.upload') ??
     row.appendChild(
@@ -35,8 +36,7 @@ export function showUploadState(row, entry, sender) {
         { className: 'upload muted' },
         element('progress', { 'aria-label': say('uploading') }),
         element('span'),
-        element('button', { type: 'button', className: 'plain', onclick: () => sender.cancel(entry) },
-          say('cancel')),
+        element('button', { type: 'button', className: 'plain', onclick: cancel }, say('cancel')),
       ),
     );
   const [progress, state] = line.children;

@@ -2,7 +2,7 @@
 // The links that let somebody in: #setup=KEY, #invite=KEY and #reset=KEY.
 // A key is a secret. It leaves the address bar at once, and is only ever sent in the body of a POST.
 
-import { Refused, insist, write } from '../../api/ask.js';
+import { Refused, blockedAsOutage, insist, write } from '../../api/ask.js';
 import { session } from '../../basics/storage.js';
 
 /**
@@ -49,7 +49,7 @@ export const dropLink = () => session.remove(PENDING);
  */
 async function answerOrNull(operation, fields) {
   try {
-    return await insist(() => write(operation, fields));
+    return await insist(() => write(operation, fields).catch(blockedAsOutage));
   } catch (error) {
     if (error instanceof Refused) return null;
     throw error;

@@ -24,9 +24,11 @@ const UNOPENED_POSTS_MAX = 80;
  * @property {boolean} [needsRefill] Its earlier posts were dropped.
  */
 
+/** @param {string} key */
+const isPrivate = (key) => key[0] === '@' || hasGroupName(key.slice(1));
+
 /** @type {(entry: [string, Excerpt]) => number} Busy channels must not evict private messages. */
-const priority = ([key, { isUnopened }]) =>
-  (isUnopened ? Number(key[0] === '@' || hasGroupName(key.slice(1))) : 2);
+const priority = ([key, { isUnopened }]) => (isUnopened ? Number(isPrivate(key)) : 2);
 
 /** @type {(post: Post) => string[]} */
 const usersOf = ({ user, dst = user, mencoes = [], reacoes = {}, enquete }) =>
@@ -136,13 +138,13 @@ export class RecentPosts {
   }
 
   /**
-   * @param {(name: string) => boolean} selects These places have missed events. Opened ones stay listed
-   *   for `refill`.
+   * @param {(name: string) => boolean} selects These places have missed events. Opened and private ones
+   *   stay listed for `refill`.
    */
   invalidate(selects = () => true) {
     for (const [key, excerpt] of this.places) {
       if (!selects(parsePlace(key).name)) continue;
-      if (excerpt.isUnopened) this.places.delete(key);
+      if (excerpt.isUnopened && !isPrivate(key)) this.places.delete(key);
       else Object.assign(excerpt, { items: [], atEnd: false, needsRefill: true });
     }
   }

@@ -5,7 +5,7 @@ import { Refused, Unavailable, read } from '../../api/ask.js';
 import { backOff } from '../../api/backoff.js';
 import { LIST, parsePlace } from '../../model/places.js';
 
-const PLACES_MAX = 10;
+const PLACES_MAX = 10; // opened ones, and as many unopened ones
 const POSTS = 30;
 const PAUSE_SECONDS = 8; // after a restart of the board, every page does this
 
@@ -27,8 +27,10 @@ const readNewest = async (key) => {
  * @param {import('./recent-posts.js').RecentPosts} recent
  */
 export async function refill(recent) {
-  const empty = [...recent.places].filter(([key, { needsRefill }]) => needsRefill && !parsePlace(key).root);
-  for (const [key, excerpt] of empty.slice(-PLACES_MAX).reverse()) {
+  const stale = [...recent.places].filter(([key, { needsRefill }]) => needsRefill && !parsePlace(key).root);
+  const newestOf = (/** @type {boolean} */ unopened) =>
+    stale.filter(([, { isUnopened = false }]) => isUnopened === unopened).slice(-PLACES_MAX).reverse();
+  for (const [key, excerpt] of [...newestOf(false), ...newestOf(true)]) {
     await backOff(PAUSE_SECONDS, 0);
     if (recent.places.get(key) !== excerpt || !excerpt.needsRefill) continue;
     try {

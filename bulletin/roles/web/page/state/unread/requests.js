@@ -1,7 +1,7 @@
 // @ts-check
 // Exchanges read positions with the board. A name without a password keeps them in a cookie instead.
 
-import { Refused, Unavailable, read, write } from '../../api/ask.js';
+import { Refused, Unavailable, blockedAsOutage, read, write } from '../../api/ask.js';
 import { remember } from '../../basics/storage.js';
 
 const SAVE_INTERVAL_MS = 30_000;
@@ -66,7 +66,7 @@ async function save({ user, unread }, { key, name, root, generation, seq }) {
     ? ['set', { setting: 'lido', which: name.slice(1), value: seq, ...order }]
     : ['mark_thread', { channel: name.slice(1), thread: root, seq, only_higher: true }];
   try {
-    await write(operation, { user, ...fields }, { keepalive: true });
+    await write(operation, { user, ...fields }, { keepalive: true }).catch(blockedAsOutage);
   } catch (error) {
     if (error instanceof Unavailable || (error instanceof Refused && error.doubtsLogin)) return false;
     if (!(error instanceof Refused)) throw error; // a refused position would be refused again
