@@ -13,7 +13,7 @@ import sys
 import time
 from contextlib import closing
 
-from bulletin.client import Board, Code, NoAnswer, Published, Refused, run
+from bulletin.client import Board, Code, NoAnswer, Published, Reason, Refused, run
 
 COMMAND = re.compile(r"!remind (\d{1,6})([smhd]) (.+)", re.DOTALL)
 SECONDS = {"s": 1, "m": 60, "h": 3600, "d": 86400}
@@ -26,7 +26,8 @@ async def deliver(board: Board, stream: str, seq: int) -> bool:
     except NoAnswer:
         return False
     except Refused as refused:
-        return refused.refusal.code in (Code.FORBIDDEN, Code.NO_SUCH_CHANNEL)
+        is_blocked = refused.refusal.reason is Reason.PROXY_BLOCKED
+        return not is_blocked and refused.refusal.code in (Code.FORBIDDEN, Code.NO_SUCH_CHANNEL)
     if post and (command := COMMAND.fullmatch(post.text)):
         await board.reply(post, f"Reminder: {command[3]}", key="reminder")
     return True

@@ -23,8 +23,13 @@ async def main(address: str | None = None) -> None:
                 return
             # After a restart, the key returns the earlier placeholder instead of posting another.
             answer = await board.reply(post, "thinking…", key="answer")
-            if answer:
-                await board.edit(answer, await think(post.text.removeprefix("!ask ")))
+            if not answer:
+                return
+            try:
+                await board.edit(answer, await think(post.text.removeprefix("!ask ")) or "I have no answer.")
+            except Exception:  # the work failed, or its result was refused, perhaps as too long
+                await board.edit(answer, "Sorry, that failed.")
+                raise
 
         await board.serve(handle, cursor_file="slow_bot.cursor", concurrency=8)
 

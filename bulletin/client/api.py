@@ -8,7 +8,7 @@ import os
 import re
 import socket
 import time
-from collections.abc import AsyncGenerator, AsyncIterator, Awaitable, Callable
+from collections.abc import AsyncGenerator, AsyncIterator, Awaitable, Callable, Iterable
 from functools import partial
 from itertools import chain, zip_longest
 from math import inf
@@ -22,11 +22,12 @@ from twisted.internet.defer import DeferredQueue
 
 from bulletin.client.arguments import (
     NUMBER_AFTER_POST,
+    OMITTED,
     argument_after_post,
-    check_name,
     check_seq,
     clean_text,
     locate,
+    reject_posts,
     wrong_type,
 )
 from bulletin.client.attachments import (
@@ -50,7 +51,7 @@ from bulletin.client.outgoing_files import Files, PostUploader, Progress, is_fin
 from bulletin.client.polls import refused_option
 from bulletin.client.suggestions import closest_match
 from bulletin.core.board.commands import Value
-from bulletin.core.board.model import StreamKind
+from bulletin.core.board.model import File, StreamKind
 from bulletin.core.board.reading.history import PageQuery
 from bulletin.core.board.settings import (
     ADMINISTRATOR,
@@ -67,6 +68,7 @@ from bulletin.core.formatting.captions import split_attachment_lines
 from bulletin.core.limits import NAME_BYTES_MAX, PAGE_POSTS_DEFAULT, USERS_MAX
 from bulletin.core.wire import replies, requests, setting_requests, webhook_requests
 from bulletin.core.wire.english import english_settings, wire_setting
+from bulletin.core.wire.file_requests import Attachment
 from bulletin.core.wire.operations import Query, ReadLevel, Write
 from bulletin.core.wire.poll_requests import CreatePoll
 from bulletin.core.wire.publications import Published
@@ -350,8 +352,8 @@ class Board(BotOperations):
             called with a file's name, its size, and the number of bytes sent so far.
         """
         warn_of_unknown_arguments(extras, {"reply", *PostOptions.__annotations__})
+        reject_posts(channel, reply)
         warn_of_invalid_reply(reply)
-        check_name(channel, "channel")
         text = "" if text is None else clean_text(text)
         if "files" in extras:
             await self._check_channel(channel)
@@ -379,7 +381,7 @@ class Board(BotOperations):
         :param extras: as for `publish`.
         """
         warn_of_unknown_arguments(extras, {"reply", *PostOptions.__annotations__})
-        check_name(user, "user")
+        reject_posts(user, reply)
         text = "" if text is None else clean_text(text)
         if "files" in extras:
             await self.inbox(user, limit=1)
@@ -399,9 +401,13 @@ class Board(BotOperations):
 
         :param multiple: whether a voter may choose several options.
         """
+        reject_posts(channel, reply)
         warn_of_invalid_reply(reply)
+        question, *choices = (
+            clean_text(text) if isinstance(text, str | bytes) else text for text in (question, *options)
+        )
         request = CreatePoll(
-            self.user, channel, question, options, multiple, self._careful, reply, self._secret_for(id)
+            self.user, channel, question, tuple(choices), multiple, self._careful, reply, self._secret_for(id)
         )
         return await self._ask_to_post(request, id)
 
@@ -426,16 +432,20 @@ class Board(BotOperations):
         settings, progress = await self.settings(mine=True), extras.get("progress", lambda *_: None)
         uploader = PostUploader(self.link, self.user, id_, settings.get(FILE_SIZE_LIMIT, inf), progress)
         attached, page = await uploader.upload_all(sources), settings.get(PAGE_URL) or ""
-        lines = (attachment_line(page, file.id, file.name) for file in attached)
-        request = attrs.evolve(
-            request, message="\n".join(filter(None, (request.message, *lines))), files=attached
-        )
+
+        def post_with(files: tuple[Attachment, ...]) -> Awaitable[Posted]:
+            message = _with_attachment_lines(request.message, files, page)
+            return self._ask_to_post(attrs.evolve(request, message=message, files=files), id_)
+
         try:
-            return await self._ask_to_post(request, id_)
+            return await post_with(attached)
         except Refused as refused:
             if is_final(refused):
                 await cancel_uploads(self.link, self.user, (file.id for file in attached))
-            raise
+            if refused.refusal.code is not Code.ID_REUSED:
+                raise
+        # If an older client made this very post, this returns its result. Otherwise it is refused again.
+        return await post_with(uploader.with_legacy_ids())
 
     async def download(
         self,
@@ -497,7 +507,7 @@ class Board(BotOperations):
     async def edit(self, post: Published | Posted, /, text: str | bytes) -> None: ...
     @overload
     async def edit(self, channel: str, seq: int, text: str | bytes) -> None: ...
-    async def edit(self, channel: Any, seq: Any = None, text: Any = None) -> None:  # type: ignore[misc]
+    async def edit(self, channel: Any, seq: Any = None, text: Any = OMITTED) -> None:  # type: ignore[misc]
         """Change a post's text, but not its files: ``edit(post, text)`` or ``edit(channel, seq, text)``.
 
         In the first form, ``post`` may be the result of posting, and an edit that would leave nothing is
@@ -506,17 +516,18 @@ class Board(BotOperations):
 
         :param channel: a channel, or the recipient of a private message.
         """
+        if isinstance(channel, str) and text in ("", None):
+            await self.delete(channel, seq)
+            return
+        text = None if text is OMITTED else text
         if isinstance(channel, str):
-            if text == "":
-                await self.delete(channel, seq)
-                return
             name, seq, in_inbox = channel, check_seq(seq), False
             # The board refuses a blank text, whereas an empty one would delete the post.
-            text = await self._with_file_lines(clean_text(text) or " ", self.find_post(name, seq))
+            text = await self._edited_message(clean_text(text) or " ", self.find_post(name, seq))
         else:
             (stream, seq), text = locate(channel), clean_text(argument_after_post(seq, text))
             name, in_inbox = stream.name, stream.kind is StreamKind.INBOX
-            text = await self._with_file_lines(text, self.fetch(stream, seq))
+            text = await self._edited_message(text, self.fetch(stream, seq), keep_mention=True)
             if not text or is_blank(text):
                 log.warning("The new text is empty, so post %d of %r stays as it is.", seq, name)
                 return
@@ -536,10 +547,14 @@ class Board(BotOperations):
                     raise
                 raise refused from None
 
-    async def _with_file_lines(self, text: str, lookup: Awaitable[Published | None]) -> str:
+    async def _edited_message(
+        self, text: str, lookup: Awaitable[Published | None], *, keep_mention: bool = False
+    ) -> str:
         """Return the edited text of a post, with a line appended for each of the post's attachments.
 
         Old clients rely on these lines to show attachments.
+
+        :param keep_mention: also restore the mention that `Published.text` hides.
         """
         try:
             post = await lookup
@@ -547,13 +562,14 @@ class Board(BotOperations):
             if refused.refusal.retry_after is not None:
                 raise
             return text  # the edit will report the error; or the sender just can't read the recipient's inbox
+        mention = post.reply_mention[:-1] if post and keep_mention else ""
+        if mention and text and not is_blank(text) and not text.startswith((f"{mention} ", f"{mention}\n")):
+            text = f"{mention}\n{text}"  # after a space, the text could extend the name or lose its markup
         if post is None or not post.files:
             return text
         page = (await self.settings(mine=True)).get(PAGE_URL) or ""
         body, _ = split_attachment_lines(text, post.files)
-        return "\n".join(
-            filter(None, (body, *(attachment_line(page, file.id, file.name) for file in post.files)))
-        )
+        return _with_attachment_lines(body, post.files, page)
 
     async def delete(self, channel: str | Published | Posted, seq: int | None = None) -> None:
         """Delete a post: ``delete(post)`` or ``delete(channel, seq)``. See `edit` for the time limit."""
@@ -822,6 +838,10 @@ def default_device_name(suffix: str = "") -> str:
     """
     name = socket.gethostname()[: NAME_BYTES_MAX - len(suffix)] + suffix
     return f"{name} (computer)" if name == LEGACY_WEBHOOK_DEVICE else name
+
+
+def _with_attachment_lines(text: str, files: Iterable[Attachment | File], page: str) -> str:
+    return "\n".join(filter(None, (text, *(attachment_line(page, file.id, file.name) for file in files))))
 
 
 def _read_level(*, local: bool) -> ReadLevel:

@@ -10,6 +10,9 @@ from bulletin.runtime.text_input import decode, strip_terminal_sequences
 
 NUMBER_AFTER_POST: Final = "A post already has its number. Leave that argument out."
 
+OMITTED: Final = object()
+"""The default of an argument for which None has a meaning."""
+
 
 def wrong_type(expected: str, given: object) -> TypeError:
     """Return the error for an argument of the wrong type."""
@@ -17,16 +20,17 @@ def wrong_type(expected: str, given: object) -> TypeError:
     return TypeError(f"Expected {expected}, not {found}." + (" Add 'await'." if isawaitable(given) else ""))
 
 
-def check_name(name: object, kind: str) -> None:
-    if isinstance(name, Published | Posted):
-        raise TypeError(f"Expected the name of a {kind}. To answer a post, use board.reply(post, text).")
+def reject_posts(*arguments: object) -> None:
+    """Raise `TypeError` if a post was passed in the place of a name or a number."""
+    if any(isinstance(argument, Published | Posted) for argument in arguments):
+        raise TypeError("Expected a name or a number, not a post. To answer it, use board.reply(post, text).")
 
 
 def clean_text(text: object) -> str:
-    """Prepare a text as the command does with its standard input: decode it, and strip terminal colours."""
+    """Strip terminal colours from a text. Bytes are read as the command reads its standard input."""
     if isinstance(text, bytes):
         try:
-            text = decode(text)
+            text = decode(text).removesuffix("\n")
         except UnicodeDecodeError:
             raise ValueError("The bytes are not text. Decode them, or attach them as a file.") from None
     if not isinstance(text, str):

@@ -5,7 +5,8 @@ from collections.abc import AsyncIterator, Callable
 from contextlib import asynccontextmanager
 from functools import partial
 from hashlib import sha256
-from inspect import signature
+from inspect import isasyncgenfunction, isgeneratorfunction, signature
+from itertools import count
 from pathlib import Path
 from secrets import token_urlsafe
 from typing import Final
@@ -34,6 +35,24 @@ COUNTED_POSTS_MAX: Final = 10_000
 """For how many posts a client remembers the number of its replies."""
 
 _LEVEL: Final = ReadLevel.LINEARIZABLE
+
+SEARCHED_PAGES_MAX: Final = 3
+"""How far to look for an earlier reply that may not exist. A muted bot does so for every post."""
+
+_UNANSWERABLE: Final = frozenset(
+    {
+        Code.FORBIDDEN,
+        Code.MUTED,
+        Code.NO_SUCH_POST,
+        Code.NO_SUCH_CHANNEL,
+        Code.NO_SUCH_USER,
+        Code.USER_REMOVED,
+        Code.INVALID_FIELD,
+        Code.TOO_LARGE,
+        Code.NO_SUCH_FILE,
+    }
+)
+"""Refusals of one reply's place or content. An exception would stop a bot at that post in every run."""
 
 
 class BotOperations(ConversationOperations):
@@ -125,6 +144,8 @@ class BotOperations(ConversationOperations):
             raise TypeError("serve() takes a function of one argument: async def handle(post).") from None
         except ValueError:  # some built-in functions have no signature
             pass
+        if isgeneratorfunction(handler) or isasyncgenfunction(handler):
+            raise TypeError("A handler with 'yield' would never run. Answer with board.reply(post, text).")
         if not isinstance(concurrency, int) or not 1 <= concurrency <= BACKLOG_MAX:
             raise ValueError(f"The concurrency must be a whole number from 1 to {BACKLOG_MAX}.")
         with suppress_interrupt():
@@ -140,7 +161,7 @@ class BotOperations(ConversationOperations):
 
     async def _list_updates(self, cursor: str) -> Updates:
         request = ListUpdates(_LEVEL, self.user, cursor)
-        return await outlast_outage(self.link, partial(self.ask, request, Updates))
+        return await outlast_outage(self.link, partial(self.ask, request, Updates), even_if_blocked=True)
 
     async def _feed(self, cursor: str, *, wait: bool, include_bots: bool = True) -> Feed:
         while True:
@@ -211,9 +232,9 @@ class BotOperations(ConversationOperations):
         :param key: identifies this reply among the user's replies to the post. If one with this key exists,
             it is returned unchanged; with an empty receipt if its content differs. Replies without a key are
             identified by their order within a run.
-        :returns: the reply; or None, with a logged warning, if the board refuses it, or if it has no key and
-            was made before with other content.
-        :raises Refused: the token was rejected.
+        :returns: the reply; or None, with a logged warning, if its content or its place is refused, or if it
+            has no key and was made before with other content.
+        :raises Refused: the cause would affect other replies too, such as a rejected token or a full board.
         """
         if not isinstance(post, Published):
             raise wrong_type("the post to reply to", post)
@@ -234,21 +255,28 @@ class BotOperations(ConversationOperations):
                 self._reply_counts[post.clock] -= 1  # an apology for the file takes this reply's place
             raise
         except Refused as refused:
-            code = refused.refusal.code
-            if code is Code.NOT_AUTHORIZED:
-                raise
-            # Content is checked before the id, so any refusal may hide an earlier reply.
-            if key is not None and (earlier := await self._find_reply(request, id_)):
-                return earlier
-            # Others can cause most refusals. An exception would stop a bot at the same post in every run.
-            if code is Code.ID_REUSED:
-                log.warning(
-                    "An earlier run has already replied to %s. If this is another reply, give it a key.",
-                    describe(post),
-                )
-            else:
-                log.warning("No reply to %s was posted. %s", describe(post), refused)
-            return None
+            return await self._handle_refusal(refused, post, request, id_ if key is not None else None)
+
+    async def _handle_refusal(
+        self, refused: Refused, post: Published, request: Publish | Send, keyed_id: str | None
+    ) -> Posted | None:
+        """Return the earlier reply with the same key, or log a warning, or raise the refusal."""
+        code = refused.refusal.code
+        if code is Code.NOT_AUTHORIZED:
+            raise refused
+        # Content is checked before the id, so any refusal may hide an earlier reply.
+        if keyed_id and (earlier := await self._find_reply(request, keyed_id, code)):
+            return earlier
+        if code is Code.ID_REUSED:
+            log.warning(
+                "An earlier run has already replied to %s. If this is another reply, give it a key.",
+                describe(post),
+            )
+        elif code in _UNANSWERABLE or refused.refusal.field == "message":
+            log.warning("No reply to %s was posted. %s", describe(post), refused)
+        else:
+            raise refused
+        return None
 
     def _count_reply(self, post: Published) -> int:
         counts = self._reply_counts
@@ -257,7 +285,7 @@ class BotOperations(ConversationOperations):
             del counts[next(iter(counts))]
         return ordinal
 
-    async def _find_reply(self, request: Publish | Send, id_: str) -> Posted | None:
+    async def _find_reply(self, request: Publish | Send, id_: str, refused_with: Code) -> Posted | None:
         """Find the user's post with an id, among those after the post that a request replies to."""
         if isinstance(request, Send):
             query = PageQuery(
@@ -265,7 +293,7 @@ class BotOperations(ConversationOperations):
             )
         else:
             query = PageQuery(StreamKind.CHANNEL, request.channel, None, request.reply, None, PAGE_POSTS_MAX)
-        while True:
+        for _ in count() if refused_with is Code.ID_REUSED else range(SEARCHED_PAGES_MAX):
             try:
                 page = await outlast_outage(
                     self.link, partial(self.ask, History(_LEVEL, query), PublishedPage)
@@ -273,10 +301,11 @@ class BotOperations(ConversationOperations):
             except Refused as refused:
                 if refused.refusal.code is Code.NOT_AUTHORIZED:
                     raise
-                return None  # the conversation is gone, or closed to the user
+                return None  # the conversation is gone, closed to the user, or blocked by a firewall
             for post in page.posts:
                 if (post.id, post.user) == (id_, self.user):
                     return Posted(id_, post.seq, Receipt(0, 0, b""), post.kind, post.stream)
             if not (page.more and page.posts):
-                return None
+                break
             query = attrs.evolve(query, since=page.posts[-1].clock if query.partner else page.posts[-1].seq)
+        return None

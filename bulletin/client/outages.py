@@ -2,32 +2,46 @@
 
 from collections.abc import Awaitable, Callable
 from contextvars import ContextVar
+from random import uniform
 from typing import Final, TypeVar
 
 from bulletin.client.connection import BoardConnection, NoAnswer, Refused
 from bulletin.client.mistakes import log
+from bulletin.core.errors import Reason
 
 T = TypeVar("T")
 
 RETRY_SECONDS: Final = 1.0
+BLOCKED_RETRY_SECONDS: Final = 10.0
 
 IN_HANDLER: Final = ContextVar("in_handler", default=False)
 """True in a handler of `Board.serve`, and in the tasks that it starts."""
 
 
-async def outlast_outage(link: BoardConnection, request: Callable[[], Awaitable[T]]) -> T:
-    """Repeat an idempotent request until it succeeds, or is refused for good."""
+async def outlast_outage(
+    link: BoardConnection, request: Callable[[], Awaitable[T]], *, even_if_blocked: bool = False
+) -> T:
+    """Repeat an idempotent request until it succeeds, or is refused for good.
+
+    :param even_if_blocked: also wait for a firewall to let it pass.
+    """
     has_warned = False
     while True:
         try:
             result = await request()
         except (Refused, NoAnswer) as error:
-            if isinstance(error, Refused) and error.refusal.retry_after is None:
-                raise
+            seconds = RETRY_SECONDS
+            if isinstance(error, Refused):
+                if even_if_blocked and error.refusal.reason is Reason.PROXY_BLOCKED:
+                    seconds = BLOCKED_RETRY_SECONDS
+                elif error.refusal.retry_after is None:
+                    raise
+                else:
+                    seconds = error.refusal.retry_after
             if not has_warned:
                 log.warning("%s Retrying until the board answers.", error)
             has_warned = True
-            await link.sleep(RETRY_SECONDS)
+            await link.sleep(seconds * uniform(1, 1.5))  # noqa: S311 - jitter
         else:
             if has_warned:
                 log.warning("The board answers again.")

@@ -6,10 +6,11 @@ import os
 from collections.abc import Awaitable, Callable, Iterable, Mapping, Sequence
 from functools import partial
 from hashlib import sha256
-from io import BytesIO, StringIO
+from io import BytesIO, IOBase, StringIO
 from pathlib import Path
 from typing import IO, Any, Final
 
+import attrs
 from twisted.internet.defer import CancelledError
 
 from bulletin.client.arguments import wrong_type
@@ -35,23 +36,16 @@ Source = Path | tuple[str, bytes]
 
 Progress = Callable[[str, int, int], object]
 
-_EXPECTED: Final = "each file as a path, or as a pair such as ('notas.csv', data)"
+_EXPECTED: Final = "a list of paths or pairs, such as ['plano.pdf', ('notas.csv', data)]"
 
 
 def sources_of(files: object) -> list[Source]:
     """Check a ``files`` argument. File objects are read now, because a retry needs their content again."""
     if not files:
         return []
-    is_pair = isinstance(files, tuple) and len(files) == 2 and _is_content(files[1])
-    if is_pair or isinstance(files, str) or _is_content(files) or not isinstance(files, Iterable):
-        return [_source_of(files)]
-    if isinstance(files, Mapping) and all(map(_is_content, files.values())):
-        files = files.items()
+    if isinstance(files, str | bytes | Mapping | IOBase) or not isinstance(files, Iterable):
+        files = [files]
     return [_source_of(file) for file in files]
-
-
-def _is_content(value: object) -> bool:
-    return isinstance(value, bytes | bytearray | memoryview) or hasattr(value, "read")
 
 
 def _source_of(file: object) -> Source:
@@ -106,14 +100,21 @@ class PostUploader:
             raise
         return tuple(self._started.values())
 
+    def with_legacy_ids(self) -> tuple[Attachment, ...]:
+        """Return the attachments under the ids that clients before 1.0 gave them."""
+        return tuple(
+            attrs.evolve(file, id=self._file_id(str(number))) for number, file in self._started.items()
+        )
+
+    def _file_id(self, seed: str) -> str:
+        return sha256(f"{self._user} {self._post_id} {seed}".encode()).hexdigest()[:32]
+
     async def _upload(self, number: int, name: str, file: IO[bytes], size: int) -> None:
         # The board refuses an oversized file at its first piece, so don't read all of it first.
         digest = await self._hash(file, size) if size <= self._size_max else ""
         for attempt in range(1, UPLOAD_IDS_MAX + 1):
             # A retry gets the same id, and so the stored pieces, only if it has the same content.
-            id_ = sha256(f"{self._user} {self._post_id} {number} {digest} {attempt}".encode()).hexdigest()[
-                :32
-            ]
+            id_ = self._file_id(f"{number} {digest} {attempt}")
             self._started[number] = Attachment(id_, name, guess_media_type(name) or UNKNOWN_TYPE)
             try:
                 sent = await self._send(id_, name, file, size)

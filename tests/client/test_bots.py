@@ -3,6 +3,7 @@
 import asyncio
 import signal
 import tempfile
+from hashlib import sha256
 from io import BytesIO
 from pathlib import Path
 from secrets import token_hex
@@ -12,8 +13,13 @@ from twisted.internet.defer import CancelledError, Deferred
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.client import Board, NoAnswer, Refused, bots, dispatcher
-from bulletin.core.board.settings import FILE_SIZE_LIMIT
+from bulletin.client.attachments import async_reader, attachment_line, upload
+from bulletin.core.board.settings import FILE_SIZE_LIMIT, PAGE_URL
+from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.limits import PIECE_BYTES
+from bulletin.core.wire.file_requests import Attachment
+from bulletin.core.wire.replies import PieceStored, Posted
+from bulletin.core.wire.requests import Publish
 from tests.client.test_community import DirectLink
 from tests.support.core_backed_board import CoreBoard
 
@@ -22,6 +28,7 @@ class BotLink(DirectLink):
     """Also waits, without any delay, and can lose the answers to requests."""
 
     is_closed = False
+    next_refusal = None
 
     def __init__(self, core, token=None):
         super().__init__(core)
@@ -31,6 +38,9 @@ class BotLink(DirectLink):
         self.check_usable = lambda: None
 
     async def ask(self, *arguments, **options):
+        if refusal := self.next_refusal:
+            self.next_refusal = None
+            raise Refused(refusal, "")
         result = await super().ask(*arguments, **options)
         if self.answers_to_lose:
             self.answers_to_lose -= 1
@@ -151,6 +161,13 @@ class ServeTests(BotCase):
             self.token = self.now(self.ana.add_bot("robo"))
             self.assertEqual(self.unhandled(), "ab")
 
+    def test_feed_waits_for_a_firewall(self):
+        self.say("a")
+        posts, self.bot.link.next_refusal = [], Refusal(Code.FORBIDDEN, reason=Reason.PROXY_BLOCKED)
+        with self.assertLogs("bulletin.client"):
+            self.now(self.serve(posts.append))
+        self.assertEqual(len(posts), 1)
+
     def test_other_bots_are_skipped_unless_asked_for(self):
         other = Board(BotLink(self.core, self.now(self.ana.add_bot("outro"))), "outro")
         for options, expected in (({}, ""), ({"include_bots": True}, "a")):
@@ -233,6 +250,37 @@ class PostTests(BotCase):
         self.now(self.bot.edit(channel="geral", seq=answer.seq, text=""))
         self.assertTrue(self.stored(answer).deleted)
 
+    def test_none_after_a_number_deletes(self):
+        answer = self.now(self.bot.publish("geral", "a"))
+        self.now(self.bot.edit("geral", answer.seq, None))
+        self.assertTrue(self.stored(answer).deleted)
+
+    def test_refusal_that_would_hit_every_reply_is_raised(self):
+        for code in (Code.FULL, Code.NO_SPACE, Code.UNKNOWN_OPERATION):
+            self.bot.link.next_refusal = Refusal(code)
+            self.failureResultOf(self.bot.reply(self.posts[0], "oi", key="a"), Refused)
+
+    def test_edit_keeps_the_hidden_mention(self):
+        answer = self.now(self.bot.reply(self.posts[0], "@ana oi"))
+        for text in ("oi!", "@ana oi!"):
+            self.now(self.bot.edit(answer, text))
+            self.assertEqual((self.stored(answer).text, self.stored(answer).mentions), ("oi!", ("ana",)))
+
+    def test_output_of_programs_is_accepted(self):
+        poll = self.now(self.bot.poll("geral", "\x1b[1mQual?", "\x1b[1ma", "b"))
+        self.assertEqual(self.stored(poll).text, "Qual?")
+        self.assertEqual(self.stored(self.now(self.bot.publish("geral", b"a\r\nb\r\n"))).text, "a\nb")
+        self.assertIn("c", self.stored(self.now(self.bot.publish("geral", "\ufeffa\r\nb\rc"))).text)
+
+    def test_post_with_files_of_an_older_client_is_idempotent(self):
+        bot, file = self.bot, Attachment(sha256(b"robo job 0").hexdigest()[:32], "a.png", "image/png")
+        read, page = async_reader(BytesIO(b"1")), self.now(bot.settings())[PAGE_URL]
+        self.now(upload(lambda each: bot.ask(each, PieceStored), "robo", file.id, read, 1, lambda _: None))
+        request = Publish("robo", "geral", attachment_line(page, file.id, file.name), files=(file,))
+        first = self.now(bot.ask(request, Posted, id="job"))
+        self.assertEqual(self.now(bot.publish("geral", files=[("a.png", b"1")], id="job")), first)
+        self.failureResultOf(bot.publish("geral", "outro", files=[("a.png", b"1")], id="job"), Refused)
+
     def test_wrong_arguments_get_a_sentence(self):
         bot, post = self.bot, self.posts[0]
         for call in (
@@ -240,6 +288,8 @@ class PostTests(BotCase):
             bot.edit("geral", 1), bot.delete("geral"), bot.delete(post, 1), bot.react(post),
             bot.download(post, 1), bot.publish(post, "a"), bot.send("ana", {}), bot.reply("geral", "a"),
             bot.reply(post, files=[b"a"]), bot.reply(post, files=BytesIO()), bot.reply(post, key=1),
+            bot.send("ana", "a", reply=post), bot.publish("geral", "a", reply=post),
+            bot.reply(post, files={"a.csv": "a,b"}), bot.serve(lambda post: (yield post)),
             bot.serve(None), bot.serve(lambda _board, _post: None),
         ):  # fmt: skip
             self.assertRegex(str(self.failureResultOf(call, TypeError).value), r"\.$")

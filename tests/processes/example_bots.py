@@ -89,7 +89,7 @@ async def check_slow_bot(board, ana, bot, posts):
         size = bot.log.stat().st_size
         for number in range(first, first + POSTS_PER_FAULT):
             post = await ask(ana, ("geral", "turma", None)[number % 3], "robo", "!ask" + " a" * number)
-            expected.append((*post, f"Words: {number}" if number % 20 else "thinking…"))
+            expected.append((*post, f"Words: {number}" if number % 20 else "Sorry, that failed."))
         until(lambda size=size: bot.log.stat().st_size > size, "the bot is at work")
         victims = (("leader", "bot"), ("bot",), ("leader",))[first // POSTS_PER_FAULT % 3]
         kills.update(victims)

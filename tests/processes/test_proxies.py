@@ -69,7 +69,7 @@ class ProxyTests(SynchronousTestCase):
             if case.outcome is Outcome.RETURNED:
                 with self.assertRaisesRegex(Refused, case.cause, msg=case.name) as caught:
                     await board.publish(channel, texts.pop(0))
-                self.assertTrue(caught.exception.refusal.definite, case.name)
+                self.assertEqual(caught.exception.refusal.definite, case.is_definite, case.name)
             elif case.outcome is Outcome.HELD:
                 with self.assertRaisesRegex(NoAnswer, case.cause, msg=case.name):
                     await board.publish(channel, SUSPECT, id=channel)
@@ -92,6 +92,8 @@ class ProxyTests(SynchronousTestCase):
             self.check_plain_http("nginx", answers(400), "https://", user="ana", password="segredos"),
             self.check_small_body_limit(),
             self.check_refusal_after_lost_reply(),
+            *(self.check_failure(f"firewall {n}", firewall(answers(n)), Refused) for n in (404, 500, 503)),
+            self.check_failure("outage", answers(503), NoAnswer),
         )
 
     async def check_dead_connections(self, channel, behave):
@@ -111,6 +113,13 @@ class ProxyTests(SynchronousTestCase):
                 self.fail("connected")
         for secret in (self.token, "segredos", "Authorization"):
             self.assertNotIn(secret.encode(), b"".join(proxy.requests))
+
+    async def check_failure(self, channel, behave, error):
+        proxy, connection = self.prepare(channel)
+        async with connection as board:
+            proxy.use(behave)
+            with self.assertRaises(error, msg=channel):
+                await board.publish(channel, SUSPECT)
 
     async def check_small_body_limit(self):
         proxy, connection = self.prepare("files")

@@ -87,11 +87,13 @@ class NoReply:
     """The board was not reached, or its reply was lost. A retry may succeed.
 
     :param retry_after: the seconds for which a proxy wants no request.
+    :param may_be_blocked: whether a firewall may have caused this because of the request's content.
     """
 
     problem: UserError
     may_have_arrived: bool = False
     retry_after: float = 0.0
+    may_be_blocked: bool = False
 
 
 Answer = BoardReply | ProxyRefusal | NoReply
@@ -130,7 +132,8 @@ def _classify_foreign(address: str, response: BaseHTTPResponse, *, is_json: bool
         problem = _problem(template, address, status)
     # Some proxies answer 404 while the web role restarts.
     if is_gateway_error or is_truncated or pause or status in (404, 408, 425, 429):
-        return NoReply(problem, is_gateway_error or is_truncated, pause)
+        may_be_blocked = not pause and (is_gateway_error or status == 404)
+        return NoReply(problem, is_gateway_error or is_truncated, pause, may_be_blocked)
     return ProxyRefusal(problem, status in _TOO_LARGE_STATUSES)
 
 
@@ -160,7 +163,8 @@ def classify_error(address: str, error: BaseException, *, may_need_https: bool =
         template = _UNKNOWN_HOST
     else:
         template = _MAY_NEED_HTTPS if may_need_https and isinstance(error, ProtocolError) else NO_ANSWER
-    return NoReply(_problem(template, address), isinstance(error, ProtocolError | ReadTimeoutError))
+    was_sent = isinstance(error, ProtocolError | ReadTimeoutError)
+    return NoReply(_problem(template, address), may_have_arrived=was_sent, may_be_blocked=was_sent)
 
 
 def _explain_tls_error(address: str, cause: object) -> UserError:

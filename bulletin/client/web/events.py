@@ -59,7 +59,7 @@ class WebEvents:
             failure = None
             # The client polls while the stream is down, and those requests report the cause.
             with suppress(*NETWORK_ERRORS, ValueError, LookupError, TypeError, Refusal):
-                failure = session.check_address() or self._listen(session)
+                failure = session.address_failure() or self._listen(session)
             session.drop_connections()
             self._notify(self._linked, False)
             if self._closed.wait(

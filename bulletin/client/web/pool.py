@@ -11,7 +11,7 @@ import msgpack
 
 from bulletin.client.web.answers import NO_ANSWER, Answer, BoardReply, NoReply, ProxyRefusal, not_a_board
 from bulletin.client.web.session import CONNECTIONS_MAX, WebSession
-from bulletin.core.client.caller import Caller
+from bulletin.core.client.caller import CALLS_MAX, Caller
 from bulletin.core.codec import pack, pack_json
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.levels import FIRST_LEVEL
@@ -33,6 +33,9 @@ UPLOAD_STALL_SECONDS: Final = 6.0
 
 STALLED_MAX: Final = 2 * CONNECTIONS_MAX
 """The most stalled requests at one address. Each holds a thread until its response or its read timeout."""
+
+BLOCKED_AFTER_FAILURES: Final = 4
+"""A request counts as blocked after failing this often in a row, while the probes in between succeeded."""
 
 
 @attrs.define(eq=False)
@@ -88,14 +91,16 @@ class WebPool:
     ) -> None:
         self._role, self._caller, self._linked = role, caller, linked
         self._routes: Final = [_Route(number, WebSession(url)) for number, url in enumerate(addresses)]
-        self._answers: Final[dict[int, bool]] = {}
+        self._is_reachable: Final[dict[int, bool]] = {}
+        self._failures: Final[dict[str, int]] = {}
+        """The count for `BLOCKED_AFTER_FAILURES`, by request id. A bot retries an id after a timeout."""
         self._has_sent = False
         self.problem = self._silence = UserError(NO_ANSWER, address=", ".join(addresses))
         """The likely reason for a timeout."""
 
     @property
     def is_connected(self) -> bool:
-        return any(self._answers.values())
+        return any(self._is_reachable.values())
 
     @property
     def has_sent(self) -> bool:
@@ -110,7 +115,7 @@ class WebPool:
                 route.paused_until = None
                 self._caller.resend_to(route.number)
         # During an outage, keep one request going, because there is no connection to report its end.
-        if self._answers and not self.is_connected and not self._caller:
+        if self._is_reachable and not self.is_connected and not self._caller:
             self._caller.call(ShowAbout(ReadLevel.LOCAL), lambda _: None)
 
     def send(self, number: int, body: bytes) -> None:
@@ -164,17 +169,29 @@ class WebPool:
             del route.in_flight[attempt.id]
         if self._caller.closed:
             return
+        failures = self._failures.pop(attempt.id, 0) + 1
         match answer:
             case BoardReply():
                 self._deliver(route, attempt, answer)
             case ProxyRefusal():
                 self._caller.refuse(attempt.id, self._refusal(attempt, answer))
+            case NoReply(may_be_blocked=True):
+                self._count_failure(attempt, answer, failures)
             case NoReply():
                 if answer.may_have_arrived:
                     self._note_doubt(attempt)
                 if answer.retry_after:
                     route.paused_until = self._role.now().monotonic + answer.retry_after
                 self._set_problem(route, answer.problem)
+
+    def _count_failure(self, attempt: _Attempt, answer: NoReply, failures: int) -> None:
+        self._note_doubt(attempt)
+        self.problem = answer.problem
+        if failures >= BLOCKED_AFTER_FAILURES:
+            self._caller.refuse(attempt.id, self._refusal(attempt, ProxyRefusal(answer.problem)))
+        self._failures[attempt.id] = failures
+        if len(self._failures) > CALLS_MAX:
+            del self._failures[next(iter(self._failures))]
 
     def _deliver(self, route: _Route, attempt: _Attempt, reply: BoardReply) -> None:
         self._has_sent = True
@@ -197,10 +214,10 @@ class WebPool:
         return Refusal(Code.FORBIDDEN, None, Reason.PROXY_BLOCKED, definite)
 
     def _set_problem(self, route: _Route, problem: UserError | None) -> None:
-        self.problem, answers = problem or self._silence, problem is None
-        if self._answers.get(route.number) != answers:
-            self._answers[route.number] = answers
-            self._linked(route.number, answers)
+        self.problem, is_reachable = problem or self._silence, problem is None
+        if self._is_reachable.get(route.number) != is_reachable:
+            self._is_reachable[route.number] = is_reachable
+            self._linked(route.number, is_reachable)
 
 
 def _exchange(session: WebSession, attempt: _Attempt) -> Answer:

@@ -91,18 +91,23 @@ class WebSession:
                 self.drop_connections()
                 return classify_error(self.address, error)
 
-        answer = self.check_address() or attempt()
+        answer = self.address_failure() or attempt()
+        if isinstance(answer, NoReply) and answer.may_be_blocked:
+            # Two probes, since a load balancer may alternate between a dead backend and a live one.
+            failure = self._probe_failure() or self._probe_failure()
+            pause = failure.retry_after if isinstance(failure, NoReply) else 0.0
+            return attrs.evolve(answer, may_be_blocked=failure is None, retry_after=pause)
         if not isinstance(answer, ProxyRefusal) or answer.is_too_large:
             return answer
         # Firewalls and login proxies use the same statuses. Only a harmless request tells them apart.
         # If that passes, the proxy may just have stopped refusing everything, hence the second attempt.
-        return self._probe() or attempt()
+        return self._probe_failure() or attempt()
 
-    def check_address(self) -> BoardReply | NoReply | None:
+    def address_failure(self) -> BoardReply | NoReply | None:
         """Return why no secret may be sent yet, or None. ``http://`` may be a typo for ``https://``."""
-        return None if self._may_send_secrets else self._probe()
+        return None if self._may_send_secrets else self._probe_failure()
 
-    def _probe(self) -> BoardReply | NoReply | None:
+    def _probe_failure(self) -> BoardReply | NoReply | None:
         """Send a request without credentials or content. Return its failure, or None."""
         try:
             answer = classify_response(self.address, self.request("about", None, {NAMES_HEADER: WIRE_NAMES}))
@@ -113,7 +118,7 @@ class WebSession:
             return answer if answer.status >= 500 else None
         if isinstance(answer, ProxyRefusal):
             return NoReply(answer.problem)
-        return attrs.evolve(answer, may_have_arrived=False)
+        return attrs.evolve(answer, may_have_arrived=False, may_be_blocked=False)
 
     def drop_connections(self) -> None:
         """Make later requests open new connections. When one dies with the network, the others have too."""
