@@ -183,6 +183,8 @@ class ConversationTests(BrowserCase):
     def block(self, person, *operations):
         person.driver.execute_cdp_cmd("Network.enable", {})
         urls = [f"*/api/{operation}" for operation in operations]
+        if urls:
+            urls.append("*/api/about")  # or the page would take this for a firewall, and give up
         person.driver.execute_cdp_cmd("Network.setBlockedURLs", {"urls": urls})
 
     def check_changes_wait_in_order(self, ana):

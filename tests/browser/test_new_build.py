@@ -31,7 +31,7 @@ class NewBuildTests(BrowserCase):
             return ana.run("return Number(sessionStorage.loads)")
 
         ana.driver.execute_cdp_cmd("Network.enable", {})
-        ana.driver.execute_cdp_cmd("Network.setBlockedURLs", {"urls": ["*/api/publish*"]})
+        ana.driver.execute_cdp_cmd("Network.setBlockedURLs", {"urls": ["*/api/publish*", "*/api/about"]})
         ana.find("#text").send_keys("na caixa de saída\num rascunho")
         self.start_as(server, "99")
         self.start_as(web, "99")
