@@ -69,7 +69,7 @@ ENTRY_POINTS = {
     # Only `bulletin import` sends these, through the control socket.
     **dict.fromkeys(("import_user", "import_channel", "import_post", "imports"), (None, None, None)),
     # Only `bulletin user NAME export` and `erase` send these, in the same way.
-    **dict.fromkeys(("user_posts", "audit_export", "erase_user"), (None, None, None)),
+    **dict.fromkeys(("user_posts", "user_data", "audit_export", "erase_user"), (None, None, None)),
     # These fill parts of the web UI that have no counterpart in a terminal.
     "about": ("about", None, None),
     "files": ("files", None, None),

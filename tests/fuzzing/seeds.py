@@ -116,6 +116,7 @@ OUR_REQUESTS: tuple[operations.Write | operations.Query, ...] = (
     people_requests.OpenGroup("ana", ("bia", "caio")),
     people_requests.DeleteRecent("ana", "bia"),
     channel_requests.ListLeftPosts(ReadLevel.LOCAL, "ana"),
+    erasure_requests.ListUserData(ReadLevel.LOCAL, "bia", ("lido", "bia", "geral")),
     erasure_requests.ListUserPosts(ReadLevel.LOCAL, "bia", 7),
     erasure_requests.AuditExport("", "bia"),
     erasure_requests.EraseUser("", "bia", (("geral", 1),)),

@@ -39,11 +39,13 @@ class Effect:
     :param existing: whether the user or channel to register already existed.
     :param seq: the number to reply with.
     :param more: whether another batch of a bulk deletion or an erasure should follow.
+    :param erases: whether it removed settings that must leave the disks as soon as a deleted post does.
     """
 
     existing: bool = False
     seq: int = 0
     more: bool = False
+    erases: bool = False
 
 
 class Access(Enum):

@@ -90,3 +90,7 @@ class Gate:
 
     WEBHOOKS_EXEMPTED: Final = 9
     """A webhook's name can be exempted from the rate limit. Then only administrators add webhooks with it."""
+
+    DECLARED_ERASURE: Final = 9
+    """An erasure also removes settings whose value names the user, and always has the logs compacted."""
+    TOPIC_AUTHOR_STORED: Final = 9

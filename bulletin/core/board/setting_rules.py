@@ -7,7 +7,7 @@ A restriction that is no `Closure` needs ``restricts=True`` and a check in ``acc
 """
 
 import re
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from enum import Enum, Flag, auto
 from math import isfinite
 from typing import Any, Final
@@ -111,6 +111,42 @@ class Ends(Flag):
     WITH_ACCESS = WITH_PASSWORD | WITH_REMOVAL
 
 
+class Place(Enum):
+    """The part of a stored setting that holds a user name."""
+
+    SUBJECT = auto()
+    KEY = auto()
+    KEY_SUFFIX = auto()
+    """The key, after its first space."""
+    VALUE = auto()
+
+
+class Erasure(Enum):
+    """What erasing a user does to the values that name them."""
+
+    REMOVES = auto()
+    KEEPS = auto()
+    """The value may hold nothing personal but the user name or a hash."""
+    BY_HANDLER = auto()
+    """:mod:`bulletin.core.board.handlers.erasure` has a step for it."""
+
+
+@attrs.frozen
+class Personal:
+    """Declares that a setting's values are personal data of the user named at ``place``.
+
+    :param place: an integer is an index into a list value.
+    :param export: True exports the whole value, and False nothing. A tuple labels the items of a list value,
+        and omits those without a label, such as secrets. An empty one shows only that the value exists.
+    :param key_label: exports a ``Key.OTHER`` under this label. By default it is omitted, as it may be secret.
+    """
+
+    place: Place | int
+    export: bool | tuple[str, ...] = attrs.field(kw_only=True)
+    erasure: Erasure = attrs.field(default=Erasure.REMOVES, kw_only=True)
+    key_label: str = attrs.field(default="", kw_only=True)
+
+
 @attrs.frozen(kw_only=True)
 class Closure:
     """Says who may still write in a channel while a setting of that channel has a value.
@@ -208,6 +244,7 @@ class SettingRule:
     :param restricts: whether a value can make the board refuse a write or a read that it would otherwise allow.
         While no such setting has a value, permissions are not checked. A `Closure` also is the restriction.
     :param first_level: the lowest level of a board that may store it (:mod:`bulletin.core.levels`).
+    :param personal: every place that names a user, or None to derive them; see `personal_data`.
     """
 
     scope: Scope
@@ -219,9 +256,13 @@ class SettingRule:
     ends: Ends
     restricts: bool | Closure
     first_level: int = FIRST_LEVEL
+    personal: Sequence[Personal] | None = None
 
     def __attrs_post_init__(self) -> None:
         has_post = self.scope is Scope.POST or self.key in (Key.SEQ, Key.POST)
+        is_secret = self.of_user and self.reader is Reader.NOBODY
+        is_opaque = self.values is INTERNAL or self.key is Key.OTHER or is_secret
+        places = {each.place for each in self.personal_data}
         for applies, is_met, problem in (
             (Ends.WITH_CHANNEL in self.ends, self.of_channel or self.key is Key.CHANNEL, "has no channel"),
             (Ends.WITH_ACCESS & self.ends, self.of_user or self.key is Key.USER, "has no user"),
@@ -232,9 +273,21 @@ class SettingRule:
             (self.reader is Reader.SELF, self.of_user, "has no user who could read it"),
             (self.audit in (Audit.VALUE, Audit.REDACTED), self.is_settable, "is audited only by its handler"),
             (isinstance(self.restricts, Closure), self.scope is Scope.CHANNEL, "has no channel to close"),
+            (is_opaque, self.personal is not None, "may hold names or secrets, so it needs `personal`"),
+            (self.of_user, Place.SUBJECT in places, "lacks a `Personal` for its subject"),
+            (self.key is Key.USER, Place.KEY in places, "lacks a `Personal` for its key"),
         ):
             if applies and not is_met:
                 raise ValueError(f"inconsistent declaration: the setting {problem}")
+
+    @property
+    def personal_data(self) -> Sequence[Personal]:
+        """The places that name a user. By default, one user's value about another is exported to the first."""
+        if self.personal is not None:
+            return self.personal
+        subject = [Personal(Place.SUBJECT, export=True)] if self.of_user else []
+        key = [Personal(Place.KEY, export=not self.of_user)] if self.key is Key.USER else []
+        return subject + key
 
     @property
     def of_channel(self) -> bool:

@@ -7,6 +7,7 @@ Values are validated in requests, not when the log is applied. But a server stop
 declaration must never be removed.
 """
 
+from collections.abc import Sequence
 from typing import Final
 
 from bulletin.core.board.setting_rules import (
@@ -16,7 +17,10 @@ from bulletin.core.board.setting_rules import (
     Audit,
     Closure,
     Ends,
+    Erasure,
     Key,
+    Personal,
+    Place,
     Reader,
     Scope,
     SettingRule,
@@ -101,12 +105,14 @@ ANNOUNCING: Final[list[str]] = []
 def declare(
     name: str, scope: Scope, key: Key, values: Values,
     writer: Writer, reader: Reader, audit: Audit, ends: Ends, *, restricts: bool | Closure,
-    first_level: int = FIRST_LEVEL,
+    first_level: int = FIRST_LEVEL, personal: Sequence[Personal] | None = None,
 ) -> str:  # fmt: skip
     """Add a setting to :data:`RULES`, and return its name."""
     if name in RULES:
         raise ValueError(f"the setting {name!r} is already declared")
-    RULES[name] = SettingRule(scope, key, values, writer, reader, audit, ends, restricts, first_level)
+    RULES[name] = SettingRule(
+        scope, key, values, writer, reader, audit, ends, restricts, first_level, personal
+    )
     if restricts:
         RESTRICTING.add(name)
     if isinstance(restricts, Closure):
@@ -147,15 +153,17 @@ ADMINISTRATOR: Final = declare("administrador", Scope.BOARD, Key.USER, TRUE,
     Writer.ADMINISTRATOR, Reader.NOBODY, Audit.VALUE, Ends.WITH_ACCESS, restricts=True)
 
 BANNED: Final = declare("banido", Scope.BOARD, Key.USER, TRUE,
-    Writer.ADMINISTRATOR, Reader.NOBODY, Audit.VALUE, Ends.NEVER, restricts=True)
+    Writer.ADMINISTRATOR, Reader.NOBODY, Audit.VALUE, Ends.NEVER, restricts=True,
+    personal=[Personal(Place.KEY, export=True, erasure=Erasure.KEEPS)])
 """The user was removed from the board."""
 
 ERASED: Final = declare("eliminado", Scope.BOARD, Key.USER, INTERNAL,
-    Writer.HANDLER, Reader.NOBODY, Audit.BY_HANDLER, Ends.NEVER, restricts=True, first_level=19)
+    Writer.HANDLER, Reader.NOBODY, Audit.BY_HANDLER, Ends.NEVER, restricts=True, first_level=19,
+    personal=[Personal(Place.KEY, export=False, erasure=Erasure.KEEPS)])
 """The user is removed for good, and in no list; see :mod:`bulletin.core.board.handlers.erasure`."""
 
 REACTION_TIMES: Final = declare("horas_reacoes", Scope.BOARD, Key.NONE, INTERNAL,
-    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.NEVER, restricts=False, first_level=19)
+    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.NEVER, restricts=False, first_level=19, personal=[])
 """The time and Lamport clock of one reaction per hour, for the last day. Reactions store only their clock."""
 
 BOARD_NAME: Final = declare("nome", Scope.BOARD, Key.NONE, visible_name(Subject.BOARD),
@@ -200,41 +208,53 @@ USER_SHARE: Final = declare("cota_usuarios", Scope.BOARD, Key.NONE, count(10_000
 """How many accounts one invitation may create."""
 
 USAGE: Final = declare("uso", Scope.BOARD, Key.OTHER, INTERNAL,
-    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.NEVER, restricts=False)
+    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.NEVER, restricts=False,
+    personal=[Personal(Place.KEY_SUFFIX, export=False, erasure=Erasure.BY_HANDLER)])
 """How much of each share each holder has used; see :mod:`bulletin.core.board.access.shares`."""
 
 LINK: Final = declare("link", Scope.BOARD, Key.OTHER, INTERNAL,
-    Writer.HANDLER, Reader.NOBODY, Audit.BY_HANDLER, Ends.NEVER, restricts=False)
+    Writer.HANDLER, Reader.NOBODY, Audit.BY_HANDLER, Ends.NEVER, restricts=False,
+    personal=[Personal(1, export=("kind", "", "", "expires")),
+        Personal(2, export=("kind", "", "", "expires"))])
 """A `StoredLink` for the :func:`token_id` of each link's key."""
 
 AUDIT_LOG: Final = declare("registro", Scope.BOARD, Key.OTHER, INTERNAL,
-    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.NEVER, restricts=False)
+    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.NEVER, restricts=False,
+    personal=[Personal(1, export=("time", "", "action", "channel"), erasure=Erasure.BY_HANDLER),
+        Personal(4, export=False, erasure=Erasure.BY_HANDLER)])
 """The :data:`AUDIT_ENTRY_FIELDS` of each entry, by its Lamport clock."""
 
 VAPID_KEY: Final = declare("vapid", Scope.BOARD, Key.NONE, INTERNAL,
-    Writer.SERVER, Reader.NOBODY, Audit.NOTHING, Ends.NEVER, restricts=False)
+    Writer.SERVER, Reader.NOBODY, Audit.NOTHING, Ends.NEVER, restricts=False, personal=[])
 """The board's `VapidKey` for Web Push."""
 
 STORE_CLAIM: Final = declare("posse", Scope.BOARD, Key.NONE, INTERNAL,
-    Writer.SERVER, Reader.NOBODY, Audit.NOTHING, Ends.NEVER, restricts=False)
+    Writer.SERVER, Reader.NOBODY, Audit.NOTHING, Ends.NEVER, restricts=False, personal=[])
 """The latest tokens of the board's claim to the S3 store, newest first."""
 
 FROZEN_STREAMS: Final = declare("fluxos_congelados", Scope.BOARD, Key.NONE, INTERNAL,
-    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.NEVER, restricts=False)
+    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.NEVER, restricts=False, personal=[])
 """The number of streams before the first command of revision 3 (see :mod:`bulletin.core.board.legacy_mentions`)."""
 
 FROZEN_NAME: Final = declare("apelido_congelado", Scope.USER, Key.NONE, INTERNAL,
-    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.NEVER, restricts=False)
+    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.NEVER, restricts=False,
+    personal=[Personal(Place.SUBJECT, export=True)])
 """A user's :data:`DISPLAY_NAME` before that command."""
 
 FROZEN_REMOVAL: Final = declare("banido_congelado", Scope.BOARD, Key.USER, INTERNAL,
-    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.NEVER, restricts=False)
+    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.NEVER, restricts=False,
+    personal=[Personal(Place.KEY, export=False, erasure=Erasure.KEEPS)])
 """The value of :data:`BANNED` before that command."""
 
 # Channels
 
 TOPIC: Final = declare("topico", Scope.CHANNEL, Key.NONE, line(TOPIC_BYTES_MAX, Subject.TOPIC),
     Writer.MODERATOR, Reader.MEMBERS, Audit.REDACTED, Ends.WITH_CHANNEL, restricts=False)
+
+TOPIC_AUTHOR: Final = declare("autor_topico", Scope.CHANNEL, Key.NONE, INTERNAL,
+    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_CHANNEL, restricts=False, first_level=20,
+    personal=[Personal(0, export=("", "topic"))])
+"""The user who wrote the current topic, and its text, for that user's export."""
 
 PRIVATE: Final = declare("privado", Scope.CHANNEL, Key.NONE, TRUE,
     Writer.OWNER, Reader.MEMBERS, Audit.VALUE, Ends.WITH_CHANNEL,
@@ -244,19 +264,23 @@ ROLE: Final = declare("papel", Scope.CHANNEL, Key.USER, one_of(OWNER, MODERATOR,
     Writer.OWNER, Reader.MEMBERS, Audit.VALUE, Ends.WITH_CHANNEL | Ends.WITH_ACCESS, restricts=True)
 
 OWNER_ERASED: Final = declare("dono_eliminado", Scope.CHANNEL, Key.NONE, INTERNAL,
-    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_CHANNEL, restricts=False, first_level=19)
+    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_CHANNEL, restricts=False, first_level=19,
+    personal=[])
 """The channel's last owner was erased. That gives its members no further permissions."""
 
 CREATED: Final = declare("criado", Scope.CHANNEL, Key.NONE, INTERNAL,
-    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_CHANNEL, restricts=False, first_level=19)
+    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_CHANNEL, restricts=False, first_level=19,
+    personal=[Personal(0, export=("", "time"))])
 """A channel's creator and creation time. They are removed once another account posts there."""
 
 BULK_DELETED: Final = declare("apagadas_em_massa", Scope.CHANNEL, Key.NONE, INTERNAL,
-    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_CHANNEL, restricts=False, first_level=19)
+    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_CHANNEL, restricts=False, first_level=19,
+    personal=[])
 """The ranges of a channel's or an inbox's posts that ``delete_recent`` has deleted."""
 
 BOT_JOINED: Final = declare("entrada_robo", Scope.CHANNEL, Key.USER, INTERNAL,
-    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_CHANNEL, restricts=False, first_level=19)
+    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_CHANNEL, restricts=False, first_level=19,
+    personal=[Personal(Place.KEY, export=False)])
 """The Lamport clock at which a bot was last added to a private channel. Its updates omit earlier posts."""
 
 MUTED: Final = declare("silenciado", Scope.CHANNEL_OR_BOARD, Key.USER, SECONDS,
@@ -290,7 +314,9 @@ ALL_MAY_MENTION_ALL: Final = declare("mencao_todos", Scope.CHANNEL, Key.NONE, TR
     Writer.OWNER, Reader.MEMBERS, Audit.VALUE, Ends.WITH_CHANNEL, restricts=False)
 
 GROUP_CREATOR: Final = declare("criador_grupo", Scope.CHANNEL, Key.NONE, INTERNAL,
-    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_CHANNEL, restricts=False)
+    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_CHANNEL, restricts=False,
+    personal=[Personal(Place.VALUE, export=(), erasure=Erasure.KEEPS)])
+"""An erasure keeps it, so that the group stays exempt from the limits (`GroupIndex.orphaned`)."""
 
 GROUP: Final = declare("grupo", Scope.CHANNEL, Key.NONE, TRUE,
     Writer.HANDLER, Reader.MEMBERS, Audit.NOTHING, Ends.NEVER, restricts=False)
@@ -308,86 +334,101 @@ PURGED: Final = declare("apagado_ate", Scope.CHANNEL, Key.NONE, count(),
 """A command gives the last post to purge. The stored value, also for a file, is ``[the stream's number, that seq]``."""
 
 IMPORTED_CHANNEL: Final = declare("importado", Scope.CHANNEL, Key.NONE, INTERNAL,
-    Writer.HANDLER, Reader.NOBODY, Audit.BY_HANDLER, Ends.WITH_CHANNEL, restricts=False)
+    Writer.HANDLER, Reader.NOBODY, Audit.BY_HANDLER, Ends.WITH_CHANNEL, restricts=False, personal=[])
 """The `ImportedChannel`."""
 
 IMPORTING: Final = declare("importando", Scope.CHANNEL, Key.NONE, INTERNAL,
     Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_CHANNEL,
-    restricts=Closure(roles=(), webhooks=False, only_posts=True, announces=False, reason=Reason.IMPORTING))
+    restricts=Closure(roles=(), webhooks=False, only_posts=True, announces=False, reason=Reason.IMPORTING),
+    personal=[])
 """The number of posts imported so far, until the import is complete."""
 
 WEBHOOK: Final = declare("gancho", Scope.CHANNEL, Key.OTHER, INTERNAL,
-    Writer.HANDLER, Reader.NOBODY, Audit.BY_HANDLER, Ends.WITH_CHANNEL, restricts=True)
+    Writer.HANDLER, Reader.NOBODY, Audit.BY_HANDLER, Ends.WITH_CHANNEL, restricts=True,
+    personal=[Personal(1, export=("name", "", "time"))])
 """A `StoredWebhook` for the :func:`token_id` of each webhook's key."""
 
 # Users
 
 PASSWORD: Final = declare("senha", Scope.USER, Key.NONE, INTERNAL,
-    Writer.ADMINISTRATOR, Reader.NOBODY, Audit.REDACTED, Ends.NEVER, restricts=True)
+    Writer.ADMINISTRATOR, Reader.NOBODY, Audit.REDACTED, Ends.NEVER, restricts=True,
+    personal=[Personal(Place.SUBJECT, export=(), erasure=Erasure.BY_HANDLER)])
 """The password's verifier."""
 
 BOT: Final = declare("robo", Scope.USER, Key.NONE, INTERNAL,
-    Writer.HANDLER, Reader.NOBODY, Audit.BY_HANDLER, Ends.NEVER, restricts=False, first_level=19)
-"""The owner of a bot; see :mod:`bulletin.core.board.handlers.bots`."""
+    Writer.HANDLER, Reader.NOBODY, Audit.BY_HANDLER, Ends.NEVER, restricts=False, first_level=19,
+    personal=[Personal(Place.SUBJECT, export=True, erasure=Erasure.KEEPS)])
+"""The owner of a bot; see :mod:`bulletin.core.board.handlers.bots`. A repeated erasure needs it."""
 
 IMPORTED_USER: Final = declare("origem", Scope.USER, Key.NONE, INTERNAL,
-    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_PASSWORD, restricts=False)
+    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_PASSWORD, restricts=False,
+    personal=[Personal(Place.SUBJECT, export=())])
 """The `ImportedUser`."""
 
 TOKEN: Final = declare("ficha", Scope.OWN, Key.OTHER, INTERNAL,
-    Writer.SELF, Reader.NOBODY, Audit.NOTHING, Ends.WITH_ACCESS, restricts=True)
+    Writer.SELF, Reader.NOBODY, Audit.NOTHING, Ends.WITH_ACCESS, restricts=True,
+    personal=[Personal(Place.SUBJECT, export=("device", "time", "expires"))])
 """A `StoredToken`, without its user, for the :func:`token_id` of each login."""
 
 PUSH: Final = declare("push", Scope.OWN, Key.OTHER, INTERNAL,
-    Writer.SERVER, Reader.NOBODY, Audit.NOTHING, Ends.NEVER, restricts=False)
+    Writer.SERVER, Reader.NOBODY, Audit.NOTHING, Ends.NEVER, restricts=False,
+    personal=[Personal(Place.SUBJECT, export=("", "", "", "page", "language"))])
 """A `StoredSubscription`, without its token, for a login. It is removed with that login."""
 
 DISPLAY_NAME: Final = declare("apelido", Scope.OWN, Key.NONE, visible_name(Subject.DISPLAY_NAME),
     Writer.NAME, Reader.MEMBERS, Audit.BY_HANDLER, Ends.NEVER, restricts=False)
 
 READ_POSITION: Final = declare("lido", Scope.OWN, Key.OTHER, count(minimum=0),
-    Writer.SELF, Reader.SELF, Audit.NOTHING, Ends.WITH_PASSWORD, restricts=False)
+    Writer.SELF, Reader.SELF, Audit.NOTHING, Ends.WITH_PASSWORD, restricts=False,
+    personal=[Personal(Place.SUBJECT, export=True, key_label="conversation"),
+        Personal(Place.KEY, export=False)])
 """The last post that the user has read, in each channel and private conversation."""
 
 READ_GENERATION: Final = declare("lido_geracao", Scope.OWN, Key.OTHER, INTERNAL,
-    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_PASSWORD, restricts=False, first_level=19)
+    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_PASSWORD, restricts=False, first_level=19,
+    personal=[Personal(Place.SUBJECT, export=False), Personal(Place.KEY, export=False)])
 """The generation of a read position, unless 0; see :mod:`bulletin.core.board.handlers.read_positions`."""
 
 NOTIFY: Final = declare("avisos", Scope.OWN, Key.CHANNEL, one_of(NOTIFY_ALL, NOTIFY_MENTIONS, NOTIFY_NONE),
     Writer.NAME, Reader.SELF, Audit.NOTHING, Ends.WITH_CHANNEL | Ends.WITH_PASSWORD, restricts=False)
 
 FOLLOWING: Final = declare("seguindo", Scope.OWN, Key.POST, INTERNAL,
-    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_PASSWORD, restricts=False)
+    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_PASSWORD, restricts=False,
+    personal=[Personal(Place.SUBJECT, export=("after",))])
 """The post after which a thread's replies notify; see :mod:`bulletin.core.board.handlers.threads`."""
 
 THREAD_READ: Final = declare("lido_fios", Scope.OWN, Key.POST, INTERNAL,
-    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_PASSWORD, restricts=False)
+    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_PASSWORD, restricts=False,
+    personal=[Personal(Place.SUBJECT, export=("read",))])
 """The last post that the user has read in a thread. It counts where it is above :data:`READ_POSITION`."""
 
 # Posts and files
 
 PINNED: Final = declare("fixado", Scope.CHANNEL, Key.SEQ, INTERNAL,
-    Writer.HANDLER, Reader.NOBODY, Audit.BY_HANDLER, Ends.WITH_POST, restricts=False)
+    Writer.HANDLER, Reader.NOBODY, Audit.BY_HANDLER, Ends.WITH_POST, restricts=False, personal=[])
 """The Lamport clock at which the post was pinned."""
 
 REACTION: Final = declare("reacao", Scope.POST, Key.OTHER, INTERNAL,
-    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_POST, restricts=False)
+    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_POST, restricts=False,
+    personal=[Personal(Place.KEY_SUFFIX, export=(), key_label="emoji")])
 """The Lamport clock of each `StoredReaction`."""
 
 RESOLVED: Final = declare("resolvido", Scope.CHANNEL, Key.SEQ, INTERNAL,
-    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_POST, restricts=False)
+    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_POST, restricts=False, personal=[])
 """The thread that begins with this post is resolved."""
 
 POLL: Final = declare("enquete", Scope.POST, Key.NONE, INTERNAL,
-    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_POST, restricts=False)
+    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_POST, restricts=False, personal=[])
 """A `StoredPoll`."""
 
 VOTE: Final = declare("voto", Scope.POST, Key.USER, INTERNAL,
-    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_POST, restricts=False)
+    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_POST, restricts=False,
+    personal=[Personal(Place.KEY, export=True)])
 """The numbers of the options that a user has chosen."""
 
 FILE: Final = declare("arquivo", Scope.FILE, Key.NONE, INTERNAL,
-    Writer.SERVER, Reader.NOBODY, Audit.NOTHING, Ends.NEVER, restricts=False)
+    Writer.SERVER, Reader.NOBODY, Audit.NOTHING, Ends.NEVER, restricts=False,
+    personal=[Personal(0, export=False, erasure=Erasure.BY_HANDLER)])
 """A `StoredFile`. It is removed with its pieces."""
 
 # fmt: on

@@ -1,17 +1,19 @@
 """Requests of ``bulletin user NAME export`` and ``erase``, which only a server's control socket accepts."""
 
-from typing import Annotated, Final
+from functools import partial
+from typing import Annotated, Any, Final
 
 from bulletin.core.board.command_rules import Draft
 from bulletin.core.board.handlers import erasure
 from bulletin.core.board.handlers.bulk_deletion import BATCH_POSTS
 from bulletin.core.board.outcome import Answer
+from bulletin.core.board.personal_data import Address
 from bulletin.core.board.text import validation
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.limits import CLOCK_MAX
 from bulletin.core.value_class import value
 from bulletin.core.wire import budgets
-from bulletin.core.wire.fields import Field, Integer, of_type
+from bulletin.core.wire.fields import Field, Integer, list_of, of_type
 from bulletin.core.wire.operations import Query, Write, operation
 from bulletin.core.wire.people_replies import PostsDeleted
 from bulletin.core.wire.replies import Noted, PublishedPage, Reply
@@ -42,6 +44,34 @@ class ListUserPosts(Query):
 
     author: Annotated[str, _AUTHOR]
     cursor: Annotated[int, _CURSOR] = 0
+
+
+def _address(raw: object, field: str) -> tuple[str, ...]:
+    parts = list_of(partial(of_type, str))(raw, field)
+    if len(parts) != len(Address._fields):
+        raise Refusal(Code.INVALID_FIELD, field, Reason.OUT_OF_RANGE)
+    return parts
+
+
+_START: Final = ("", "", "")
+_ADDRESS: Final = Field("cursor", _address, _START)
+
+
+@value
+class UserData(Reply):
+    """A page of a user's settings. The next one begins after ``cursor``, and the last one is empty."""
+
+    entries: Annotated[tuple[dict[str, Any], ...], Field("entries", list_of(partial(of_type, dict)), ())] = ()
+    cursor: Annotated[tuple[str, ...], _ADDRESS] = _START
+
+
+@operation("listar dados", "user_data", result=UserData, budget=budgets.NAMES, first_level=20)
+@value
+class ListUserData(Query):
+    """A request for what the settings hold about a user and their bots, without secrets."""
+
+    author: Annotated[str, _AUTHOR]
+    cursor: Annotated[tuple[str, ...], _ADDRESS] = _START
 
 
 @operation("registrar exportacao", "audit_export", result=Noted, budget=budgets.WRITE, first_level=19)

@@ -14,7 +14,19 @@ from bulletin.core.board.command_rules import COMMAND_RULES, POST, Access, Comma
 from bulletin.core.board.commands import NO_FINDINGS, Payload
 from bulletin.core.board.handlers.marks import PIN
 from bulletin.core.board.model import post_key
-from bulletin.core.board.setting_rules import INTERNAL, TRUE, Audit, Closure, Ends, Key, Reader, Scope, Writer
+from bulletin.core.board.setting_rules import (
+    INTERNAL,
+    TRUE,
+    Audit,
+    Closure,
+    Ends,
+    Key,
+    Personal,
+    Place,
+    Reader,
+    Scope,
+    Writer,
+)
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.server.features import handles, inspects
 from bulletin.core.server.request_steps import CATCH_UP
@@ -47,7 +59,8 @@ class NewFeatureTests(AccountsTestCase):
             self.enterContext(patch.dict(table))
         self.addCleanup(settings.RESTRICTING.discard, FROZEN)
         settings.declare(FLAGGED, Scope.OWN, Key.POST, INTERNAL,
-            Writer.HANDLER, Reader.SELF, Audit.NOTHING, Ends.WITH_POST | Ends.WITH_PASSWORD, restricts=False)  # fmt: skip
+            Writer.HANDLER, Reader.SELF, Audit.NOTHING, Ends.WITH_POST | Ends.WITH_PASSWORD, restricts=False,
+            personal=[Personal(Place.SUBJECT, export=True)])  # fmt: skip
         settings.declare(FROZEN, Scope.CHANNEL, Key.NONE, TRUE,
             Writer.OWNER, Reader.MEMBERS, Audit.VALUE, Ends.WITH_CHANNEL,
             restricts=Closure(roles=(settings.OWNER,), webhooks=False, only_posts=False, announces=False))  # fmt: skip

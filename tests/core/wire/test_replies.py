@@ -26,7 +26,7 @@ from bulletin.core.wire.directory_requests import (
     Profile,
 )
 from bulletin.core.wire.envelope import Dialect, Encoding, Header, fallback_header
-from bulletin.core.wire.erasure_requests import UserPosts
+from bulletin.core.wire.erasure_requests import UserData, UserPosts
 from bulletin.core.wire.feed import Changes, Delivery
 from bulletin.core.wire.import_requests import ImportProgress
 from bulletin.core.wire.operations import OPERATIONS_BY_NAME
@@ -103,6 +103,7 @@ EXAMPLES = {
     UnreadChannels: UnreadChannels((Unread("geral", 89, (7, 12)),)),
     GroupOpened: GroupOpened("grupo-0f1e2d3c4b5a", existing=False),
     PostsDeleted: PostsDeleted(3, more=True),
+    UserData: UserData(({"setting": "apelido", "user": "bia", "value": "Bia"},), ("apelido", "bia", "")),
     UserPosts: UserPosts((published(post()),), more=True, cursor=2**60),
     ThreadList: ThreadList(
         (

@@ -6,7 +6,7 @@ posts misses none. Each further one deletes a batch of posts or, if it names non
 The user's name stays stored: it is part of the hash chain, and nobody else may inherit the inbox.
 """
 
-from collections.abc import Iterator, Set as AbstractSet
+from collections.abc import Set as AbstractSet
 from heapq import nsmallest
 from typing import Any, Final
 
@@ -15,24 +15,22 @@ from bulletin.core.board.access.permissions import has_owner
 from bulletin.core.board.actor import Actor
 from bulletin.core.board.command_rules import Access, CommandRule, Effect, Target, operator_only
 from bulletin.core.board.commands import AuthMethod, Command, Payload
+from bulletin.core.board.gates import Gate
 from bulletin.core.board.handlers.bulk_deletion import BATCH_SETTINGS, delete_posts, remove_reactions
 from bulletin.core.board.handlers.setting_changes import end_membership
 from bulletin.core.board.handlers.uploads import drop_file
 from bulletin.core.board.handlers.webhooks import revoke_webhooks_of
 from bulletin.core.board.model import StreamKind
-from bulletin.core.board.setting_rules import Key
+from bulletin.core.board.personal_data import values_naming
+from bulletin.core.board.setting_rules import Erasure, Place
 from bulletin.core.board.settings import (
     BANNED,
-    BOT,
     CHANNEL_SHARE,
     ERASED,
     EXPORTED,
-    FROZEN_REMOVAL,
     ITEM_SHARE,
     OWNER_ERASED,
     PASSWORD,
-    READ_GENERATION,
-    READ_POSITION,
     RULES,
     USAGE,
     USER_SHARE,
@@ -42,9 +40,6 @@ from bulletin.core.board.state import BoardState
 from bulletin.core.board.text.validation import ERASED_NAME
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.value_class import value
-
-_KEPT: Final = frozenset({ERASED, BANNED, FROZEN_REMOVAL, BOT})
-"""These settings reserve the name, and let a repeated erasure find the user's bots."""
 
 
 def _check_user(board: BoardState, actor: Actor, command: Command, _payload: object) -> None:
@@ -77,10 +72,13 @@ def _erase(board: BoardState, actor: Actor, command: Command, batch: ErasedPosts
         delete_posts(board, actor, batch.posts)
         return Effect(more=True, seq=len(batch.posts))
     anonymize_entries(settings, names)
+    is_declared = actor.revision >= Gate.DECLARED_ERASURE
     is_unfinished = (
-        _remove_settings(settings, names) or remove_reactions(settings, names) or _drop_uploads(board, names)
+        _remove_settings(settings, names, actor.revision)
+        or (not is_declared and remove_reactions(settings, names))
+        or _drop_uploads(board, names)
     )
-    return Effect(more=is_unfinished or _remove_accounts(settings, names))
+    return Effect(more=is_unfinished or _remove_accounts(settings, names), erases=is_declared)
 
 
 def _lock_out(board: BoardState, names: AbstractSet[str]) -> None:
@@ -96,20 +94,16 @@ def _lock_out(board: BoardState, names: AbstractSet[str]) -> None:
             settings.set(OWNER_ERASED, channel, "", True)
 
 
-def _settings_naming(settings: SettingsStore, names: AbstractSet[str]) -> Iterator[tuple[str, str, str]]:
-    """Yield the setting, subject and key of each value of these users, and of each value about them."""
-    for setting, rule in RULES.items():
-        if setting in _KEPT or setting == PASSWORD:
-            continue
-        if rule.of_user:
-            yield from ((setting, name, which) for name in names for which in settings.get_all(setting, name))
-        if rule.key is Key.USER or setting in (READ_POSITION, READ_GENERATION):
-            for subject, values in settings.by_subject(setting).items():
-                yield from ((setting, subject, name) for name in names if name in values)
-
-
-def _remove_settings(settings: SettingsStore, names: AbstractSet[str]) -> bool:
-    batch = nsmallest(BATCH_SETTINGS, _settings_naming(settings, names))
+def _remove_settings(settings: SettingsStore, names: AbstractSet[str], revision: int) -> bool:
+    found = (
+        address
+        for setting, rule in RULES.items()
+        for personal in rule.personal_data
+        if personal.erasure is Erasure.REMOVES
+        and (revision >= Gate.DECLARED_ERASURE or personal.place in (Place.SUBJECT, Place.KEY))
+        for address in values_naming(settings, setting, personal.place, names)
+    )
+    batch = nsmallest(BATCH_SETTINGS, found)
     for address in batch:
         settings.set(*address, None)
     return bool(batch)

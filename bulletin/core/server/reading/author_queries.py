@@ -1,10 +1,14 @@
-"""Resolves the queries for an author's own posts, wherever they are."""
+"""Resolves the queries for an author's own posts and settings, wherever they are."""
+
+import json
+from typing import Final
 
 import attrs
 
 from bulletin.core.board.commands import AuthMethod
 from bulletin.core.board.handlers.bulk_deletion import BATCH_POSTS
 from bulletin.core.board.model import StreamKind
+from bulletin.core.board.personal_data import Address, exported_values
 from bulletin.core.board.reading.history import HistoryPage, ScanPage, post_bytes, take_within_size
 from bulletin.core.board.reading.search import Filters, SearchQuery
 from bulletin.core.board.reading.selections import ByAuthors
@@ -15,7 +19,19 @@ from bulletin.core.server.request_steps import Request
 from bulletin.core.server.similar_names import unknown_name_refusal
 from bulletin.core.store.records import post_key
 from bulletin.core.wire.channel_requests import ListLeftPosts
-from bulletin.core.wire.erasure_requests import ListUserPosts, UserPosts
+from bulletin.core.wire.erasure_requests import ListUserData, ListUserPosts, UserData, UserPosts
+
+ENTRIES_PER_PAGE: Final = 2000
+
+
+@resolves(ListUserData, Askers.OPERATOR)
+def _list_user_data(board: StateMachine, _request: Request, query: ListUserData) -> UserData:
+    if not board.has_user(query.author):
+        raise unknown_name_refusal(board, StreamKind.INBOX, query.author, "qual")
+    users = board.settings.with_bots(query.author)
+    found = exported_values(board.settings, users, Address(*query.cursor), ENTRIES_PER_PAGE)
+    page, _ = take_within_size(found, lambda each: len(json.dumps(each)), PAGE_BYTES_MAX)
+    return UserData(tuple(entry for _, entry in page), tuple(page[-1][0])) if page else UserData()
 
 
 @resolves(ListUserPosts, Askers.OPERATOR)

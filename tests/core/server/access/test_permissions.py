@@ -182,7 +182,10 @@ TABLE = (
     Row("import_user", {"source": "s", "verifier": "01"}, allow(NOBODY)),
     Row("import_channel", {"channel": "antiga", "source": "s", "total": 1}, allow(NOBODY)),
     Row("import_post", {"source": "s", "number": 1, "message": "oi"} | HERE, allow(NOBODY)),
-    *(Row(name, {"which": "member"}, allow(NOBODY)) for name in ("user_posts", "audit_export", "erase_user")),
+    *(
+        Row(name, {"which": "member"}, allow(NOBODY))
+        for name in ("user_posts", "user_data", "audit_export", "erase_user")
+    ),
     Row("left_posts", {}, allow(ACCOUNTS)),
     Row("imports", {"source": "s"}, allow(NOBODY)),
     Row("push_key", {}, allow(CALLERS - LEGACY)),

@@ -16,12 +16,12 @@ KEY, LINK = "bib_" + "k" * 32, "l" * 22
 HERE, PAGE = {"channel": "geral"}, {"channel": "geral", "limit": 10}
 FIRST, SKIP = HERE | {"seq": 1}, {"skip_bulk_deleted": True}
 BY_OPERATOR = {"import_user", "import_channel", "import_post", "imports", "create_link"}
-BY_OPERATOR |= {"user_posts", "audit_export", "erase_user"}
+BY_OPERATOR |= {"user_posts", "user_data", "audit_export", "erase_user"}
 
 WHOLE_BOARD = [(name, {}) for name in ("users", "channels", "people", "settings")]
 """Without a filter, these list other people's names."""
 
-SEARCH_EVERYWHERE = {"user_posts", "delete_recent", "erase_user"}
+SEARCH_EVERYWHERE = {"user_posts", "user_data", "delete_recent", "erase_user"}
 """Administrators' operations that look for what one person has left anywhere."""
 
 GROWTH_MAX = 1.2
@@ -98,7 +98,7 @@ REQUESTS = (
     ("import_post", {"user": "eva", "channel": "antigo", "source": "s", "number": 1, "message": "oi"}),
     ("imports", {"source": "s"}),
     ("left_posts", {"limit": 10}),
-    *((name, {"which": "caio"}) for name in ("user_posts", "audit_export")),
+    *((name, {"which": "caio"}) for name in ("user_posts", "user_data", "audit_export")),
     ("delete_recent", {"which": "caio", "everything": True}),
     *(("erase_user", {"which": "pessoa 0"} | extra) for extra in ({}, {"posts": [["geral", 4]]})),
 )

@@ -1,0 +1,98 @@
+"""Finds a user's values of all settings from their `Personal` declarations, for export and erasure."""
+
+from collections.abc import Iterator, Set as AbstractSet
+from heapq import nsmallest
+from typing import Any, NamedTuple
+
+from bulletin.core.board.model import split_post_key
+from bulletin.core.board.setting_rules import Key, Personal, Place, Scope
+from bulletin.core.board.settings import REACTION, RULES
+from bulletin.core.board.settings_store import SettingsStore
+from bulletin.core.board.text.validation import ERASED_NAME
+
+
+class Address(NamedTuple):
+    """Identifies a stored value."""
+
+    setting: str
+    subject: str
+    which: str
+
+
+def values_naming(
+    settings: SettingsStore, setting: str, place: Place | int, users: AbstractSet[str]
+) -> Iterator[Address]:
+    """Yield the values of a setting that have one of these users at ``place``, in no fixed order."""
+    subjects = settings.by_subject(setting).items()
+    if place is Place.SUBJECT:
+        found = ((user, which) for user in users for which in settings.get_all(setting, user))
+    elif place is Place.KEY:
+        found = ((subject, user) for user in users for subject, values in subjects if user in values)
+    elif setting == REACTION:  # too many to scan
+        found = (each for user in users for each in settings.reactions_by(user))
+    else:
+        found = (
+            (subject, which)
+            for subject, values in subjects
+            for which, value in values.items()
+            if _user_at(place, subject, which, value) in users
+        )
+    return (Address(setting, *each) for each in found)
+
+
+def _user_at(place: Place | int, subject: str, which: str, value: Any) -> Any:
+    if isinstance(place, int):
+        return value[place]
+    if place is Place.KEY_SUFFIX:
+        return which.partition(" ")[2]
+    return subject if place is Place.SUBJECT else which if place is Place.KEY else value
+
+
+def exported_values(
+    settings: SettingsStore, users: AbstractSet[str], after: Address, limit: int
+) -> list[tuple[Address, dict[str, Any]]]:
+    """Return the next entries of these users' export, in order of address. An empty result marks the end.
+
+    All are of one setting, so that a call doesn't scan the following ones in vain.
+    """
+    for setting in sorted(name for name in RULES if name >= after.setting):
+        found = {
+            address: personal
+            for personal in RULES[setting].personal_data
+            if personal.export is not False
+            for address in values_naming(settings, setting, personal.place, users)
+            if address > after
+        }
+        if found:
+            return [(each, _export_entry(settings, each, found[each])) for each in nsmallest(limit, found)]
+    return []
+
+
+def _export_entry(settings: SettingsStore, address: Address, personal: Personal) -> dict[str, Any]:
+    value = settings.get(*address)
+    user = _user_at(personal.place, address.subject, address.which, value)
+    entry = {"setting": address.setting, "user": user}
+    for label, part in _describe_address(address, personal):
+        entry[label] = ERASED_NAME if settings.is_erased(part) else part
+    if isinstance(personal.export, tuple):
+        return entry | {label: value[index] for index, label in enumerate(personal.export) if label}
+    return entry | {"value": value}
+
+
+def _describe_address(address: Address, personal: Personal) -> Iterator[tuple[str, Any]]:
+    """Yield a label for each part of the subject and the key that says what the value applies to."""
+    setting, subject, which = address
+    rule = RULES[setting]
+    if rule.scope is Scope.POST or rule.key is Key.POST:
+        stream, seq = split_post_key(subject if rule.scope is Scope.POST else which)
+        yield from (("conversation", stream), ("seq", seq))
+    elif rule.of_channel and subject:
+        yield "channel", subject
+    if rule.key is Key.CHANNEL:
+        yield "channel", which
+    elif rule.key is Key.SEQ:
+        yield "seq", int(which)
+    elif rule.key is Key.USER and personal.place is not Place.KEY:
+        yield "person", which
+    elif personal.key_label:
+        yield personal.key_label, which.partition(" ")[0] if personal.place is Place.KEY_SUFFIX else which
