@@ -16,6 +16,7 @@ from pathlib import Path
 import attrs
 
 from benchmarks.search import SEARCHES, TextFiller, build
+from bulletin.core.board.attention import Viewer
 from bulletin.core.board.commands import Findings
 from bulletin.core.board.gates import REVISION, Gate
 from bulletin.core.board.reading.search import SearchQuery
@@ -74,14 +75,16 @@ def unread_state(board, positions):
         UnreadChannel(head.name, head.number, head.seq, (0, positions.get(head.number, 0)), 0, 0, 0, ())
         for head in board.heads()
     )
-    return UnreadState(ForUser(user, 0), 0, channels, {}, {user: board.streams.by_name[user].number}, {}, ())
+    return UnreadState(
+        ForUser(Viewer(user)), 0, channels, {}, {user: board.streams.by_name[user].number}, {}, ()
+    )
 
 
 def measure(directory, behind, current):
     """Print the median processor time of each query."""
     filler = TextFiller(directory)
     for label, selection, limit in (
-        ("mentions", ForUser(NAMESAKES[0], 0), PAGE_POSTS_DEFAULT),
+        ("mentions", ForUser(Viewer(NAMESAKES[0])), PAGE_POSTS_DEFAULT),
         ("unread, everything read", unread_state(filler.board, current), COUNTED_MAX),
         (f"unread, {UNREAD_POSTS} posts behind", unread_state(filler.board, behind), COUNTED_MAX),
         ("unread, nothing read", unread_state(filler.board, {}), COUNTED_MAX),

@@ -5,6 +5,7 @@ from typing import Any, Final
 
 from bulletin.cli.output import CommandContext
 from bulletin.client.conversations import GROUPS
+from bulletin.core.board.attention import NEW_THREADS
 from bulletin.core.board.settings import (
     ANNOUNCEMENTS,
     DISPLAY_NAME,
@@ -20,9 +21,6 @@ from bulletin.runtime.errors import UsageError
 from bulletin.runtime.escape import escape_controls
 from bulletin.runtime.option_types import OptionType
 from bulletin.transport.endpoints import quote_input
-
-NEW_THREADS: Final = "fios"
-"""The default level of a threaded channel's moderators. It is never stored."""
 
 LEVEL_NAMES: Final = {NOTIFY_ALL: "all", NOTIFY_MENTIONS: "mentions", NOTIFY_NONE: "none"}
 """The command-line name of each notification level, by its name on the wire, which is Portuguese."""

@@ -1,7 +1,7 @@
 """Formats posts, results and notices for a terminal, or for a script's standard output and error."""
 
 import zlib
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Container, Iterable
 from enum import StrEnum
 from typing import Final, Protocol
 
@@ -22,12 +22,12 @@ from bulletin.cli.output import (
     shown_name,
     with_culprit,
 )
-from bulletin.cli.profile import NEW_THREADS, with_display_name
+from bulletin.cli.profile import with_display_name
 from bulletin.client.connection import Refused
 from bulletin.client.suggestions import NameCache
-from bulletin.core.board.handlers.threads import UNFOLLOWED
+from bulletin.core.board.attention import Viewer, address_of
 from bulletin.core.board.model import StreamKind, post_key
-from bulletin.core.board.settings import NOTIFY_ALL, NOTIFY_NONE
+from bulletin.core.board.settings import NOTIFY_MENTIONS
 from bulletin.core.board.text.mentions import find_mentions
 from bulletin.core.clocks import Instant
 from bulletin.core.errors import N_, Code
@@ -268,10 +268,14 @@ class Renderer(Printer):
             )
             hint = self.translate(N_("(too long; for the whole text, type {command})"), command=command)
             rows.append(((Style.DETAIL, CONTINUATION_PREFIX + hint),))
-        level = self.notification_levels.get(post.stream) if post.user != self.user else NOTIFY_NONE
-        is_news = new and not post.imported
-        notifies = is_for_user or level == NOTIFY_ALL or (level == NEW_THREADS and not post.reply)
-        self._print(rows, bell=is_news and level != NOTIFY_NONE and notifies)
+        viewer = Viewer(self.user)
+        notifies = not viewer.ignores(post.user) and viewer.is_notified(
+            self.notification_levels.get(post.stream, NOTIFY_MENTIONS),
+            is_addressed=is_for_user,
+            is_reply=bool(post.reply),
+            follows_after=self.following.get(post_key(post.stream, post.thread)),
+        )
+        self._print(rows, bell=new and not post.imported and notifies)
 
     def _remember(self, post: Published, *, new: bool) -> None:
         """Record what later posts and commands need to know about a post that is shown."""
@@ -368,18 +372,20 @@ class Renderer(Printer):
         if post.user == self.user or post.kind is StreamKind.INBOX:
             return post.user != self.user
         after = self.following.get(post_key(post.stream, post.thread))
-        if after != UNFOLLOWED and (
-            (post.stream, post.reply) in self._own_posts or (after and post.seq > after)
-        ):
-            return True
+        replied_to = self.user if (post.stream, post.reply) in self._own_posts else ""
+        address = address_of(self.user, *self._mentions(post), replied_to)
+        return Viewer(self.user).is_addressed(post.user, post.seq, address, after)
+
+    def _mentions(self, post: Published) -> tuple[Container[str], bool]:
+        """Return whom a post mentions by name, and whether it mentions everyone."""
         if post.mentions is not None:
-            return post.may_mention_all or self.user in post.mentions
+            return post.mentions, post.may_mention_all
         if "@" not in (post.message or ""):
-            return False
+            return (), False
         # A server of an earlier version doesn't say whom a post mentions.
         self.known_names.users.add(self.user)
         mentions = find_mentions(post.message or "", self.known_names.mention_index())
-        return self.user in mentions.users or (mentions.everyone and post.may_mention_all)
+        return mentions.users, mentions.everyone and post.may_mention_all
 
     def _truncate(self, text: str, *, full: bool = False) -> tuple[list[str], bool]:
         """Return the lines of a text that a terminal shows, and whether they are the complete text."""

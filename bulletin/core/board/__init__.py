@@ -9,7 +9,7 @@
     capacity, *_index           the board-wide limits; the indexes that spare writes a scan
     dedup, retries              make requests idempotent
     actor, outcome, rows        who issued a command; its result; what it writes to the database
-    notifications               who is notified of a post
+    attention, notifications    whether a post is for a user and notifies them; the settings behind that
     legacy_mentions             the mentions of old posts, which store none
     text/                       the rules for names and texts: validation, look-alikes and mentions
     content/                    how attachments, polls, reactions and the hash chain are stored

@@ -1,8 +1,12 @@
-"""Decides which posts are meant for a user, and who is notified of a post."""
+"""Applies the rule of :mod:`bulletin.core.board.attention` to users' settings, and selects whom to push."""
 
-from bulletin.core.board.access.permissions import may_read
+from collections.abc import Set as AbstractSet
+
+from bulletin.core.board.access.permissions import is_private, may_read
+from bulletin.core.board.attention import ANYBODY, FOR_USER, NEW_THREADS, NOTIFIES, Viewer, addressees
 from bulletin.core.board.commands import AuthMethod
-from bulletin.core.board.handlers.threads import UNFOLLOWED, is_read_in_thread, thread_value
+from bulletin.core.board.handlers.threads import is_read_in_thread, thread_followers, thread_value
+from bulletin.core.board.legacy_mentions import is_legacy_user
 from bulletin.core.board.model import Post, StreamKind, post_key
 from bulletin.core.board.settings import (
     FOLLOWING,
@@ -10,7 +14,6 @@ from bulletin.core.board.settings import (
     NOTIFY,
     NOTIFY_ALL,
     NOTIFY_MENTIONS,
-    NOTIFY_NONE,
     OWNER,
     PUSH,
     READ_POSITION,
@@ -18,7 +21,6 @@ from bulletin.core.board.settings import (
 )
 from bulletin.core.board.settings_store import SettingsStore
 from bulletin.core.board.state_machine import StateMachine
-from bulletin.core.board.text.mentions import is_meant_for
 from bulletin.core.value_class import value
 
 
@@ -47,14 +49,60 @@ def subscriptions(settings: SettingsStore, user: str, time: float) -> list[Store
     ]
 
 
-def notification_level(settings: SettingsStore, user: str, channel: str) -> str:
-    """Return the level that a user chose for a channel, or else the channel's default."""
-    default = (
-        NOTIFY_ALL
-        if settings.is_for_announcements(channel) or settings.is_group(channel)
-        else NOTIFY_MENTIONS
-    )
-    return settings.get(NOTIFY, user, channel) or default
+def viewer_of(board: StateMachine, user: str) -> Viewer:
+    """Return the rule's inputs for a user, who need not be registered."""
+    inbox = board.head(StreamKind.INBOX, user)
+    return Viewer(user, 0 if inbox is None or is_legacy_user(board.settings, inbox) else inbox.position)
+
+
+def default_level(board: StateMachine, conversation: str) -> str:
+    """Return the notification level of an ordinary member who has chosen none."""
+    settings = board.settings
+    is_personal = not board.has_channel(conversation) or settings.is_group(conversation)
+    return NOTIFY_ALL if is_personal or settings.is_for_announcements(conversation) else NOTIFY_MENTIONS
+
+
+def notification_level(board: StateMachine, user: str, conversation: str) -> str:
+    """Return a user's notification level in a channel, or for another user's private messages."""
+    if chosen := board.settings.get(NOTIFY, user, conversation):
+        return str(chosen)
+    level = default_level(board, conversation)
+    is_watching = level == NOTIFY_MENTIONS and watches_new_threads(board.settings, user, conversation)
+    return NEW_THREADS if is_watching else level
+
+
+def custom_levels(board: StateMachine, channel: str, among: AbstractSet[str]) -> dict[str, str]:
+    """Return the levels of those of some users whose level in a channel may differ from the default."""
+    settings, chosen = board.settings, board.settings.by_subject(NOTIFY)
+    users = [user for user in chosen.keys() & among if channel in chosen[user]]
+    if settings.get(THREADED, channel):
+        roles = settings.roles_in(channel)
+        users += [user for user in roles.keys() & among if roles[user] in (OWNER, MODERATOR)]
+    return {user: notification_level(board, user, channel) for user in sorted(users)}
+
+
+def singled_out(board: StateMachine, post: Post, replied_to: str, among: AbstractSet[str]) -> set[str]:
+    """Return those of some users whose flags for a channel post may depend on their `Viewer`.
+
+    The others' flags depend only on their level and their following, so they can be decided in bulk.
+    """
+    users = {user for user in (post.user, *addressees(post, replied_to)) if user in among}
+    if post.may_mention_all:
+        heads = board.streams.by_name
+        users.update(user for user in among if user in heads and heads[user].position >= post.position)
+    return users
+
+
+def attention_of(board: StateMachine, user: str, post: Post, replied_to: str) -> int:
+    """Return the attention flags of a post for a user who may read it."""
+    level = notification_level(board, user, _conversation(post))
+    key = post_key(post.stream, post.thread)
+    follows_after = thread_value(board.settings, FOLLOWING, user, key) if post.thread else None
+    return viewer_of(board, user).attention(post, replied_to, level, follows_after)
+
+
+def _conversation(post: Post) -> str:
+    return post.user if post.kind is StreamKind.INBOX else post.stream
 
 
 def watches_new_threads(settings: SettingsStore, user: str, channel: str) -> bool:
@@ -75,31 +123,24 @@ def recipients(board: StateMachine, post: Post, replied_to: str) -> set[str]:
         or post.seq <= settings.purged_seq(post.stream)
     ):
         return set()
+    users: AbstractSet[str] = subscribers.keys()
     if post.kind is StreamKind.INBOX:
-        conversation, users = post.user, [post.stream] if post.stream in subscribers else []
-    else:
-        conversation = post.stream
-        users = [user for user in subscribers if _wants(settings, user, post, replied_to)]
-    return {
-        user
-        for user in users
-        if user != post.user and (settings.get(READ_POSITION, user, conversation) or 0) < post.seq
-    }
-
-
-def _wants(settings: SettingsStore, user: str, post: Post, replied_to: str) -> bool:
-    level = notification_level(settings, user, post.stream)
-    follows_after = (
-        thread_value(settings, FOLLOWING, user, post_key(post.stream, post.thread)) if post.thread else None
-    )
-    is_default = not settings.get(NOTIFY, user, post.stream)
-    return (
-        level != NOTIFY_NONE
-        and (
-            (level == NOTIFY_ALL and follows_after != UNFOLLOWED)
-            or is_meant_for(user, post, replied_to, follows_after)
-            or (is_default and not post.reply and watches_new_threads(settings, user, post.stream))
+        users = users & {post.stream}
+    elif is_private(settings, post.stream):
+        users = users & settings.roles_in(post.stream).keys()
+    elif not ANYBODY.attention(post, replied_to, default_level(board, post.stream), None) & NOTIFIES:
+        users = singled_out(board, post, replied_to, users).union(
+            custom_levels(board, post.stream, users),
+            thread_followers(settings, post_key(post.stream, post.thread), users),
         )
-        and not is_read_in_thread(settings, user, post)
+    return {user for user in users if _needs_push(board, user, post, replied_to)}
+
+
+def _needs_push(board: StateMachine, user: str, post: Post, replied_to: str) -> bool:
+    settings, flags = board.settings, attention_of(board, user, post, replied_to)
+    if not flags & NOTIFIES or (settings.get(READ_POSITION, user, _conversation(post)) or 0) >= post.seq:
+        return False
+    return post.kind is StreamKind.INBOX or (
+        not is_read_in_thread(settings, user, post, is_for_user=bool(flags & FOR_USER))
         and may_read(settings, user, AuthMethod.TOKEN, post.kind, post.stream)
     )

@@ -75,6 +75,8 @@ class ConversationState:
     :param ranges: the first and the last ``seq`` of each run of them, in ascending order.
     :param mentions: those of a channel's unread posts that are meant for the user.
     :param roots: for each of ``mentions``, the ``seq`` of the first post of its thread.
+    :param alert: the last unread post that may notify, or 0. None without unread posts, or from an older
+        server.
     """
 
     name: Annotated[str, Field("name", validation.name)]
@@ -85,6 +87,7 @@ class ConversationState:
     ranges: Annotated[tuple[int, ...], Field("ranges", list_of(_COUNT), ())] = ()
     mentions: Annotated[tuple[int, ...], Field("mentions", list_of(_COUNT), ())] = ()
     roots: Annotated[tuple[int, ...], Field("roots", list_of(_COUNT), ())] = ()
+    alert: Annotated[int | None, Field("alert", _COUNT, None)] = None
 
 
 @value

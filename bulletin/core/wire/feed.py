@@ -81,6 +81,7 @@ class ListChanges(Query):
     :param only_read: whether only ``read`` events are wanted, so that no post has to be read.
     :param reaction_counts: whether ``reactions`` events have the counts, which keep a summary of reactions exact.
     :param caches_people: whether the listeners look people up on demand, instead of holding the whole list.
+    :param attention: whether the listeners are told which posts are for them, and which notify.
     """
 
     user: Annotated[str, OPTIONAL_USER] = ""
@@ -92,3 +93,4 @@ class ListChanges(Query):
         False
     )
     caches_people: Annotated[bool, Field("cache_pessoas caches_people", is_true, default=False)] = False
+    attention: Annotated[bool, Field("atencao attention", is_true, default=False)] = False

@@ -183,6 +183,7 @@ class ChangeFeed:
             len(due),
             reaction_counts=True,
             caches_people=True,
+            attention=True,
         )
         self._link.call(
             request, partial(self._polled, subscriptions, [admitted for _, admitted in admissions])

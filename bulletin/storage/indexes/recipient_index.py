@@ -3,6 +3,8 @@
 It has a row for each user whom a post mentions or replies to, and one for a mention of everyone. So a query's cost
 depends on the user's rows and channels, not on the size of the board, and it needs no work limit behind which posts could hide. A thread can
 have a thousand followers, so its replies get no row for those, and are looked up in `thread_index`.
+
+The statements only find candidates, and :mod:`bulletin.core.board.attention` decides.
 """
 
 import heapq
@@ -15,10 +17,9 @@ from typing import Any, Final, NamedTuple
 
 import apsw
 
-from bulletin.core.board.handlers.threads import UNFOLLOWED
+from bulletin.core.board.attention import UNFOLLOWED, Address, Viewer, addressees
 from bulletin.core.board.model import Post
 from bulletin.core.board.reading.selections import ForUser
-from bulletin.core.board.text.mentions import addressees
 from bulletin.core.limits import CLOCK_MAX
 from bulletin.core.store.records import SEQ_BITS, SEQ_MAX, post_key
 from bulletin.storage.indexes.thread_index import replies_of_others
@@ -36,11 +37,10 @@ _EVERYONE: Final = ""
 _KEYS_PER_READ: Final = 100
 
 _ROOT: Final = "(SELECT root FROM replies WHERE replies.key = recipients.key)"
-_FOR_USER: Final = f"""user = :user
-    AND (parent IS NULL OR {_ROOT} NOT IN (SELECT value FROM json_each(:unfollowed)))"""
+_CANDIDATE: Final = f"key, {_ROOT}, clock, user, author, position, parent"
 _FOR_EVERYONE: Final = "user = '' AND author != :user AND position > :joined"
 _NEWEST_FOR_USER: Final = f"""
-    SELECT clock, key FROM recipients WHERE {_FOR_USER} AND clock < :before ORDER BY clock DESC"""
+    SELECT {_CANDIDATE} FROM recipients WHERE user = :user AND clock < :before ORDER BY clock DESC"""
 # Within a channel, keys and clocks have the same order. The plus keeps SQLite off the index by clock, which
 # has all channels' rows.
 _NEWEST_FOR_EVERYONE: Final = f"""
@@ -50,8 +50,8 @@ _NEWEST_FOR_EVERYONE: Final = f"""
             AND key > value << {SEQ_BITS} AND key < (value + 1) << {SEQ_BITS} ORDER BY key DESC LIMIT :limit)
     ORDER BY +clock DESC LIMIT :limit"""
 _IN_CHANNEL: Final = f"""
-    SELECT key, {_ROOT} FROM recipients WHERE {_FOR_USER} AND key > :after AND key < :before UNION
-    SELECT key, {_ROOT} FROM recipients WHERE {_FOR_EVERYONE} AND key > :after AND key < :before
+    SELECT {_CANDIDATE} FROM recipients WHERE user = :user AND key > :after AND key < :before UNION ALL
+    SELECT {_CANDIDATE} FROM recipients WHERE {_FOR_EVERYONE} AND key > :after AND key < :before
     ORDER BY 1 DESC LIMIT :limit"""
 _CHANNELS_WITH_ROWS: Final = f"""
     SELECT json_group_array(value) FROM json_each(?) WHERE EXISTS (
@@ -113,7 +113,7 @@ def remove(connection: apsw.Connection, first: int, last: int) -> None:
 def newest(
     connection: apsw.Connection, selection: ForUser, channels: AbstractSet[int], before: int, limit: int
 ) -> list[tuple[int, int]]:
-    """Return the clocks and keys of the posts for a user that have a clock below ``before``, newest first."""
+    """Return the clocks and keys of the posts below the clock ``before`` that may be for a user, newest first."""
     bindings = _bindings(selection) | {
         "before": before,
         "channels": json.dumps(list(channels)),
@@ -122,20 +122,41 @@ def newest(
     to_everyone: Any = connection.execute(_NEWEST_FOR_EVERYONE, bindings).fetchall()
     rows: Any = connection.execute(_NEWEST_FOR_USER, bindings)
     followed = [
-        replies_of_others(connection, post_key(number, root), selection.user, post_key(number, after), before)
+        _followed(connection, selection.viewer, post_key(number, root), post_key(number, after), before)
         for number, root, after in selection.following
         if after != UNFOLLOWED and number in channels
     ]
     with closing(rows):
-        addressed = ((clock, key) for clock, key in rows if key >> SEQ_BITS in channels)
+        accepted = _accepted(selection.viewer, _following(selection), rows)
+        addressed = ((clock, key) for key, _, clock in accepted if key >> SEQ_BITS in channels)
         return list(islice(_union([addressed, to_everyone, *followed]), limit))
 
 
 def _bindings(selection: ForUser) -> dict[str, Any]:
-    unfollowed = [
-        post_key(number, root) for number, root, after in selection.following if after == UNFOLLOWED
-    ]
-    return {"user": selection.user, "joined": selection.joined, "unfollowed": json.dumps(unfollowed)}
+    return {"user": selection.user, "joined": selection.viewer.joined}
+
+
+def _following(selection: ForUser) -> dict[int, int]:
+    return {post_key(number, root): after for number, root, after in selection.following}
+
+
+def _accepted(
+    viewer: Viewer, following: Mapping[int, int], candidates: Iterable[Any]
+) -> Iterator[tuple[int, int, int]]:
+    """Yield key, root and clock of the candidate rows that are for the user."""
+    for key, root, clock, user, author, position, parent in candidates:
+        address = Address.EVERYONE if user == _EVERYONE else Address.REPLY if parent else Address.NAME
+        if viewer.is_addressed(author, key & SEQ_MAX, address, following.get(root), position):
+            yield key, root or key, clock
+
+
+def _followed(
+    connection: apsw.Connection, viewer: Viewer, root: int, after: int, before_clock: int
+) -> Iterator[tuple[int, int]]:
+    """Yield clock and key of a followed thread's replies for the user above the key ``after``."""
+    for clock, key, author in replies_of_others(connection, root, viewer.name, after, before_clock):
+        if viewer.is_addressed(author, key & SEQ_MAX, Address.NONE, after & SEQ_MAX):
+            yield clock, key
 
 
 def _union(descending: Iterable[Iterator[tuple[int, int]]]) -> Iterator[tuple[int, int]]:
@@ -149,20 +170,26 @@ def unread(
 
     The channels take turns, each with its newest post, so a flood in one of them displaces nothing in the others.
     """
-    positions, bindings = dict(selection.positions or ()), _bindings(selection)
+    positions, bindings, following = (
+        dict(selection.positions or ()),
+        _bindings(selection),
+        _following(selection),
+    )
     read = {post_key(number, root): post_key(number, seq) for number, root, seq in selection.thread_positions}
     sources: defaultdict[int, list[Iterator[tuple[int, int]]]] = defaultdict(list)
     for number in _channels(connection, selection.user, channels) | _channels(
         connection, _EVERYONE, channels
     ):
-        sources[number].append(_above(connection, bindings, number, positions.get(number, 0), read))
+        candidates = _above(connection, bindings, number, positions.get(number, 0))
+        accepted = _accepted(selection.viewer, following, candidates)
+        sources[number].append((key, root) for key, root, _ in accepted if key > read.get(root, 0))
     for number, root, after in selection.following:
         if after != UNFOLLOWED:
             first = post_key(number, root)
             last_read = max(
                 post_key(number, min(max(after, positions.get(number, 0)), SEQ_MAX)), read.get(first, 0)
             )
-            replies = replies_of_others(connection, first, selection.user, last_read, CLOCK_MAX + 1)
+            replies = _followed(connection, selection.viewer, first, last_read, CLOCK_MAX + 1)
             sources[number].append(zip((key for _, key in replies), repeat(first)))
     # A position that is named after a reply means that the user has seen that one.
     turns = deque(
@@ -184,18 +211,14 @@ def _channels(connection: apsw.Connection, user: str, among: AbstractSet[int]) -
     return set(json.loads(numbers))
 
 
-def _above(
-    connection: apsw.Connection, bindings: dict[str, Any], number: int, seq: int, read: Mapping[int, int]
-) -> Iterator[tuple[int, int]]:
-    """Yield the keys and roots of a channel's posts for a user above ``seq``, newest first.
-
-    :param read: maps the root of a thread to the key of the last post that was read in it.
-    """
+def _above(connection: apsw.Connection, bindings: dict[str, Any], number: int, seq: int) -> Iterator[Any]:
+    """Yield a channel's candidate rows above ``seq``, newest first."""
     before = post_key(number, SEQ_MAX)
     bindings = bindings | {"after": post_key(number, min(seq, SEQ_MAX)), "limit": _KEYS_PER_READ}
     while True:
         rows: Any = connection.execute(_IN_CHANNEL, bindings | {"before": before}).fetchall()
-        yield from ((key, root or key) for key, root in rows if key > read.get(root or key, 0))
+        yield from rows
         if len(rows) < _KEYS_PER_READ:
             return
-        before, _ = rows[-1]
+        # A post has up to two rows, and the limit may have separated them. `_union` drops the repetition.
+        before = rows[-1][0] + (rows[-1][0] != rows[-2][0])

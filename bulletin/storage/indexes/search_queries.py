@@ -13,6 +13,7 @@ from typing import Final, assert_never
 import apsw
 import attrs
 
+from bulletin.core.board.attention import parent_author
 from bulletin.core.board.model import Post, StreamKind
 from bulletin.core.board.reading.history import (
     QUOTES_MAX,
@@ -47,7 +48,6 @@ from bulletin.core.board.reading.selections import (
     WithFiles,
 )
 from bulletin.core.board.reading.seq_ranges import gaps
-from bulletin.core.board.text.mentions import is_meant_for
 from bulletin.core.limits import CLOCK_MAX
 from bulletin.core.store.records import SEQ_BITS, SEQ_MAX, post_key
 from bulletin.storage.indexes import recipient_index, thread_index
@@ -278,7 +278,7 @@ def _meant_for(
         for _, stored in read_posts(tables, [key]):
             post = legacy.resolve(stored)
             follows_after = following.get(index.query(thread_index.root_of, key)) if post.reply else None
-            if is_meant_for(selection.user, post, _replied_to(tables, key, post), follows_after):
+            if selection.viewer.is_addressed_by(post, _replied_to(tables, key, post), follows_after):
                 if post.thread:
                     roots[post_key(key >> SEQ_BITS, post.thread)] = None
                 yield post
@@ -318,4 +318,4 @@ def _replied_to(tables: apsw.Connection, key: int, post: Post) -> str:
     """Return the user whose post a channel's post replies to, or an empty string."""
     parent_key = _parent_key(key, post)
     parents = [] if parent_key is None else read_posts(tables, [parent_key])
-    return next((parent.user for _, parent in parents if not parent.by_webhook), "")
+    return next((parent_author(parent) for _, parent in parents), "")

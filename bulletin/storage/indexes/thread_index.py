@@ -130,9 +130,9 @@ def summarize(connection: apsw.Connection, root: int) -> ThreadReplies:
 
 def replies_of_others(
     connection: apsw.Connection, root: int, user: str, after: int, before_clock: int
-) -> Iterator[tuple[int, int]]:
-    """Yield the clocks and keys of a thread's undeleted replies above the key ``after``, newest first."""
-    statement = """SELECT clock, key FROM replies INDEXED BY undeleted_replies
+) -> Iterator[tuple[int, int, str]]:
+    """Yield clock, key and author of a thread's undeleted replies above the key ``after``, newest first."""
+    statement = """SELECT clock, key, author FROM replies INDEXED BY undeleted_replies
         WHERE root = ? AND key > ? AND clock < ? AND author != ? AND NOT deleted ORDER BY key DESC"""
     rows: Any = connection.execute(statement, (root, after, before_clock, user))
     with closing(rows):

@@ -3,6 +3,7 @@
 from attrs import evolve
 from twisted.trial.unittest import SynchronousTestCase
 
+from bulletin.core.board.attention import Viewer
 from bulletin.core.board.commands import AuthMethod, Findings
 from bulletin.core.board.handlers.posts import PostExtras
 from bulletin.core.board.handlers.setting_changes import SET, SettingChange
@@ -42,8 +43,8 @@ class LegacyMentionTests(SynchronousTestCase):
 
     def mentions(self, user):
         """Return the numbers of the posts for a user, on which the list and the unread count must agree."""
-        listed = [post.seq for post in self.disk.search("", selection=ForUser(user, 0)).posts]
-        counts = self.disk.search("", selection=ForUser(user, 0, frozenset())).counts
+        listed = [post.seq for post in self.disk.search("", selection=ForUser(Viewer(user))).posts]
+        counts = self.disk.search("", selection=ForUser(Viewer(user), frozenset())).counts
         self.assertEqual([seq for _, seq, _ in counts], listed)
         return listed
 

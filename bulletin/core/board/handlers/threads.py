@@ -4,11 +4,13 @@ A thread is named by its channel and its *root*, the ``seq`` of its first post. 
 proposing server finds the root (:mod:`bulletin.core.server.writing.post_inspection`).
 """
 
+from collections.abc import Iterable
 from typing import Final, NamedTuple
 
 from bulletin.core.board.access.permissions import is_moderator, may_read
 from bulletin.core.board.access.shares import check_room, has_room_for
 from bulletin.core.board.actor import Actor
+from bulletin.core.board.attention import UNFOLLOWED
 from bulletin.core.board.command_rules import (
     CHANNEL,
     POST,
@@ -23,15 +25,11 @@ from bulletin.core.board.model import Post, StreamHead, post_key, split_post_key
 from bulletin.core.board.settings import FOLLOWING, READ_POSITION, RESOLVED, THREAD_READ, THREADED
 from bulletin.core.board.settings_store import SettingsStore
 from bulletin.core.board.state import BoardState
-from bulletin.core.board.text.mentions import is_meant_for
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.value_class import value
 
 THREADS_PER_USER_MAX: Final = 500
 """How many threads a user follows, and for how many a read position is kept. A further one evicts the oldest."""
-
-UNFOLLOWED: Final = 0
-"""Stored in place of the ``seq`` after which a user follows a thread, if they have stopped."""
 
 THREAD_LIST: Final = 0
 """Stands for the root in the read position of a channel's list of threads; see :func:`is_read_in_thread`."""
@@ -55,13 +53,19 @@ def thread_values(settings: SettingsStore, setting: str, user: str) -> dict[str,
     return {key: _Stored(*stored).seq for key, stored in settings.get_all(setting, user).items()}
 
 
-def is_read_in_thread(settings: SettingsStore, user: str, post: Post) -> bool:
+def thread_followers(settings: SettingsStore, key: str, among: Iterable[str]) -> dict[str, int]:
+    """Return the :data:`FOLLOWING` value of each of these users who has one for a thread."""
+    following = settings.by_subject(FOLLOWING)
+    return {user: following[user][key][0] for user in among if key in following.get(user, ())}
+
+
+def is_read_in_thread(settings: SettingsStore, user: str, post: Post, *, is_for_user: bool) -> bool:
     """Return whether a user's position in a post's thread covers it, or for a first post, that in the list of threads.
 
     The list's position passes threads that were never on the screen, so it covers no post that is meant for the user.
     """
     roots = [post.seq, post.thread or post.seq]  # A mention that was seen has a position of its own.
-    if settings.get(THREADED, post.stream) and not (post.reply or is_meant_for(user, post, "", None)):
+    if settings.get(THREADED, post.stream) and not (post.reply or is_for_user):
         roots.append(THREAD_LIST)
     keys = (post_key(post.stream, root) for root in roots)
     return any((thread_value(settings, THREAD_READ, user, key) or 0) >= post.seq for key in keys)

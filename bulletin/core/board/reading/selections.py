@@ -13,6 +13,7 @@ from collections.abc import Container, Mapping
 
 import attrs
 
+from bulletin.core.board.attention import Viewer
 from bulletin.core.board.reading.seq_ranges import Ranges
 from bulletin.core.board.text.names import NameIndex
 from bulletin.core.value_class import value
@@ -110,7 +111,6 @@ ThreadValues = frozenset[tuple[int, int, int]]
 class ForUser:
     """Selects the channel posts that mention a user, reply to them, or are in a thread that they follow.
 
-    :param joined: the log position after which mentions of everyone include the user.
     :param positions: pairs of a channel's number and the user's read position in it. If given, the posts
         above the positions are counted instead of returned.
     :param thread_positions: the read positions in threads, which count like ``positions``.
@@ -118,13 +118,16 @@ class ForUser:
         above it are added to the counts, each with 0.
     """
 
-    user: str
-    joined: int
+    viewer: Viewer
     positions: frozenset[tuple[int, int]] | None = None
     following: ThreadValues = attrs.field(default=frozenset(), eq=False)
     thread_positions: ThreadValues = attrs.field(default=frozenset(), eq=False)
     uncounted_after: tuple[tuple[int, int], ...] = attrs.field(default=(), eq=False)
     with_roots: bool = False
+
+    @property
+    def user(self) -> str:
+        return self.viewer.name
 
 
 @value

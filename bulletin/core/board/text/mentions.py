@@ -15,7 +15,6 @@ from itertools import islice, pairwise
 from typing import Final
 from unicodedata import category
 
-from bulletin.core.board.model import Post
 from bulletin.core.board.text.indentation import LINE_BREAK, mask_indented_code
 from bulletin.core.board.text.names import EVERYONE_NAMES, NameIndex
 from bulletin.core.board.text.validation import compose_start
@@ -136,28 +135,3 @@ def _find(prose: str, names: NameIndex, *, is_legacy: bool = False) -> Mentions:
 def has_everyone_word(text: str) -> bool:
     """Return whether a text may mention everyone. This needs no Unicode tables, so revision 2 applies it."""
     return _EVERYONE_CANDIDATE.search(text) is not None
-
-
-def addressees(post: Post, replied_to: str) -> set[str]:
-    """Return the other users whom a channel's post mentions by name or replies to.
-
-    :param replied_to: the author of the post that this one replies to, or empty.
-    """
-    return set() if post.deleted or post.imported else {*(post.mentions or ()), replied_to} - {post.user, ""}
-
-
-def is_meant_for(user: str, post: Post, replied_to: str, follows_after: int | None = None) -> bool:
-    """Return whether somebody else's post mentions a user or everyone, replies to the user, or is in a thread that they follow.
-
-    :param follows_after: the ``seq`` after which the user follows the post's thread; 0 if they have stopped, which also
-        silences replies to their own posts; or None.
-    """
-    if post.deleted or post.imported or user == post.user:
-        return False
-    if post.may_mention_all or user in (post.mentions or ()):
-        return True
-    return (
-        user == replied_to
-        if follows_after is None
-        else follows_after > 0 and (user == replied_to or post.seq > follows_after)
-    )

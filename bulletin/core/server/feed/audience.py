@@ -1,6 +1,6 @@
 """Decides which listeners of a ``changes`` request are admitted, and which of them may see something."""
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Sequence, Set as AbstractSet
 from typing import Final
 
 from bulletin.core.board.access.permissions import is_private, is_read_restricted
@@ -49,12 +49,17 @@ class Listeners:
     def of_users(self, users: Iterable[str]) -> tuple[int, ...]:
         return tuple(sorted({position for user in users for position in self._positions.get(user, ())}))
 
+    def readers_of(self, channel: str) -> AbstractSet[str]:
+        """Return the names of the listeners who may read a channel."""
+        if not is_private(self._settings, channel):
+            return self._positions.keys()
+        # An intersection iterates over the smaller side, which for a page that catches up is one name.
+        return self._settings.roles_in(channel).keys() & self._positions.keys()
+
     def of_channel(self, channel: str) -> Audience:
         """Return the listeners who may read a channel."""
         if not is_private(self._settings, channel):
             return None
         if channel not in self._readers:
-            # An intersection iterates over the smaller side, which for a page that catches up is one name.
-            members = self._settings.roles_in(channel).keys() & self._positions.keys()
-            self._readers[channel] = self.of_users(members)
+            self._readers[channel] = self.of_users(self.readers_of(channel))
         return self._readers[channel]

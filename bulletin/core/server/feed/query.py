@@ -13,6 +13,7 @@ from operator import itemgetter
 from typing import Any, Final
 
 from bulletin.core.board.access.permissions import is_private, is_read_restricted
+from bulletin.core.board.attention import parent_author
 from bulletin.core.board.content.polls import StoredPoll, count_votes
 from bulletin.core.board.handlers.imports import last_imported_seq
 from bulletin.core.board.handlers.read_positions import stored_position
@@ -33,6 +34,7 @@ from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.codec import pack
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.limits import MIB, PAGE_BYTES_MAX
+from bulletin.core.server.feed.attention import FeedAttention
 from bulletin.core.server.feed.audience import Audience, Listeners
 from bulletin.core.server.feed.journal import COUNTED_POSTS_MAX, Change, Journal, Kind
 from bulletin.core.server.feed.people import erased_users, people_events, with_profiles
@@ -132,6 +134,7 @@ class _ChangedPosts:
         self.edited: Final[list[Post]] = []
         self.quoted: Final[dict[tuple[str, int], Post]] = {}
         """The posts that those reply to, by channel and number."""
+        self._parent_authors: Final[dict[tuple[str, int], str]] = {}
         self.summaries: Final[dict[tuple[str, int], ThreadSummary]] = {}
         """The threads that may have lost a reply or been reopened, by channel and root."""
         self.stale_channels: Final = dict.fromkeys(stale_channels)
@@ -172,6 +175,22 @@ class _ChangedPosts:
         await self._read_summaries()
         return self._reads > 0
 
+    def with_replied_to(self) -> Iterator[tuple[Post, str]]:
+        """Yield the posts whose attention flags can be decided, each with the user whom it replies to."""
+        for is_new, found in ((True, self.new), (False, self.edited)):
+            for post in found:
+                gone = self._board.settings.purged_seq(post.stream)
+                author = self._parent_authors.get((post.stream, post.reply))
+                if post.kind is StreamKind.INBOX:
+                    yield post, ""
+                elif post.seq <= gone:
+                    continue
+                elif post.deleted or post.reply <= gone:
+                    yield post, ""
+                # A new reply has made its parent's author follow the thread, so the parent may stay unread.
+                elif author is not None or (is_new and post.thread):
+                    yield post, author or ""
+
     def _rank(self, stream: str, listeners: Listeners) -> int:
         """Rank public channels highest, then private ones by their audience, then inboxes."""
         if self._board.has_inbox(stream):
@@ -205,6 +224,7 @@ class _ChangedPosts:
         for (channel, seq), count in replies.items():
             parent = known.get((channel, seq))
             for post in [parent] if parent else await self._read_range(channel, seq - 1, 1):
+                self._parent_authors[channel, seq] = parent_author(post)
                 quoted = as_quote(post)
                 size = count * post_bytes(quoted)  # each reply's event repeats it
                 if self._bytes + size <= PAGE_BYTES_MAX:
@@ -278,7 +298,9 @@ def _events(
             {"event": "board", "settings": declared_settings(board, Reader.MEMBERS, {Scope.BOARD: ""})},
         )
     yield from _thread_events(board, changes, listeners)
-    for audience, event in _post_events(board, posts, listeners):
+    attention = FeedAttention(board, listeners, posts.with_replied_to() if query.attention else ())
+    yield from attention.events()
+    for audience, event in _post_events(board, posts, listeners, attention.defaults):
         yield audience, with_profiles(board, event, time) if query.caches_people else event
     yield from _vote_events(board, changes, listeners)
     reactions = [one for one in changes if one.kind is Kind.REACTION]
@@ -297,11 +319,13 @@ def _events(
 
 
 def _post_events(
-    board: StateMachine, posts: _ChangedPosts, listeners: Listeners
+    board: StateMachine, posts: _ChangedPosts, listeners: Listeners, attention: dict[int, int]
 ) -> Iterator[tuple[Audience, Event]]:
     for name, found in (("post", posts.new), ("edit", posts.edited)):
         for post in found:
             event: Event = {"event": name, "post": to_flat_fields(post)}
+            if post.clock in attention:
+                event["attention"] = attention[post.clock]
             # A private channel may have been deleted after the read, and its name given to a public one.
             gone = board.settings.purged_seq(post.stream)
             if post.kind is StreamKind.INBOX:

@@ -11,6 +11,7 @@ from typing import Final
 
 import attrs
 
+from bulletin.core.board.attention import parent_author
 from bulletin.core.board.handlers.setting_changes import draft_change
 from bulletin.core.board.model import Post, StreamKind
 from bulletin.core.board.notifications import recipients
@@ -185,9 +186,7 @@ class Pusher:
     async def _audience_of(self, post: Post) -> Audience:
         is_reply = post.reply and post.kind is StreamKind.CHANNEL
         parents = await self._read((post.kind, post.stream), post.reply, post.reply) if is_reply else []
-        replied_to = next(
-            (parent.user for parent in parents if not (parent.deleted or parent.by_webhook)), ""
-        )
+        replied_to = parent_author(parents[0]) if parents else ""
         users = recipients(self.dispatcher.board, post, replied_to)
         return Audience(post, users, self._requests.now().monotonic)
 

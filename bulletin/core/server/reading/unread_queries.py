@@ -7,13 +7,13 @@ from typing import Any, Final
 import attrs
 
 from bulletin.core.board.access.permissions import may_read
+from bulletin.core.board.attention import Viewer
 from bulletin.core.board.handlers.imports import last_imported_seq
 from bulletin.core.board.handlers.read_positions import Position
 from bulletin.core.board.handlers.threads import THREAD_LIST, thread_value, thread_values
-from bulletin.core.board.legacy_mentions import is_legacy_user
 from bulletin.core.board.model import StreamKind, post_key, split_post_key
-from bulletin.core.board.notifications import notification_level
-from bulletin.core.board.reading.history import PostCounts, UnreadPage, as_quote
+from bulletin.core.board.notifications import notification_level, viewer_of
+from bulletin.core.board.reading.history import PostCounts, UnreadPage, UnreadPosts, as_quote
 from bulletin.core.board.reading.search import SearchQuery
 from bulletin.core.board.reading.selections import (
     ForUser,
@@ -70,14 +70,14 @@ def _for_user(board: StateMachine, request: Request, query: ListMentions | Count
             raise forbidden(request)
         messages = UnreadMessages(inbox.number, dict(settings.get_all(READ_POSITION, user)))
         return SearchQuery("", None, frozenset(), "", None, COUNTED_MAX, selection=messages)
-    joined = 0 if is_legacy_user(settings, inbox) else inbox.position
+    viewer = viewer_of(board, user)
     readable = board.settings.readable_by(request.user)
     following = _thread_values(board, FOLLOWING, user)
     if isinstance(query, ListMentions):
-        selection = ForUser(user, joined, following=following, with_roots=query.with_roots)
+        selection = ForUser(viewer, following=following, with_roots=query.with_roots)
         return SearchQuery("", None, readable, "", query.before, query.limit, selection=selection)
     if query.final:
-        state = _unread_state(board, request, query, ForUser(user, joined, following=following))
+        state = _unread_state(board, request, query, ForUser(viewer, following=following))
         return SearchQuery("", None, readable, "", None, COUNTED_MAX, selection=state)
     positions = frozenset(
         (head.number, seq)
@@ -86,7 +86,7 @@ def _for_user(board: StateMachine, request: Request, query: ListMentions | Count
     )
     muted = {channel for channel, level in settings.get_all(NOTIFY, user).items() if level == NOTIFY_NONE}
     ranges = _uncounted_ranges(board, user, readable - muted) if query.uncounted else ()
-    selection = ForUser(user, joined, positions, following, _thread_values(board, THREAD_READ, user), ranges)
+    selection = ForUser(viewer, positions, following, _thread_values(board, THREAD_READ, user), ranges)
     return SearchQuery("", None, readable - muted, "", None, COUNTED_MAX, selection=selection)
 
 
@@ -167,6 +167,8 @@ def _merge_positions(
 def unread_reply(board: StateMachine, request: Request, page: UnreadPage) -> UnreadChannels:
     """Return the reply to a request for final counts. The page's posts must be readable by the caller."""
     readable, room, states = board.settings.readable_by(request.user), RANGES_MAX, []
+    assert isinstance(request.operation, CountUnread)
+    viewer = viewer_of(board, request.operation.user or request.user)
     for found in page.conversations:
         is_private = board.has_user(found.name)
         if not (is_private or found.name in readable):
@@ -174,8 +176,11 @@ def unread_reply(board: StateMachine, request: Request, page: UnreadPage) -> Unr
         count, bounds = count_above(found.ranges, 0), tuple(chain(*found.ranges[-max(room, 1) :]))
         room -= len(found.ranges)
         mentions = tuple(found.mentions), tuple(found.mentions.values())
+        alert = _last_alert(board, viewer, found) if count else None
         states.append(
-            ConversationState(found.name, found.read, found.generation, is_private, count, bounds, *mentions)
+            ConversationState(
+                found.name, found.read, found.generation, is_private, count, bounds, *mentions, alert
+            )
         )
     latest: Any = tuple(
         as_quote(board.settings.complete_post(post))
@@ -183,6 +188,14 @@ def unread_reply(board: StateMachine, request: Request, page: UnreadPage) -> Unr
         if not any(map(board.settings.is_erased, (post.user, post.stream)))
     )
     return UnreadChannels((), tuple(states), latest, board.level >= RULES[READ_GENERATION].first_level)
+
+
+def _last_alert(board: StateMachine, viewer: Viewer, found: UnreadPosts) -> int:
+    """Return the last unread post that notifies, or 0. Only the threads of mentions are known here."""
+    level = notification_level(board, viewer.name, found.name)
+    if viewer.is_notified(level, is_addressed=False):
+        return found.ranges[-1][1]
+    return max(found.mentions, default=0) if viewer.is_notified(level, is_addressed=True) else 0
 
 
 def count_reply(board: StateMachine, request: Request, page: PostCounts) -> Reply:
@@ -206,7 +219,7 @@ def count_reply(board: StateMachine, request: Request, page: PostCounts) -> Repl
     channels = []
     for head in board.readable_channels(request.user):
         name = head.name
-        if notification_level(settings, user, name) == NOTIFY_NONE:
+        if notification_level(board, user, name) == NOTIFY_NONE:
             continue
         position, gone = settings.get(READ_POSITION, user, name) or 0, settings.purged_seq(name)
         read = max(position, gone, last_imported_seq(settings, name))
