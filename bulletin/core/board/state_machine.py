@@ -243,7 +243,7 @@ class StateMachine(BoardState):
 
     @property
     def erased_index(self) -> int:
-        """The index of the last log entry that deleted or replaced a post's text, or 0 if no entry has."""
+        """The index of the last log entry that removed a post's text or personal data, or 0."""
         return self._erased
 
     def would_execute(self, command: Command, payload: Any, auth: AuthMethod, findings: Findings) -> bool:
@@ -276,7 +276,7 @@ class StateMachine(BoardState):
             return Answer(
                 "", "", command.id, False, effect.seq, index, term, effect.chain, actor.clock
             ), effect
-        if any(isinstance(row, EditRow | PurgeRow) for row in self.rows):
+        if effect.erases or any(isinstance(row, EditRow | PurgeRow) for row in self.rows):
             self._erased = index
         flag = effect.existing or effect.more
         return Answer("", "", command.id, flag, effect.seq, index, term, b"", actor.clock), None

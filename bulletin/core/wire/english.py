@@ -58,6 +58,9 @@ SETTINGS: Final = {
     "sem_dono": "ownerless", "importados": "imported", "seguindo": "following", "lido_fios": "threads_read",
     "canais": "restricted_channels", "novos": "new_channels", "registro": "log", "push": "push",
     "fios_moderados": "moderated_threads",
+    # only in a personal export
+    "apelido_congelado": "earlier_display_name", "autor_topico": "written_topic", "criado": "created_channel",
+    "criador_grupo": "created_group", "origem": "imported_account", "reacao": "reaction", "voto": "vote",
     # only in the audit log
     "apagar_tudo_recente": "delete_all_recent", "eliminado": "erased", "exportar": "export",
     "apagar": "delete", "editar": "edit", "apagar_recentes": "delete_recent", "configurar": "setup",
@@ -159,3 +162,9 @@ def _english_audit_entry(entry: Mapping[str, Any]) -> dict[str, Any]:
     value = _english_value("politica" if setting == "configurar" else setting, entry["valor"])
     english = {"setting": SETTINGS.get(setting, setting), "channel": entry["canal"], "which": entry["qual"]}
     return {**entry, **english, "value": value}
+
+
+def english_export_entry(entry: Mapping[str, Any]) -> dict[str, Any]:
+    """Return an entry of a personal export with the English names of settings and values."""
+    tables = {"setting": "ajuste", "action": "ajuste", "value": entry["setting"]}
+    return {label: _english_value(tables.get(label, ""), value) for label, value in entry.items()}

@@ -62,6 +62,7 @@ from bulletin.core.board.settings import (
     THREADED,
     TITLE,
     TOPIC,
+    TOPIC_AUTHOR,
     VALUES_PER_SETTING_MAX,
     VAPID_KEY,
 )
@@ -272,6 +273,9 @@ def _store_and_audit(board: BoardState, actor: Actor, change: SettingChange) -> 
     is_audited = len(board.rows) > row_count and actor.auth is not AuthMethod.UNAUTHENTICATED
     if change.setting == ROLE:
         update_roles(board.settings, actor, change.subject, change.which, had_role=previous is not None)
+    if change.setting == TOPIC and actor.revision >= Gate.TOPIC_AUTHOR_STORED and len(board.rows) > row_count:
+        authorship = [actor.user, stored] if actor.user and stored else None
+        board.settings.set(TOPIC_AUTHOR, change.subject, "", authorship)
     _apply_consequences(board, change)
     if (
         is_audited
