@@ -187,6 +187,9 @@ class ProgramOptions(dict[str, Any]):
 
     def store_values(self, values: Mapping[str, str], table: Sequence[Option]) -> None:
         """Parse and store each option's value, falling back to its variable or default, then call `check`."""
+        variables = (option.name for option in table if read_variable(self.environment, option.variable))
+        self.explicit = {*values, *variables}
+        """The names of the options that don't fall back to their defaults."""
         for option in table:
             self[option.name] = self._parse_value(option, values.get(option.name))
         self.check()

@@ -105,6 +105,11 @@ class PoolSlot:
         """Keep running learners from taking this directory over, and failing on it one after another."""
         _write_holder(self.lock, _FAILED)
 
+    def abandon(self) -> None:
+        """Release the directory, and keep this host from preferring it at its next start."""
+        _write_holder(self.lock, b"")
+        self.release()
+
     def release(self) -> None:
         """Release the directory. Call this at most once; exiting the process also releases it."""
         os.close(self.lock)
@@ -139,8 +144,12 @@ class Vacancies:
         self._since: dict[tuple[Path, int], float] = {}
         """The key includes the time of the last claim, so a restart between two checks counts too."""
 
-    def claim_voter(self, now: float, grace_seconds: float) -> PoolSlot | None:
-        """Claim an intact voter's directory that has been vacant for the grace period. This blocks."""
+    def claim_voter(self, now: float, grace_seconds: float, membership: Membership | None) -> PoolSlot | None:
+        """Claim an intact voter's directory that has been vacant for the grace period. This blocks.
+
+        :param membership: the current one, if known. A server that was retired while it was down still takes
+            itself for a voter.
+        """
         try:
             pool_lock = lock_file(self._pool / LOCK_FILE)
         except StoreBusy:  # another process is choosing
@@ -152,7 +161,7 @@ class Vacancies:
             for directory, claimed in vacant:
                 if now - self._since[directory, claimed] >= grace_seconds:
                     self._since[directory, claimed] = now  # don't read a spare learner's tables at each check
-                    if _is_intact_voter(directory):
+                    if _is_intact_voter(directory, membership):
                         return _try_claim(directory, _next_claim_time(known))
             return None
         finally:
@@ -199,7 +208,8 @@ def _claim_order(directories: list[Path]) -> list[Path]:
     has_other_hosts = not {*holders.values()} <= {_host(), _FAILED, b""}
 
     def rank(directory: Path) -> tuple[bool, _Priority, int]:
-        priority = _priority(directory) or _Priority.VOTER  # a damaged directory may be a voter's
+        if (priority := _priority(directory)) is None:
+            priority = _Priority.VOTER  # a damaged directory may be a voter's
         is_own = has_other_hosts and holders[directory] == _host() and priority is not _Priority.EMPTY
         return not is_own, priority, _last_claim_time(directory)
 
@@ -284,8 +294,8 @@ def _is_vacant(directory: Path) -> bool:
     return True
 
 
-def _is_intact_voter(directory: Path) -> bool:
-    return _read_holder(directory) != _FAILED and _priority(directory) is _Priority.VOTER
+def _is_intact_voter(directory: Path, membership: Membership | None = None) -> bool:
+    return _read_holder(directory) != _FAILED and _priority(directory, membership) is _Priority.VOTER
 
 
 def _host() -> bytes:
@@ -318,7 +328,7 @@ def _is_free(directory: Path) -> bool:
     return True
 
 
-def _priority(directory: Path) -> _Priority | None:
+def _priority(directory: Path, membership: Membership | None = None) -> _Priority | None:
     """Return a directory's priority for being claimed, or None if it is damaged."""
     if not exists(directory / DATABASE_FILE):
         return _Priority.EMPTY
@@ -327,7 +337,8 @@ def _priority(directory: Path) -> _Priority | None:
             document = read_bootstrap_document(connection)
             if document is None:
                 return _Priority.JOINING
-            membership = Membership.from_stored(document, read_applied_state(connection).membership)
+            if membership is None:
+                membership = Membership.from_stored(document, read_applied_state(connection).membership)
             is_learner = membership.voters and not membership.is_voter(read_member(connection))
             return _Priority.LEARNER if is_learner else _Priority.VOTER  # with etcd, all servers are equal
     except (*DAMAGE_ERRORS, apsw.Error, ValueError):

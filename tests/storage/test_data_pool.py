@@ -63,7 +63,7 @@ class PoolTests(SynchronousTestCase):
         return names
 
     def take_over(self, vacancies, now):
-        if (slot := vacancies.claim_voter(now, 10)) is None:
+        if (slot := vacancies.claim_voter(now, 10, None)) is None:
             return None
         self.claimed.append(slot)
         return slot.name

@@ -2,7 +2,6 @@
 
 import re
 import socket
-from collections.abc import Mapping, Sequence
 from contextlib import suppress
 from pathlib import Path
 from typing import Any, ClassVar, Final
@@ -32,7 +31,7 @@ from bulletin.runtime.option_types import (
     integer,
     with_scheme_and_port,
 )
-from bulletin.runtime.options import HTTP, ProgramOptions, listening, read_variable
+from bulletin.runtime.options import HTTP, ProgramOptions, listening
 from bulletin.runtime.reservations import is_port_reserved, reserve_port
 from bulletin.runtime.shutdown import print_error
 from bulletin.runtime.web_options import ADDRESS, CLOSED_UNTIL_SETUP, NO_PUSH, PUSH_ORIGINS
@@ -171,8 +170,6 @@ class Options(ProgramOptions):
     place: PoolSlot | None = None
     """The directory claimed from ``--data-pool``. It stays locked while its server runs."""
     _port_reservation: socket.socket | None = None
-    _given: set[str]
-    """The options that were set on the command line or by a variable."""
 
     table: ClassVar = (
         Option(
@@ -268,12 +265,6 @@ class Options(ProgramOptions):
         HTTP,
     )
 
-    def store_values(self, values: Mapping[str, str], table: Sequence[Option]) -> None:
-        """Parse the options, and record which of them the user has set."""
-        variables = (option.name for option in table if read_variable(self.environment, option.variable))
-        self._given = {*values, *variables}
-        super().store_values(values, table)
-
     def check(self) -> None:
         """Determine the advertised endpoint, the server's name and its data directory."""
         listen = self["listen"][0]
@@ -310,7 +301,7 @@ class Options(ProgramOptions):
     def use_slot(self, place: PoolSlot) -> None:
         """Take the name and the directory of a pool's slot, and release the previous one."""
         if self.place is not None:
-            self.place.release()
+            self.place.abandon()
         self.place, self["name"], self["data"] = place, place.name, place.directory
 
     def _claim_slot(self, pool: Path) -> PoolSlot:
@@ -325,7 +316,7 @@ class Options(ProgramOptions):
 
     def _claim_defaults(self) -> None:
         """Claim a name, a directory and a port for a server that was given none."""
-        if "reference" not in self._given and is_port_reserved(REFERENCE_PORT):
+        if "reference" not in self.explicit and is_port_reserved(REFERENCE_PORT):
             # The server would join that board, and this directory could then never start a board of its own.
             raise UsageError(
                 "a whole board (bulletin-board) is using the default ports. Stop it "
@@ -340,7 +331,7 @@ class Options(ProgramOptions):
         place = self._claim_slot(DIRECTORY.parse(DEFAULT_POOL))
         if self.parent is not None and not exists(place.directory / DATABASE_FILE):
             print_error(f"{place.name} is a new server. Its data is in {place.directory}.")
-        if self._given.isdisjoint({"listen", "advertise"}):
+        if self.explicit.isdisjoint({"listen", "advertise"}):
             # Each name tries its own port first, so that it keeps its address whatever the order of starts.
             for port in range(FIRST_SERVER_PORT + place.number - 1, 65_536):
                 self._port_reservation = reserve_port(port)

@@ -62,6 +62,11 @@ FREE_SPACE_INTERVAL_SECONDS: Final = 0.2
 FREE_SPACE_BALLAST_FACTOR: Final = 8
 """Writes are refused while free disk space is below this multiple of the reserved space (``--ballast``)."""
 
+TRACE_HINT_INTERVAL_SECONDS: Final = 30.0
+
+TRACE_HINTS: Final = 20
+"""How often a server with ``--data-pool`` mentions ``--trace``: ``docker attach`` shows no earlier output."""
+
 _log = Logger()
 
 
@@ -247,11 +252,20 @@ class ServerRole(Role):
         server.bootstrap.endpoint = with_bound_port(options["advertise"], links.router.endpoint)
         _log.info("The name of this server is {name}.", name=options["name"])
         if not options["trace"]:
-            _log.info("To log each request and clock round, start with --trace or BULLETIN_TRACE=1.")
+            self._log_trace_hint(1 if options["data-pool"] is None else TRACE_HINTS)
         self._last_tick = self.now().monotonic
         self.every(FREE_SPACE_INTERVAL_SECONDS, self._measure_disk)
         self.every(DISK_CHECK_INTERVAL_SECONDS, lambda: server.update_installed_version(installed_version()))
         self.every(TICK_SECONDS, self._tick)
+
+    def _log_trace_hint(self, times: int) -> None:
+        remaining = iter(range(times, 0, -1))
+
+        def log() -> None:
+            if next(remaining, 0):
+                _log.info("To log each request and clock round, start with --trace or BULLETIN_TRACE=1.")
+
+        self.every(TRACE_HINT_INTERVAL_SECONDS, log)
 
     def drain(self) -> Deferred[None] | None:
         """Transfer leadership and finish the requests in progress."""

@@ -12,6 +12,7 @@ from twisted.internet.task import LoopingCall
 from twisted.internet.threads import deferToThread
 from twisted.logger import Logger
 
+from bulletin.core.log.membership import Membership
 from bulletin.core.server.server import INTERNAL_ERROR
 from bulletin.core.store.errors import StoreError
 from bulletin.roles.server.control import ControlService
@@ -39,7 +40,7 @@ class VoterTakeover(Service):
         self._process = process
         self._server = server
         self._control = control
-        self._is_voter = False
+        self._membership: Membership | None = None
         self._vacancies = Vacancies(server.options["data"].parent)
         self._timer = LoopingCall(lambda: Deferred.fromCoroutine(self._check()))
         self._finished: Deferred[LoopingCall] | None = None
@@ -69,12 +70,14 @@ class VoterTakeover(Service):
     async def _claim_voter(self) -> PoolSlot | None:
         server, core = self._server, self._server.core
         if core is not None and core.replica is not None:  # there is none while a snapshot is installed
-            self._is_voter = core.replica.membership.is_voter(core.member)
-        if core is None or self._is_voter:
+            self._membership = core.replica.membership
+        if core is None or (self._membership is not None and self._membership.is_voter(core.member)):
             return None
         grace = OUTAGE_GRACE_SECONDS if core.leader is None else GRACE_SECONDS
         try:
-            return await deferToThread(self._vacancies.claim_voter, server.now().monotonic, grace)
+            return await deferToThread(
+                self._vacancies.claim_voter, server.now().monotonic, grace, self._membership
+            )
         except (StoreError, OSError) as error:
             server.rate_limited_log.warn("pool", "Cannot check the data pool: {error}", error=error)
             return None
