@@ -4,9 +4,11 @@ FROM python:3.11-slim AS build
 WORKDIR /src
 # Install the dependencies first, so that their layer stays cached when the source changes.
 COPY pyproject.toml setup.cfg constraints.txt ./
+# Newer versions of pip need the second variable to constrain setuptools too.
+ENV PIP_CONSTRAINT=/src/constraints.txt PIP_BUILD_CONSTRAINT=/src/constraints.txt
 RUN touch README.md \
     && python -m venv --without-pip /opt/bulletin \
-    && pip --python /opt/bulletin/bin/python install --no-cache-dir --constraint constraints.txt '.[s3]'
+    && pip --python /opt/bulletin/bin/python install --no-cache-dir '.[s3]'
 COPY README.md ./
 COPY bulletin bulletin
 COPY twisted twisted

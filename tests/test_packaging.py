@@ -140,12 +140,28 @@ class PackagingTests(SynchronousTestCase):
             importlib.import_module(name.removesuffix(".__init__"))
 
 
+class TrialScriptTests(SynchronousTestCase):
+    def test_finds_the_tests_although_the_checkout_is_not_on_the_path(self):
+        """The script hides an editable installation, and keeps its plugins, as a regular one has them."""
+        folder = Path(self.mktemp()).absolute()
+        folder.mkdir()
+        (folder / "trial").write_text(
+            "import os, sys, twisted.plugins\n"
+            "sys.path[:] = [each for each in sys.path if os.path.realpath(each) != os.getcwd()]\n"
+            "from twisted.scripts.trial import run\n"
+            "run()\n"
+        )
+        command = sys.executable, folder / "trial", f"--temp-directory={folder / 'temp'}", "tests.test_ci"
+        result = subprocess.run(command, cwd=ROOT, capture_output=True, text=True, check=False)
+        self.assertEqual(result.returncode, 0, result.stdout + result.stderr)
+
+
 class LockTests(SynchronousTestCase):
     """If one of these fails, run ``python -m tools.lock``."""
 
-    def test_constraints_pin_every_requirement_of_the_image(self):
+    def test_constraints_pin_every_requirement_of_the_image_and_the_linters(self):
         pins = dict(line.split("==") for line in lock.CONSTRAINTS.read_text().splitlines()[1:])
-        for requirement in map(Requirement, lock.image_requirements()):
+        for requirement in map(Requirement, lock.locked_requirements()):
             name = canonicalize_name(requirement.name)
             is_pinned = name in pins and pins[name] in requirement.specifier
             self.assertTrue(is_pinned, f"{requirement}: run python -m tools.lock")

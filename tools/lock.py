@@ -6,6 +6,7 @@ import shutil
 import subprocess
 import sys
 import tempfile
+import tomllib
 from configparser import ConfigParser
 from pathlib import Path
 
@@ -21,16 +22,17 @@ def find_in_dockerfile(pattern: str) -> str:
     return re.search(pattern, (ROOT / "Dockerfile").read_text())[1]
 
 
-def image_requirements() -> list[str]:
-    """Return the package's requirements, with those of the extras that the image installs."""
+def locked_requirements() -> list[str]:
+    """Return what the image needs to build and run the package, and the linters."""
     config = ConfigParser()
     config.read(ROOT / "setup.cfg")
     extras = find_in_dockerfile(r"'\.\[(.+)\]'").split(",")
     lists = (
         config["options"]["install_requires"],
-        *(config["options.extras_require"][name] for name in extras),
+        *(config["options.extras_require"][name] for name in (*extras, "lint")),
     )
-    return [line for text in lists for line in text.splitlines() if line]
+    build = tomllib.loads((ROOT / "pyproject.toml").read_text())["build-system"]["requires"]
+    return build + [line for text in lists for line in text.splitlines() if line]
 
 
 def renew_constraints() -> None:
@@ -39,7 +41,7 @@ def renew_constraints() -> None:
         sys.exit(f"pip resolves for the running Python. Run this with the image's: Python {python} on Linux.")
     resolve = "install", "--quiet", "--dry-run", "--ignore-installed", "--report", "-"
     report = json.loads(
-        subprocess.check_output([sys.executable, "-m", "pip", *resolve, *image_requirements()])
+        subprocess.check_output([sys.executable, "-m", "pip", *resolve, *locked_requirements()])
     )
     packages = (each["metadata"] for each in report["install"])
     pins = sorted(f"{canonicalize_name(each['name'])}=={each['version']}" for each in packages)
