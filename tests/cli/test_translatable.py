@@ -34,12 +34,19 @@ DEVELOPER_CALLS = {
     "info",
     "warn",
     "warning",
+    "OSError",
     "RuntimeError",
     "TypeError",
     "ValueError",
     "error",
     "failure",
+    "wrong_type",
 }  # exception constructors and log calls, which are not translated
+DEVELOPER_TEXTS = {
+    "A post already has its number. Leave that argument out.",
+    "each file as a path, or as a pair such as ('notas.csv', data)",
+    "private message",
+}  # parts of a TypeError or a log line that are defined outside its call
 
 
 def name_of(call):
@@ -52,6 +59,8 @@ def literals(node):
         return [node.value] if isinstance(node.value, str) else []
     if isinstance(node, ast.Call) and name_of(node) in MARKER_CALLS:
         return []
+    if isinstance(node, ast.Call) and name_of(node) == "get":  # its first argument is a key
+        return [text for child in (node.func, *node.args[1:]) for text in literals(child)]
     return [text for child in ast.iter_child_nodes(node) for text in literals(child)]
 
 
@@ -68,7 +77,11 @@ def untranslated_texts(node):
         case ast.Call() if name_of(node) in MARKER_CALLS | DEVELOPER_CALLS:
             return
         case ast.Constant(str() as text):
-            if PHRASE.search(text) and text.strip() not in COMMANDS and not text.startswith("ansi"):
+            if (
+                PHRASE.search(text)
+                and text.strip() not in COMMANDS | DEVELOPER_TEXTS
+                and not text.startswith("ansi")
+            ):
                 yield node.lineno, text
         case _:
             for child in ast.iter_child_nodes(node):

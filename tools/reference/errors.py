@@ -30,6 +30,7 @@ def render() -> str:
         "HTTP adds the English names. Python has them in upper case, as in `Code.NO_SUCH_CHANNEL` and "
         "`Reason.TOO_LONG`.",
         "## Codes",
+        "`unspecified` stands for a code that the client or the web role is too old to know.",
         table(
             ("`erro`", "`error`", "meaning", "usual HTTP status", "retry after"),
             (code_row(CODE_BY_WIRE_NAME[name]) for name in sorted(CODE_BY_WIRE_NAME)),

@@ -71,9 +71,6 @@ async def backup(
     if (file is None) == (to is None) or (keep is not None and to is None):
         admin.show.notice(N_("Specify either FILE, or --to DIRECTORY. --keep needs --to."))
         return EXIT_USAGE
-    if len(admin.options.boards) > 1:
-        template = N_("Backing up the board in {directory}. For the other one here, add --data {other}.")
-        admin.show.notice(template, directory=admin.options["data"], other=admin.options.boards[1].name)
     if scheduled and read_status(admin.options["data"]).due is None:
         update_status(admin, due=admin.now().wall)  # so that doctor also notices if the first run fails
     next_run = {"due": admin.now().wall + INTERVAL_SECONDS} if scheduled else {}

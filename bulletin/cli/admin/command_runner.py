@@ -13,7 +13,7 @@ from twisted.internet.threads import deferToThread
 
 from bulletin import invocation
 from bulletin.cli import parser
-from bulletin.cli.admin.default_board import DEFAULT_DATA, find_default_boards
+from bulletin.cli.admin.default_board import find_default_boards
 from bulletin.cli.foreground_job import ForegroundService, Job, standard_console
 from bulletin.cli.output import Printer
 from bulletin.cli.parser import EXIT_NO_ANSWER, EXIT_REFUSED, JSON, Command, CommandParser
@@ -22,9 +22,9 @@ from bulletin.client.options import LANG
 from bulletin.core.errors import N_
 from bulletin.core.store.errors import StoreError
 from bulletin.i18n import UserError
+from bulletin.roles.supervisor.layout import DEFAULT_DATA
 from bulletin.runtime.escape import escape_controls
 from bulletin.runtime.option_types import DIRECTORY, Option, real
-from bulletin.runtime.options import read_variable
 from bulletin.storage.offline.offline_copy import ProgressCallback
 
 COMMANDS: Final[list[Command]] = []
@@ -61,7 +61,7 @@ class Options(CommandParser):
     def store_values(self, values: Mapping[str, str], table: Sequence[Option]) -> None:
         """Parse options. ``--data`` defaults to the board in the working directory, preferably a running one."""
         super().store_values(values, table)
-        if "data" not in values and not read_variable(self.environment, "BULLETIN_DATA"):
+        if "data" not in self.explicit:
             self.boards = find_default_boards()
             self["data"] = next(iter(self.boards), self["data"])
 
@@ -84,6 +84,11 @@ class Admin(Job):
         self.options = options
 
     async def run(self) -> int:
+        if len(boards := self.options.boards) > 1:
+            template = N_(
+                "There are several boards here. The default is the one in {directory}; --data selects another."
+            )
+            self.show.notice(template, directory=boards[0])
         try:
             return await self.options.run(self)
         except UnavailableError as error:
@@ -102,12 +107,9 @@ class Admin(Job):
     def require_unambiguous_board(self) -> None:
         """Refuse to replace or erase data if ``--data`` was omitted, and could mean several boards."""
         if len(self.options.boards) > 1:
-            template = N_(
-                "There are several boards here, so nothing was changed. Add one of these: {options}"
-            )
-            raise UserError(
-                template, options=", ".join(f"--data {each.name}" for each in self.options.boards)
-            )
+            choices = ", ".join(f"--data {each.name}" for each in self.options.boards)
+            template = N_("Nothing was changed. Specify the board with one of these: {options}")
+            raise UserError(template, options=choices)
 
     def print_item(self, template: str, **values: object) -> None:
         """Translate a message, and print it as a list item."""

@@ -3,26 +3,33 @@
 from collections.abc import Sequence
 from contextlib import suppress
 from pathlib import Path
-from typing import Final
 
 from bulletin.i18n import UserError
 from bulletin.roles.server.options import DEFAULT_DATA_DIRECTORY
+from bulletin.roles.supervisor.layout import DEFAULT_DATA
 from bulletin.storage.data_pool import DEFAULT_POOL, has_running_server
 from bulletin.storage.offline.offline_reader import find_server_directories, is_in_use
 from bulletin.storage.offline.siblings import find_board_id, find_origin
 from bulletin.storage.recovery.backup_choice import Backup
 from bulletin.system.paths import is_directory
 
-DEFAULT_DATA: Final = "bulletin-data"
-
 
 def find_default_boards() -> list[Path]:
-    """Return the default data directories that hold a board, or else those that exist. Running ones come first."""
+    """Return the default data directories that hold a board, or else the first that exists.
+
+    Running boards come first, and those without any server's data last.
+    """
     names = (DEFAULT_DATA, DEFAULT_POOL, DEFAULT_DATA_DIRECTORY)
     existing = [Path(name).absolute() for name in names if is_directory(Path(name))]
     if len(existing) < 2:
         return existing
-    return sorted([*filter(_may_hold_board, existing)] or existing, key=lambda each: not _is_running(each))
+    boards = [*filter(_may_hold_board, existing)] or existing[:1]
+    servers = {board: _readable_servers(board) for board in boards}
+    if boards[-1].name == DEFAULT_DATA_DIRECTORY:
+        *others, own = (find_origin(servers[board]) for board in boards)
+        if own is not None and own in others:  # a server that was added to one of these boards
+            boards.pop()
+    return sorted(boards, key=lambda board: (not _is_running(board), not servers[board]))
 
 
 def boards_matching(boards: Sequence[Path], backup: Backup) -> list[Path]:
@@ -38,6 +45,12 @@ def _may_hold_board(directory: Path) -> bool:
         return any(directory.iterdir())
     except OSError:
         return True
+
+
+def _readable_servers(directory: Path) -> Sequence[Path]:
+    with suppress(UserError):  # the command reports an unreadable directory if it uses it
+        return find_server_directories(directory)
+    return ()
 
 
 def _is_running(directory: Path) -> bool:

@@ -7,7 +7,7 @@ from bulletin.cli.parser import Argument
 from bulletin.core.errors import N_
 from bulletin.i18n import UserError
 from bulletin.roles.machine.roster_file import give_to_owner
-from bulletin.roles.supervisor.layout import KEYS_FILE
+from bulletin.roles.supervisor.layout import DEFAULT_DATA, KEYS_FILE
 from bulletin.runtime import key_options as board_keys
 from bulletin.system.paths import exists
 
@@ -24,6 +24,8 @@ from bulletin.system.paths import exists
 )
 async def keys(admin: Admin, file: str | None) -> None:
     show, data = admin.show, admin.options["data"]
+    if admin.options.boards and not exists(data / KEYS_FILE):
+        data = data.with_name(DEFAULT_DATA)  # roles that are started by hand don't look for a key file
     path = data / KEYS_FILE if file is None else _expand(file)
     try:
         path.parent.mkdir(mode=0o700, parents=True, exist_ok=True)

@@ -18,7 +18,12 @@ from bulletin.cli.admin.backup import (
 )
 from bulletin.cli.admin.command_runner import Admin, command
 from bulletin.cli.admin.recovery_steps import print_next_steps
-from bulletin.cli.admin.restore_checks import check_attachments, choose_backup, choose_board
+from bulletin.cli.admin.restore_checks import (
+    check_attachments,
+    choose_backup,
+    choose_board,
+    warn_of_other_board,
+)
 from bulletin.cli.parser import YES, Argument
 from bulletin.core.errors import N_
 from bulletin.core.log.membership import ID_BYTES
@@ -93,8 +98,8 @@ _FILES: Final = Option(
     N_("create a new board from a backup"),
     N_(
         "Creates a board in --data from the backup FILE, and prints how to start it. If FILE is a directory "
-        "of incremental backups, the one that supersedes all others is used. If --data holds a board, stop that first: "
-        "after confirmation, its data is moved aside."
+        "of incremental backups, the one that supersedes all others is used. If --data holds a board, "
+        "stop that first: after confirmation, its data is moved aside."
     ),
     Argument(N_("FILE"), "file"),
     options=(
@@ -129,12 +134,16 @@ async def restore(
         directory, name = _restore_target(data, old, name, into_pool=into_pool)
     if not chosen.is_complete:
         show.notice(N_("This backup may be incomplete. Another one may have more posts."))
-    if old and not allow_missing:
+    warn_of_other_board(admin, chosen, data)
+    replaces_board = (
+        old or exists(data / LAYOUT_FILE) or exists(data / REFERENCE_DIRECTORY) or find_references(data, data)
+    )
+    if replaces_board and not allow_missing:
         await check_attachments(admin, path)
     if old and not yes:
         question = N_("Replace the board in {directory} with this backup? Its data is moved aside. [y/N]")
         await admin.confirm(question, directory=data)
-    if old or exists(data / LAYOUT_FILE) or exists(data / REFERENCE_DIRECTORY) or find_references(data, data):
+    if replaces_board:
         _record_old_cluster(directory.parent, find_board_id(old) or bytes(ID_BYTES))
         work = partial(_restore_in_place, path, data, directory, name, _bucket(files))
         contents, aside = await admin.run_in_thread(work)

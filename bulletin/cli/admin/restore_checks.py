@@ -1,5 +1,6 @@
 """Settles which backup and which board a restore means, and checks the backup, before anything is changed."""
 
+import shlex
 from pathlib import Path
 
 from twisted.internet.threads import deferToThread
@@ -11,7 +12,9 @@ from bulletin.cli.output import format_time
 from bulletin.core.errors import N_
 from bulletin.i18n import UserError
 from bulletin.runtime.escape import escape_controls
-from bulletin.storage.recovery.backup_choice import Backup, count_posts, describe_backup, survey_backups
+from bulletin.storage.offline.offline_reader import find_server_directories
+from bulletin.storage.offline.siblings import find_board_id
+from bulletin.storage.recovery.backup_choice import Backup, compare_backups, count_posts, describe_backup
 from bulletin.storage.recovery.restore import find_missing_files
 from bulletin.system.paths import is_directory
 
@@ -23,20 +26,25 @@ async def choose_backup(admin: Admin, path: Path) -> Backup:
     """
     if not is_directory(path):
         return await deferToThread(describe_backup, path)
-    survey = await deferToThread(survey_backups, path)
-    for error in survey.unreadable.values():
+    comparison = await deferToThread(compare_backups, path)
+    for error in comparison.unreadable.values():
         admin.show.notice(error.template, **error.values)
-    if not survey.candidates:
+    if not comparison.candidates:
         raise UserError(N_("{directory} has no readable backup. Specify the backup file."), directory=path)
-    if len(survey.candidates) == 1 and not survey.is_in_doubt:
-        admin.show.say(N_("Restoring {file}."), file=survey.candidates[0].file)
-        return survey.candidates[0]
+    if len(comparison.candidates) == 1 and not comparison.newest_may_be_unreadable:
+        admin.show.say(N_("Restoring {file}."), file=comparison.candidates[0].file)
+        if comparison.abandoned is not None:
+            template = N_(
+                "{file} is from before a restore or a rescue. To use it instead, specify that file."
+            )
+            admin.show.notice(template, file=comparison.abandoned.file)
+        return comparison.candidates[0]
     admin.show.notice(
         N_("The newest backup may be unreadable. The best of the others:")
-        if survey.is_in_doubt
+        if comparison.newest_may_be_unreadable
         else N_("These backups are of different boards, or have conflicting histories:")
     )
-    for backup in survey.candidates:
+    for backup in comparison.candidates:
         admin.show.console.print_error(escape_controls(f"- {backup.file}: {_describe(admin, backup)}"))
     raise UserError(N_("Nothing was changed. Specify the file to restore."))
 
@@ -63,6 +71,13 @@ def choose_board(admin: Admin, backup: Backup) -> None:
     admin.require_unambiguous_board()
 
 
+def warn_of_other_board(admin: Admin, backup: Backup, data: Path) -> None:
+    if find_board_id(find_server_directories(data)) is not None and not boards_matching([data], backup):
+        admin.show.notice(
+            N_("This backup is of a different board than the one in {directory}."), directory=data
+        )
+
+
 async def check_attachments(admin: Admin, file: Path) -> None:
     """List the attachments that a backup lacks, and raise `UserError` if there are any."""
     label = N_("Checking attachments")
@@ -74,6 +89,7 @@ async def check_attachments(admin: Admin, file: Path) -> None:
         raise UserError(
             N_(
                 "Nothing was changed. Copy the backup again; an incremental one needs its folder 'files' next "
-                "to it. To restore it without these attachments, add --allow-missing."
-            )
+                "to it. To restore it without these attachments, use: restore --allow-missing {file}"
+            ),
+            file=shlex.quote(str(file)),
         )

@@ -5,7 +5,7 @@ from twisted.internet.task import deferLater
 from bulletin.cli.admin.cluster_view import ClusterView, inspect_cluster
 from bulletin.cli.admin.command_runner import Admin, UnavailableError, command
 from bulletin.cli.admin.control_client import ask_leader
-from bulletin.cli.admin.upgrade_steps import Step, describe_step, next_step
+from bulletin.cli.admin.upgrade_steps import Step, describe_step, has_mixed_builds, next_step
 from bulletin.cli.admin.votes import POLL_INTERVAL_SECONDS
 from bulletin.core.errors import N_
 from bulletin.i18n import UserError
@@ -26,8 +26,10 @@ from bulletin.runtime.option_types import FLAG, Option
     ),
 )
 async def upgrade(admin: Admin, finish: bool) -> None:
+    if finish:
+        admin.require_unambiguous_board()
     cluster = await inspect_cluster(admin)
-    finishes = finish and next_step(cluster)[0] is not Step.NONE
+    finishes = finish and next_step(cluster)[0] not in {Step.NONE, Step.MIXED}
     if finishes:
         cluster = await _finish(admin, cluster)
     rows = [
@@ -50,6 +52,8 @@ async def upgrade(admin: Admin, finish: bool) -> None:
     if finishes:
         admin.show.say(N_("The upgrade is finished. The board is at level {level}."), level=cluster.level)
     else:
+        if step is Step.FINISH and has_mixed_builds(cluster):
+            admin.show.say(Step.MIXED.value)
         admin.show.line(describe_step(admin, cluster))
 
 

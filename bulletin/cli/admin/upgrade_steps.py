@@ -57,11 +57,14 @@ def next_step(cluster: ClusterView) -> tuple[Step, ServerRow | None]:
         if concerned:
             return step, concerned[0]
     if cluster.level >= newest_level:
-        is_mixed = are_different_builds(server.version for server in servers if server.version)
-        return Step.MIXED if is_mixed else Step.NONE, None
+        return Step.MIXED if has_mixed_builds(cluster) else Step.NONE, None
     if not cluster.reference_knows_levels:
         return Step.REFERENCE, None
     return Step.FINISH if any(server.holds_upgrade for server in servers) else Step.FINISHING, None
+
+
+def has_mixed_builds(cluster: ClusterView) -> bool:
+    return are_different_builds(server.version for server in cluster.servers if server.version)
 
 
 def _with_older_build(servers: Sequence[ServerRow]) -> list[ServerRow]:

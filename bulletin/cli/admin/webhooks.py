@@ -27,6 +27,8 @@ from bulletin.runtime.option_types import Option, choice
 async def webhooks(admin: Admin, action: str | None, id_: str | None, channel: str | None) -> None:
     if action is not None and not id_:
         raise UsageError(N_("revoke needs the ID of a webhook"))
+    if id_:
+        admin.require_unambiguous_board()
     reply = await send_request(admin, ListWebhooks(ReadLevel.LINEARIZABLE, "", channel or ""))
     assert isinstance(reply, WebhookList)
     if id_:

@@ -18,6 +18,7 @@ from bulletin.storage.offline.siblings import find_board_id
 from bulletin.transport.curve import ENCRYPTED_PORT_OFFSET, encrypted_endpoint
 
 HOST: Final = "127.0.0.1"
+DEFAULT_DATA: Final = "bulletin-data"
 DEFAULT_SERVERS: Final = 3
 SERVERS_MAX: Final = 15
 

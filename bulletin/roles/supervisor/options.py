@@ -24,6 +24,7 @@ from bulletin.roles.machine.roster_file import (
 from bulletin.roles.server.options import LOG, Options as ServerOptions, tls_options
 from bulletin.roles.supervisor import identity, join, layout, logs
 from bulletin.roles.supervisor.layout import (
+    DEFAULT_DATA,
     DEFAULT_SERVERS,
     SERVERS_MAX,
     SHARED_OPTIONS,
@@ -66,7 +67,7 @@ class Options(ProgramOptions):
     """The options of ``bulletin-board``."""
 
     table: ClassVar = (
-        Option("data", DIRECTORY, "the directory for all data and logs", "bulletin-data"),
+        Option("data", DIRECTORY, "the directory for all data and logs", DEFAULT_DATA),
         Option(
             "servers",
             integer(1, SERVERS_MAX),

@@ -235,5 +235,6 @@ def may_be_backup(file: Path) -> bool:
     return (
         file.is_file()
         and file.suffix != PARTIAL_SUFFIX
+        and not file.name.startswith("._")  # macOS keeps a file's attributes there
         and (BACKUP_SUFFIX in file.name or has_database_header(file))
     )

@@ -357,10 +357,15 @@ class BackupCommandTests(TestCase):
         board, backups = BoardWithFiles.new(self, "a.pdf"), Path(self.mktemp())
         back_up_to(board.directory, backups, lambda *_: None)
         shutil.rmtree(backups / "files")
-        words = ("--data", self.data, "restore", "--yes", backups)
+        words = ("--data", self.data, "restore", "--into-pool", "--yes", backups)
         self.assertEqual(await self.run_command(*words), (1, []))
         self.assertIn(b"a.pdf", self.err.getvalue())
         self.assertEqual([*self.data.iterdir()], [self.data / "server2"])
+        (self.data / "reference").mkdir()
+        shutil.rmtree(self.data / "server2")
+        self.assertEqual(await self.run_command(*words), (1, []), "the board has lost its databases")
+        (self.data / "reference").rmdir()
+        write_server(self, self.data / "server2", "a")
         status, (result,) = await self.run_command(*words, "--allow-missing")
         self.assertEqual((status, len(result["missing"])), (1, 1))
 
@@ -390,9 +395,36 @@ class BackupCommandTests(TestCase):
         _, (result,) = await self.run_command("restore", "--yes", "pool.backup")
         self.assertEqual(result["name"], "servidor-1")
         # Both boards now descend from that backup.
-        for words in (("restore", "pool.backup"), ("rescue",), ("users", "ana", "erase")):
-            self.assertEqual(await self.run_command(*words, "--yes"), (1, []))
+        for words in (
+            "restore --yes pool.backup",
+            "rescue --yes",
+            "users ana erase --yes",
+            "upgrade --finish",
+            "webhooks revoke ab",
+        ):
+            self.assertEqual(await self.run_command(*words.split()), (1, []))
             self.assertIn(b"--data bulletin-servers", self.err.getvalue())
+
+    async def test_added_server_is_no_second_board(self):
+        await self.enter_directory_with_pool()
+        shutil.copytree("server2", "bulletin-server-data")
+        self.assertEqual((await self.run_command("rescue", "--yes"))[0], 0)
+
+    async def test_key_file_goes_to_the_whole_board_and_does_not_hide_a_stopped_pool(self):
+        await self.enter_directory_with_pool()
+        await self.run_command("keys")
+        self.assertTrue(any((self.data / "bulletin-data").iterdir()))
+        self.assertEqual((await self.run_command("backup", "second.backup"))[0], 0)
+        self.assertIn(b"bulletin-servers", self.err.getvalue())
+
+    async def test_restore_warns_only_of_a_backup_of_another_board(self):
+        await self.enter_directory_with_pool()
+        await self.run_command("restore", "--yes", "pool.backup")
+        self.assertNotIn(b"different board", self.err.getvalue())
+        with closing(apsw.Connection("pool.backup")) as tables:
+            tables.execute("INSERT INTO meta VALUES ('origin', ?)", (b"o" * 16,))
+        await self.run_command("restore", "pool.backup")
+        self.assertIn(b"different board", self.err.getvalue())
 
     async def test_restore_that_was_killed_can_be_repeated(self):
         await self.run_command("--data", self.data, "backup", self.file)

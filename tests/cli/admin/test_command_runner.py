@@ -19,7 +19,7 @@ class ExitStatusTests(SynchronousTestCase):
     def start(self, command, *, json=False):
         self.out, self.err, self.statuses = io.BytesIO(), io.BytesIO(), []
         show = Printer(Console(self.out, self.err), Language("pt"), json)
-        admin = Admin(SimpleNamespace(run=command), show, sockets=NO_SOCKETS, reactor=Clock())
+        admin = Admin(SimpleNamespace(boards=(), run=command), show, sockets=NO_SOCKETS, reactor=Clock())
         admin.done.addCallback(self.statuses.append)
         admin.startService()
         return admin

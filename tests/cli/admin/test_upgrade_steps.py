@@ -1,8 +1,15 @@
+from io import BytesIO
+from unittest import mock
+
 import attrs
 from twisted.trial.unittest import SynchronousTestCase
 
+from bulletin.cli.admin import Options, upgrade
 from bulletin.cli.admin.cluster_view import ClusterView
+from bulletin.cli.admin.command_runner import Admin
 from bulletin.cli.admin.upgrade_steps import Step, next_step
+from bulletin.cli.output import Console, Printer
+from bulletin.i18n import Language
 from tests.cli.admin.test_doctor import CLOCKS, SERVERS
 
 OLD = {"version": "0.9", "level": 18}
@@ -34,6 +41,20 @@ class NextStepTests(SynchronousTestCase):
             cluster = ClusterView([{"board_level": level}], "", CLOCKS, servers, reference_knows_levels=knows)
             step, server = next_step(cluster)
             self.assertEqual((step, server and server.name), expected, states)
+
+    def test_mixed_builds_are_reported_before_the_finish_and_do_not_fail_a_repeated_one(self):
+        servers = [
+            attrs.evolve(server, version=f"1.0.0+0.g{server.name * 8}", level=20, holds_upgrade=True)
+            for server in SERVERS
+        ]
+        for level, words in ((19, ["upgrade"]), (20, ["upgrade", "--finish"])):
+            cluster = ClusterView([{"board_level": level}], "", CLOCKS, servers, reference_knows_levels=True)
+            self.patch(upgrade, "inspect_cluster", mock.AsyncMock(return_value=cluster))
+            options, output = Options({}), BytesIO()
+            options.parseOptions(words)
+            admin = Admin(options, Printer(Console(output, output), Language(), False))
+            self.assertEqual(self.successResultOf(admin.run()), 0)
+            self.assertIn(Step.MIXED.value.encode(), output.getvalue())
 
     def test_only_comparable_builds_are_ranked(self):
         clone, later_clone = "1.0.0+99.gbbbbbbbb", "1.0.0+100.gaaaaaaaa"

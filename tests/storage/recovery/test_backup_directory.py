@@ -1,5 +1,6 @@
 """Tests incremental backups."""
 
+import gzip
 import os
 import shutil
 from contextlib import closing
@@ -18,7 +19,7 @@ from bulletin.storage.disk.filesystem import SystemFiles
 from bulletin.storage.offline.offline_reader import rank_servers
 from bulletin.storage.recovery import backup_blobs
 from bulletin.storage.recovery.backup import Freshness, back_up
-from bulletin.storage.recovery.backup_choice import count_posts, survey_backups
+from bulletin.storage.recovery.backup_choice import compare_backups, count_posts
 from bulletin.storage.recovery.backup_directory import (
     MARKER_FILE,
     back_up_to,
@@ -34,6 +35,13 @@ def first_blob(directory, name):
     return BlobDirectory(directory / "files").path_of(blob_hash(contents_of(name)[:PIECE_BYTES]))
 
 
+def remove_provenance(*files, keys=("origin", "recovered", "backed_up")):
+    """Make backups look like those of a version before 1.0."""
+    for file in files:
+        with closing(apsw.Connection(str(file))) as tables:
+            tables.executemany("DELETE FROM meta WHERE key = ?", [(key,) for key in keys])
+
+
 class IncrementalBackupTests(SynchronousTestCase):
     def setUp(self):
         self.patch(os, "fsync", lambda _: None)
@@ -41,9 +49,9 @@ class IncrementalBackupTests(SynchronousTestCase):
         self.target = Path(self.mktemp()).absolute()
         self.first = self.back_up().file
 
-    def back_up(self, keep=None, target=None):
+    def back_up(self, keep=None, target=None, board=None):
         return back_up_to(
-            self.board.directory,
+            (board or self.board).directory,
             target or self.target,
             ignore_progress,
             keep=keep,
@@ -172,6 +180,9 @@ class IncrementalBackupTests(SynchronousTestCase):
         self.board.attach("b.pdf")
         fuller = unconfirmed(self.board)
         self.assertEqual(candidates(self.target), [fuller])
+        complete = self.back_up().file
+        rehearsal = unconfirmed(BoardWithFiles.restored(self, self.first))
+        self.assertEqual(candidates(self.target), [complete, rehearsal])
 
     def test_backup_that_is_behind_an_earlier_one_is_incomplete_and_displaces_none(self):
         frozen = shutil.copytree(self.board.directory, Path(self.mktemp()))
@@ -197,30 +208,72 @@ class IncrementalBackupTests(SynchronousTestCase):
 
     def test_restored_board_supersedes_the_backups_from_before_its_restore_only(self):
         self.board.attach("b.pdf")
-        self.back_up()
+        previous = self.back_up().file
         for _attempt in range(2):
             restored = BoardWithFiles.restored(self, self.first)
-            newest = back_up_to(restored.directory, self.target, ignore_progress).file
+            newest = self.back_up(board=restored).file
             self.assertEqual(candidates(self.target), [newest])
+            self.assertEqual(compare_backups(self.target).abandoned.file, previous)
+            previous = newest
         rival = self.back_up().file  # the old board has gone on
         self.assertEqual(candidates(self.target), [newest, rival])
 
     def test_restore_by_an_earlier_version_is_recognized_by_its_posts(self):
         self.board.attach("b.pdf")
         restored = BoardWithFiles.restored(self, self.back_up(target=Path(self.mktemp()).absolute()).file)
-        newest = back_up_to(restored.directory, self.target, ignore_progress).file
-        for file in (self.first, newest):
-            with closing(apsw.Connection(str(file))) as tables:
-                tables.execute("DELETE FROM meta WHERE key IN ('origin', 'recovered', 'backed_up')")
+        newest = self.back_up(board=restored).file
+        remove_provenance(self.first, newest)
         self.assertEqual(candidates(self.target), [newest])
+
+    def test_board_that_an_earlier_version_replaced_never_wins_and_yields_to_later_posts(self):
+        self.board.attach("spam.pdf")
+        spam = self.back_up().file
+        restored = BoardWithFiles.restored(self, self.first)
+        quiet = self.back_up(board=restored).file
+        remove_provenance(self.first, spam, quiet)
+        self.assertCountEqual(candidates(self.target), [spam, quiet])
+        restored.stop()
+        restored.core = type(self.board.core)(restored.start(), seed=1)
+        restored.core.clock = self.board.core.clock
+        restored.attach("b.pdf")
+        newest = self.back_up(board=restored).file
+        for keys in (("origin", "recovered"), ("backed_up",)):  # backed up after the upgrade, or before
+            remove_provenance(newest, keys=keys)
+            self.assertEqual(candidates(self.target), [newest])
+
+    def test_compressed_or_destroyed_backup_stops_the_choice_under_any_name_unless_it_is_older(self):
+        packed, time = gzip.compress(self.first.read_bytes()), self.first.stat().st_mtime
+        for name, contents in (
+            ("2.backup.gz", packed),
+            ("kept.gz", packed),
+            ("kept", b""),
+            ("kept", bytes(99)),
+        ):
+            file = self.target / name
+            file.write_bytes(contents)
+            for offset in (-60, 60):
+                os.utime(file, (time + offset, time + offset))
+                self.assertEqual(compare_backups(self.target).newest_may_be_unreadable, offset > 0, name)
+            file.unlink()
+
+    def test_harmless_files_do_not_stop_the_choice_among_backups_of_an_earlier_version(self):
+        self.board.attach("b.pdf")
+        newest = self.back_up().file
+        remove_provenance(self.first, newest)
+        os.truncate(self.first, self.first.stat().st_size - 1)
+        for name in (f"._{newest.name}", ".DS_Store", f"{newest.name}.gz"):
+            (self.target / name).write_bytes(bytes(99))
+        (self.target / "cron.log").write_text("Backup saved.\n" * 1000)
+        self.assertEqual(candidates(self.target), [newest])
+        self.assertFalse(compare_backups(self.target).newest_may_be_unreadable)
 
     def test_truncated_backup_leaves_the_choice_in_doubt_only_if_it_is_the_newest(self):
         second, third = self.back_up().file, self.back_up().file
         third.with_suffix(".backup.sha256").write_text("a checksum")
-        for file, best, is_in_doubt in ((self.first, third, False), (third, second, True)):
+        for file, best, newest_may_be_unreadable in ((self.first, third, False), (third, second, True)):
             os.truncate(file, file.stat().st_size // 2)
             self.assertEqual(candidates(self.target), [best])
-            self.assertEqual(survey_backups(self.target).is_in_doubt, is_in_doubt)
+            self.assertEqual(compare_backups(self.target).newest_may_be_unreadable, newest_may_be_unreadable)
 
     def test_renamed_backup_with_a_conflicting_history_leaves_the_choice_to_the_operator(self):
         clone = BoardWithFiles.new(self, "a.pdf", "b.pdf")  # the harness gives all new boards the same id

@@ -11,7 +11,7 @@ from twisted.trial.unittest import SynchronousTestCase
 from bulletin.core.log.lineage import History, Relation, compare
 from bulletin.storage.offline.backup_file import open_backup, read_committed, set_committed
 from bulletin.storage.offline.offline_reader import open_offline_data
-from bulletin.storage.recovery.backup_choice import survey_backups
+from bulletin.storage.recovery.backup_choice import compare_backups
 from bulletin.storage.recovery.backup_directory import (
     back_up_to,
 )
@@ -36,7 +36,7 @@ def write_server(case, directory, *terms, uncommitted=""):
 
 
 def candidates(directory):
-    return [backup.file for backup in survey_backups(directory).candidates]
+    return [backup.file for backup in compare_backups(directory).candidates]
 
 
 class ComparisonTests(SynchronousTestCase):
@@ -103,7 +103,7 @@ class HistoryTests(SynchronousTestCase):
         with closing(apsw.Connection(str(old))) as tables:
             tables.execute("UPDATE posts SET body = zeroblob(length(body))")
         self.assertEqual(candidates(self.target), [new])
-        self.assertFalse(survey_backups(self.target).is_in_doubt)
+        self.assertFalse(compare_backups(self.target).newest_may_be_unreadable)
 
     def test_entries_that_were_never_committed_are_not_missed(self):
         old = self.back_up("a", uncommitted="bcd").file
