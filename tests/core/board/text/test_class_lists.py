@@ -2,12 +2,14 @@
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.core.board.text.class_lists.reader import ENTRIES_MAX, ListTooLong, read_class_list
+from bulletin.core.board.text.class_lists.people import ListTooLong
+from bulletin.core.board.text.class_lists.reader import ENTRIES_MAX, read_class_list
 from bulletin.core.board.text.names import NameIndex
 
 CLASS = {
     "pa": "Pedro Alves", "beatriz": "Beatriz Lima", "mv": "Marcos Vieira", "am": "Ana Maria",
     "jd": "🌸Júlia D\u2019Ávila🌸", "2": "", "nunes": "", "lk": "Łukasz Søren", "rui.reis": "",
+    "1001": "", "2024001": "Tito Lopes",
 }  # fmt: skip
 
 PEDRO_AND_A_STRANGER = (
@@ -36,6 +38,9 @@ PEDRO_AND_A_STRANGER = (
     "01 \u2013 Pedro Alves\n02 \u2013 Beatriz Vieira",
     'Nome\tResponsáveis\nPedro Alves\t"Rui ""Ruca"" Alves\r\nMarcos Vieira\nAna Maria"\nZeca Reis\t',
     'Nome,Obs\nPedro Alves,"mãe; Ana Maria"\nZeca Reis,',
+    "pa\nNunes;Beatriz",
+    "First name,Last name,Groups\nPedro,Alves,A;mv\nZeca,Reis,Tutor;Student",
+    "Turmas\tNome\nA;mv\tPedro Alves\nB\tZeca Reis",
 )
 NOBODY = (
     "Vieira",
@@ -64,6 +69,17 @@ NOBODY = (
     "Name,Username\nBeatriz Vieira,beatriz",
     "Name,Email\nRita Nunes,nunes@example.org",
     "Email\nbeatriz@example.org",
+    "Nunes,Beatriz\n",
+    "NUNES;BEATRIZ",
+    "Nunes, beatriz",
+    "Nunes, Ana Maria",
+    "Nunes, Beatriz, Pedro Alves",
+    "1001,Pedro,Alves",
+    "First name,Last name,Email address\nZeca,Lopes,nunes@example.org",
+    "First name,Last name,Email address\nZeca,Reis,rui.reis@example.org",
+    "First name,Last name,Student ID\nPedro,Alves,2024001",
+    "Nome,Apelido,Número de identificação (ID)\nPedro,Alves,2024001",
+    "Endereço de e-mail,Apelido\nmv@example.org,Pedro Alves",
 )
 EXPORTS = {
     "Moodle's participants": (
@@ -87,6 +103,11 @@ EXPORTS = {
         "Group Email [Required],Member Email,Member Name,Member Role",
         "am@example.org,{2}@example.org,{0} {1},MEMBER",
     ),
+    "Moodle's grading worksheet": (
+        'Identifier,"Full name","Email address"',
+        "Participant 7,{0} {1},{2}@x.org",
+    ),
+    "Google Groups in Portuguese": ("Endereço de e-mail,Apelido,Status do grupo", "{2}@x.org,{0} {1},membro"),
     "Google Groups": (
         "Members for group notas\nEmail address,Nickname,Group status",
         "{2}@example.org,{0} {1},member",
@@ -121,7 +142,9 @@ class ClassListTests(SynchronousTestCase):
         for text in (
             "pa,jd",
             "pa, jd",
-            "PA,JD",
+            "PA\nJD",
+            "@PA,@JD",
+            "1,pa\n2,jd",
             "pa\tjd",
             '\ufeff"Pedro Alves";"JULIA\u00a0 D\'AVILA"\r\n',
             "@pa\t\njd\t\n\n",
@@ -158,6 +181,22 @@ class ClassListTests(SynchronousTestCase):
             [("Pedro, Alves", [], True), ("Beatriz, Vieira, tarde", [], False)],
         )
         self.assertEqual(read("Responsável\tNome\nMarcos Vieira\tZeca Reis"), [("Zeca Reis", [], False)])
+
+    def test_list_of_user_names_loses_nobody(self):
+        for text in ("pa,1001", "2,pa", "pa,mv,1001", "pa,mv\njd,lk", "1001,pa\nmv"):
+            self.assertEqual(chosen(text), text.replace(",", " ").split())
+        self.assertEqual([entry.text for entry in read("zeca\nstudent\npa")], ["zeca", "pa"])
+
+    def test_address_or_id_chooses_a_user_whom_the_row_fits(self):
+        self.assertEqual(chosen("Member Email\nmv@x.org\nrui.reis@x.org"), ["mv", "rui.reis"])
+        text = "Name,Email,ID number\nRui Sá Reis,rui.reis@x.org\nMarcos Sá Vieira,mv@x.org\nTito Sá Lopes,,2024001"
+        self.assertEqual(chosen(text), ["rui.reis", "mv", "2024001"])
+
+    def test_row_of_a_removed_user_does_not_choose_a_namesake(self):
+        names = NameIndex.of({"rm": "Rui Melo", "r2": "Rui Melo (2)"})
+        names.removed.add("r2")
+        entries = read_class_list("Name,Username\nRui Melo,\nRui Melo,r2\nRui Melo,rm", names)
+        self.assertEqual([entry.users for entry in entries], [["rm", "r2"], [], ["rm"]])
 
     def test_limit(self):
         self.assertEqual(chosen("pa\n" * ENTRIES_MAX), ["pa"] * ENTRIES_MAX)

@@ -1,7 +1,7 @@
 """Looks up the people whom one name in a class list may mean."""
 
 import re
-from collections.abc import Iterable, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from itertools import islice
 from typing import Final
 from unicodedata import category, normalize
@@ -15,6 +15,10 @@ CANDIDATES_MAX: Final = 10
 """The maximum number of users that an ambiguous entry lists."""
 
 _QUALIFIER_EDGE: Final = re.compile(r"[][(),|/\d]|\s[-\u2013\u2014]\s")
+
+
+class ListTooLong(Exception):
+    """A class list has more entries or cells, or takes more time, than one request may."""
 
 
 def unique(*groups: Iterable[str]) -> list[str]:
@@ -31,10 +35,10 @@ def _is_same_name(one: str, other: str) -> bool:
     """Compare without case or punctuation. People omit accents, but Hùng is not Hưng."""
     if one == other:
         return True
+    if words_of(one) != words_of(other):
+        return False
     pairs = zip(_words_with_marks(one), _words_with_marks(other), strict=False)
-    return words_of(one) == words_of(other) and all(
-        mine in (theirs, unaccented(theirs)) or unaccented(mine) == theirs for mine, theirs in pairs
-    )
+    return all(mine in (theirs, unaccented(theirs)) or unaccented(mine) == theirs for mine, theirs in pairs)
 
 
 def _extends(name: str, words: list[str]) -> bool:
@@ -48,14 +52,22 @@ def _extends(name: str, words: list[str]) -> bool:
 
 
 class People:
-    """The users whom a list can choose. It caches lookups, so it serves one list only."""
+    """The users to whom a list can refer, even removed ones. It caches lookups, so it serves one list only.
 
-    def __init__(self, names: NameIndex) -> None:
+    :param is_overdue: once this returns true, lookups raise `ListTooLong`.
+    """
+
+    def __init__(self, names: NameIndex, is_overdue: Callable[[], bool]) -> None:
         self._names = names
-        self._called: dict[str, list[str]] = {}
-        self._with_words: dict[str, list[str]] = {}
+        self._is_overdue = is_overdue
+        self._called: dict[tuple[str, ...], list[str]] = {}
+        self._with_words: dict[frozenset[str], list[str]] = {}
 
-    def _is_active(self, user: str) -> bool:
+    def _check_deadline(self) -> None:
+        if self._is_overdue():
+            raise ListTooLong
+
+    def is_active(self, user: str) -> bool:
         return user not in self._names.removed and self._names.is_listed(user)
 
     def display_name(self, user: str) -> str:
@@ -63,48 +75,67 @@ class People:
 
     def with_user_name(self, text: str) -> list[str]:
         """Return the user with exactly this user name, or else those who have it in another case."""
+        self._check_deadline()
         named = [user for user in self._names.called(text) if user.lower() == text.lower()]
-        return list(filter(self._is_active, [text] if text in named else named))
+        return list(filter(self._names.is_listed, [text] if text in named else named))
 
     def with_words(self, text: str) -> list[str]:
-        """Return some of the users whose names include all words of a text."""
-        if text not in self._with_words:
-            found = filter(self._is_active, self._names.words.with_words(words_of(text)))
-            self._with_words[text] = list(islice(found, CANDIDATES_MAX))
-        return self._with_words[text]
+        """Return some of the active users whose names include all words of a text."""
+        return list(islice(filter(self.is_active, self._candidates(words_of(text))), CANDIDATES_MAX))
+
+    def _candidates(self, words: list[str]) -> list[str]:
+        """Return up to `COMPARED_NAMES_MAX` users whose names include these words."""
+        if (key := frozenset(words)) not in self._with_words:
+            self._check_deadline()
+            listed = filter(self._names.is_listed, self._names.words.with_words(words))
+            self._with_words[key] = list(islice(listed, COMPARED_NAMES_MAX))
+        return self._with_words[key]
 
     def called(self, text: str) -> list[str]:
         """Return the users with this whole name or display name, and their namesakes."""
-        if text not in self._called:
-            self._called[text] = self._look_up(unique([text.strip(), bare(text)]))
-        return self._called[text]
+        return self._cached_look_up(*unique([text.strip(), bare(text)]))
 
     def called_together(self, cells: Sequence[str]) -> list[str]:
         """Return the users whom some cells name together, perhaps with the surname first."""
         first, *rest = map(bare, ",".join(cells).split(","))
         if not (first and rest):
             return self.called(cells[0]) if first else []
-        return unique(self.called(" ".join([first, *rest])), self.called(" ".join([*rest, first])))
+        return unique(
+            *(self._cached_look_up(" ".join(order).strip()) for order in ([first, *rest], [*rest, first]))
+        )
 
-    def _look_up(self, readings: list[str]) -> list[str]:
+    def _cached_look_up(self, *readings: str) -> list[str]:
+        self._check_deadline()
+        if readings not in self._called:
+            self._called[readings] = self._look_up(readings)
+        return self._called[readings]
+
+    def _look_up(self, readings: Sequence[str]) -> list[str]:
         names = self._names
         for reading in readings:
             # Only a single word wins outright: anybody can register "1. VITORIA RAMOS", as a list spells it.
             if len(reading.split()) == 1 and names.is_listed(reading):
-                return [reading] if self._is_active(reading) else []
-        users = [
-            user
-            for reading in readings
-            for index in (names.users, names.display_names)
-            for name, user in index.matching(reading)[:COMPARED_NAMES_MAX]
-            if self._is_active(user) and _is_same_name(name, reading)
-        ]
+                return [reading]
+        users = unique(*map(self._with_whole_name, readings))
         return unique(users, self._namesakes(words_of(readings[-1]))) if users else []
 
+    def _with_whole_name(self, text: str) -> list[str]:
+        words = words_of(text)
+        candidates = self._candidates(words)
+        if len(candidates) == COMPARED_NAMES_MAX:  # incomplete, so the slower index is needed
+            candidates = list(
+                filter(self._names.is_listed, self._names.resembling(text)[:COMPARED_NAMES_MAX])
+            )
+        return [
+            user
+            for user in candidates
+            if self._names.words.begins(user, words)
+            and (_is_same_name(self.display_name(user), text) or _is_same_name(user, text))
+        ]
+
     def _namesakes(self, words: list[str]) -> list[str]:
-        """Display names are unique, so whoever came second has had to add something to theirs."""
-        active = filter(self._is_active, self._names.words.with_words(words))
-        candidates = list(islice(active, COMPARED_NAMES_MAX))
+        """Return the users with this name plus an addition, which a second holder of a name needs."""
+        candidates = self._candidates(words)
         if len(candidates) == COMPARED_NAMES_MAX:
             return candidates  # so common a name identifies nobody
         return [user for user in candidates if _extends(self.display_name(user) or user, words)]

@@ -1,14 +1,15 @@
 """Decides whom each entry of a class list means."""
 
 import re
-from collections.abc import Iterator
-from itertools import islice
+from collections.abc import Callable, Iterator
+from itertools import chain, islice
 from typing import Final, NamedTuple
 
-from bulletin.core.board.text.class_lists.people import CANDIDATES_MAX, People, unique
+from bulletin.core.board.text.class_lists.people import CANDIDATES_MAX, ListTooLong, People, unique
 from bulletin.core.board.text.class_lists.table import (
     CELL_LENGTH_MAX,
     SEPARATOR,
+    TITLE_ROWS_MAX,
     Columns,
     bare,
     find_columns,
@@ -21,16 +22,12 @@ ENTRIES_MAX: Final = 5000
 UNLABELLED_CELLS_MAX: Final = 4 * ENTRIES_MAX
 """Without a header every cell must be looked up, so their number is bounded too."""
 
-_TITLE_ROWS_MAX: Final = 20
 _COLUMNS_OF_A_KIND_MAX: Final = 4
 _NAME_CELLS_MAX: Final = 3
 _ROW_NUMBER: Final = re.compile(r"\d{1,4}")
+_STUDENT_NUMBER: Final = re.compile(r"\d{5}")
 _CODE_OR_ADDRESS: Final = re.compile(r"^[\W\d_]*\d\S*+$|\S@")
 _EMAIL: Final = re.compile(r"(?<![^\s<])([^\s<>@]++)@[^\s<>@]++")
-
-
-class ListTooLong(Exception):
-    """A class list has more entries or cells than one request may resolve."""
 
 
 class Entry(NamedTuple):
@@ -52,19 +49,22 @@ class _Row(NamedTuple):
     names: list[str]
 
 
-def read_class_list(text: str, names: NameIndex) -> list[Entry]:
+def read_class_list(
+    text: str, names: NameIndex, is_overdue: Callable[[], bool] = lambda: False
+) -> list[Entry]:
     """Return an entry for each person in a text. Any thread may call this.
 
-    :raises ListTooLong: see `ENTRIES_MAX` and `UNLABELLED_CELLS_MAX`.
+    :raises ListTooLong: ``is_overdue`` returned true; see also `ENTRIES_MAX` and `UNLABELLED_CELLS_MAX`.
     """
-    people = People(names)
-    entries = list(_Reader(people).entries(text))
-    if len(entries) > ENTRIES_MAX:
-        raise ListTooLong
-    return [
-        Entry(label[:CELL_LENGTH_MAX], users[:CANDIDATES_MAX], not users and bool(people.with_words(label)))
-        for label, users, _ in entries
-    ]
+    people, entries = People(names, is_overdue), []
+    for label, users, _ in _Reader(people, text).entries():
+        # A removed user is never chosen, but still makes a namesake uncertain.
+        candidates = users[:CANDIDATES_MAX] if any(map(people.is_active, users)) else []
+        is_partial = not candidates and bool(people.with_words(label))
+        entries.append(Entry(label[:CELL_LENGTH_MAX], candidates, is_partial))
+        if len(entries) > ENTRIES_MAX:
+            raise ListTooLong
+    return entries
 
 
 def _is_one_word(name: str) -> bool:
@@ -82,48 +82,56 @@ def _agree(clues: list[list[str]]) -> list[str]:
 
 
 class _Reader:
-    def __init__(self, people: People) -> None:
+    def __init__(self, people: People, text: str) -> None:
         self._people = people
         self._cells_left = UNLABELLED_CELLS_MAX
+        self._lines = list(islice(split_rows(text), ENTRIES_MAX + TITLE_ROWS_MAX + 1))
 
-    def entries(self, text: str) -> Iterator[Entry]:
-        lines = list(islice(split_rows(text), ENTRIES_MAX + _TITLE_ROWS_MAX + 1))
-        if len(lines) > ENTRIES_MAX + _TITLE_ROWS_MAX:
+    def entries(self) -> Iterator[Entry]:
+        lines = self._lines
+        if len(lines) > ENTRIES_MAX + TITLE_ROWS_MAX:
             raise ListTooLong
-        for number, (line, cells) in enumerate(lines[:-1][:_TITLE_ROWS_MAX]):
+        for number, (line, cells) in enumerate(lines[:-1][:TITLE_ROWS_MAX]):
             row = self._row(line, cells)
-            is_users = all(self._people.with_user_name(name) for name in row.names)
-            if not is_users and (columns := find_columns(cells)):
-                # The rows above the header are a title, which may name the teacher.
-                return self._table(lines[number + 1 :], columns, len(cells))
+            if all(self._people.with_user_name(name) for name in row.names):
+                break
+            if columns := find_columns(cells):
+                # The rows above a header are a title, which may name the teacher. A lone heading may instead
+                # be an unknown name in a plain list, so there they are reported.
+                skipped = [Entry(_label(above), []) for _, above in lines[:number] if len(cells) == 1]
+                return chain(skipped, self._table(lines[number + 1 :], columns, len(cells)))
             if self._whole_row(row):
                 break
         rows = [self._row(*each) for each in lines]
         if self._is_list(rows):
-            return self._list([name for row in rows for name in row.names])
+            return self._list(rows)
         return self._table_without_header(rows)
 
     def _spend(self, cells: int) -> None:
         self._cells_left -= cells
-        if self._cells_left < -_TITLE_ROWS_MAX:  # the search for a header reads the first rows twice
+        if self._cells_left < -TITLE_ROWS_MAX:  # the search for a header reads the first rows twice
             raise ListTooLong
 
     def _row(self, line: str, cells: list[str]) -> _Row:
         self._spend(sum(cell.count(",") + 1 for cell in cells if cell))
         filled = [cell for cell in cells if cell and bare(cell)]
+        first, row_count = bare(filled[0]), len(self._lines)
+        is_numbered = row_count > 1 and _ROW_NUMBER.fullmatch(first) and int(first) <= row_count
         names = [
             cell
-            for cell in filled
-            if not _ROW_NUMBER.fullmatch(bare(cell))
-            and (not _CODE_OR_ADDRESS.search(bare(cell)) or self._people.called(cell))
+            for cell in (filled[1:] if is_numbered else filled)
+            if not _CODE_OR_ADDRESS.search(bare(cell)) or self._people.called(cell)
         ]
         return _Row(line, cells, names or filled)
 
-    def _is_user_names(self, row: _Row) -> bool:
-        """Return whether a row has only user names. Where it could be a split name, their case must match."""
-        found = {name: self._people.with_user_name(name) for name in map(bare, row.names)}
-        may_be_split = "," in row.line or "\t" in row.line
-        return all(users == [name] if may_be_split else users for name, users in found.items())
+    def _is_user_name(self, cell: str) -> bool:
+        """Return whether a cell is exactly a user name, including its case."""
+        return self._people.with_user_name(bare(cell)) == [bare(cell)]
+
+    def _may_be_fragment(self, cell: str, row: _Row) -> bool:
+        """Return whether a cell may be part of a split name: "Nunes,Beatriz" is not nunes and beatriz."""
+        is_word = _is_one_word(bare(cell)) and not re.search(r"[@\d]", cell)
+        return len(row.names) > 1 and is_word and not self._is_user_name(cell)
 
     def _whole_row(self, row: _Row) -> list[str]:
         """Return whom a row names. Somebody who is called "bia, caio" must not replace those two."""
@@ -150,29 +158,36 @@ class _Reader:
             return False
         if any(sum(bool(bare(cell)) for cell in row.cells if cell) > len(row.names) for row in rows):
             return False
-        is_grid = len({len(row.cells) for row in rows}) == 1
-        if (len(rows) == 1 or not is_grid) and all(map(self._is_user_names, rows)):
+        names = [name for row in rows for name in row.names]
+        if all(map(self._is_user_name, names)):
             return True
+        is_grid = len({len(row.cells) for row in rows}) == 1
         may_be_inverted = any(len(row.cells) == len(row.names) == 2 for row in rows)
         if (len(rows) > 1 and (is_grid or may_be_inverted)) or any("\t" in row.line.strip() for row in rows):
             return False
-        names = [name for row in rows for name in row.names]
-        if len(names) == 2 and all(map(_is_one_word, names)) and ", " in rows[0].line:
-            return False  # "Nunes, Beatriz" is not the users nunes and beatriz
+        if len(names) == 2 and any(self._may_be_fragment(name, rows[0]) for name in names):
+            return False
         if all(self._people.called_together([name]) for name in names):
             return True
         return len(rows) == 1 and (len(names) > 2 or not any(map(_is_one_word, names)))
 
-    def _list(self, names: list[str]) -> Iterator[Entry]:
-        """An unknown entry may be the rest of its neighbour's name, as in "Vieira, Beatriz, Turma B"."""
-        entries = [Entry(bare(name), self._people.called_together([name])) for name in names]
+    def _list(self, rows: list[_Row]) -> Iterator[Entry]:
+        """Yield an entry for each cell."""
+        entries = [
+            Entry(
+                bare(name), [] if self._may_be_fragment(name, row) else self._people.called_together([name])
+            )
+            for row in rows
+            for name in row.names
+        ]
         for index, (label, users, _) in enumerate(entries):
-            may_be_half = len(names) == 2 and "," not in label
+            # An unknown entry may be the rest of its neighbour's name, as in "vieira, beatriz, Turma B".
+            may_be_half = len(entries) == 2 and "," not in label
             may_be_part = len(users) == 1 and any(
                 not other.users and (may_be_half or _is_one_word(label) or _is_one_word(other.text))
                 for other in entries[max(index - 1, 0) : index + 2]
             )
-            found = [] if may_be_part else self._with_rivals(label, users, is_alone=len(names) == 1)
+            found = [] if may_be_part else self._with_rivals(label, users, is_alone=len(entries) == 1)
             yield Entry(label, found)
 
     # One person in each row
@@ -215,7 +230,7 @@ class _Reader:
 
     def _labelled(self, cells: list[str], columns: Columns) -> Entry:
         people = self._people
-        given, surnames, logins, emails = (
+        given, surnames, logins, emails, ids = (
             [cells[index] if index < len(cells) else "" for index in indexes] for indexes in columns
         )
         names = [[name, *filter(None, surnames)] for name in given if name]
@@ -230,16 +245,28 @@ class _Reader:
         by_login = [look_up(bare(login)) or self._by_email(login) for login in logins if login]
         if len(words) == 1 and sum(bool(cell) and not _CODE_OR_ADDRESS.search(cell) for cell in cells) > 1:
             by_name = []  # only a first name; the surname may be under an unknown heading
-        users = _agree([*by_name, *by_login, *map(self._by_email, emails)])
+        users = _agree([*by_name, *by_login, *map(self._by_email, emails), *map(people.with_user_name, ids)])
         if len(users) != 1 or any(by_name):
             return Entry(label, self._with_rivals(label, users, is_alone=False))
-        # Accounts here are not the school's: its "beatriz" may be another Beatriz.
         user = users[0]
         is_stated = any(users == look_up(bare(cell)) for cell in (*logins, *emails) if cell)
-        is_first_name = _is_one_word(user) and user.isalpha() and (not words or words_of(user)[0] in words)
-        if self._fits(user, words) and (is_stated or not is_first_name):
-            return Entry(label, users)
-        return Entry(label, [])
+        is_certain = self._fits(user, words) and (is_stated or self._is_corroborated(user, words))
+        return Entry(label, users if is_certain else [])
+
+    def _is_corroborated(self, user: str, words: set[str]) -> bool:
+        """Return whether a row with a name of these words may choose a user by an ID or a local part alone.
+
+        Accounts here are not the school's: its "beatriz" may be another Beatriz, or a student's mother.
+        """
+        people, own = self._people, set(words_of(user))
+        if _STUDENT_NUMBER.search(user):
+            return True
+        if not words:
+            shown = (set(words_of(people.display_name(each))) for each in people.with_words(user))
+            return len(own) > 1 or not any(own <= name for name in shown)
+        return len(words.intersection(words_of(people.display_name(user)) or own)) > 1 or (
+            bool(people.display_name(user)) and not own <= words
+        )
 
     def _fits(self, user: str, words: set[str], *, exactly: bool = False) -> bool:
         """Return whether a user's display name has all of a row's words, or else is a short form of them."""

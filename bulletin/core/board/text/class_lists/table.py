@@ -12,6 +12,12 @@ SEPARATOR: Final = re.compile("[,;\t\r\n]")
 CELL_LENGTH_MAX: Final = 200
 """A longer cell is truncated. It is no name either way."""
 
+TITLE_ROWS_MAX: Final = 20
+"""The header must be among this many rows."""
+
+_HEADER_LENGTH_MAX: Final = 1000
+"""How much of a line is examined to detect the delimiter."""
+
 _QUOTED_CELL: Final = re.compile(r'(?<![^,;\t\r\n])"(?:[^"]|"")*+"(?![^,;\t\r\n])')
 _LINE_BREAK: Final = re.compile("[\r\n]+")
 _LIST_MARKER: Final = re.compile(
@@ -35,6 +41,10 @@ _HEADINGS: Final = (
         "(?:user ?(?:name)?|login|(?:(?:nome|nombre|identificacao) d[eo] )?(?:usuario|utilizador))s?(?: a)?"
     ),
     re.compile(f"(?:(?:member|student|primary|endereco de) )?e ?mail(?: address)?{_OF_STUDENT}"),
+    re.compile(
+        "(?:student|employee|user) ?(?:id|number)|id ?number|numero de identificacao(?: id)?|matricula|ra"
+        "|(?:id|codigo|numero) d[aeo] (?:alun[oa]|estudante|matricula|usuario)"
+    ),
 )
 """In the order of the fields of `Columns`."""
 
@@ -46,6 +56,7 @@ class Columns(NamedTuple):
     surnames: list[int]
     users: list[int]
     emails: list[int]
+    ids: list[int]
 
 
 def find_columns(cells: list[str]) -> Columns | None:
@@ -55,6 +66,8 @@ def find_columns(cells: list[str]) -> Columns | None:
         *([index for index, title in enumerate(titles) if heading.fullmatch(title)] for heading in _HEADINGS)
     )
     columns.surnames.sort(key=lambda index: not re.search("middle|meio", titles[index]))
+    if "apelido" in titles and columns.emails and not columns.names:  # in Brazil a nickname, not a surname
+        return columns._replace(names=[titles.index("apelido")], surnames=[])
     return columns if columns.names or columns.users or columns.emails else None
 
 
@@ -71,14 +84,27 @@ def split_rows(text: str) -> Iterator[tuple[str, list[str]]]:
     The ``csv`` module won't do: pasted text mixes delimiters, and a stray quote must not swallow later rows.
     """
     text = text.replace("\ufeff", "")
-    # Beside tabs or semicolons, a comma is part of a name.
-    delimiters = ";\t" if re.search("[;\t]", _QUOTED_CELL.sub("", text)) else ","
-    cell = re.compile(f'[{delimiters}](?: *+"((?:[^"]|"")*+)" *+(?![^{delimiters}])|([^{delimiters}]*))')
+    unfolded = _QUOTED_CELL.sub(lambda match: _LINE_BREAK.sub(" ", match[0]), text)
+    lines = [line for line in _LINE_BREAK.split(unfolded) if line.strip(' ,;\t"')]
+    # Without a header, a comma beside tabs or semicolons is part of a name.
+    delimiters = _header_delimiter(lines) or (
+        ";\t" if re.search("[;\t]", _QUOTED_CELL.sub("", text)) else ","
+    )
+    rows = ((line, _split_line(line, delimiters)) for line in lines)
+    return ((line, cells) for line, cells in rows if any(map(bare, set(cells))))
 
-    def cells_of(line: str) -> list[str]:
-        found = cell.findall(delimiters[0] + line)
-        return [(quoted or plain).strip()[:CELL_LENGTH_MAX] for quoted, plain in found]
 
-    lines = _LINE_BREAK.split(_QUOTED_CELL.sub(lambda match: _LINE_BREAK.sub(" ", match[0]), text))
-    rows = ((line, cells_of(line)) for line in lines if line.strip(' ,;\t"'))
-    return ((line, cells) for line, cells in rows if any(map(bare, filter(None, cells))))
+def _split_line(line: str, delimiters: str) -> list[str]:
+    cell = f'[{delimiters}](?: *+"((?:[^"]|"")*+)" *+(?![^{delimiters}])|([^{delimiters}]*))'
+    found = re.findall(cell, delimiters[0] + line)
+    return [(quoted or plain).strip()[:CELL_LENGTH_MAX] for quoted, plain in found]
+
+
+def _header_delimiter(lines: list[str]) -> str | None:
+    """Return the delimiter of the first header with several columns, or None if there is none."""
+    for line in lines[:TITLE_ROWS_MAX]:
+        for delimiter in filter(line.__contains__, "\t;,"):
+            cells = _split_line(line[:_HEADER_LENGTH_MAX], delimiter)
+            if len(cells) > 1 and find_columns(cells):
+                return delimiter
+    return None
