@@ -258,7 +258,7 @@ async def _fetch_logins(host: CommandContext) -> dict[str, dict[str, Any]]:
 
     :raises Refused: the client is not authenticated as this user.
     """
-    logins: dict[str, dict[str, Any]] | None = (await host.board.settings()).get(TOKEN)
+    logins: dict[str, dict[str, Any]] | None = (await host.board.settings(mine=True)).get(TOKEN)
     if logins is None:
         raise Refused(Refusal(Code.NOT_AUTHORIZED), "")
     return logins

@@ -34,7 +34,7 @@ def read_list_from_stdin() -> str:
         raise UserError(N_("The list is not text in a known encoding. Save it as CSV in UTF-8.")) from None
 
 
-async def find_people(board: Board, words: Sequence[str]) -> list[Person]:
+async def resolve_people(board: Board, words: Sequence[str]) -> list[Person]:
     """Return the people whom the words name, once each. A word is a user name, a display name, or a class list.
 
     :raises Refused: a name is nobody's.
@@ -63,10 +63,9 @@ async def _list_error(board: Board, problems: list[ClassListEntry]) -> Refused |
     if len(problems) == 1 and first.users:
         template = N_("{row} can mean several people: {names}. Give their user names as separate arguments.")
         return UserError(template, row=first.entry, names=", ".join(sorted(first.users)))
-    if len(problems) == 1:
-        names = first.entry.split(", ")
-        wrong = [name for name in names if name not in known or known[name].is_removed]
-        name = wrong[0] if len(wrong) == 1 else first.entry
+    wrong = [name for name in first.entry.split(", ") if name not in known or known[name].is_removed]
+    if len(problems) == len(wrong) == 1:
+        name = wrong[0]
         is_removed = name in known and known[name].is_removed
         return Refused(Refusal(Code.USER_REMOVED if is_removed else Code.NO_SUCH_USER, "membros"), "", name)
     rows = [f"{each.entry} ({', '.join(each.users)})" if each.users else each.entry for each in problems]
@@ -86,7 +85,7 @@ async def set_roles(board: Board, channel: str, role: Value, words: Sequence[str
         except Refused as refused:
             if refused.refusal.code is not Code.NO_SUCH_USER:  # it may be a display name
                 raise
-    people = await find_people(board, words)
+    people = await resolve_people(board, words)
     if not people:
         raise UserError(N_("The list names nobody. Give one person in each line."))
     if role is not None:
@@ -111,7 +110,7 @@ async def _users_with_roles(board: Board, channel: str) -> set[str]:
 
 async def open_group(board: Board, words: Sequence[str]) -> str:
     """Return the channel of the user's group conversation with the people in a list."""
-    return await board.group(*(person.name for person in await find_people(board, words)))
+    return await board.group(*(person.name for person in await resolve_people(board, words)))
 
 
 async def group(host: CommandContext, words: tuple[str, ...], *, leave: bool) -> None:
@@ -150,7 +149,7 @@ async def _find_group(board: Board, words: Sequence[str]) -> str:
         return words[0]
     if len(words) == 1 and is_group_name(words[0]):
         raise UserError(N_("You are not in the group conversation {channel}."), channel=words[0])
-    wanted = {board.user, *(person.name for person in await find_people(board, words))}
+    wanted = {board.user, *(person.name for person in await resolve_people(board, words))}
     match [channel for channel, members in groups.items() if set(members) == wanted]:
         case [channel]:
             return channel

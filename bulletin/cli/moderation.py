@@ -5,7 +5,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from contextlib import suppress
 from typing import Any, Final, cast, get_args
 
-from bulletin.cli.members import find_people, set_roles
+from bulletin.cli.members import resolve_people, set_roles
 from bulletin.cli.output import CommandContext, Printer, format_time, shown_name
 from bulletin.cli.parser import CommandParser
 from bulletin.client.api import Board
@@ -157,7 +157,7 @@ async def apply_subcommand(
 async def author_to_delete(board: Board, change: str, users: Sequence[str]) -> str:
     """Return whose posts `DELETE_RECENT` deletes. Call it before the subcommand, so that a refusal changes nothing."""
     if change == "remove":  # which also takes lists and display names
-        users = [person.name for person in await find_people(board, users)]
+        users = [person.name for person in await resolve_people(board, users)]
     if change not in {"mute", "ban", "remove"} or len(users) != 1:
         raise UsageError(N_("--delete-recent works only when you mute, ban or remove one user"))
     if not (await board.settings(mine=True))[ADMINISTRATOR]:

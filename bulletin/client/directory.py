@@ -11,7 +11,8 @@ from typing import Final, TypeVar
 from bulletin.client.community import CommunityOperations
 from bulletin.client.connection import Refused
 from bulletin.client.suggestions import closest_match
-from bulletin.core.board.text.class_lists.reader import ListTooLong, read_class_list
+from bulletin.core.board.text.class_lists.people import ListTooLong
+from bulletin.core.board.text.class_lists.reader import read_class_list
 from bulletin.core.board.text.name_words import words_of
 from bulletin.core.board.text.names import NameIndex
 from bulletin.core.errors import Code, Reason, Refusal

@@ -59,6 +59,10 @@ class NoServerError(UserError):
     """No server is running in the data directory."""
 
 
+class UnsupportedError(UserError):
+    """The board's version or level lacks an operation."""
+
+
 async def _local_replies(admin: Admin, request: str, body: bytes = b"") -> AsyncIterator[str]:
     async for _, reply in _replies_by_directory(admin, request, body):
         yield reply
@@ -184,13 +188,12 @@ async def send_request(admin: Admin, request: Write | Query) -> Result:
         if not isinstance(received.result, Refusal):
             return received.result
         refusal = received.result
-        if refusal.code is Code.UNKNOWN_OPERATION and isinstance(request, FindPeople):
-            return PeopleFound(tuple(Profile(*attrs.astuple(each)) for each in await fetch_people(admin)))
         if refusal.retry_after is None:
             suggestion = None
             if refusal.code is Code.NO_SUCH_USER and isinstance(request, ShowSettings):
                 suggestion = await closest_user(request.user, partial(find_people, admin))
-            raise UserError(describe_refusal(refusal, received.message, admin.show.language, near=suggestion))
+            error = UnsupportedError if refusal.code is Code.UNKNOWN_OPERATION else UserError
+            raise error(describe_refusal(refusal, received.message, admin.show.language, near=suggestion))
     raise UnavailableError(describe_refusal(refusal, "", admin.show.language))
 
 
@@ -234,8 +237,11 @@ async def _send_bodies(admin: Admin, bodies: list[bytes]) -> list[Result | Refus
 
 
 async def find_people(admin: Admin, query: FindPeople) -> PeopleFound:
-    """Return the people whom a query selects. Below level 20 the result is everybody."""
-    found = await send_request(admin, query)
+    """Return the people whom a query selects. Below level 20 it is everybody, so callers must filter."""
+    try:
+        found = await send_request(admin, query)
+    except UnsupportedError:
+        return PeopleFound(tuple(map(Profile.of, await fetch_people(admin))))
     assert isinstance(found, PeopleFound)
     return found
 
@@ -257,6 +263,8 @@ async def fetch_settings(admin: Admin, user: str = "", *, acts: bool = False) ->
 
     :param acts: whether to return only the audit log of administrator and moderator actions.
     """
-    reply = await send_request(admin, ShowSettings(ReadLevel.LINEARIZABLE, user, "", audit_log=acts))
+    reply = await send_request(
+        admin, ShowSettings(ReadLevel.LINEARIZABLE, user, "", audit_log=acts, mine=True)
+    )
     assert isinstance(reply, SettingsShown)
     return reply.settings

@@ -20,7 +20,7 @@ from bulletin.cli.admin.importer.names import Namer, Renames
 from bulletin.cli.admin.importer.plan import Plan
 from bulletin.cli.admin.importer.preview import show_preview
 from bulletin.cli.admin.importer.reset_links import write_links
-from bulletin.cli.admin.importer.target import Target, fetch_target, with_progress
+from bulletin.cli.admin.importer.target import Target, check_member_limit, fetch_target, with_progress
 from bulletin.cli.admin.importer.whatsapp_dates import DateOrder
 from bulletin.cli.admin.importer.writer import Writer
 from bulletin.cli.parser import EXIT_OK, EXIT_REFUSED, YES, Argument
@@ -121,6 +121,7 @@ async def _preview_and_import(admin: Admin, export: Path, options: dict[str, Any
     show_preview(admin, plan, target)
     if show_conflicts(admin, plan, target):
         return EXIT_REFUSED
+    await check_member_limit(admin, plan)
     target.check_limits(plan, admin.command("limits"))
     if links is not None and len(target.locked_authors(plan)) > VALUES_PER_SETTING_MAX:
         template = N_(

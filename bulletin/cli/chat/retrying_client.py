@@ -14,13 +14,15 @@ from bulletin.client.api import Board
 from bulletin.client.connection import AnyResult, BoardConnection, NoAnswer, Refused, as_definite
 from bulletin.client.directory import if_supported
 from bulletin.client.suggestions import KnownNames
+from bulletin.core.board.text import validation
 from bulletin.core.client.caller import Unreachable
 from bulletin.core.client.naming import normalize_name
-from bulletin.core.errors import N_, Code
+from bulletin.core.errors import N_, Code, Refusal
 from bulletin.core.wire.directory_requests import FindPeople, PeopleFound
 from bulletin.core.wire.operations import Query, ReadLevel, Write
 from bulletin.core.wire.people_replies import People
-from bulletin.core.wire.replies import PublishedPage
+from bulletin.core.wire.replies import ChannelNames, PublishedPage
+from bulletin.core.wire.requests import ListChannels
 from bulletin.core.wire.thread_requests import ThreadList
 from bulletin.i18n import UserError
 
@@ -174,6 +176,16 @@ class RetryingClient(Board):
         """Add the channels created since the last refresh to the name cache."""
         self.names.channels.add_page(await self.channels(after=self.names.channels.cursor))
 
+    async def look_up_channel(self, typed: str) -> None:
+        """Cache the channel that a typed name refers to, or else the readable ones, for a suggestion."""
+        known = self.names.channels
+        for name in dict.fromkeys(map(normalize_name, (typed, typed.lstrip("#@")))):
+            with suppress(Refusal):  # no channel has an invalid name
+                query = ListChannels(ReadLevel.LINEARIZABLE, which=validation.name(name, "qual"))
+                known.update(dict.fromkeys((await self.ask(query, ChannelNames)).names))
+        if known.resolve(typed) is None:
+            await self.load_own_channels()
+
     async def load_own_channels(self) -> None:
         """Add the channels that the user may read to the name cache, ignoring failures."""
         with suppress(Refused, NoAnswer):
@@ -204,7 +216,7 @@ class RetryingClient(Board):
         if typed not in known and not self.is_unreachable:
             with suppress(Refused, NoAnswer):
                 if known is not self.names.users:
-                    await self.refresh_channels()
+                    await self.look_up_channel(typed)
                 else:
                     await self.search_users(called=typed)
         name = known.resolve(typed)

@@ -714,7 +714,8 @@ async def _resolve_channel(session: Session, typed: str) -> str:
     """Return the board's spelling of a channel name, or the typed name if no channel matches."""
     known = session.board.names.channels
     if known.resolve(typed) is None and not session.outbox.is_creating(normalize_name(typed)):
-        await session.board.refresh_channels()
+        await session.board.look_up_channel(typed)
+        return known.resolve(typed) or normalize_name(typed)
     return await session.board.resolve_name(typed, known)
 
 

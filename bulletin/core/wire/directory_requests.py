@@ -1,6 +1,8 @@
 """The queries that find people without listing the whole board, and their results."""
 
-from typing import Annotated, Final
+from typing import Annotated, Final, Self
+
+import attrs
 
 from bulletin.core.board.text import validation
 from bulletin.core.limits import CLOCK_MAX, KIB
@@ -41,6 +43,10 @@ class Profile(Person):
     is_removed: Annotated[bool, Field("removed", FLAG, default=False)]
     muted_until: Annotated[float, Field("muted_until", Real(-1e18, 1e18), 0.0)]
     owner: Annotated[str, Field("owner", validation.name, "")] = ""
+
+    @classmethod
+    def of(cls, person: Person) -> Self:
+        return cls(*attrs.astuple(person, recurse=False))
 
 
 @value

@@ -137,7 +137,9 @@ class EventHub:
                 for listener in self._listeners
                 if not listener.has_heads and self._has_inbox_head(listener)
             ]
-            self._link.call(ListChannels(ReadLevel.LINEARIZABLE), partial(self._channels_received, waiting))
+            # Only listeners need the private channels, for their `fetch` events.
+            query = ListChannels(ReadLevel.LINEARIZABLE, mine=not self._listeners)
+            self._link.call(query, partial(self._channels_received, waiting))
 
     def _channels_received(self, waiting: list[Listener], finished: FinishedCall) -> None:
         self._refreshing = False

@@ -108,7 +108,7 @@ class Uploads:
         """
 
         async def settings(scope: str) -> dict[str, Any]:
-            request = ShowSettings(ReadLevel.LINEARIZABLE, user, scope)
+            request = ShowSettings(ReadLevel.LINEARIZABLE, user, scope, mine=True)
             return (await self._link.ask(request, SettingsShown, token=token)).settings
 
         board = await settings("")

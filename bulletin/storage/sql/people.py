@@ -1,11 +1,17 @@
 """Runs the search thread's queries about people."""
 
+import time
 from typing import Any, Final
 
 import apsw
 
-from bulletin.core.board.reading.people_pages import ClassListPage, PartnerPage, class_list_page
+from bulletin.core.board.reading.people_pages import ClassListPage, PartnerPage
 from bulletin.core.board.reading.selections import ClassList, PartnersOf
+from bulletin.core.board.text.class_lists.people import ListTooLong
+from bulletin.core.board.text.class_lists.reader import read_class_list
+
+CLASS_LIST_CPU_SECONDS_MAX: Final = 1.5
+"""About twice what 5,000 ordinary rows need, and less than the time after which the thread counts as hung."""
 
 _DISTINCT: Final = """
     WITH RECURSIVE found(value) AS (
@@ -16,7 +22,16 @@ _DISTINCT: Final = """
 
 
 def find_people(tables: apsw.Connection, selection: PartnersOf | ClassList) -> PartnerPage | ClassListPage:
-    return class_list_page(selection) if isinstance(selection, ClassList) else _partners(tables, selection)
+    return _class_list(selection) if isinstance(selection, ClassList) else _partners(tables, selection)
+
+
+def _class_list(selection: ClassList) -> ClassListPage:
+    deadline = time.thread_time() + CLASS_LIST_CPU_SECONDS_MAX
+    try:
+        entries = read_class_list(selection.text, selection.names, lambda: time.thread_time() >= deadline)
+    except ListTooLong:
+        return ClassListPage((), more=False, entries=None)
+    return ClassListPage((), more=False, entries=tuple(entries))
 
 
 def _partners(tables: apsw.Connection, selection: PartnersOf) -> PartnerPage:

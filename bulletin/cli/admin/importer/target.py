@@ -6,10 +6,11 @@ from typing import Any, Final
 import attrs
 
 from bulletin.cli.admin.command_runner import Admin
-from bulletin.cli.admin.control_client import fetch_people, fetch_settings, send_request
+from bulletin.cli.admin.control_client import fetch_local_states, fetch_people, fetch_settings, send_request
 from bulletin.cli.admin.importer.names import lookalike_forms
 from bulletin.cli.admin.importer.plan import Author, Plan, PlannedChannel
 from bulletin.client.attachments import format_size
+from bulletin.core.board.handlers.setting_changes import CHANNEL_MEMBERS_MAX
 from bulletin.core.board.settings import USER_QUOTA, VALUES_PER_SETTING_MAX
 from bulletin.core.board.text.confusables import skeleton
 from bulletin.core.board.text.lookalikes import search_form
@@ -22,9 +23,8 @@ from bulletin.core.wire.requests import ListChannels
 from bulletin.core.wire.webhook_requests import ListWebhooks
 from bulletin.i18n import UserError
 
-MEMBERS_MAX: Final = VALUES_PER_SETTING_MAX
-
 _LEVEL: Final = ReadLevel.LINEARIZABLE
+_LARGE_CHANNELS_LEVEL: Final = 20
 _NO_PROGRESS: Final = ImportProgress({}, {}, (), ())
 
 
@@ -119,12 +119,6 @@ class Target:
 
     def check_limits(self, plan: Plan, limits_command: str) -> None:
         """Refuse a plan that the board would refuse halfway."""
-        for channel in plan.channels:
-            if plan.is_private and len(channel.authors) > MEMBERS_MAX:
-                template = N_(
-                    "{channel} has more authors than the {most} members that a private channel can have."
-                )
-                raise UserError(template, channel=channel.name, most=MEMBERS_MAX)
         for author in plan.authors.values():
             if author.file_bytes > self.settings[USER_QUOTA]:
                 template = N_(
@@ -132,6 +126,19 @@ class Target:
                 )
                 size, quota = format_size(author.file_bytes), format_size(self.settings[USER_QUOTA])
                 raise UserError(template, name=author.name, size=size, quota=quota, command=limits_command)
+
+
+async def check_member_limit(admin: Admin, plan: Plan) -> None:
+    """Refuse a private channel with more authors than it can have members at the board's level."""
+    for channel in plan.channels:
+        if plan.is_private and len(channel.authors) > VALUES_PER_SETTING_MAX:
+            level = max(state.get("board_level") or 0 for state in await fetch_local_states(admin))
+            most = CHANNEL_MEMBERS_MAX if level >= _LARGE_CHANNELS_LEVEL else VALUES_PER_SETTING_MAX
+            if len(channel.authors) > most:
+                template = N_(
+                    "{channel} has more authors than the {most} members that a private channel can have."
+                )
+                raise UserError(template, channel=channel.name, most=most)
 
 
 async def fetch_target(admin: Admin) -> Target:

@@ -1,8 +1,7 @@
 """The results of the search thread's queries about people. They have no posts."""
 
 from bulletin.core.board.reading.history import HistoryPage
-from bulletin.core.board.reading.selections import ClassList
-from bulletin.core.board.text.class_lists.reader import Entry, ListTooLong, read_class_list
+from bulletin.core.board.text.class_lists.reader import Entry
 from bulletin.core.value_class import value
 
 
@@ -16,13 +15,6 @@ class PartnerPage(HistoryPage):
 
 @value
 class ClassListPage(HistoryPage):
-    """The entries of a class list. If it is too long, there are none, and ``more`` is true."""
+    """The entries of a class list, or None if it is too long."""
 
-    entries: tuple[Entry, ...] = ()
-
-
-def class_list_page(selection: ClassList) -> ClassListPage:
-    try:
-        return ClassListPage((), more=False, entries=tuple(read_class_list(selection.text, selection.names)))
-    except ListTooLong:
-        return ClassListPage((), more=True)
+    entries: tuple[Entry, ...] | None = None

@@ -52,7 +52,7 @@ def _indexed_text(user: str, display_name: str) -> str:
 
 
 class WordIndex:
-    """Finds users by whole words or prefixes. Other threads may call only `with_words`."""
+    """Finds users by whole words or prefixes. Other threads may call only `with_words` and `begins`."""
 
     def __init__(self) -> None:
         self._texts: Final[dict[str, str]] = {}

@@ -4,8 +4,6 @@ from collections.abc import Iterable, Iterator
 from itertools import chain, filterfalse, islice
 from typing import Final
 
-import attrs
-
 from bulletin.core.board.access.permissions import may_read
 from bulletin.core.board.commands import AuthMethod
 from bulletin.core.board.model import StreamKind
@@ -18,12 +16,11 @@ from bulletin.core.board.text.mentions import find_mentions
 from bulletin.core.board.text.name_words import words_of
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.server.reading.people_queries import describe_person
-from bulletin.core.server.reading.read_access import Askers, forbidden, resolves
+from bulletin.core.server.reading.read_access import Askers, builds_reply, forbidden, resolves
 from bulletin.core.server.request_steps import Request
 from bulletin.core.server.similar_names import unknown_name_refusal
 from bulletin.core.wire.directory_requests import (
     CLASS_LIST_BYTES_MAX,
-    FOUND_MAX,
     ClassListEntry,
     ClassListRead,
     FindPeople,
@@ -65,9 +62,7 @@ def _first(users: Iterable[str], count: int) -> list[str]:
 
 def _profiles(board: StateMachine, request: Request, users: Iterable[str]) -> tuple[Profile, ...]:
     listed = filter(board.names.is_listed, dict.fromkeys(users))
-    return tuple(
-        Profile(*attrs.astuple(describe_person(board, user, request.time), recurse=False)) for user in listed
-    )
+    return tuple(Profile.of(describe_person(board, user, request.time)) for user in listed)
 
 
 @resolves(FindPeople, Askers.MEMBERS)
@@ -97,8 +92,10 @@ def _near(board: StateMachine, request: Request, query: FindPeople) -> PeopleFou
     users = _first(filter(board.names.is_listed, board.names.words.with_prefixes(())), query.limit + 1)
     more = len(users) > query.limit
     if more:
-        administrators = board.settings.get_all(ADMINISTRATOR)
-        near = chain([request.user or query.user], administrators, neighbours(board, request.user))
+        # However many administrators there are, most of the room is for classmates.
+        administrators = iter(board.settings.get_all(ADMINISTRATOR))
+        first = islice(administrators, query.limit // 10 + 1)
+        near = chain([request.user or query.user], first, neighbours(board, request.user), administrators)
         users = _first(filter(board.names.is_listed, near), query.limit)
     return PeopleFound(_profiles(board, request, users), more)
 
@@ -117,7 +114,7 @@ def _matching(board: StateMachine, request: Request, query: FindPeople, channel:
     near = board.settings.get_all(ADMINISTRATOR) if query.manage else neighbours(board, request.user)
     yield from filter(is_offered, names.meant_by(typed))
     for group in (iter(board.settings.roles_in(channel)), islice(near, NEIGHBOURS_MAX)):
-        yield from ranked(_first(names.words.among(group, prefixes), FOUND_MAX))
+        yield from ranked(dict.fromkeys(names.words.among(group, prefixes)))
     strangers = filter(is_offered, names.words.with_prefixes(prefixes))
     yield from ranked(_first(strangers, max(query.limit + 1, RANKED_MIN)))
 
@@ -142,8 +139,9 @@ def _read_class_list(board: StateMachine, _request: Request, query: ReadClassLis
     return SearchQuery("", None, frozenset(), "", None, 0, selection=ClassList(query.text, board.names))
 
 
-def class_list_reply(board: StateMachine, request: Request, page: ClassListPage) -> ClassListRead | Refusal:
-    if page.more:
+@builds_reply(ClassListPage)
+def _class_list_reply(board: StateMachine, request: Request, page: ClassListPage) -> ClassListRead | Refusal:
+    if page.entries is None:
         return _list_too_long()
     entries = tuple(
         # Somebody may have been erased while the list was being read.
@@ -168,7 +166,8 @@ def _list_partners(board: StateMachine, request: Request, query: ListPartners) -
     return SearchQuery("", None, frozenset(), "", None, 0, selection=selection)
 
 
-def partners_reply(board: StateMachine, request: Request, page: PartnerPage) -> Partners:
+@builds_reply(PartnerPage)
+def _partners_reply(board: StateMachine, request: Request, page: PartnerPage) -> Partners:
     query = request.operation
     assert isinstance(query, ListPartners)
     is_proven = request.user == (query.user or request.user)

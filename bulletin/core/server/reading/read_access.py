@@ -7,7 +7,7 @@ from typing import Any, Final, TypeVar
 from bulletin.core.board.access.permissions import has_admin_rights, may_read
 from bulletin.core.board.commands import AuthMethod
 from bulletin.core.board.model import StreamKind
-from bulletin.core.board.reading.history import PageQuery
+from bulletin.core.board.reading.history import HistoryPage, PageQuery
 from bulletin.core.board.reading.search import SearchQuery
 from bulletin.core.board.settings import INVITE_ONLY
 from bulletin.core.board.state_machine import StateMachine
@@ -22,6 +22,7 @@ TableQuery = PageQuery | SearchQuery
 
 Q = TypeVar("Q", bound=Query)
 Resolver = Callable[[StateMachine, Request, Q], TableQuery | Result]
+ReplyBuilder = Callable[[StateMachine, Request, Any], Result | Refusal]
 
 
 class Askers(Enum):
@@ -39,6 +40,7 @@ class Askers(Enum):
 
 
 _RESOLVERS: Final[dict[type[Query], tuple[Askers, Resolver[Any]]]] = {}
+REPLY_BUILDERS: Final[dict[type[HistoryPage], ReplyBuilder]] = {}
 
 
 def resolves(query: type[Q], askers: Askers) -> Callable[[Resolver[Q]], Resolver[Any]]:
@@ -47,6 +49,16 @@ def resolves(query: type[Q], askers: Askers) -> Callable[[Resolver[Q]], Resolver
     def add(resolver: Resolver[Q]) -> Resolver[Q]:
         _RESOLVERS[query] = askers, resolver
         return resolver
+
+    return add
+
+
+def builds_reply(page: type[HistoryPage]) -> Callable[[ReplyBuilder], ReplyBuilder]:
+    """Return a decorator for the function that turns a `TableQuery`'s result without posts into the reply."""
+
+    def add(builder: ReplyBuilder) -> ReplyBuilder:
+        REPLY_BUILDERS[page] = builder
+        return builder
 
     return add
 

@@ -36,7 +36,6 @@ from bulletin.core.board.reading.history import (
     post_bytes,
     take_within_size,
 )
-from bulletin.core.board.reading.people_pages import ClassListPage, PartnerPage
 from bulletin.core.board.reading.search import SearchQuery
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.clocks import Instant
@@ -46,13 +45,13 @@ from bulletin.core.log.interface import Log
 from bulletin.core.server.reading import (
     bot_queries,  # noqa: F401 - they declare resolvers
     channel_queries,  # noqa: F401 - they declare resolvers
+    directory_queries,  # noqa: F401 - they declare resolvers
     import_queries,  # noqa: F401 - they declare resolvers
     people_queries,  # noqa: F401 - they declare resolvers
 )
 from bulletin.core.server.reading.author_queries import authors_page
-from bulletin.core.server.reading.directory_queries import class_list_reply, partners_reply
 from bulletin.core.server.reading.queries import resolve
-from bulletin.core.server.reading.read_access import TableQuery
+from bulletin.core.server.reading.read_access import REPLY_BUILDERS, TableQuery
 from bulletin.core.server.reading.read_queue import ReadQueue, WorkerSlots
 from bulletin.core.server.reading.thread_queries import thread_list
 from bulletin.core.server.reading.unread_queries import count_reply, unread_reply
@@ -240,10 +239,8 @@ class Reads:
             return FileRead(stored.name, stored.type, stored.size, pieces, page.more)
         if isinstance(reading.query, ListUserPosts | ListLeftPosts):
             return authors_page(self._board, page)
-        if isinstance(page, ClassListPage):
-            return class_list_reply(self._board, reading.request, page)
-        if isinstance(page, PartnerPage):
-            return partners_reply(self._board, reading.request, page)
+        if build_reply := REPLY_BUILDERS.get(type(page)):
+            return build_reply(self._board, reading.request, page)
         if isinstance(page, PostCounts):
             return count_reply(self._board, reading.request, page)
         if isinstance(page, UnreadPage):

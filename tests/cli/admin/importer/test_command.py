@@ -13,7 +13,7 @@ from datetime import UTC
 
 from bulletin.cli import foreground_job
 from bulletin.cli.admin import control_client
-from bulletin.cli.admin.importer import archive, json_list
+from bulletin.cli.admin.importer import archive, json_list, target
 from bulletin.cli.output import Console, Printer
 from bulletin.core.limits import MESSAGE_BYTES_MAX, PIECE_BYTES
 from bulletin.core.wire.publications import read_flat
@@ -324,6 +324,20 @@ class NameTests(ImportCase):
 
     def test_invalid_file_of_names_is_refused_with_its_line(self):
         self.assert_refused("Line 2", self.chat("Dora"), "--names", self.write("names.txt", "# quem\nDora\n"))
+
+    def test_private_channel_has_the_member_limit_of_the_boards_level(self):
+        state = {"board_level": 19}
+
+        async def states(_admin):
+            return [state]
+
+        self.patch(target, "fetch_local_states", states)
+        self.patch(target, "VALUES_PER_SETTING_MAX", 2)
+        self.patch(target, "CHANNEL_MEMBERS_MAX", 3)
+        self.assert_refused("2 members", self.chat("Dora", "Edu", "Rui"), "--private")
+        state["board_level"] = 20
+        self.assert_refused("3 members", self.chat("Dora", "Edu", "Rui", "Tito"), "--private")
+        self.imports(self.chat("Dora", "Edu", "Rui"), "--private")
 
     def test_private_channel_is_for_its_authors_only(self):
         ana, bia = ({"user": user, "token": self.token(user)} for user in ("ana", "bia"))

@@ -75,6 +75,7 @@ NOBODY = (
     "Nunes, Ana Maria",
     "Nunes, Beatriz, Pedro Alves",
     "1001,Pedro,Alves",
+    "Surname,Email\nAlves,mv@example.org",
     "First name,Last name,Email address\nZeca,Lopes,nunes@example.org",
     "First name,Last name,Email address\nZeca,Reis,rui.reis@example.org",
     "First name,Last name,Student ID\nPedro,Alves,2024001",

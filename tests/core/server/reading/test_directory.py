@@ -1,6 +1,7 @@
 """Finding people without listing the board."""
 
 from bulletin.core.board.text import lookalikes
+from bulletin.storage.sql import people
 from tests.core.server.case import AccountsTestCase
 
 
@@ -38,6 +39,11 @@ class DirectoryTests(AccountsTestCase):
         claimed = self.done("find_people", user="prof", near=True, limit=3)
         self.assertEqual([each["name"] for each in claimed["people"]], ["prof"])
 
+    def test_administrators_leave_room_for_classmates(self):
+        for user in ("lk", "lu"):
+            self.administer("set", setting="administrador", which=user, value=True)
+        self.assertEqual(self.found(near=True, limit=3), ["prof", "lk", "zl"])
+
     def test_lookups(self):
         self.assertEqual(self.found(names=["zl", "nobody", "turma", "LK"]), ["zl"])
         self.assertEqual(self.found(names=[]), [])
@@ -55,13 +61,17 @@ class DirectoryTests(AccountsTestCase):
         self.assertEqual(self.found(names=["lk", "lu"]), ["lu"])
         after = self.done("find_people", manage=True)
         self.assertEqual([after[n] - before[n] for n in ("total", "removed", "without_password")], [0, 1, 1])
-        roster = self.done("read_class_list", text="Novo, Zé\nLuana Reis\nlk")
-        self.assertEqual([entry["users"] for entry in roster["entries"]], [["zl"], [], []])
-        self.assertEqual(roster["people"], [{"name": "zl", "display_name": "Zé Novo", "has_password": True}])
+        read = self.done("read_class_list", text="Novo, Zé\nLuana Reis\nlk")
+        self.assertEqual([entry["users"] for entry in read["entries"]], [["zl"], [], []])
+        self.assertEqual(read["people"], [{"name": "zl", "display_name": "Zé Novo", "has_password": True}])
 
     def test_long_list_is_refused(self):
         for text in ("zl\n" * 6000, "z" * 800_000):
             self.assertEqual(self.ask("read_class_list", text=text)["motivo"], "lista_longa")
+
+    def test_list_that_takes_too_much_cpu_time_is_refused(self):
+        self.patch(people, "CLASS_LIST_CPU_SECONDS_MAX", 0)
+        self.assertEqual(self.ask("read_class_list", text="zl")["motivo"], "lista_longa")
 
     def test_search_finds_an_author_by_a_prefix_on_a_large_board(self):
         self.patch(lookalikes, "SCANNED_NAMES_MAX", 1)

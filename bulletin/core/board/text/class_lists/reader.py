@@ -236,7 +236,7 @@ class _Reader:
         names = [[name, *filter(None, surnames)] for name in given if name]
         label = _label(names[0] if names else logins) or _label(emails) or _label(cells)
         by_name = [people.called_together(name) for name in names]
-        words = {word for name in names for word in words_of(" ".join(name))}
+        words = set(words_of(" ".join([*given, *surnames])))
         if any(by_name) and not all(by_name):  # "First name" beside "Full name", or else two people
             by_name = [people.called_together(max(names, key=lambda name: len(words_of(" ".join(name)))))]
             if not all(self._fits(user, words, exactly=True) for user in by_name[0]):
