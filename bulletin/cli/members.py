@@ -63,9 +63,10 @@ async def _list_error(board: Board, problems: list[ClassListEntry]) -> Refused |
     if len(problems) == 1 and first.users:
         template = N_("{row} can mean several people: {names}. Give their user names as separate arguments.")
         return UserError(template, row=first.entry, names=", ".join(sorted(first.users)))
-    wrong = [name for name in first.entry.split(", ") if name not in known or known[name].is_removed]
-    if len(problems) == len(wrong) == 1:
-        name = wrong[0]
+    if len(problems) == 1:
+        names = first.entry.split(", ")
+        wrong = [name for name in names if name not in known or known[name].is_removed]
+        name = wrong[0] if len(wrong) == 1 else first.entry
         is_removed = name in known and known[name].is_removed
         return Refused(Refusal(Code.USER_REMOVED if is_removed else Code.NO_SUCH_USER, "membros"), "", name)
     rows = [f"{each.entry} ({', '.join(each.users)})" if each.users else each.entry for each in problems]

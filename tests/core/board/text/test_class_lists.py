@@ -71,7 +71,6 @@ NOBODY = (
     "Email\nbeatriz@example.org",
     "Nunes,Beatriz\n",
     "NUNES;BEATRIZ",
-    "Nunes, beatriz",
     "Nunes, Ana Maria",
     "Nunes, Beatriz, Pedro Alves",
     "1001,Pedro,Alves",
@@ -143,6 +142,7 @@ class ClassListTests(SynchronousTestCase):
         for text in (
             "pa,jd",
             "pa, jd",
+            "Pa, jd",
             "PA\nJD",
             "@PA,@JD",
             "1,pa\n2,jd",

@@ -124,14 +124,19 @@ class _Reader:
         ]
         return _Row(line, cells, names or filled)
 
-    def _is_user_name(self, cell: str) -> bool:
-        """Return whether a cell is exactly a user name, including its case."""
-        return self._people.with_user_name(bare(cell)) == [bare(cell)]
+    def _is_user_name(self, cell: str, row: _Row) -> bool:
+        """Return whether a cell is a user name. Beside other cells its case must match too.
+
+        A phone capitalizes a line, so the first cell is exempt if the second is in lowercase.
+        """
+        users = self._people.with_user_name(bare(cell))
+        is_exempt = cell == row.names[0] and all(name.islower() for name in row.names[1:2])
+        return bool(users) if is_exempt else users == [bare(cell)]
 
     def _may_be_fragment(self, cell: str, row: _Row) -> bool:
         """Return whether a cell may be part of a split name: "Nunes,Beatriz" is not nunes and beatriz."""
         is_word = _is_one_word(bare(cell)) and not re.search(r"[@\d]", cell)
-        return len(row.names) > 1 and is_word and not self._is_user_name(cell)
+        return len(row.names) > 1 and is_word and not self._is_user_name(cell, row)
 
     def _whole_row(self, row: _Row) -> list[str]:
         """Return whom a row names. Somebody who is called "bia, caio" must not replace those two."""
@@ -159,7 +164,7 @@ class _Reader:
         if any(sum(bool(bare(cell)) for cell in row.cells if cell) > len(row.names) for row in rows):
             return False
         names = [name for row in rows for name in row.names]
-        if all(map(self._is_user_name, names)):
+        if all(self._is_user_name(name, row) for row in rows for name in row.names):
             return True
         is_grid = len({len(row.cells) for row in rows}) == 1
         may_be_inverted = any(len(row.cells) == len(row.names) == 2 for row in rows)
