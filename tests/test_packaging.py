@@ -19,6 +19,7 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from tests.support.optional import GIT, require
 from tools import lock
+from twisted.plugins import twisted_trial
 
 ROOT = Path(__file__).parent.parent
 COMMANDS = {
@@ -142,18 +143,22 @@ class PackagingTests(SynchronousTestCase):
 
 class TrialScriptTests(SynchronousTestCase):
     def test_finds_the_tests_although_the_checkout_is_not_on_the_path(self):
-        """The script hides an editable installation, and keeps its plugins, as a regular one has them."""
+        """Like a regular installation, the script has the board's plugins in one folder with Twisted's."""
         folder = Path(self.mktemp()).absolute()
         folder.mkdir()
+        for module in (twisted_trial.__file__, ROOT / "twisted/plugins/bulletin_plugins.py"):
+            shutil.copy2(module, folder)
         (folder / "trial").write_text(
             "import os, sys, twisted.plugins\n"
+            "twisted.plugins.__path__[:] = [os.path.dirname(__file__)]\n"
             "sys.path[:] = [each for each in sys.path if os.path.realpath(each) != os.getcwd()]\n"
             "from twisted.scripts.trial import run\n"
             "run()\n"
         )
         command = sys.executable, folder / "trial", f"--temp-directory={folder / 'temp'}", "tests.test_ci"
-        result = subprocess.run(command, cwd=ROOT, capture_output=True, text=True, check=False)
-        self.assertEqual(result.returncode, 0, result.stdout + result.stderr)
+        for cache in ("cold", "warm"):
+            result = subprocess.run(command, cwd=ROOT, capture_output=True, text=True, check=False)
+            self.assertEqual(result.returncode, 0, f"{cache} plugin cache: {result.stdout}{result.stderr}")
 
 
 class LockTests(SynchronousTestCase):
