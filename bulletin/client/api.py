@@ -74,7 +74,7 @@ from bulletin.core.wire.poll_requests import CreatePoll
 from bulletin.core.wire.publications import Published
 from bulletin.core.wire.replies import LoggedIn, Posted, PublishedPage
 
-CHANNELS_MAX: Final = 1_000_000
+LISTED_CHANNELS_MAX: Final = 1_000_000
 """Ends a listing that never would. With archived channels, a board can have far more than its limit."""
 
 LOGIN_ATTEMPTS_MAX: Final = 20
@@ -274,7 +274,7 @@ class Board(BotOperations):
         :param mine: lets the board omit the channels that the user can't read.
         """
         channels: dict[str, int | None] = {}
-        while len(channels) < (CHANNELS_MAX if most is None else most):
+        while len(channels) < (LISTED_CHANNELS_MAX if most is None else most):
             page = await self.ask(
                 requests.ListChannels(_read_level(local=local), after, mine), replies.ChannelNames
             )

@@ -59,7 +59,7 @@ USER_QUOTA_BYTES: Final = 1024 * MIB
 SHARED_QUOTA_BYTES: Final = 10 * 1024 * MIB
 """Default quota shared by all users without a password. It is shared because anybody can invent names."""
 
-FILES_MAX: Final = 1_000_000
+FILE_LIMIT_DEFAULT: Final = 1_000_000
 """Default limit of the files ever uploaded to a board. Each costs about 1 KiB of memory, even once deleted."""
 
 FILES_PER_POST: Final = 20

@@ -25,7 +25,7 @@ from bulletin.core.board.handlers.uploads import UploadPiece
 from bulletin.core.board.model import Post, StreamKind
 from bulletin.core.board.reading.history import HistoryPage, PageQuery
 from bulletin.core.errors import CODE_BY_WIRE_NAME, Code
-from bulletin.core.limits import FILES_MAX, SHARED_QUOTA_BYTES, USER_QUOTA_BYTES
+from bulletin.core.limits import FILE_LIMIT_DEFAULT, SHARED_QUOTA_BYTES, USER_QUOTA_BYTES
 from bulletin.core.wire.channel_replies import ReplyCounts
 from bulletin.core.wire.channel_requests import ChannelQuery, CountReplies, ShowThread
 from bulletin.core.wire.file_requests import Download
@@ -512,7 +512,7 @@ class BoardModel:
         ]
         if free + sum(file.size for file in idle) < piece.size:
             return Code.NO_SPACE
-        if len(self._files) >= (self.accounts.get("limite_arquivos") or FILES_MAX):
+        if len(self._files) >= (self.accounts.get("limite_arquivos") or FILE_LIMIT_DEFAULT):
             return Code.FULL
         for file in sorted(idle, key=lambda file: (file.is_complete, file.touched)):
             if free < piece.size:

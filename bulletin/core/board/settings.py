@@ -36,7 +36,7 @@ from bulletin.core.levels import FIRST_LEVEL
 from bulletin.core.limits import (
     CHANNELS_MAX,
     FILE_BYTES_MAX,
-    FILES_MAX,
+    FILE_LIMIT_DEFAULT,
     NAME_BYTES_MAX,
     SECRET_BYTES_MAX,
     SHARED_QUOTA_BYTES,
@@ -82,7 +82,7 @@ A legacy token can only post as a webhook.
 VALUES_PER_SETTING_MAX: Final = 1000
 """Maximum number of values that one setting can have for one channel or user, such as a user's tokens."""
 
-SETTINGS_MAX: Final = 2_000_000
+ITEM_LIMIT_DEFAULT: Final = 2_000_000
 """Default for the maximum number of values of all settings together.
 
 Beyond that, only administrators can add settings, but passwords and tokens still work. All values are kept in
@@ -189,10 +189,10 @@ CHANNEL_LIMIT: Final = declare("limite_canais", Scope.BOARD, Key.NONE, count(CHA
 GROUP_LIMIT: Final = declare("limite_grupos", Scope.BOARD, Key.NONE, count(CHANNELS_MAX // 2),
     Writer.ADMINISTRATOR, Reader.MEMBERS, Audit.VALUE, Ends.NEVER, restricts=False, first_level=20)
 
-ITEM_LIMIT: Final = declare("limite_itens", Scope.BOARD, Key.NONE, count(SETTINGS_MAX),
+ITEM_LIMIT: Final = declare("limite_itens", Scope.BOARD, Key.NONE, count(ITEM_LIMIT_DEFAULT),
     Writer.ADMINISTRATOR, Reader.MEMBERS, Audit.VALUE, Ends.NEVER, restricts=False, first_level=20)
 
-FILE_LIMIT: Final = declare("limite_arquivos", Scope.BOARD, Key.NONE, count(FILES_MAX),
+FILE_LIMIT: Final = declare("limite_arquivos", Scope.BOARD, Key.NONE, count(FILE_LIMIT_DEFAULT),
     Writer.ADMINISTRATOR, Reader.MEMBERS, Audit.VALUE, Ends.NEVER, restricts=False, first_level=20)
 
 CHANNEL_SHARE: Final = declare("cota_canais", Scope.BOARD, Key.NONE, count(1000),

@@ -60,7 +60,7 @@ from bulletin.core.board.text.validation import ERASED_NAME
 
 _EMPTY: Final[Mapping[str, Any]] = {}
 
-_LIMIT_INPUTS: Final = frozenset({GROUP, REMOVED, GROUP_CREATOR, BANNED, BOT, AUDIT_LOG})
+_COUNTED_SETTINGS: Final = frozenset({GROUP, REMOVED, GROUP_CREATOR, BANNED, BOT, AUDIT_LOG})
 
 
 class StoredToken(NamedTuple):
@@ -191,7 +191,7 @@ class SettingsStore:
         places = self._values.setdefault(row.setting, {})
         values = places.setdefault(row.subject, {})
         self._update_indexes(row, values)
-        if row.setting in _LIMIT_INPUTS:
+        if row.setting in _COUNTED_SETTINGS:
             self._update_limit_indexes(row, values.get(row.which))
         self.size -= row.which in values
         if row.value is not None:

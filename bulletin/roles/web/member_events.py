@@ -83,7 +83,7 @@ class MemberEvents:
     async def _synchronize(self) -> None:
         """Send the posts that the client has missed, and then ``heads``."""
         self._has_gap = False
-        settings = (await self._ask(ShowSettings(_LEVEL, "", ""), SettingsShown)).settings
+        settings = (await self._ask(ShowSettings(_LEVEL, "", "", mine=True), SettingsShown)).settings
         self._private, self._is_invite_only = set(settings["privados"]), settings[POLICY] == INVITE_ONLY
         heads, user, is_new = await self._read_heads(), self._listener.user, not self._listener.has_heads
         if user is not None:
@@ -100,7 +100,7 @@ class MemberEvents:
 
     async def _read_heads(self) -> dict[str, int]:
         """Return the heads of the readable channels, and forget the others, so a return replays nothing."""
-        listed = await self._ask(ListChannels(_LEVEL), ChannelNames)
+        listed = await self._ask(ListChannels(_LEVEL, mine=True), ChannelNames)
         heads = {
             name: seq
             for name, seq in zip(listed.names, listed.seqs, strict=True)

@@ -57,7 +57,7 @@ from bulletin.storage.sql.author_scans import recent_posts, scan_posts
 from bulletin.storage.sql.clock_order import posts_in_range
 from bulletin.storage.sql.history import add_quoted, unread_by_sender
 from bulletin.storage.sql.legacy_mentions import LegacyMentions
-from bulletin.storage.sql.people import find_people
+from bulletin.storage.sql.people import run_people_query
 from bulletin.storage.sql.tables import (
     read_posts,
     read_searchable_text,
@@ -176,7 +176,7 @@ def run_without_index(tables: apsw.Connection, query: SearchQuery) -> HistoryPag
             with transaction(tables):
                 return scan_posts(tables, query.selection, query)
         case PartnersOf() | ClassList():
-            return find_people(tables, query.selection)
+            return run_people_query(tables, query.selection)
         case Listed(listed):
             posts = read_posts(tables, [post_key(stream, seq) for stream, seq in listed])
             return build_search_page((post for _, post in posts if not post.deleted), query)

@@ -21,7 +21,9 @@ _DISTINCT: Final = """
     SELECT value FROM found WHERE value IS NOT NULL"""
 
 
-def find_people(tables: apsw.Connection, selection: PartnersOf | ClassList) -> PartnerPage | ClassListPage:
+def run_people_query(
+    tables: apsw.Connection, selection: PartnersOf | ClassList
+) -> PartnerPage | ClassListPage:
     return _class_list(selection) if isinstance(selection, ClassList) else _partners(tables, selection)
 
 

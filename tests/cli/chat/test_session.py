@@ -521,7 +521,7 @@ class FailureTests(SessionTestCase):
         self.assertEqual(len(self.notices), 1)
 
     def test_name_listing_that_never_ends_stops_at_the_maximum_number_of_users_or_channels(self):
-        self.patch(api, "CHANNELS_MAX", 5)
+        self.patch(api, "LISTED_CHANNELS_MAX", 5)
         self.patch(api, "USERS_MAX", 3)
         self.begin()
         cursors = []

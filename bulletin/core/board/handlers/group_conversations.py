@@ -59,9 +59,7 @@ def _open_group(board: BoardState, actor: Actor, command: Command, group: GroupM
         raise Refusal(Code.NOT_AUTHORIZED, "user")
     _check_members(board, members)
     groups = settings.groups_of(actor.user)
-    existing = [
-        board.streams.by_name[name] for name in groups if settings.get_all(ROLE, name).keys() == members
-    ]
+    existing = [board.streams.by_name[name] for name in groups if settings.roles_in(name).keys() == members]
     if existing:  # There are several if somebody has left a larger group.
         latest = max(existing, key=lambda stream: (stream.received, stream.number))
         return Effect(existing=True, seq=latest.number)

@@ -325,7 +325,7 @@ def _empty_channel(board: BoardState, channel: str) -> None:
 def _delete_abandoned(board: BoardState, groups: Iterable[str]) -> None:
     """Delete those of these group conversations that have no member left."""
     for group in sorted(groups):
-        if not board.settings.get_all(ROLE, group):
+        if not board.settings.roles_in(group):
             delete_channel(board, group)
 
 

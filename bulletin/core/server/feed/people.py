@@ -3,8 +3,6 @@
 from collections.abc import Iterator
 from typing import Any, Final
 
-import attrs
-
 from bulletin.core.board.model import StreamKind
 from bulletin.core.board.settings import ERASED
 from bulletin.core.board.state_machine import StateMachine
@@ -44,7 +42,7 @@ def _count_people(board: StateMachine) -> int:
 
 def _describe(board: StateMachine, name: str, time: float, *, is_compact: bool) -> dict[str, Any]:
     person = describe_person(board, name, time)
-    return to_fields(Profile(*attrs.astuple(person, recurse=False)) if is_compact else person, aliases=True)
+    return to_fields(Profile.of(person) if is_compact else person, aliases=True)
 
 
 def people_events(
