@@ -66,8 +66,8 @@ function setUp(t, count, mentions = [], create = post) {
   };
   const publish = (number) => {
     for (let left = number; left; left -= 1) {
-      posts.push({ ...create(posts.length + 1), todos: mentions.includes(posts.length + 1) });
-      store.apply({ event: 'post', post: posts.at(-1) });
+      posts.push(create(posts.length + 1));
+      store.apply({ event: 'post', post: posts.at(-1), attention: mentions.includes(posts.length) ? 3 : 0 });
     }
     return wait();
   };

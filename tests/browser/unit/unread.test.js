@@ -9,6 +9,14 @@ const { LIST, Loader, THREAD_POSITIONS_MAX, savePositions } = await load(
 );
 
 const NAME = '#geral';
+const FOR_ANA = { attention: 3 };
+const UNDECIDED = { attention: undefined };
+
+/** Moves a post's `attention` to its event. */
+function eventOf(fields, event = 'post') {
+  const { attention, ...rest } = { attention: 0, ...fields };
+  return { event, post: rest, attention };
+}
 const counts = ({ unread }) => [unread.count(NAME), unread.calls(NAME)];
 
 /** Has ten posts in #geral, of which ana has read three. */
@@ -112,11 +120,11 @@ function watch(t, settings, answer = {}) {
   const notified = [];
   store.onChange((change) =>
     notified.push(
-      ...(change.isNew && store.unread.notifies(change.post) ? [change.post.seq] : (change.news ?? [])),
+      ...(store.unread.notifies(change) ? [change.post.seq] : (change.news ?? [])),
     ),
   );
   const requestsAfter = async (event, posts) => {
-    for (const each of posts) store.apply({ event, post: each, quoted: CONVERSATION[each.responde - 1] });
+    for (const each of posts) store.apply(eventOf(each, event));
     t.mock.timers.tick(60000);
     await settled();
     return mock.callCount();
@@ -125,52 +133,42 @@ function watch(t, settings, answer = {}) {
 }
 
 const CONVERSATION = [
-  post(1, { user: 'ana', mencoes: ['ana'] }),
+  post(1, { user: 'ana' }),
   post(2),
-  post(3, { message: '@Old Name', mencoes: ['ana'] }),
-  reply(4, 1),
+  post(3, FOR_ANA),
+  reply(4, 1, FOR_ANA),
   reply(5, 2),
-  post(6, { todos: true }),
-  post(7, { message: '@all, @ana maria', mencoes: ['maria'] }),
+  post(6, FOR_ANA),
+  post(7, { mencoes: ['ana'], todos: true }),
 ];
 
-for (const [level, expected] of [
-  ['tudo', [2, 3, 4, 5, 6, 7]],
-  ['mencoes', [3, 4, 6]],
-  ['nada', []],
-  [null, [2, 3, 4, 6, 7]],
-]) {
-  test(`the level ${level ?? 'of a moderator'} decides which live posts notify, once and without a request`, async (t) => {
-    const { notified, requestsAfter } = watch(t, { avisos: { geral: level }, fios_moderados: ['geral'] });
-    assert.deepEqual(
-      [await requestsAfter('post', [...CONVERSATION, ...CONVERSATION]), notified],
-      [0, expected],
-    );
-  });
-}
+test('only the flags decide which live posts notify, once and without a request', async (t) => {
+  const { notified, requestsAfter } = watch(t, { avisos: { geral: 'tudo' } });
+  const requests = await requestsAfter('post', [...CONVERSATION, ...CONVERSATION]);
+  assert.deepEqual([requests, notified], [0, [3, 4, 6]]);
+});
 
-for (const level of ['mencoes', 'tudo']) {
-  test(`at the level ${level}, a followed thread notifies and an unfollowed one is silent, without a request`, async (t) => {
-    const { store, notified, requestsAfter } = watch(t, {
-      avisos: { geral: level },
-      seguindo: { 'geral 2': 3, 'geral 1': 0 },
-    });
-    store.channels.set('geral', 3);
-    const requests = await requestsAfter('post', [
-      reply(4, 2),
-      reply(5, 1),
-      reply(6, 1, { mencoes: ['ana'] }),
-      reply(7, 3),
-    ]);
-    assert.deepEqual([notified, requests], [level === 'tudo' ? [4, 6, 7] : [4, 6], 0]);
-  });
-}
+test('a private message from a server without flags notifies once, after a request', async (t) => {
+  const conversations = [{ name: 'bia', private: true, read: 0, ranges: [1, 1] }];
+  const { loader, notified, requestsAfter } = watch(t, {}, { conversations });
+  assert.equal(await requestsAfter('post', [{ ...message(1), ...UNDECIDED }]), 1);
+  await loader.recount();
+  assert.deepEqual(notified, ['@bia']);
+});
+
+test('a reply that was flagged just before its thread was unfollowed is counted again', async (t) => {
+  const conversations = [{ name: 'geral', read: 0, ranges: [1, 2] }];
+  const { store, requestsAfter } = watch(t, { seguindo: { 'geral 1': 0 } }, { conversations });
+  await requestsAfter('post', [post(1), reply(2, 1, FOR_ANA)]);
+  store.apply({ event: 'thread', channel: 'geral', seq: 1, following: 0, read: null });
+  assert.deepEqual([await requestsAfter('post', []), counts(store)], [1, [2, 0]]);
+});
 
 test('edits and deletions change the count, and notify nobody', async (t) => {
   const { store, notified, requestsAfter } = watch(t);
   await requestsAfter('post', CONVERSATION);
   for (const [edited, expected] of [
-    [post(2, { mencoes: ['ana'] }), [6, 4]],
+    [post(2, FOR_ANA), [6, 4]],
     [post(3), [6, 3]],
     [reply(4, 1, { deleted: true }), [5, 2]],
   ]) {
@@ -180,7 +178,7 @@ test('edits and deletions change the count, and notify nobody', async (t) => {
   assert.deepEqual(notified, [3, 4, 6]);
 });
 
-test('a hundred replies to posts that the page never saw share one request', async (t) => {
+test('a hundred posts from a server without flags share one request', async (t) => {
   const { store, notified, requestsAfter } = watch(
     t,
     {},
@@ -189,7 +187,7 @@ test('a hundred replies to posts that the page never saw share one request', asy
   assert.equal(
     await requestsAfter(
       'post',
-      Array.from({ length: 100 }, (_, index) => post(101 + index, { responde: 50 })),
+      Array.from({ length: 100 }, (_, index) => post(101 + index, UNDECIDED)),
     ),
     1,
   );
@@ -241,7 +239,7 @@ test('a private message whose event was lost notifies once', async (t) => {
     {},
     { conversations: [{ name: 'bia', private: true, read: 0, ranges: [1, 1] }] },
   );
-  for (const step of [loader.recount, () => requestsAfter('post', [message(1)]), loader.recount]) {
+  for (const step of [loader.recount, () => requestsAfter('post', [{ ...message(1), attention: 2 }]), loader.recount]) {
     await step();
   }
   assert.deepEqual(notified, ['@bia']);
@@ -266,7 +264,7 @@ test('an answer of the board does not undo what happened while it was on its way
     store.unread.see(NAME, 1);
     store.applyAll([
       { event: 'edit', post: post(3, { deleted: true }) },
-      { event: 'post', post: post(4, { todos: true }) },
+      eventOf(post(4, FOR_ANA)),
     ]);
     return { conversations: [{ name: 'geral', read: 0, ranges: [1, 3], mentions: [1, 2, 3] }] };
   });
@@ -275,8 +273,8 @@ test('an answer of the board does not undo what happened while it was on its way
 
 test('the list marks first posts as read unless they are for the user, and a thread all its posts', () => {
   const store = newStore(0, { settings: { fios: ['geral'], seguindo: { 'geral 1': 1 } } });
-  for (const each of [post(1), reply(2, 1), post(3, { mencoes: ['ana'] }), reply(4, 3)]) {
-    store.apply({ event: 'post', post: each });
+  for (const each of [post(1), reply(2, 1, FOR_ANA), post(3, FOR_ANA), reply(4, 3)]) {
+    store.apply(eventOf(each));
   }
   assert.deepEqual(counts(store), [4, 2]);
   store.unread.see(NAME, 4, LIST);

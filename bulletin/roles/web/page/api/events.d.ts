@@ -58,6 +58,7 @@ interface UnreadReply {
     ranges?: number[];
     mentions?: number[];
     roots?: number[];
+    alert?: number;
   }[];
   latest?: Post[];
   generations?: boolean;
@@ -110,9 +111,11 @@ type BoardEvent =
       event: 'post' | 'edit';
       post: Post;
       quoted?: Post;
+      attention?: number;
       summary?: import('../state/thread-list.js').Summary;
       people?: Profile[];
     }
+  | { event: 'attention'; attention: number; clocks: number[] }
   | ReactionsEvent
   | VotesEvent
   | ChannelEvent

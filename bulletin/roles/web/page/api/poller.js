@@ -50,8 +50,10 @@ export class Poller {
     const since = this.cursor;
     try {
       /** @type {{cursor: string, complete: boolean, deliveries: {events: BoardEvent[]}[]}} */
-      const { cursor, complete, deliveries } =
-        await read('changes', since ? { cursor: since, reaction_counts: true, caches_people: true } : {});
+      const { cursor, complete, deliveries } = await read(
+        'changes',
+        since ? { cursor: since, reaction_counts: true, caches_people: true, attention: true } : {},
+      );
       return { since: complete ? since : cursor, cursor, events: deliveries.flatMap(({ events }) => events) };
     } catch (error) {
       if (!(error instanceof Refused || error instanceof Unavailable)) throw error;

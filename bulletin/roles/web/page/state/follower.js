@@ -67,7 +67,7 @@ export class Follower {
   async #catchUp() {
     /** @type {{cursor: string, complete: boolean, deliveries: {events: BoardEvent[]}[]}} */
     const { cursor, complete, deliveries } = await insist(() =>
-      read('changes', { cursor: this.cursor, reaction_counts: true, caches_people: true }),
+      read('changes', { cursor: this.cursor, reaction_counts: true, caches_people: true, attention: true }),
     );
     if (!complete) {
       await backOff(RELOAD_SECONDS, 0);

@@ -12,6 +12,7 @@ import { readable } from '../model/names/readable.js';
 import { LIST, placeKey, placeOf } from '../model/places.js';
 import { Directory } from './directory.js';
 import { RecentPosts } from './offline/recent-posts.js';
+import { withOwnAttention } from './unread/attention.js';
 import { Unread } from './unread/unread.js';
 
 /** The fields that the offline copy keeps, apart from people and unread posts. */
@@ -204,7 +205,7 @@ export class Store {
     for (const event of events) {
       if (event.event === 'channel' && event.settings?.grupo) this.groups.set(event.channel, Object.keys(event.settings.papel ?? {}));
     }
-    for (const event of events) this.apply(event, missed);
+    for (const event of withOwnAttention(events)) this.apply(event, missed);
   }
 
   /**

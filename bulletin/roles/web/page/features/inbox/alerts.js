@@ -31,7 +31,7 @@ export class Alerts {
   /** @param {Change} change */
   follow(change) {
     if (change.event === 'counts') for (const name of change.news ?? []) this.#addMissed(name);
-    if (change.event !== 'post' || !change.isNew || !this.board.unread.notifies(change.post)) return;
+    if (change.event !== 'post' || !this.board.unread.notifies(change)) return;
     const { post } = change;
     const name = placeOf(post, this.board.user);
     if (change.missed) return this.#addMissed(post);
@@ -50,7 +50,7 @@ export class Alerts {
   async #alert(candidates) {
     const { board, hooks } = this;
     const news = candidates
-      .filter((each) => (typeof each === 'string' ? board.unread.count(each) : board.unread.notifies(each)))
+      .filter((each) => (typeof each === 'string' ? board.unread.count(each) : board.unread.has(each)))
       .at(-1);
     if (!news || !isInBackground() || isPushOn(board.user)) return;
     if (typeof news === 'string') notify(board.shown(news), say('missedPosts'), news, () => hooks.go(news));

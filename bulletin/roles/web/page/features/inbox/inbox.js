@@ -3,6 +3,7 @@
 
 import { find } from '../../basics/dom.js';
 import { title } from '../../widgets/attention.js';
+import { isForUser } from '../../state/unread/attention.js';
 import { Alerts } from './alerts.js';
 import { showBadges } from './badges.js';
 import { ForMe } from './for-me.js';
@@ -34,12 +35,7 @@ export class Inbox {
     this.alerts.follow(change);
     if (change.event === 'counts' && change.news && this.forMe.dialog.open) this.forMe.refreshSoon();
     if ((change.event === 'post' || change.event === 'edit') && change.post.channel) {
-      this.forMe.update(
-        change.post,
-        this.board.unread.isForUser(change.post, change.quoted),
-        change.event === 'edit',
-        change.quoted,
-      );
+      this.forMe.update(change.post, isForUser(change), change.event === 'edit', change.quoted);
     }
   }
 

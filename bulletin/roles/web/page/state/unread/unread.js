@@ -1,11 +1,12 @@
 // @ts-check
 // Which posts are unread. The board's `unread` reply says so; this module applies events and reading to it.
 
-import { EVERYTHING, MUTED, NEW_THREADS } from '../../model/levels.js';
+import { EVERYTHING, NEW_THREADS } from '../../model/levels.js';
 import {
   LIST, UNFOLLOWED, fromThreadKey, parsePlace, placeKey, placeOf, rootOf,
 } from '../../model/places.js';
 import { fromBounds, overlaps, sizeOf, withNumber, without } from '../../model/ranges.js';
+import { isForUser, notifies } from './attention.js';
 import { Positions } from './positions.js';
 
 /** How many unsaved positions in threads a browser keeps: as many as the board keeps saved ones. */
@@ -30,8 +31,8 @@ export class Unread {
   hasGenerations = false;
   /** Whether the board would push a post that was read, unless it learns that soon. */
   hasReadNotification = false;
-  /** @type {Set<string>} The `placeKey` of new replies of which only the board knows whom they are for. */
-  #undecided = new Set();
+  /** @type {Map<string, number[]>} The new posts whose events had no attention flags, by conversation. */
+  #undecided = new Map();
   /** @type {Map<string, number | undefined>} The thread roots of the latest live posts, by `placeKey`. */
   #liveRoots = new Map();
 
@@ -82,7 +83,9 @@ export class Unread {
       const counted = asked.get(key)?.[1] ?? 0;
       if (parsePlace(key).root && seq !== counted) this.#moved(key, counted);
     }
-    return [...this.posts.keys()].filter((name) => this.#hasNews(name, before.get(name)?.newest ?? 0));
+    return [...states]
+      .filter(([name, state]) => this.#hasNews(name, state, before.get(name)?.newest ?? 0))
+      .map(([name]) => name);
   }
 
   /** @param {Unread['posts']} posts From the offline copy. The user may have read on since. */
@@ -91,16 +94,13 @@ export class Unread {
     for (const name of posts.keys()) this.#prune(name);
   }
 
-  /** @type {(name: string, after: number) => boolean} */
-  #hasNews = (name, after) => {
-    const { mentions, others } = this.#of(name);
-    const fresh = [...mentions.keys()].filter(
-      (seq) => this.#undecided.delete(placeKey(name, seq)) || seq > after,
-    );
-    return (
-      this.count(name) > 0 &&
-      (fresh.length > 0 || (this.isProminent(name) && overlaps(others, after + 1, Infinity)))
-    );
+  /** @type {(name: string, state: UnreadReply['conversations'][0], after: number) => boolean} */
+  #hasNews = (name, { read, ranges = [], mentions = [], alert }, after) => {
+    const undecided = this.#undecided.get(name) ?? [];
+    this.#undecided.set(name, undecided.filter((seq) => seq > (ranges.at(-1) ?? read)));
+    // Servers before level 20 send no `alert`.
+    const last = alert ?? (this.isProminent(name) ? ranges : mentions).at(-1) ?? 0;
+    return this.count(name) > 0 && this.#has(name, last) && (last > after || undecided.includes(last));
   };
 
   /**
@@ -108,9 +108,7 @@ export class Unread {
    * @param {BoardEvent} event
    */
   apply(event) {
-    if (event.event === 'post' || event.event === 'edit') {
-      return this.#classify(event.post, event.quoted, event.event === 'post');
-    }
+    if (event.event === 'post' || event.event === 'edit') return this.#applyPost(event);
     if (event.event === 'read') {
       const { conversation, generation = 0, seq } = event;
       this.hasGenerations ||= generation > 0;
@@ -124,6 +122,9 @@ export class Unread {
   #applyThread({ channel, seq: root, following, read }) {
     const key = placeKey(`#${channel}`, root);
     this.setFollowing(channel, root, following);
+    // Posts that were flagged before the user unfollowed may have arrived after the recount for that.
+    const roots = following === UNFOLLOWED ? this.posts.get(`#${channel}`)?.mentions.values() : [];
+    if ([...(roots ?? [])].includes(root)) this.#recount();
     this.positions.replace(read === null ? [] : [[key, [0, read, true]]], (other) => other === key);
   }
 
@@ -145,48 +146,44 @@ export class Unread {
     for (const [first, last] of fromBounds(deleted)) this.#remove(name, first, last);
   }
 
-  /** @type {(post: Post, quoted: Post | undefined, isNew: boolean) => boolean} */
-  #classify = (post, quoted, isNew) => {
+  /** @param {{event: string, post: Post, attention?: number}} event */
+  #applyPost(event) {
+    const { post } = event;
+    if (this.#isOwn(post)) return false;
+    const name = placeOf(post, this.store.user);
+    const isNew = event.event === 'post' && post.seq > this.#of(name).newest;
+    if (isNew) this.#of(name).newest = post.seq;
+    const isUnread = this.#put(post, isForUser(event));
+    if (isUnread && event.attention === undefined) {
+      if (isNew) this.#undecided.set(name, [...(this.#undecided.get(name) ?? []), post.seq]);
+      this.store.signal({ event: 'recount', isShared: true });
+    }
+    return isNew;
+  }
+
+  /** @param {Post} post */
+  #isOwn = (post) => (post.src ?? post.user) === this.store.user;
+
+  /**
+   * Counts somebody else's post, and returns false if it is read, deleted or imported.
+   * @param {Post} post
+   * @param {boolean} [isMention] If unknown, the post stays what it was.
+   */
+  #put(post, isMention) {
     const { seq } = post;
-    if ((post.src ?? post.user) === this.store.user) return false;
     const name = placeOf(post, this.store.user);
     const unread = this.#of(name);
-    const isForUser = this.isForUser(post, quoted);
-    const isMention = isForUser ?? unread.mentions.has(seq);
+    const wasMention = unread.mentions.has(seq);
     const root = rootOf(post) ?? unread.mentions.get(seq);
     this.#liveRoots.set(placeKey(name, seq), root);
     const [oldest] = this.#liveRoots.keys();
     if (this.#liveRoots.size > LIVE_ROOTS_MAX) this.#liveRoots.delete(oldest);
     this.#remove(name, seq, seq);
-    if (!post.deleted && !post.imported && !this.#isCovered(name, seq, root)) {
-      if (isMention) unread.mentions.set(seq, root);
-      else unread.others = withNumber(unread.others, seq);
-      this.#prune(name);
-      if (isForUser === undefined && isNew) this.#undecided.add(placeKey(name, seq));
-      if (isForUser === undefined) this.store.signal({ event: 'recount', isShared: true });
-    }
-    if (!isNew || seq <= unread.newest) return false;
-    unread.newest = seq;
+    if (post.deleted || post.imported || this.#isCovered(name, seq, root)) return false;
+    if (isMention ?? wasMention) unread.mentions.set(seq, root);
+    else unread.others = withNumber(unread.others, seq);
+    this.#prune(name);
     return true;
-  };
-
-  /**
-   * Whether a channel's post mentions the user, replies to them, or is in a thread that they follow.
-   * It is undefined if only the board can tell.
-   * @param {Post} post
-   * @param {Post} [quoted] The post that it replies to.
-   */
-  isForUser(post, quoted) {
-    const { user } = this.store;
-    if (!post.channel || post.deleted || post.imported || post.user === user) return false;
-    if (post.todos || post.mencoes?.includes(user)) return true;
-    if (!post.responde) return false;
-    const answersUser = quoted && quoted.user === user && !quoted.bot;
-    if (!post.thread) return answersUser || undefined;
-    const after = this.followsAfter(post.channel, post.thread);
-    // A reply to the user makes them follow its thread.
-    if (after === undefined) return Boolean(answersUser);
-    return after !== UNFOLLOWED && (post.seq > after || answersUser);
   }
 
   /** @param {string} name A conversation that no longer exists. */
@@ -255,7 +252,7 @@ export class Unread {
       .filter((each) => each.root && each.name === name && each.seq > read);
     if (!this.store.isThreaded(name)) positions.remove((key) => inThreads.some((each) => each.key === key));
     positions.merge([[name, [generation + 1, read, false]]]);
-    for (const post of loaded) this.#classify(post, undefined, false);
+    for (const post of loaded) if (!this.#isOwn(post)) this.#put(post);
     this.store.signal({ event: 'unread', name });
   }
 
@@ -377,20 +374,19 @@ export class Unread {
 
   /** @param {Post} post */
   has(post) {
-    const unread = this.posts.get(placeOf(post, this.store.user));
-    if (!unread || post.src === this.store.user) return false; // an own message has a number of another inbox
-    return unread.mentions.has(post.seq) || overlaps(unread.others, post.seq);
+    // An own message has a number of another inbox.
+    return post.src !== this.store.user && this.#has(placeOf(post, this.store.user), post.seq);
   }
 
-  /** @param {Post} post Whether it is unread, and calls for an alert at its conversation's level. */
-  notifies(post) {
-    const { channel, seq, thread, responde } = post;
-    const level = channel ? this.store.level(channel) : EVERYTHING;
-    if (!this.has(post) || level === MUTED) return false;
-    if (!channel || this.mentions(`#${channel}`).has(seq) || (level === NEW_THREADS && !responde)) {
-      return true;
-    }
-    return level === EVERYTHING && !(thread && this.followsAfter(channel, thread) === UNFOLLOWED);
+  /** @type {(name: string, seq: number) => boolean} */
+  #has = (name, seq) => {
+    const unread = this.posts.get(name);
+    return unread !== undefined && (unread.mentions.has(seq) || overlaps(unread.others, seq));
+  };
+
+  /** @param {Change} change Whether it brings a new, unread post that calls for an alert. */
+  notifies(change) {
+    return change.event === 'post' && Boolean(change.isNew) && notifies(change) && this.has(change.post);
   }
 
   /** Returns the sums of `calls` and of `count` over all conversations. */
