@@ -2,7 +2,7 @@
 
 from collections.abc import Iterator, Set as AbstractSet
 from heapq import nsmallest
-from typing import Any, NamedTuple
+from typing import Any
 
 from bulletin.core.board.model import split_post_key
 from bulletin.core.board.setting_rules import Key, Personal, Place, Scope
@@ -10,13 +10,8 @@ from bulletin.core.board.settings import REACTION, RULES
 from bulletin.core.board.settings_store import SettingsStore
 from bulletin.core.board.text.validation import ERASED_NAME
 
-
-class Address(NamedTuple):
-    """Identifies a stored value."""
-
-    setting: str
-    subject: str
-    which: str
+Address = tuple[str, str, str]
+"""The setting, subject and key of a value. A named tuple would make scans several times as slow."""
 
 
 def values_naming(
@@ -37,7 +32,7 @@ def values_naming(
             for which, value in values.items()
             if _user_at(place, subject, which, value) in users
         )
-    return (Address(setting, *each) for each in found)
+    return ((setting, subject, which) for subject, which in found)
 
 
 def _user_at(place: Place | int, subject: str, which: str, value: Any) -> Any:
@@ -55,23 +50,24 @@ def exported_values(
 
     All are of one setting, so that a call doesn't scan the following ones in vain.
     """
-    for setting in sorted(name for name in RULES if name >= after.setting):
-        found = {
-            address: personal
-            for personal in RULES[setting].personal_data
-            if personal.export is not False
-            for address in values_naming(settings, setting, personal.place, users)
-            if address > after
-        }
+    for setting in sorted(name for name in RULES if name >= after[0]):
+        found: dict[Address, Personal] = {}
+        for personal in RULES[setting].personal_data:
+            if personal.export is not False:
+                addresses = values_naming(settings, setting, personal.place, users)
+                found |= dict.fromkeys(
+                    nsmallest(limit, (each for each in addresses if each > after)), personal
+                )
         if found:
-            return [(each, _export_entry(settings, each, found[each])) for each in nsmallest(limit, found)]
+            return [(each, _export_entry(settings, each, found[each])) for each in sorted(found)[:limit]]
     return []
 
 
 def _export_entry(settings: SettingsStore, address: Address, personal: Personal) -> dict[str, Any]:
+    setting, subject, which = address
     value = settings.get(*address)
-    user = _user_at(personal.place, address.subject, address.which, value)
-    entry = {"setting": address.setting, "user": user}
+    user = _user_at(personal.place, subject, which, value)
+    entry = {"setting": setting, "user": user}
     for label, part in _describe_address(address, personal):
         entry[label] = ERASED_NAME if settings.is_erased(part) else part
     if isinstance(personal.export, tuple):

@@ -46,11 +46,12 @@ class ListUserPosts(Query):
     cursor: Annotated[int, _CURSOR] = 0
 
 
-def _address(raw: object, field: str) -> tuple[str, ...]:
+def _address(raw: object, field: str) -> Address:
     parts = list_of(partial(of_type, str))(raw, field)
-    if len(parts) != len(Address._fields):
+    if len(parts) != len(_START):
         raise Refusal(Code.INVALID_FIELD, field, Reason.OUT_OF_RANGE)
-    return parts
+    setting, subject, which = parts
+    return setting, subject, which
 
 
 _START: Final = ("", "", "")
@@ -62,7 +63,7 @@ class UserData(Reply):
     """A page of a user's settings. The next one begins after ``cursor``, and the last one is empty."""
 
     entries: Annotated[tuple[dict[str, Any], ...], Field("entries", list_of(partial(of_type, dict)), ())] = ()
-    cursor: Annotated[tuple[str, ...], _ADDRESS] = _START
+    cursor: Annotated[Address, _ADDRESS] = _START
 
 
 @operation("listar dados", "user_data", result=UserData, budget=budgets.NAMES, first_level=20)
@@ -71,7 +72,7 @@ class ListUserData(Query):
     """A request for what the settings hold about a user and their bots, without secrets."""
 
     author: Annotated[str, _AUTHOR]
-    cursor: Annotated[tuple[str, ...], _ADDRESS] = _START
+    cursor: Annotated[Address, _ADDRESS] = _START
 
 
 @operation("registrar exportacao", "audit_export", result=Noted, budget=budgets.WRITE, first_level=19)

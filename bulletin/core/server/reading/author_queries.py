@@ -8,7 +8,7 @@ import attrs
 from bulletin.core.board.commands import AuthMethod
 from bulletin.core.board.handlers.bulk_deletion import BATCH_POSTS
 from bulletin.core.board.model import StreamKind
-from bulletin.core.board.personal_data import Address, exported_values
+from bulletin.core.board.personal_data import exported_values
 from bulletin.core.board.reading.history import HistoryPage, ScanPage, post_bytes, take_within_size
 from bulletin.core.board.reading.search import Filters, SearchQuery
 from bulletin.core.board.reading.selections import ByAuthors
@@ -29,9 +29,9 @@ def _list_user_data(board: StateMachine, _request: Request, query: ListUserData)
     if not board.has_user(query.author):
         raise unknown_name_refusal(board, StreamKind.INBOX, query.author, "qual")
     users = board.settings.with_bots(query.author)
-    found = exported_values(board.settings, users, Address(*query.cursor), ENTRIES_PER_PAGE)
+    found = exported_values(board.settings, users, query.cursor, ENTRIES_PER_PAGE)
     page, _ = take_within_size(found, lambda each: len(json.dumps(each)), PAGE_BYTES_MAX)
-    return UserData(tuple(entry for _, entry in page), tuple(page[-1][0])) if page else UserData()
+    return UserData(tuple(entry for _, entry in page), page[-1][0]) if page else UserData()
 
 
 @resolves(ListUserPosts, Askers.OPERATOR)
