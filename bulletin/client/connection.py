@@ -318,10 +318,10 @@ class BoardConnection:
         return user
 
     async def _call(
-        self, request: Write | Query, id_: str | None, token: str | None, *, retries_overload: bool = True
+        self, request: Write | Query, id_: str | None, token: str | None, **options: bool
     ) -> FinishedCall:
         answered: Deferred[FinishedCall] = Deferred()
-        self.call(request, answered.callback, id=id_, token=token, retries_overload=retries_overload)
+        self.call(request, answered.callback, id=id_, token=token, **options)
         finished: FinishedCall = await self.wait(answered)
         return finished
 

@@ -14,6 +14,7 @@ replayed exactly. Each layer imports only the layers below it::
     codec                                  MessagePack and JSON, within size limits
     errors                                 error codes and refusals
     fair_queue                             shares a resource between clients, round-robin
+    group_commit                           delays small writes, so that they share a commit
     levels  limits  value_class            the board's levels; size limits; a decorator for plain data classes
 
 Each role is driven by calls for incoming messages and timer ticks. The server and the broker send their output

@@ -10,6 +10,7 @@ from bulletin.core.board.commands import AuthMethod
 from bulletin.core.board.settings import RATE_LIMITED
 from bulletin.core.clocks import Instant
 from bulletin.core.errors import Code, Reason, Refusal
+from bulletin.core.group_commit import CallLater, GroupCommit
 from bulletin.core.server.admission.cleanup import full_disk_refusal, reserve_share
 from bulletin.core.server.admission.rate_limit import RateLimit
 from bulletin.core.server.admission.traffic import HANDOVER_LEVEL, Traffic, sender_of
@@ -23,7 +24,6 @@ from bulletin.core.server.file_requests import LoadBlobs, ReplicateBlobs
 from bulletin.core.server.replica import Replica
 from bulletin.core.server.request_steps import Derive, Propose, Read, Request, Suspend
 from bulletin.core.server.requests import Requests
-from bulletin.core.server.writing.group_commit import CallLater, GroupCommit
 from bulletin.core.wire import broker as broker_wire
 from bulletin.core.wire.operations import Query, ReadLevel, Write
 from bulletin.core.wire.peers import AdminRequest, ForwardedReplies, ForwardedRequests, TrafficHandover
@@ -74,7 +74,7 @@ class RequestRouter:
         self._traffic: Final = Traffic(lambda: len(self.replica.membership.members) if self.replica else 1)
         self._has_write_counts = False
         self._rate_limit: Final = RateLimit()
-        self.group_commit: Final = GroupCommit(
+        self.group_commit: Final = GroupCommit[Request](
             self.in_progress, later, partial(context.dispatch, self._start_group)
         )
         requests.register(self._traffic)
@@ -124,7 +124,11 @@ class RequestRouter:
         self._traffic.count(name, is_proven, request.size if is_write else 0, not is_admitted)
         if not is_admitted:
             return []
-        return self.group_commit.submit(request, name, now.monotonic) if is_write else [request]
+        if not isinstance(request.operation, Write):
+            return [request]
+        has_waited = request.attempt > 1 or request.incoming.is_grouped
+        delay = 0.0 if has_waited else request.operation.commit_delay()
+        return self.group_commit.submit(request, request.id, name, delay, now.monotonic)
 
     def _start_group(self) -> None:
         now = self._context.clock()

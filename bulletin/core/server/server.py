@@ -18,6 +18,7 @@ from typing import TYPE_CHECKING, Any, Final
 from bulletin.core.board.state_machine import UnknownCommandError
 from bulletin.core.clocks import CorrectedClock, Instant, LamportClock
 from bulletin.core.errors import Refusal
+from bulletin.core.group_commit import CallLater
 from bulletin.core.log.interface import (
     LogMismatch,
 )
@@ -61,7 +62,6 @@ from bulletin.core.server.settings import JOIN_ONLY, ServerSettings
 from bulletin.core.server.status import STALE_DATA_DIRECTORY, ServerStatus, describe_fork
 from bulletin.core.server.upgrades import Upgrades
 from bulletin.core.server.writing import post_inspection
-from bulletin.core.server.writing.group_commit import CallLater
 from bulletin.core.server.writing.proposals import Proposals
 from bulletin.core.server.writing.publisher import Publisher
 from bulletin.core.store.errors import StoreError
@@ -165,6 +165,7 @@ class ServerCore:
         self.requests.register(
             PasswordLogins(self.time, now, rng.randbytes(SALT_BYTES), self.requests.command),
             post_inspection.EditInspector(),
+            post_inspection.ReactionInspector(),
             post_inspection,
             file_requests,
             FeedOperations(self.publisher, self._journal),

@@ -76,6 +76,7 @@ class DecodedRequest:
     :param sent: the sender's time in its original form, if that was not a float of seconds; otherwise None.
     :param request: the request, or the refusal if it is invalid.
     :param token: the sender's authentication token, or None.
+    :param is_grouped: whether the sender has already delayed the write for a group commit.
     """
 
     header: Header
@@ -84,6 +85,7 @@ class DecodedRequest:
     sent: int | float | str | None
     request: Write | Query | Refusal
     token: str | None = None
+    is_grouped: bool = False
 
 
 def _read_as_token_holder(operation: Operation, fields: Fields) -> Write | Query:
@@ -151,7 +153,7 @@ def read_envelope(envelope: Envelope) -> DecodedRequest:
     if type(name) is not str or name not in OPERATIONS_BY_NAME:
         name = echoable_name(name)
     header = Header(envelope.dialect, envelope.encoding, name, id_)
-    return DecodedRequest(header, clock, timestamp, sent, request, token)
+    return DecodedRequest(header, clock, timestamp, sent, request, token, inner.get("agrupado") is True)
 
 
 def starts_like_write(body: bytes) -> bool:
@@ -221,6 +223,7 @@ def write(
     timestamp: float,
     id: str | None = None,  # noqa: A002 - the field's name on the wire
     token: str | None = None,
+    is_grouped: bool = False,
     dialect: Dialect = Dialect.NATIVE,
     encoding: Encoding = Encoding.MSGPACK,
 ) -> bytes:
@@ -236,5 +239,7 @@ def write(
         inner["id"] = id
     if token is not None:
         inner["ficha"] = token
+    if is_grouped:
+        inner["agrupado"] = True
     header = Header(dialect, encoding, operation_of(request).name_in(dialect))
     return encode_envelope(header, inner, clock, timestamp)

@@ -1,10 +1,15 @@
 """The connection that carries the requests of all the web role's visitors."""
 
+from collections.abc import Callable
 from time import process_time
 from typing import Final
 
+from twisted.internet.defer import Deferred
+
 from bulletin.client.connection import BoardConnection, ConnectionSettings
 from bulletin.client.request_window import RequestWindow
+from bulletin.core.client.caller import FinishedCall
+from bulletin.core.group_commit import GroupCommit
 from bulletin.core.wire.file_requests import Download
 from bulletin.core.wire.operations import Query, ReadLevel, Write
 from bulletin.runtime.service import Role
@@ -25,6 +30,37 @@ class VisitorConnection(BoardConnection):
         super().__init__(role, settings)
         self._read_windows: Final[dict[tuple[type[Query], ReadLevel], RequestWindow]] = {}
         self._unsent: list[tuple[int, bytes]] = []
+        self._writes: Final[set[object]] = set()
+        self._group_commit: Final = GroupCommit[Deferred[None]](self._writes, self._later, self._send_group)
+
+    def close(self) -> None:
+        self._group_commit.stop_timer()
+        super().close()
+
+    async def _call(
+        self, request: Write | Query, id_: str | None, token: str | None, **options: bool
+    ) -> FinishedCall:
+        if not isinstance(request, Write):
+            return await super()._call(request, id_, token, **options)
+        turn: Deferred[None] = Deferred()
+        self._writes.add(turn)
+        try:
+            sender, now = token or request.user, self._role.now().monotonic
+            released = self._group_commit.submit(turn, turn, sender, request.commit_delay(), now)
+            for each in released:
+                each.callback(None)
+            await turn
+            return await super()._call(request, id_, token, is_grouped=released != [turn], **options)
+        finally:
+            self._writes.remove(turn)
+
+    def _later(self, seconds: float, function: Callable[[], None]) -> Callable[[], object]:
+        timer = self._role.reactor.callLater(seconds, self._role.transport.turn, function)
+        return lambda: timer.active() and timer.cancel()
+
+    def _send_group(self) -> None:
+        for turn in self._group_commit.release(self._role.now().monotonic):
+            turn.callback(None)
 
     def _send(self, broker: int, body: bytes) -> None:
         # Requests that arrive together share the broker's and the servers' turns, and one read barrier.

@@ -6,7 +6,7 @@ from bulletin.core.board.access.permissions import has_admin_rights
 from bulletin.core.board.command_rules import POST, Draft, stream_kind_of
 from bulletin.core.board.commands import NO_FINDINGS, AuthMethod, Findings, secret_hash
 from bulletin.core.board.handlers.bulk_deletion import BATCH_POSTS, DELETE_RECENT, RECENT_SECONDS
-from bulletin.core.board.handlers.marks import Pin
+from bulletin.core.board.handlers.marks import REACT, Pin
 from bulletin.core.board.handlers.posts import EDIT, PUBLISH
 from bulletin.core.board.handlers.threads import FOLLOW, RESOLVE
 from bulletin.core.board.model import Post, StreamKind
@@ -43,6 +43,13 @@ async def read_for_write(request: Request, query: Query) -> HistoryPage:
         return HistoryPage((), more=False)
     assert isinstance(page, HistoryPage)
     return page
+
+
+async def _catch_up_for_write(request: Request) -> None:
+    try:
+        await CATCH_UP
+    except Refusal as error:
+        raise request.refusal(error.code) from None  # as in `read_for_write`
 
 
 async def _read_post(
@@ -158,6 +165,26 @@ async def _find_recent_posts(context: RequestContext, _draft: Draft) -> Findings
         posts=tuple((post.stream, post.seq) for post in posts),
         already_deleted=sum(post.deleted for post in posts),
     )
+
+
+class ReactionInspector:
+    """Checks that the post exists, with one table read for a whole crowd's reactions to it."""
+
+    def __init__(self) -> None:
+        self._found: tuple[tuple[StreamKind, str, int], int] | None = None
+        """The last post that was found, and the board's ``erased_index`` before that read."""
+
+    @inspects(REACT)
+    async def inspect(self, context: RequestContext, draft: Draft) -> Findings:
+        request, board = context.request, context.board
+        payload: Any = draft.payload
+        place = stream_kind_of(payload), draft.target, payload.seq
+        if self._found == (place, board.erased_index):
+            await _catch_up_for_write(request)  # This server may not know of a deletion yet.
+        if self._found != (current := (place, board.erased_index)):
+            post = await require_post(request, draft)
+            self._found = None if post is None or post.deleted else current
+        return NO_FINDINGS
 
 
 class EditInspector:

@@ -1,6 +1,7 @@
 """Tests that small writes of several accounts share log entries, and that nothing else waits."""
 
-from bulletin.core.server.writing.group_commit import CONTENTION_SECONDS, LOOP_SECONDS, PENDING_MAX
+from bulletin.core.errors import Code
+from bulletin.core.group_commit import CONTENTION_SECONDS, LOOP_SECONDS, PENDING_MAX
 from tests.core.server.case import AccountsTestCase
 
 COMMIT_SECONDS = 0.045
@@ -53,6 +54,18 @@ class GroupCommitTests(AccountsTestCase):
             self.cluster.run(COMMIT_SECONDS)
             self.assertFalse(position.ok)
             self.assertLess(self.seconds_for(position, self.send(write, 1)), delay + COMMIT_SECONDS, write)
+
+    def test_write_that_has_waited_at_its_sender_does_not_wait_again(self):
+        self.contend()
+        service, fields = POSITION
+        self.assertLess(self.seconds_for(self.send((service, fields | {"agrupado": True}))), COMMIT_SECONDS)
+
+    def test_crowd_cannot_go_on_reacting_to_a_deleted_post(self):
+        service, fields = REACTION
+        self.seconds_for(self.send(REACTION, 1), self.send(REACTION, 2))
+        self.done("delete", **self.logins[0], channel="geral", seq=1)
+        for login in self.logins[3:5]:
+            self.assertEqual(self.ask(service, **login, **fields)["erro"], Code.NO_SUCH_POST.value.code)
 
     def test_lone_script_does_not_wait(self):
         self.contend()

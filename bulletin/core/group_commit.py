@@ -1,17 +1,16 @@
 """Group commit: delays small writes briefly, so that they share a log entry and its fsyncs.
 
 Writes wait only after those of different accounts have overlapped, so a sequential script never waits,
-however many accounts it uses. They wait before their first step, which lets reactions share a read
-barrier too. Replies follow the commit, as always.
+however many accounts it uses. Replies follow the commit, as always.
+
+A write waits at most once. In a web role, the group also shares the wake-ups of the broker and the servers.
+The leader groups the writes of all other clients.
 """
 
 from collections import deque
 from collections.abc import Callable, Container
 from math import inf
-from typing import Final
-
-from bulletin.core.server.request_steps import Request
-from bulletin.core.wire.operations import Write
+from typing import Final, Generic, TypeVar
 
 CONTENTION_SECONDS: Final = 1.0
 """Small writes wait for this long after the last overlap."""
@@ -25,18 +24,20 @@ PENDING_MAX: Final = 32
 CallLater = Callable[[float, Callable[[], None]], Callable[[], object]]
 """Schedules a function after some seconds, and returns a function that cancels the call."""
 
+W = TypeVar("W")
 
-class GroupCommit:
-    """The writes that wait for each other at the leader.
+
+class GroupCommit(Generic[W]):
+    """The writes that wait for each other.
 
     :param unanswered: a live view of the ids of the requests in progress.
     :param on_due: is called when the waiting writes must be taken with `release`.
     """
 
-    def __init__(self, unanswered: Container[bytes], later: CallLater, on_due: Callable[[], None]) -> None:
+    def __init__(self, unanswered: Container[object], later: CallLater, on_due: Callable[[], None]) -> None:
         self._unanswered, self._later, self._on_due = unanswered, later, on_due
-        self._waiting: list[Request] = []
-        self._recent_ids: Final[deque[bytes]] = deque(maxlen=PENDING_MAX)
+        self._waiting: list[W] = []
+        self._recent_ids: Final[deque[object]] = deque(maxlen=PENDING_MAX)
         self._waiting_senders: Final[set[str]] = set()
         self._released_at: dict[str, float] = {}
         """When the recent senders' last small writes were started."""
@@ -44,21 +45,19 @@ class GroupCommit:
         self._contended_until, self._due_at = -inf, inf
         self._cancel_timer: Callable[[], object] | None = None
 
-    def submit(self, request: Request, sender: str, now: float) -> list[Request]:
+    def submit(self, request: W, id_: object, sender: str, delay: float, now: float) -> list[W]:
         """Return the writes to start now, in order of arrival. One that can't wait takes the others along."""
-        assert isinstance(request.operation, Write)
-        delay = request.operation.commit_delay()
         if not (delay or self._waiting):
             return [request]
         self._waiting.append(request)
-        if not delay or not self._observe(request, sender, now) or request.attempt > 1:
+        if not delay or not self._observe(id_, sender, now):
             return self.release(now)
         if now + delay < self._due_at:
             self.stop_timer()
             self._due_at, self._cancel_timer = now + delay, self._later(delay, self._on_due)
         return []
 
-    def release(self, now: float) -> list[Request]:
+    def release(self, now: float) -> list[W]:
         """Remove and return all waiting writes."""
         self.stop_timer()
         if self._waiting_senders:
@@ -68,13 +67,13 @@ class GroupCommit:
         waiting, self._waiting = self._waiting, []
         return waiting
 
-    def _observe(self, request: Request, sender: str, now: float) -> bool:
+    def _observe(self, id_: object, sender: str, now: float) -> bool:
         """Record a small write, and return whether waiting is likely to pay."""
         recent = self._recent_ids
         if recent and sender != self._last_sender and recent[-1] in self._unanswered:
             self._contended_until = now + CONTENTION_SECONDS
         self._last_sender = sender
-        recent.append(request.id)
+        recent.append(id_)
         is_saturated = len(recent) == PENDING_MAX and recent[0] in self._unanswered
         is_looping = now - self._released_at.get(sender, -inf) < LOOP_SECONDS
         if not is_saturated:
