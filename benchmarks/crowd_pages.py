@@ -39,7 +39,7 @@ async def read_chunk(reader):
 
 
 class Page:
-    """A page with the announcement channel open.
+    """A page with the announcement channel open. It shows no private conversation, so it polls no presence.
 
     :param requests: counts the requests of all pages, by operation.
     :ivar arrivals: when each post of the channel arrived, by its number.
@@ -136,7 +136,7 @@ class Page:
         if not self.cursor:
             await self._load()
         elif index_of(since) > index_of(self.cursor):
-            missed = await self.ask("changes", cursor=self.cursor, reaction_counts="true")
+            missed = await self.missed_changes()
             cursor = missed["cursor"]
             found = [event for delivery in missed["deliveries"] for event in delivery["events"]]
             if not missed["complete"]:
@@ -162,16 +162,29 @@ class Page:
             elif event["event"] == "reactions":
                 self.reactions.update(*event["added"].values())
 
-    async def _load(self):
+    async def visit(self, channel):
+        """Load the board with a channel open. Return its posts, the list of channels, and the people."""
         ask = self.ask
-        _, _, people = await asyncio.gather(ask("settings"), ask("channels"), ask("people"))
-        while people["more"]:
-            people = await ask("people", since=people["people"][-1]["name"])
+        _, listed, near = await asyncio.gather(
+            ask("settings", mine="true"),
+            ask("channels", mine="true"),
+            ask("find_people", write=True, near=True, limit=300),
+        )
         page, *_ = await asyncio.gather(
-            ask("history", channel=CHANNEL, limit=80),
-            ask("settings", channel=CHANNEL),
+            ask("history", channel=channel, limit=80),
+            ask("settings", channel=channel),
             ask("unread", write=True, final=True),
         )
+        people = [person["name"] for person in near["people"]]
+        if near["more"] and (unknown := {post["user"] for post in page["messages"]}.difference(people)):
+            await ask("find_people", write=True, names=sorted(unknown))
+        return page, listed, people
+
+    async def missed_changes(self):
+        return await self.ask("changes", cursor=self.cursor, reaction_counts="true", caches_people="true")
+
+    async def _load(self):
+        page, *_ = await self.visit(CHANNEL)
         self.arrivals |= {post["seq"]: time.monotonic() for post in page["messages"]}
 
     async def save_read_position(self):

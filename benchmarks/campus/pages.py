@@ -19,19 +19,9 @@ class CampusPage(Page):
         self._heads, self._people = {}, []
 
     async def load(self):
-        ask = self.ask
-        _, listed, near = await asyncio.gather(
-            ask("settings", mine="true"),
-            ask("channels", mine="true"),
-            ask("find_people", write=True, near=True, limit=300),
-        )
-        await asyncio.gather(
-            ask("history", channel=self.channel, limit=80),
-            ask("settings", channel=self.channel),
-            ask("unread", write=True, final=True),
-        )
+        _, listed, people = await self.visit(self.channel)
         self.loads += 1
-        self._people = [person["name"] for person in near["people"][:20]]
+        self._people = people[:20]
         for channel, seq in zip(listed["channels"], listed["seqs"], strict=True):
             self._advance(channel, seq)
 
@@ -56,9 +46,7 @@ class CampusPage(Page):
         if not self.cursor:
             await self.load()
         elif index_of(since) > index_of(self.cursor):
-            missed = await self.ask(
-                "changes", cursor=self.cursor, reaction_counts="true", caches_people="true"
-            )
+            missed = await self.missed_changes()
             cursor = missed["cursor"]
             if not missed["complete"]:
                 await self.load()
