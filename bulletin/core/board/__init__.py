@@ -11,6 +11,7 @@
     actor, outcome, rows        who issued a command; its result; what it writes to the database
     attention, notifications    whether a post is for a user and notifies them; the settings behind that
     legacy_mentions             the mentions of old posts, which store none
+    legacy_reasons              the reasons of old refusals, which record none
     text/                       the rules for names and texts: validation, look-alikes and mentions
     content/                    how attachments, polls, reactions and the hash chain are stored
     reading/                    queries for posts: pages of history, searches and other selections
