@@ -4,6 +4,7 @@ import json
 import unicodedata
 from html.parser import HTMLParser
 from pathlib import Path
+from secrets import token_hex
 from urllib.parse import unquote
 
 from twisted.trial.unittest import SynchronousTestCase
@@ -12,7 +13,10 @@ from bulletin.cli.export import exporter
 from bulletin.cli.export.directory import file_stem, portable_name
 from bulletin.cli.export.markup import format_text
 from bulletin.core.errors import Code, Refusal
+from bulletin.core.wire import replies, request_codec
+from bulletin.core.wire.erasure_requests import EraseUser, ListUserPosts
 from bulletin.core.wire.file_requests import Download
+from bulletin.core.wire.operations import ReadLevel
 from bulletin.core.wire.requests import History
 from tests.support.command_test_case import CommandTestCase
 from tests.support.core_backed_board import CoreBoard
@@ -67,6 +71,32 @@ class ExportTests(CommandTestCase):
             (self.folder / name).write_text(name)
             options += ["--file", str(self.folder / name)]
         self.run_command(to[0], *options, to[1], "see")
+
+    def erase(self, user):
+        def administer(request):
+            server, bodies = self.board.servers[0], []
+            body = request_codec.write(request, clock=0, timestamp=0.0, id=token_hex())
+            server.input(server.core.admin_request, body, bodies.append)
+            self.board.until(lambda: bodies)
+            return replies.read(bodies[0]).result
+
+        while administer(EraseUser("", user)).more:
+            pass
+        posts = administer(ListUserPosts(ReadLevel.LINEARIZABLE, user)).posts
+        administer(EraseUser("", user, tuple((post.stream, post.seq) for post in posts)))
+
+    def test_conversation_with_an_erased_person_keeps_only_the_own_messages(self):
+        for user, names in (("beatriz", ()), ("caetano", ("geral",))):
+            self.board.do("message", user=user, token=self.board.account(user), dst="ana", message="segredo")
+            self.attach("mine.txt", to=("send", user))
+            self.export()
+            self.erase(user)
+            self.assertEqual(set(self.export(*names)), {"geral", "(erased)"})
+            written = str([(path.name, path.is_file() and path.read_text()) for path in self.to.rglob("*")])
+            self.assertEqual([each for each in (user, "segredo") if each in written], [])
+        self.assertEqual(len(list(self.to.rglob("mine.txt"))), 2)
+        self.to = self.folder / "fresh"
+        self.assertEqual(self.export("(erased)")["(erased)"]["posts"], 2)
 
     def test_everything_readable_is_exported_in_order_and_nothing_else(self):
         self.patch(exporter, "PAGE_POSTS_MAX", 2)

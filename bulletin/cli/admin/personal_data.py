@@ -1,20 +1,31 @@
-"""``bulletin user NAME export`` and ``erase``: hands a person their posts, or removes all their data."""
+"""``bulletin user NAME export`` and ``erase``: hands a person their data, or removes it."""
 
+import json
 from base64 import b64decode
 from collections.abc import AsyncIterator
 from pathlib import Path, PurePosixPath
+from typing import Any
 
 from bulletin.cli.admin.command_runner import Admin
-from bulletin.cli.admin.control_client import find_people, send_request
-from bulletin.cli.export.directory import INDEX, Conversation, ExportDirectory, portable_name
+from bulletin.cli.admin.control_client import UnsupportedError, find_people, send_request
+from bulletin.cli.export.directory import INDEX, PERSONAL_DATA, Conversation, ExportDirectory, portable_name
 from bulletin.cli.export.exporter import json_line
 from bulletin.cli.export.pages import ConversationPage, render_index
 from bulletin.cli.progress import Progress
 from bulletin.core.board.content.attachments import piece_count
 from bulletin.core.board.model import File
+from bulletin.core.board.text.validation import ERASED_NAME
 from bulletin.core.errors import N_
 from bulletin.core.wire.directory_requests import FindPeople
-from bulletin.core.wire.erasure_requests import AuditExport, EraseUser, ListUserPosts, UserPosts
+from bulletin.core.wire.english import english_export_entry
+from bulletin.core.wire.erasure_requests import (
+    AuditExport,
+    EraseUser,
+    ListUserData,
+    ListUserPosts,
+    UserData,
+    UserPosts,
+)
 from bulletin.core.wire.file_requests import Download
 from bulletin.core.wire.operations import ReadLevel
 from bulletin.core.wire.people_replies import PostsDeleted
@@ -23,17 +34,19 @@ from bulletin.core.wire.replies import FileRead
 from bulletin.i18n import UserError
 
 
-async def _fetch_page(admin: Admin, name: str, cursor: int = 0) -> UserPosts:
-    page = await send_request(admin, ListUserPosts(ReadLevel.LINEARIZABLE, name, cursor))
+async def _fetch_page(admin: Admin, name: str, cursor: int = 0, *, masks_erased: bool = False) -> UserPosts:
+    page = await send_request(admin, ListUserPosts(ReadLevel.LINEARIZABLE, name, cursor, masks_erased))
     assert isinstance(page, UserPosts)
     return page
 
 
-async def _batches(admin: Admin, name: str, progress: Progress) -> AsyncIterator[tuple[Published, ...]]:
+async def _batches(
+    admin: Admin, name: str, progress: Progress, *, masks_erased: bool = False
+) -> AsyncIterator[tuple[Published, ...]]:
     """Yield all posts of a user and their bots. Those of one stream are consecutive, and oldest first."""
     page, count = UserPosts((), more=True), 0
     while page.more:
-        page = await _fetch_page(admin, name, page.cursor)
+        page = await _fetch_page(admin, name, page.cursor, masks_erased=masks_erased)
         if page.posts:
             yield page.posts
         count += len(page.posts)
@@ -78,9 +91,10 @@ async def export_user(admin: Admin, name: str, to: Path) -> None:
         directory = ExportDirectory(to, str(admin.options["data"].resolve()), name)
         await send_request(admin, AuditExport("", name))
         directory.clear()
+        has_data = await _write_personal_data(admin, directory, name)
         written = []
         with Progress(admin.show.console) as progress:
-            posts = (post async for batch in _batches(admin, name, progress) for post in batch)
+            posts = _exported_posts(admin, name, progress)
             first = await anext(posts, None)
             while first is not None:
                 conversation = Conversation(first.stream, private=first.channel is None)
@@ -90,7 +104,11 @@ async def export_user(admin: Admin, name: str, to: Path) -> None:
         directory.save_manifest()
         with directory.replace(PurePosixPath(INDEX)) as index:
             title = admin.show.translate(N_("Posts by {name}"), name=name)
-            index.write(render_index(admin.show, title, written, admin.now().wall).encode())
+            index.write(
+                render_index(
+                    admin.show, title, written, admin.now().wall, has_personal_data=has_data
+                ).encode()
+            )
     except OSError as error:
         file = str(error.filename or to)
         raise UserError(N_("Cannot write {file}: {why}"), file=file, why=error.strerror) from None
@@ -98,6 +116,44 @@ async def export_user(admin: Admin, name: str, to: Path) -> None:
     message = N_("Exported posts: {posts}. Attachments: {files}. Open {file} in a browser.")
     admin.show.say(message, **totals, file=str(to / INDEX))
     admin.show.record(user=name, **totals, html=str(to / INDEX))
+
+
+async def _exported_posts(admin: Admin, name: str, progress: Progress) -> AsyncIterator[Published]:
+    """Yield the posts by conversation. Messages to erased users are in several streams, so they come last."""
+    to_erased = []
+    async for batch in _batches(admin, name, progress, masks_erased=True):
+        for post in batch:
+            if post.stream == ERASED_NAME:
+                to_erased.append(post)
+            else:
+                yield post
+    for post in sorted(to_erased, key=lambda post: post.clock):
+        yield post
+
+
+async def _write_personal_data(admin: Admin, directory: ExportDirectory, name: str) -> bool:
+    """Write the user's values of all settings. Return False if the board can't list them yet."""
+    by_setting: dict[str, list[dict[str, Any]]] = {}
+    query = ListUserData(ReadLevel.LINEARIZABLE, name)
+    while True:
+        try:
+            page = await send_request(admin, query)
+        except UnsupportedError:
+            admin.show.notice(
+                N_("This export has only posts. Finish the board's upgrade, then export again.")
+            )
+            return False
+        assert isinstance(page, UserData)
+        if not page.entries:
+            break
+        for entry in map(english_export_entry, page.entries):
+            by_setting.setdefault(entry.pop("setting"), []).append(entry)
+        query = ListUserData(ReadLevel.LINEARIZABLE, name, page.cursor)
+    with directory.replace(PurePosixPath(PERSONAL_DATA)) as file:
+        file.write(
+            json.dumps(dict(sorted(by_setting.items())), indent=1, ensure_ascii=False).encode() + b"\n"
+        )
+    return True
 
 
 async def _write_conversation(

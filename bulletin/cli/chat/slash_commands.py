@@ -44,6 +44,7 @@ from bulletin.client.suggestions import KnownNames
 from bulletin.core.board.model import StreamKind
 from bulletin.core.board.settings import REMOVED, RULES, TOPIC, TOPIC_BYTES_MAX
 from bulletin.core.board.text.class_lists.table import SEPARATOR
+from bulletin.core.board.text.validation import ERASED_NAME
 from bulletin.core.client.naming import normalize_name
 from bulletin.core.client.streams import Stream
 from bulletin.core.errors import N_, Code, Refusal
@@ -537,7 +538,7 @@ async def read(session: Session, which: str | None) -> None:
 
 @command("caixa", "inbox", N_("show your private messages, or those with a user"), OPTIONAL_USER, COUNT)
 async def inbox(session: Session, user: str | None, number: int | None) -> None:
-    partner = await session.board.resolve_user(user) if user else None
+    partner = await session.board.resolve_user(user) if user and user != ERASED_NAME else user or None
     await _print_recent_posts(session, Stream(StreamKind.INBOX, session.board.user), number, partner)
     await session.people.check_privacy(partner or session.board.user)
 

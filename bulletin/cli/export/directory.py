@@ -30,6 +30,7 @@ from bulletin.system.windows import Windows, is_device_name
 
 INDEX: Final = "index.html"
 MANIFEST: Final = "export.json"
+PERSONAL_DATA: Final = "personal-data.json"
 CHANNELS: Final = "channels"
 PRIVATE: Final = "private"
 
@@ -114,7 +115,7 @@ class ExportDirectory:
         self._conversations: dict[tuple[bool, str], Conversation] = {}
         if exists(root / MANIFEST):
             self._load_manifest()
-        elif taken := [name for name in (INDEX, CHANNELS, PRIVATE) if exists(root / name)]:
+        elif taken := [name for name in (INDEX, PERSONAL_DATA, CHANNELS, PRIVATE) if exists(root / name)]:
             raise self._foreign_file_error(taken[0])
         root.mkdir(mode=0o700, parents=True, exist_ok=True)
         self.save_manifest()
@@ -127,9 +128,18 @@ class ExportDirectory:
     def add(self, conversation: Conversation) -> None:
         self._conversations[conversation.private, conversation.name] = conversation
 
+    def remove(self, conversation: Conversation) -> None:
+        """Remove a conversation of an earlier export, with its attachments."""
+        if exists(attachments := self.root / conversation.path(".files")):
+            shutil.rmtree(attachments)
+        for extension in (".html", ".jsonl"):
+            (self.root / conversation.path(extension)).unlink(missing_ok=True)
+        del self._conversations[conversation.private, conversation.name]
+
     def clear(self) -> None:
         """Remove the conversations of earlier exports, including those that an interruption left unlisted."""
-        (self.root / INDEX).unlink(missing_ok=True)
+        for name in (INDEX, PERSONAL_DATA):
+            (self.root / name).unlink(missing_ok=True)
         for path in [*self.root.glob(f"{CHANNELS}/*"), *self.root.glob(f"{PRIVATE}/*")]:
             if path.suffix == ".files":
                 shutil.rmtree(path)

@@ -17,6 +17,7 @@ from bulletin.client.directory import if_supported
 from bulletin.client.suggestions import KnownNames
 from bulletin.core.board.model import File
 from bulletin.core.board.settings import TITLE, TOPIC
+from bulletin.core.board.text.validation import ERASED_NAME
 from bulletin.core.errors import N_, Code, Refusal
 from bulletin.core.formatting.names import delimited
 from bulletin.core.limits import PAGE_POSTS_MAX
@@ -43,7 +44,10 @@ async def export(host: CommandContext, names: Sequence[str], to: Path) -> None:
                 N_("You have no password, so your private messages to users who have one cannot be exported.")
             )
         directory = ExportDirectory(to, ",".join(sorted(host.board.link.settings.brokers)), host.board.user)
-        await Exporter(host, directory, progress).write_all(conversations)
+        erased = await _find_erased(host, directory, conversations)
+        if erased and names and ERASED_NAME not in names and ERASED_NAME in await host.board.partners():
+            conversations.append(Conversation(ERASED_NAME, True))
+        await Exporter(host, directory, progress).write_all(conversations, erased)
     except OSError as error:
         file = str(error.filename or to)
         raise UserError(N_("Cannot write {file}: {why}"), file=file, why=error.strerror) from None
@@ -81,10 +85,33 @@ async def _find_named(host: CommandContext, names: Sequence[str]) -> list[Conver
             known.add_page(person.name for person in await board.people_called(typed))
     found = []
     for name in dict.fromkeys(known.resolve(typed) or typed for typed in names):
-        private = name in known and name not in channels
+        private = (name in known or name == ERASED_NAME) and name not in channels
         await (board.inbox(limit=1) if private else board.history(name, limit=1))
         found.append(Conversation(name, private))
     return found
+
+
+async def _find_erased(
+    host: CommandContext, directory: ExportDirectory, current: Sequence[Conversation]
+) -> list[Conversation]:
+    """Return an earlier export's private conversations with people who have been erased since."""
+
+    async def has_inbox(user: str) -> bool:
+        try:
+            await host.board.inbox(user, limit=1)
+        except Refused as refused:
+            if refused.refusal.code not in (Code.NO_SUCH_USER, Code.NOT_AUTHORIZED):
+                raise
+            return refused.refusal.code is Code.NOT_AUTHORIZED
+        return True
+
+    kept = {ERASED_NAME, *(each.name for each in current)}
+    earlier = [each for each in directory.conversations if each.private and each.name not in kept]
+    if not earlier or not await has_inbox(ERASED_NAME):
+        return []  # Nobody is erased, or the board is too old to return the user's own half.
+    listed = {*await host.board.people_named(*(each.name for each in earlier)), *await host.board.partners()}
+    # A restored board may never have known the name. The export is then the only copy.
+    return [each for each in earlier if each.name not in listed and await has_inbox(each.name)]
 
 
 class Exporter:
@@ -99,8 +126,11 @@ class Exporter:
         self._looked_up: set[str] = set()
         self._knows_everybody = False
 
-    async def write_all(self, conversations: Sequence[Conversation]) -> None:
-        """Write the conversations, and an index of those that are complete, even after a failure."""
+    async def write_all(self, conversations: Sequence[Conversation], erased: Sequence[Conversation]) -> None:
+        """Write the conversations, and an index of those that are complete, even after a failure.
+
+        :param erased: conversations to remove afterwards, when the user's own messages are saved again.
+        """
         show, directory = self._host.show, self._directory
         about = await if_supported(self._host.board.about())
         await self._load_nearby_names()
@@ -120,6 +150,8 @@ class Exporter:
                 else:
                     directory.add(conversation)
                     self._report(conversation)
+            for conversation in erased:
+                directory.remove(conversation)
         finally:
             directory.save_manifest()
             title = (about.name if about else "") or show.translate(N_("All conversations"))

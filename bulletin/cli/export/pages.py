@@ -12,7 +12,7 @@ from urllib.parse import quote
 
 import attrs
 
-from bulletin.cli.export.directory import CHANNELS, INDEX, PRIVATE, Conversation
+from bulletin.cli.export.directory import CHANNELS, INDEX, PERSONAL_DATA, PRIVATE, Conversation
 from bulletin.cli.export.markup import Html, element, escaped, format_text, start_tag
 from bulletin.cli.output import Printer, describe_poll, format_time, poll_results
 from bulletin.client.attachments import format_size
@@ -42,9 +42,19 @@ def describe_totals(language: Language, conversation: Conversation) -> str:
     return ", ".join(totals)
 
 
-def render_index(show: Printer, title: str, conversations: Sequence[Conversation], now: float) -> str:
+def render_index(
+    show: Printer,
+    title: str,
+    conversations: Sequence[Conversation],
+    now: float,
+    *,
+    has_personal_data: bool = False,
+) -> str:
     """Return the page that links to all conversations."""
     parts = [_head(show, title), element("header", element("h1", title)), start_tag("main")]
+    if has_personal_data:
+        label = show.translate(N_("Profile, devices, memberships, reactions, votes and settings"))
+        parts.append(element("p", element("a", label, href=PERSONAL_DATA)))
     for folder, heading in ((CHANNELS, N_("Channels")), (PRIVATE, N_("Private conversations"))):
         items = [_index_item(show, each) for each in conversations if each.folder == folder]
         if items:

@@ -7,11 +7,13 @@ from bulletin.core.board.commands import (
     AuthMethod,
 )
 from bulletin.core.board.model import StreamKind
-from bulletin.core.board.settings import TITLE
+from bulletin.core.board.settings import INVITE_ONLY, TITLE
 from bulletin.core.board.settings_store import SettingsStore
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.server.request_steps import Request
 from bulletin.core.wire.operations import Write
+from bulletin.core.wire.people_requests import LinkLogin
+from bulletin.core.wire.requests import PasswordLogin, Present
 
 
 def adjust_refusal(settings: SettingsStore, request: Request, refusal: Refusal) -> Refusal:
@@ -34,6 +36,8 @@ def adjust_refusal(settings: SettingsStore, request: Request, refusal: Refusal) 
         # The suggestion would reveal an erased name, or which private channel has a guessed title.
         return attrs.evolve(refusal, similar=None)
     operation = request.operation
+    if auth is AuthMethod.UNAUTHENTICATED and _confirms_erased_name(settings, operation, refusal):
+        refusal = attrs.evolve(refusal, code=Code.NOT_AUTHORIZED)
     if refusal.code is Code.NOT_AUTHORIZED and request.token:
         return attrs.evolve(refusal, reason=Reason.INVALID_TOKEN)
     if refusal.reason is not None or not isinstance(operation, Write) or operation.operation.by_webhook:
@@ -45,3 +49,14 @@ def adjust_refusal(settings: SettingsStore, request: Request, refusal: Refusal) 
         closure.reason for closure in closures_of(settings, draft.target, draft.rule.needs) if closure.reason
     ]
     return attrs.evolve(refusal, reason=reasons[0]) if reasons else refusal
+
+
+def _confirms_erased_name(settings: SettingsStore, operation: object, refusal: Refusal) -> bool:
+    """Return whether a refusal would tell a stranger that an invite-only board once had this user."""
+    return (
+        refusal.code is Code.USER_REMOVED
+        and settings.policy == INVITE_ONLY
+        and isinstance(operation, Write | Present)
+        and not isinstance(operation, PasswordLogin | LinkLogin)  # These have shown an invitation or a link.
+        and settings.is_erased(operation.user)
+    )

@@ -13,7 +13,7 @@ from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.limits import CLOCK_MAX
 from bulletin.core.value_class import value
 from bulletin.core.wire import budgets
-from bulletin.core.wire.fields import Field, Integer, list_of, of_type
+from bulletin.core.wire.fields import FLAG, Field, Integer, list_of, of_type
 from bulletin.core.wire.operations import Query, Write, operation
 from bulletin.core.wire.people_replies import PostsDeleted
 from bulletin.core.wire.replies import Noted, PublishedPage, Reply
@@ -44,6 +44,7 @@ class ListUserPosts(Query):
 
     author: Annotated[str, _AUTHOR]
     cursor: Annotated[int, _CURSOR] = 0
+    masks_erased: Annotated[bool, Field("mask_erased", FLAG, False)] = False
 
 
 def _address(raw: object, field: str) -> Address:

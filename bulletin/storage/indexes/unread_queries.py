@@ -14,6 +14,7 @@ from bulletin.core.board.model import Post, StreamKind
 from bulletin.core.board.reading.history import PageQuery, UnreadPage, UnreadPosts
 from bulletin.core.board.reading.selections import UnreadChannel, UnreadState
 from bulletin.core.board.reading.seq_ranges import gaps, range_of, union
+from bulletin.core.board.text.validation import ERASED_NAME
 from bulletin.core.limits import CLOCK_MAX
 from bulletin.core.store.records import SEQ_BITS, SEQ_MAX, decode_post, post_key
 from bulletin.storage.indexes import recipient_index
@@ -145,9 +146,13 @@ def _latest(tables: apsw.Connection, state: UnreadState, clocks: dict[str, int])
         sent: Any = tables.execute(_LAST_SENT, (inbox, user)).get
         if sent:
             clocks[name] = max(sent, clocks.get(name, 0))
-    for name in islice(sorted(clocks.keys() - {user}, key=clocks.__getitem__, reverse=True), LATEST_MAX):
+    partners = (name for name in clocks if name != user and name not in state.erased)
+    for name in islice(sorted(partners, key=clocks.__getitem__, reverse=True), LATEST_MAX):
         query = PageQuery(StreamKind.INBOX, user, name, None, None, 1, skipped=state.bulk_deleted)
         yield from read_page(tables, query, state.inboxes).posts
+    if state.erased:
+        query = PageQuery(StreamKind.INBOX, user, ERASED_NAME, None, None, 1, receivers=state.erased)
+        yield from read_page(tables, query, {}).posts
     for group in state.groups[:LATEST_MAX]:
         keys = [post_key(group.stream, run[-1]) for run in gaps(group.bulk_deleted, 1, group.last)[-1:]]
         yield from (post for _, post in read_posts(tables, keys))

@@ -22,6 +22,7 @@ from bulletin.core.board.reading.history import (
 from bulletin.core.board.reading.seq_ranges import gaps, range_of
 from bulletin.core.limits import CLOCK_MAX
 from bulletin.core.store.records import SEQ_BITS, RowDamaged, decode_post, decode_posts, post_key
+from bulletin.storage.sql.people import inboxes_written_by
 from bulletin.storage.sql.tables import read_posts, read_removed, read_stream, transaction
 
 _SELECT_POSTS: Final = "SELECT key, body FROM posts WHERE key BETWEEN ? AND ? ORDER BY key"
@@ -56,6 +57,8 @@ def read_page(connection: apsw.Connection, query: PageQuery, numbers: Mapping[st
     :raises RowDamaged: a row is missing or damaged.
     """
     with transaction(connection), ExitStack() as cursors:
+        if query.receivers:
+            return merge_conversation(_read_sent_sides(connection, cursors, query), query)
         if query.partner is not None:
             sides = [
                 _read_side(connection, cursors, side, numbers[side.inbox], query)
@@ -109,6 +112,17 @@ def _check_sequence(posts: Iterator[Post], expected: range) -> Iterator[Post]:
         if post is None or post.seq != seq:
             raise RowDamaged(f"post {seq} in table posts")
         yield post
+
+
+def _read_sent_sides(
+    connection: apsw.Connection, cursors: ExitStack, query: PageQuery
+) -> Iterator[Iterator[Post]]:
+    """Yield the user's side of the conversation with each of the query's ``receivers``."""
+    for number in inboxes_written_by(connection, query.stream):
+        inbox = read_stream(connection, number)
+        if inbox is not None and inbox.name in query.receivers:
+            sent = conversation_sides(attrs.evolve(query, partner=inbox.name))[-1]
+            yield _read_side(connection, cursors, sent, number, query)
 
 
 def _read_side(

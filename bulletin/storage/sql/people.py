@@ -36,11 +36,15 @@ def _class_list(selection: ClassList) -> ClassListPage:
     return ClassListPage((), more=False, entries=tuple(entries))
 
 
+def _distinct(tables: apsw.Connection, wanted: str, known: str, key: str | int) -> tuple[Any, ...]:
+    return tuple(row[0] for row in tables.execute(_DISTINCT.format(wanted=wanted, known=known), (key,)))
+
+
+def inboxes_written_by(tables: apsw.Connection, user: str) -> tuple[int, ...]:
+    return _distinct(tables, "inbox", "sender", user)
+
+
 def _partners(tables: apsw.Connection, selection: PartnersOf) -> PartnerPage:
     """Find a user's private conversations, with one index seek for each."""
-
-    def distinct(wanted: str, known: str, key: str | int) -> tuple[Any, ...]:
-        return tuple(row[0] for row in tables.execute(_DISTINCT.format(wanted=wanted, known=known), (key,)))
-
-    senders = distinct("sender", "inbox", selection.inbox)
-    return PartnerPage((), more=False, senders=senders, inboxes=distinct("inbox", "sender", selection.user))
+    senders = _distinct(tables, "sender", "inbox", selection.inbox)
+    return PartnerPage((), more=False, senders=senders, inboxes=inboxes_written_by(tables, selection.user))

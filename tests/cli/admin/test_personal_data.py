@@ -1,9 +1,23 @@
 """Tests of ``bulletin user NAME export`` and ``erase``."""
 
 import json
+from unittest.mock import patch
 
 from bulletin.cli import foreground_job
+from bulletin.core.board import settings
+from bulletin.core.board.commands import token_id
 from bulletin.core.board.handlers import bulk_deletion, erasure
+from bulletin.core.board.setting_rules import (
+    INTERNAL,
+    TRUE,
+    Audit,
+    Ends,
+    Key,
+    Personal,
+    Reader,
+    Scope,
+    Writer,
+)
 from bulletin.core.server.reading import author_queries
 from bulletin.i18n import UserError
 from bulletin.storage.sql import author_scans
@@ -21,6 +35,7 @@ class PersonalDataTests(ImportCase, SetUpBoardTestCase):
         super().setUp()
         self.patch(author_scans, "SCAN_ROWS", 3)
         self.patch(author_queries, "BATCH_POSTS", 2)
+        self.patch(author_queries, "ENTRIES_PER_PAGE", 1)
         for module in (erasure, bulk_deletion):
             self.patch(module, "BATCH_SETTINGS", 2)
         self.she = she = {"user": NAME, "token": self.token(NAME, device="zzz")}
@@ -50,6 +65,8 @@ class PersonalDataTests(ImportCase, SetUpBoardTestCase):
         self.done("message", **self.bia, dst=NAME, message="recebida")
         for seq in (1, 0):
             self.change(self.bia, "lido", seq, which=NAME)
+        self.done("channel", **she, channel="clube")
+        self.change(she, "topico", "xadrez", channel="clube")
         self.change(she, "avisos", "nada", which="geral")
         self.change(self.ana, "silenciado", 60, which=NAME)
 
@@ -202,3 +219,106 @@ class PersonalDataTests(ImportCase, SetUpBoardTestCase):
         written = b"".join(path.read_bytes() for path in to.rglob("*") if path.is_file())
         contents = b"zzz privada", b"my notes", b"zzz grupo", self.group.encode(), BYTES
         self.assertEqual([each in written for each in contents], [True, True, False, False, False])
+
+    def exported_data(self, name=NAME):
+        self.assertEqual(self.run_command("users", name, "export", self.folder / name), 0, self.err)
+        return json.loads((self.folder / name / "personal-data.json").read_bytes())
+
+    def test_export_has_her_settings_but_no_secret_and_no_other_person(self):
+        self.change(self.ana, "topico", "de outra", channel="geral")
+        data, post = self.exported_data(), {"conversation": "geral", "seq": 1}
+        expected = {
+            "display_name": {"value": "zzz"},
+            "role": {"channel": "clube", "value": "owner"},
+            "written_topic": {"channel": "clube", "topic": "xadrez"},
+            "reaction": post | {"emoji": "👍"},
+            "vote": post | {"value": [1]},
+            "notifications": {"channel": "geral", "value": "none"},
+        }
+        for setting, entry in expected.items():
+            self.assertEqual(data[setting], [{"user": NAME} | entry])
+        self.assertEqual([each["user"] for each in data["token"]], [NAME, f"{NAME}-bot"])
+        self.assertEqual((data["token"][0]["device"], data["password"][0]), ("zzz", {"user": NAME}))
+        for hidden in (*map(token_id, (self.she["token"], BOT_KEY, HOOK_KEY)), "'bia'", "'ana'"):
+            self.assertNotIn(hidden, str(data))
+
+    def test_new_settings_are_exported_and_erased_by_their_declarations(self):
+        self.enterContext(patch.dict(settings.RULES))
+        rest = Audit.NOTHING, Ends.NEVER
+        settings.declare(
+            "dislike", Scope.OWN, Key.USER, TRUE, Writer.SELF, Reader.SELF, *rest, restricts=False
+        )
+        complaint = "complaint", Scope.BOARD, Key.OTHER, INTERNAL, Writer.HANDLER, Reader.NOBODY, *rest
+        self.assertRaises(ValueError, settings.declare, *complaint, restricts=False)
+        personal = [Personal(0, export=("", "", "reason")), Personal(1, export=False)]
+        settings.declare(*complaint, restricts=False, personal=personal)
+        for who, whom in ((self.she, "ana"), (self.bia, NAME), (self.bia, "ana")):
+            self.change(who, "dislike", True, which=whom)
+            for server in self.cluster.servers:
+                by = who["user"]
+                server.core.replica.board.settings.set("complaint", "", by + whom, [by, whom, f"by {by}"])
+        data = self.exported_data()
+        self.assertEqual(data["dislike"], [{"user": NAME, "person": "ana", "value": True}])
+        self.assertEqual(data["complaint"], [{"user": NAME, "reason": f"by {NAME}"}])
+        self.erase()
+        self.assert_nothing_is_left()
+        data = self.exported_data("bia")
+        self.assertEqual((len(data["dislike"]), len(data["complaint"])), (1, 1))
+
+    def test_erasure_of_somebody_without_posts_has_the_logs_compacted(self):
+        self.change({"user": "dora", "token": self.token("dora")}, "apelido", "Dorinha")
+        self.cluster.run(60)
+        self.token("dora", device="phone")
+        logs = [server.core.replica.log for server in self.cluster.servers]
+        last = max(log.status().last for log in logs)
+        self.assertEqual(self.run_command("users", "dora", "erase", "--yes"), 0, self.err)
+        self.cluster.run(31)
+        self.assertGreater(min(log.status().first for log in logs), last)
+
+    def test_messages_to_erased_people_stay_in_one_conversation_for_their_author(self):
+        for who, dst, text in (
+            (self.bia, "caio", "dois"),
+            (self.bia, NAME, "tres"),
+            (self.ana, NAME, "alheia"),
+        ):
+            self.done("message", **who, dst=dst, message=text)
+        self.done("message", **self.bia, dst="ana", message="viva")
+        self.erase()
+        self.assertEqual(self.run_command("users", "caio", "erase", "--yes"), 0, self.err)
+        erased = {"with": "(erased)"}
+        self.assertEqual(self.texts(**self.bia, **erased), ["recebida", "dois", "tres"])
+        page = self.done("history", **self.bia, **erased, limit=2)
+        self.assertEqual(self.texts(**self.bia, **erased, before=page["messages"][0]["clock"]), ["recebida"])
+        self.assertEqual(self.done("partners", **self.bia)["partners"], ["(erased)", "ana"])
+        unread = self.done("unread", **self.bia, final=True)
+        for reply in (page, unread, self.done("search", **self.bia, text="tres")):
+            self.assertEqual([each in str(reply) for each in ("tres", "(erased)", NAME)], [True, True, False])
+        for other in ({}, {"token": self.ana["token"]}):
+            self.assertIn("erro", self.ask("history", user="bia", **other, **erased))
+        self.exported_data("bia")
+        written = "".join(path.read_text() for path in (self.folder / "bia").rglob("*.json*"))
+        self.assertEqual([each in written for each in ("recebida", "dois", NAME)], [True, True, False])
+
+    def test_stranger_cannot_tell_an_erased_name_on_an_invite_only_board(self):
+        def answers(name):
+            replies = [
+                self.ask(operation, user=typed, conferir=careful, **fields)
+                for typed in (name, name.lower(), f"{name}-bot")
+                for careful in (False, True)
+                for operation, fields in (
+                    ("login", {}),
+                    ("login", {"password": "uma senha"}),
+                    ("login", {"password": "uma senha", "invite": "errado"}),
+                    ("login", {"token": "bib_" + "x" * 32}),
+                    ("publish", {"channel": "geral", "message": "oi"}),
+                    ("present", {}),
+                    ("settings", {}),
+                )
+            ]
+            return [reply | dict.fromkeys(("timestamp", "clock", "id", "index")) for reply in replies]
+
+        self.change(self.ana, "convite", "o convite")
+        self.change(self.ana, "politica", "convite")
+        self.erase()
+        self.assertEqual(answers(NAME), answers("Zenobia"))
+        self.refused("usuario_removido", "login", user=NAME, password="uma senha", invite="o convite")

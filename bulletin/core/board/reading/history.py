@@ -13,7 +13,7 @@ A private conversation is spread over two inboxes, so its cursors are ``clock`` 
 merged.
 """
 
-from collections.abc import Callable, Iterable, Iterator, Mapping
+from collections.abc import Callable, Container, Iterable, Iterator, Mapping
 from heapq import merge
 from itertools import islice
 from operator import attrgetter
@@ -54,6 +54,8 @@ class PageQuery:
     :param skips_bulk_deleted: whether to leave out bulk-deleted posts. Outside conversations, one that ends
         the selected range is returned in addition to ``limit``.
     :param skipped: those ranges by stream, which the server fills in.
+    :param receivers: if not empty, the conversation is what the user sent to any of these. It is a live view
+        that another thread may add to.
     """
 
     kind: StreamKind
@@ -67,6 +69,7 @@ class PageQuery:
     with_quotes: bool = False
     skips_bulk_deleted: bool = False
     skipped: Mapping[str, Ranges] | None = attrs.field(default=None, eq=False)
+    receivers: Container[str] = attrs.field(default=(), eq=False)
 
     @property
     def forward(self) -> bool:

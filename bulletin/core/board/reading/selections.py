@@ -167,6 +167,7 @@ class UnreadState:
     :param inboxes: the stream numbers of those of them, and of the user, whose messages the caller may read.
     :param bulk_deleted: the bulk-deleted ranges of those inboxes.
     :param groups: the channels that are group conversations, the most recent first.
+    :param erased: the `PageQuery.receivers` of the conversation with erased users.
     """
 
     mentions: ForUser
@@ -176,6 +177,7 @@ class UnreadState:
     inboxes: Mapping[str, int] = attrs.field(eq=False)
     bulk_deleted: Mapping[str, Ranges] = attrs.field(eq=False)
     groups: tuple[UnreadChannel, ...] = attrs.field(eq=False)
+    erased: Container[str] = attrs.field(default=(), eq=False)
 
 
 @value

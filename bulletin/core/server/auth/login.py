@@ -159,7 +159,8 @@ class PasswordLogins:
         # A stranger may learn that a person has the name, but not that a channel or a webhook does.
         if finding is not None and finding.similar and board.has_user(finding.similar):
             return finding
-        if settings.has_password(login.user) or settings.is_banned(login.user):
+        is_known = settings.has_password(login.user) or settings.is_banned(login.user)
+        if is_known and not settings.is_erased(login.user):
             return finding or refusal
         if needs_invitation and settings.policy == INVITE_ONLY:
             uninvited = self._check_invitation(request, login.invite, board)

@@ -14,6 +14,9 @@ from bulletin.core.board.reading.search import Filters, SearchQuery
 from bulletin.core.board.reading.selections import ByAuthors
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.limits import PAGE_BYTES_MAX
+from bulletin.core.server.reading.erased_conversation import (
+    mask_receiver,
+)
 from bulletin.core.server.reading.read_access import Askers, forbidden, resolves
 from bulletin.core.server.request_steps import Request
 from bulletin.core.server.similar_names import unknown_name_refusal
@@ -51,7 +54,9 @@ def _list_left_posts(board: StateMachine, request: Request, query: ListLeftPosts
     return SearchQuery("", None, readable, "", query.before, query.limit, filters)
 
 
-def authors_page(board: StateMachine, page: HistoryPage) -> HistoryPage | UserPosts:
+def authors_page(
+    board: StateMachine, query: ListUserPosts | ListLeftPosts, page: HistoryPage
+) -> HistoryPage | UserPosts:
     """Add the attachments to an author's posts, but not what others added, such as reactions and votes."""
     completed = (attrs.evolve(post, files=board.settings.files_of(post)) for post in page.posts)
     posts, is_cut = take_within_size(completed, post_bytes, PAGE_BYTES_MAX)
@@ -60,4 +65,6 @@ def authors_page(board: StateMachine, page: HistoryPage) -> HistoryPage | UserPo
     cursor = page.scanned
     if page.more or is_cut:
         cursor = post_key(board.streams.by_name[posts[-1].stream].number, posts[-1].seq)
+    if isinstance(query, ListUserPosts) and query.masks_erased:
+        posts = [mask_receiver(board, post) for post in posts]
     return UserPosts(tuple(posts), cursor > 0, cursor=cursor)  # type: ignore[arg-type]  # a Post is encoded alike

@@ -14,7 +14,11 @@ from bulletin.core.board.settings import ADMINISTRATOR, PASSWORD, READ_POSITION
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.board.text.mentions import find_mentions
 from bulletin.core.board.text.name_words import words_of
+from bulletin.core.board.text.validation import ERASED_NAME
 from bulletin.core.errors import Code, Reason, Refusal
+from bulletin.core.server.reading.erased_conversation import (
+    has_erased_conversation,
+)
 from bulletin.core.server.reading.people_queries import describe_person
 from bulletin.core.server.reading.read_access import Askers, builds_reply, forbidden, resolves
 from bulletin.core.server.request_steps import Request
@@ -171,13 +175,14 @@ def _partners_reply(board: StateMachine, request: Request, page: PartnerPage) ->
     query = request.operation
     assert isinstance(query, ListPartners)
     is_proven = request.user == (query.user or request.user)
-    receivers = (
+    receivers = {
         name
         for name in (board.streams.by_number(number).name for number in page.inboxes)
         # Anybody can act as a name without a password, and must not learn who wrote to a protected inbox.
         if is_proven or may_read(board.settings, request.user, request.auth_method, StreamKind.INBOX, name)
-    )
-    users = sorted(
-        name for name in {*page.senders, *receivers} if name > query.after and board.has_user(name)
-    )
+    }
+    partners = set(filter(board.has_user, {*page.senders, *receivers}))
+    if has_erased_conversation(board) and any(map(board.settings.is_erased, receivers)):
+        partners.add(ERASED_NAME)
+    users = sorted(name for name in partners if name > query.after)
     return Partners(tuple(users[:PARTNERS_PER_PAGE]), len(users) > PARTNERS_PER_PAGE)

@@ -51,8 +51,13 @@ from bulletin.core.board.settings import (
 )
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.board.streams import NAME_OVERHEAD_BYTES
+from bulletin.core.board.text.validation import ERASED_NAME
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.limits import KIB, LIST_BYTES_MAX
+from bulletin.core.server.reading.erased_conversation import (
+    erased_receivers,
+    has_erased_conversation,
+)
 from bulletin.core.server.reading.read_access import (
     Askers,
     TableQuery,
@@ -125,6 +130,10 @@ def _history_query(board: StateMachine, query: PageQuery) -> PageQuery:
 @resolves(History, Askers.MEMBERS)
 def _history(board: StateMachine, request: Request, history: History) -> PageQuery:
     """Restrict a history query to the posts that the user may read."""
+    if history.query.partner == ERASED_NAME and has_erased_conversation(board):
+        if not (receivers := erased_receivers(board, request, history.query.stream)):
+            raise forbidden(request)
+        return attrs.evolve(history.query, receivers=receivers)
     query = _history_query(board, history.query)
     if query.skips_bulk_deleted:
         names = filter(None, (query.stream, query.partner))

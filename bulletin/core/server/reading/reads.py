@@ -50,6 +50,9 @@ from bulletin.core.server.reading import (
     people_queries,  # noqa: F401 - they declare resolvers
 )
 from bulletin.core.server.reading.author_queries import authors_page
+from bulletin.core.server.reading.erased_conversation import (
+    mask_receiver,
+)
 from bulletin.core.server.reading.queries import resolve
 from bulletin.core.server.reading.read_access import REPLY_BUILDERS, TableQuery
 from bulletin.core.server.reading.read_queue import ReadQueue, WorkerSlots
@@ -238,7 +241,7 @@ class Reads:
             pieces = tuple(post.message for post in page.posts)  # References, which the request resolves.
             return FileRead(stored.name, stored.type, stored.size, pieces, page.more)
         if isinstance(reading.query, ListUserPosts | ListLeftPosts):
-            return authors_page(self._board, page)
+            return authors_page(self._board, reading.query, page)
         if build_reply := REPLY_BUILDERS.get(type(page)):
             return build_reply(self._board, reading.request, page)
         if isinstance(page, PostCounts):
@@ -283,6 +286,9 @@ class Reads:
             complete = partial(complete, voter=query.voter, summary_for=query.summary_for)
         step = -1 if isinstance(table_query, PageQuery) and not table_query.forward else 1
         posts, ended = take_within_size(map(complete, page.posts[::step]), post_bytes, PAGE_BYTES_MAX)
+        # A client that asks for a stream by its name expects that name in the posts.
+        if not isinstance(table_query, PageQuery) or table_query.receivers:
+            posts = posts if reading.trusted else [mask_receiver(self._board, post) for post in posts]
         return HistoryPage(
             tuple(posts[::step]),
             page.more or ended,

@@ -36,6 +36,10 @@ from bulletin.core.board.settings import (
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.server.reading.channel_queries import COUNTED_MAX
+from bulletin.core.server.reading.erased_conversation import (
+    erased_receivers,
+    mask_receiver,
+)
 from bulletin.core.server.reading.read_access import Askers, forbidden, resolves
 from bulletin.core.server.request_steps import Request
 from bulletin.core.server.similar_names import unknown_name_refusal
@@ -144,6 +148,7 @@ def _unread_state(
         inboxes,
         {name: settings.bulk_deleted(name) for name in inboxes},
         tuple(sorted(groups, key=lambda group: -streams[group.name].received)),
+        erased_receivers(board, request, user),
     )
 
 
@@ -183,9 +188,9 @@ def unread_reply(board: StateMachine, request: Request, page: UnreadPage) -> Unr
             )
         )
     latest: Any = tuple(
-        as_quote(board.settings.complete_post(post))
+        as_quote(mask_receiver(board, board.settings.complete_post(post)))
         for post in page.posts
-        if not any(map(board.settings.is_erased, (post.user, post.stream)))
+        if not any(map(board.settings.is_erased, (post.user, mask_receiver(board, post).stream)))
     )
     return UnreadChannels((), tuple(states), latest, board.level >= RULES[READ_GENERATION].first_level)
 

@@ -7,6 +7,7 @@ import { local } from '../basics/storage.js';
 import { channelLabels } from '../model/formatting/channel-links.js';
 import { EVERYTHING, MENTIONS, MUTED, NEW_THREADS } from '../model/levels.js';
 import { displayName } from '../model/names/directory.js';
+import { ERASED_CONVERSATION } from '../model/names/erased.js';
 import { groupTitler, hasGroupName } from '../model/names/group-title.js';
 import { readable } from '../model/names/readable.js';
 import { LIST, placeKey, placeOf } from '../model/places.js';
@@ -319,7 +320,10 @@ export class Store {
   isArchived = (name = '') => name[0] === '#' && this.archived.has(name.slice(1));
 
   /** Whether the other user of a private conversation was removed from the board. */
-  isRemoved = (name = '') => name[0] === '@' && this.removed.has(name.slice(1));
+  isRemoved = (name = '') => this.isErased(name) || (name[0] === '@' && this.removed.has(name.slice(1)));
+
+  /** An old board may have a user with that name. */
+  isErased = (name = '') => name === ERASED_CONVERSATION && !this.people.has(name.slice(1));
 
   /**
    * Whether a conversation is a group. Before the load, and after the user has left it, only its name tells.
@@ -364,6 +368,7 @@ export class Store {
 
   /** @param {string} name */
   exists(name) {
+    if (this.isErased(name)) return this.latest.has(name);
     return name[0] === '#' ? this.channels.has(name.slice(1)) : this.people.has(name.slice(1));
   }
 

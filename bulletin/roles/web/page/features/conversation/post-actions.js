@@ -71,7 +71,10 @@ export class PostActions {
       [isPinned ? 'unpin' : 'pin']:
         inChannel && pins.mayPin && (() => this.report(pins.set(post, !isPinned))),
       edit: writes && isMine && !post.enquete && (() => this.#edit(post, conversation)),
-      delete: (isMine || (!archived && inChannel && moderates)) && (() => this.#delete(post)),
+      delete:
+        (isMine || (!archived && inChannel && moderates)) &&
+        !board.isErased(name) &&
+        (() => this.#delete(post)),
     };
     const actions = Object.fromEntries(
       Object.entries(offered).flatMap(([key, act]) => (act ? [[key, act]] : [])),

@@ -1,6 +1,9 @@
 // @ts-check
 // The event of an erasure has hashes in place of names; see `core/server/feed/people.py`.
 
+/** The read-only conversation with the user's messages to erased people. */
+export const ERASED_CONVERSATION = '@(erased)';
+
 const encoder = new TextEncoder();
 
 /** @param {string} user Returns the 32-bit FNV-1a hash. */
