@@ -6,6 +6,7 @@
     state_machine, gates        applies commands; the changes of its rules, by revision
     state, streams, model       users, channels and posts
     setting*                    how settings are declared, and their current values
+    personal_data               finds the settings that name a user, for export and erasure
     capacity, *_index           the board-wide limits; the indexes that spare writes a scan
     dedup, retries              make requests idempotent
     actor, outcome, rows        who issued a command; its result; what it writes to the database
