@@ -50,6 +50,7 @@ _UNANSWERABLE: Final = frozenset(
         Code.INVALID_FIELD,
         Code.TOO_LARGE,
         Code.NO_SUCH_FILE,
+        Code.NO_SPACE,  # the file exceeds the bot's quota, but smaller replies still fit
     }
 )
 """Refusals of one reply's place or content. An exception would stop a bot at that post in every run."""

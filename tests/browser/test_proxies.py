@@ -1,5 +1,7 @@
 """The page behind each of the misbehaving proxies."""
 
+import html
+
 from tests.browser.base import BrowserCase
 from tests.support.proxies import CASES, SUSPECT, Outcome, Proxy, Request, firewall
 
@@ -58,6 +60,16 @@ class ProxyTests(BrowserCase):
         ana.find("#notice.problem")
         self.assertEqual(ana.run(TAKE_DRAFT), SUSPECT)
         self.assert_posted("the last")
+
+        ana.run("return document.getElementById('files')").send_keys(html.__file__)  # any small file
+        ana.find("#attached li")
+        ana.wait_until_gone("#attached progress")
+        self.send(SUSPECT)
+        ana.find(".waiting .cancel").click()
+        ana.find("#attached li")
+        self.send("with the file")
+        ana.wait_until(lambda: len(ana.post_numbers()) == 2, "the post with the returned file")
+        self.assertEqual(len(self.page.write("history", channel="geral")["messages"][-1]["arquivos"]), 1)
 
         token = self.page.write("login", user="caio", password="segredos")["token"]
         self.page.write("channel", token=token, channel="forum")

@@ -256,7 +256,7 @@ class PostTests(BotCase):
         self.assertTrue(self.stored(answer).deleted)
 
     def test_refusal_that_would_hit_every_reply_is_raised(self):
-        for code in (Code.FULL, Code.NO_SPACE, Code.UNKNOWN_OPERATION):
+        for code in (Code.FULL, Code.UNKNOWN_OPERATION):
             self.bot.link.next_refusal = Refusal(code)
             self.failureResultOf(self.bot.reply(self.posts[0], "oi", key="a"), Refused)
 
