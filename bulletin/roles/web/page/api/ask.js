@@ -2,9 +2,7 @@
 
 import { say } from '../basics/sentences.js';
 import { backOff } from './backoff.js';
-import { exchange, pauseSeconds, timeout } from './proxies.js';
-
-export { timeout };
+import { exchange, pauseSeconds } from './proxies.js';
 
 /** No answer, or one that says: send the same request again in `after` seconds. `code` is the board's reason, if it gave one. */
 export class Unavailable extends Error {
@@ -82,6 +80,13 @@ let expectedBoard = '';
 /** From now on, writes take effect only on the board with this id. */
 export function expectBoard(id) {
   expectedBoard = id;
+}
+
+/** A signal that ends a request after some milliseconds. Safari 15 has no AbortSignal.timeout. */
+export function timeout(duration) {
+  const controller = new AbortController();
+  setTimeout(() => controller.abort(), duration);
+  return controller.signal;
 }
 
 async function ask(name, request, id) {

@@ -19,13 +19,6 @@ const BLOCKED_AFTER_FAILURES = 5; // with the outbox's backoff, about 15 s
  * @property {boolean} [mayBeBlocked] For `none`: a firewall may have caused it because of the content.
  */
 
-/** @param {number} duration In ms. Safari 15 has no AbortSignal.timeout. */
-export function timeout(duration) {
-  const controller = new AbortController();
-  setTimeout(() => controller.abort(), duration);
-  return controller.signal;
-}
-
 let pausedUntil = 0;
 
 /** Returns what is left of a proxy's `Retry-After`. */
@@ -83,8 +76,12 @@ export function onProxyLogin(listener) {
 /** @type {Map<string, number>} By request id: the failures in a row after which the board still answered. */
 const failuresById = new Map();
 
-const isBoardUp = async () =>
-  Boolean((await attempt(PROBE, { signal: timeout(PROBE_TIMEOUT_MS), cache: 'no-store' })).response?.ok);
+async function isBoardUp() {
+  const controller = new AbortController(); // the request's own timeout may have passed
+  setTimeout(() => controller.abort(), PROBE_TIMEOUT_MS);
+  const { response } = await attempt(PROBE, { signal: controller.signal, cache: 'no-store' });
+  return Boolean(response?.ok);
+}
 
 /**
  * Recognizes a firewall that imitates an outage for one request, for example by hanging up.
