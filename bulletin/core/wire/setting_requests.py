@@ -45,6 +45,8 @@ from bulletin.core.wire.request_fields import (
 )
 from bulletin.core.wire.texts import normalize_secret, to_single_line
 
+_AUDIT_LIMIT_MAX: Final = 100_000
+
 
 def _setting(raw: object, field: str) -> str:
     rule = RULES.get(raw) if isinstance(raw, str) else None
@@ -149,9 +151,13 @@ class ShowSettings(Query):
 
     :param audit_log: whether to return only the audit log, which is for administrators.
     :param mine: whether to leave out the private channels that the user may not read.
+    :param brief: whether a large channel's other ordinary members are only counted.
+    :param limit: how many of the audit log's newest entries to return, or 0 for all.
     """
 
     user: Annotated[str, OPTIONAL_USER]
     channel: Annotated[str, OPTIONAL_CHANNEL]
     audit_log: Annotated[bool, Field("registro log", is_true, default=False)] = False
     mine: Annotated[bool, MINE] = False
+    brief: Annotated[bool, Field("breve brief", is_true, default=False)] = False
+    limit: Annotated[int, number_field("limite limit", 0, _AUDIT_LIMIT_MAX, 0)] = 0

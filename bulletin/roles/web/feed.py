@@ -7,6 +7,7 @@ The more listeners there are, the further apart are the polls. Checking a token 
 to its stream.
 """
 
+from collections import Counter
 from collections.abc import Callable
 from functools import cache, partial
 from operator import attrgetter
@@ -38,8 +39,8 @@ POLL_SECONDS_PER_LISTENER: Final = 0.0001
 CURSOR_SECONDS: Final = 10.0
 """A page that gets no events is told the cursor this often, so that it has little to ask for after a reconnect."""
 
-_NOT_FOR_PAGES: Final = frozenset({"joined", "created"})
-"""The events about a large board's newcomers and others' channels, which a page looks up when it needs to."""
+_NOT_FOR_PAGES: Final = frozenset({"strangers", "created"})
+"""The events about a large board's strangers and others' channels, which a page looks up when it needs to."""
 
 FeedEvents = list[dict[str, Any]] | None
 """One listener's events from one poll, or None if some are missing."""
@@ -78,6 +79,7 @@ class ChangeFeed:
     ) -> None:
         self._link, self._seconds, self._call_later = link, seconds, call_later
         self._subscriptions: Final[dict[Subscription, None]] = {}
+        self._page_credentials: Final[Counter[str]] = Counter()
         self._admissions: list[tuple[str, Deferred[str | None]]] = []
         self._cursor = ""
         self._heads: Final[dict[str, int]] = {}
@@ -108,16 +110,21 @@ class ChangeFeed:
 
     def is_subscribed(self, credential: str) -> bool:
         """Return whether a page's stream has this credential, which the latest poll has then accepted."""
-        return any(one.credential == credential and one.consumer is None for one in self._subscriptions)
+        return credential in self._page_credentials
 
     def add(self, subscription: Subscription) -> None:
         self._subscriptions[subscription] = None
         subscription.cursor = self._cursor
         if subscription.consumer is None:
+            self._page_credentials[subscription.credential] += 1
             self._send(subscription, self._cursor, b"")
         self._poll_at(self._seconds())  # to announce its user
 
     def remove(self, subscription: Subscription) -> None:
+        if subscription in self._subscriptions and subscription.consumer is None:
+            self._page_credentials[subscription.credential] -= 1
+            if not self._page_credentials[subscription.credential]:
+                del self._page_credentials[subscription.credential]
         self._subscriptions.pop(subscription, None)
 
     def broadcast(self, event: bytes) -> None:

@@ -126,7 +126,7 @@ class MemberEvents:
                     await self._convert_change(channel, event)
             case {"event": "stale" | "erased"}:
                 self._has_gap = True
-            case {"event": "people" | "joined", "people": people}:
+            case {"event": "people" | "strangers", "people": people}:
                 for person in people:
                     await self._send("person", {"user": person["name"]})
             case {"event": "account"}:

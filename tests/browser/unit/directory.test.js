@@ -8,6 +8,8 @@ const { NameLookup, PeopleSearch, displayName, loadNames, lookUpNamesWith, readC
     'model/formatting/mention', 'model/names/directory', 'state/people-requests', 'state/people-search',
   );
 
+const { excerpt, withChannelEvent } = await load('model/formatting/plain', 'model/channel-settings');
+
 const OLD_SERVER = { erro: 'operacao_desconhecida' };
 const person = (name, shown = name.toUpperCase()) => ({ name, display_name: shown });
 
@@ -32,6 +34,36 @@ test('unknown names share one lookup, and only its reply makes a name absent', a
   await loadNames(['bia', 'hook']);
   assert.deepEqual([displayName('bia'), store.mayExist('@hook')], ['BIA', false]);
   assert.deepEqual(requests.map(({ names }) => names), [['bia', 'hook']]);
+});
+
+test('misses and profiles expire, and drawing them makes no request', async (t) => {
+  t.mock.timers.enable({ apis: ['Date'] });
+  let people = [];
+  const { store, requests } = largeBoard(() => ({ people }));
+  await loadNames(['bia']);
+  people = [person('ana', 'Ana Reis'), person('bia')];
+  t.mock.timers.tick(3_600_000);
+  assert.deepEqual(['ana', 'bia'].map(displayName), ['ANA', 'bia']);
+  await new Promise((resolve) => setTimeout(resolve));
+  assert.equal(requests.length, 1);
+  loadNames(['ana', 'bia']);
+  await new Promise((resolve) => store.onChange(resolve));
+  assert.deepEqual(['ana', 'bia'].map(displayName), ['Ana Reis', 'BIA']);
+});
+
+test("an excerpt hides a reply's mention of somebody who is not cached", () => {
+  largeBoard(() => ({ people: [] }));
+  const reply = post(2, { responde: 1, message: '@caio @ana viu?', mencao_resposta: '@caio ' });
+  assert.equal(excerpt(reply, 100), '@ana viu?');
+});
+
+test("a large channel's event keeps the user's own role, and the other members while they are listed", () => {
+  const before = { papel: { ana: 'membro', bia: 'membro', caio: 'dono' } };
+  const event = { papel: { dora: 'dono' }, total_membros: 400 };
+  const after = (listsAll) => withChannelEvent(before, event, { user: 'ana', listsAll });
+  assert.deepEqual(after(false).papel, { ana: 'membro', dora: 'dono' });
+  assert.deepEqual(after(true).papel, { ana: 'membro', bia: 'membro', dora: 'dono' });
+  assert.equal(withChannelEvent(after(false), before, { user: 'ana' }).total_membros, undefined);
 });
 
 test('a reply does not undo a rename or an erasure that overtook it', async () => {

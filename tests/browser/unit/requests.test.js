@@ -62,6 +62,31 @@ test('one request brings the counts of all unread channels', async (t) => {
   assert.deepEqual(channels.slice(0, 4).map((channel) => store.unread.count(`#${channel}`)), [0, 0, 1, 3]);
 });
 
+for (const [delay, reads] of [[100, 1], [2000, 3]]) {
+  test(`a visit whose cursor takes ${delay} ms makes ${reads} reads of the history`, async (t) => {
+    const asked = mockBoard(t, {
+      settings: () => ({ settings: { canais: {} } }),
+      channels: () => ({ channels: ['geral'], seqs: [1] }),
+      find_people: () => ({ people: [] }),
+      unread: () => ({ conversations: [{ name: 'geral', read: 1, ranges: [] }] }),
+      history: ({ since }) => ({ messages: since > 0 ? [] : [post(1)] }),
+      reply_counts: () => ({ replies: {} }),
+    });
+    const { board, conversation } = open(t);
+    board.unread.positions.merge([['#geral', [0, 1, true]]]); // from the previous visit
+    const loader = new Loader(board, assert.fail);
+    loader.deferReads();
+    conversation.start();
+    await settled();
+    t.mock.timers.tick(delay);
+    await settled();
+    await loader.follower.receive({ since: 'a:1', cursor: 'a:1', events: [] });
+    await settled();
+    assert.equal(conversation.posts.items.length, 1);
+    assert.equal(asked.filter((name) => name === 'history').length, reads);
+  });
+}
+
 test('a page that is behind counts each new reply once, without a request', async (t) => {
   const asked = mockBoard(t, {
     history: () => ({ messages: [post(1)], more: true }),

@@ -4,6 +4,7 @@ import json
 
 from bulletin.core.server.feed import people
 from bulletin.core.server.feed.people import fingerprint
+from bulletin.core.server.reading import queries
 from bulletin.roles.web import presence
 from bulletin.roles.web.feed import IDLE_POLL_SECONDS, MERGE_SECONDS
 from bulletin.roles.web.presence import PRESENCE_TIMEOUT_SECONDS
@@ -26,6 +27,62 @@ class LargeBoardTests(FeedTestCase):
         self.assertEqual(self.described(page), ["dora"])
         self.assertNotIn(b"edu", page.body)
         self.assertEqual([data["user"] for name, data in script.events if name == "person"], ["dora", "edu"])
+
+    def join(self, name):
+        return {"user": name, "token": self.done("login", user=name, password="a long password")["token"]}
+
+    def test_rename_reaches_only_the_pages_of_those_who_can_see_the_person(self):
+        dora, classmate, partner = map(self.join, ("dora", "edu", "fabi"))
+        self.private_channel("turma", "dora", "edu")
+        self.say(dora, "oi", "turma")
+        self.done("message", **dora, to="fabi", message="oi")
+        self.change(partner, "lido", 1, which="dora")
+        pages = [self.open(who) for who in (dora, classmate, partner, self.ana, self.bia)]
+        script = self.open(self.bia, "/api/events")
+        self.change(dora, "apelido", "Dora Reis")
+        self.relay(IDLE_POLL_SECONDS)
+        self.assertEqual([b"Dora Reis" in page.body for page in pages], [True] * 4 + [False])
+        self.assertEqual(self.events(pages[-1], "strangers"), [])
+        self.assertEqual(script.events.count(("person", {"user": "dora"})), 1)
+
+    def test_everybody_hears_of_public_authors_and_of_administrators(self):
+        dora, _ = map(self.join, ("dora", "edu"))
+        self.say(dora, "oi")
+        self.change(self.ana, "administrador", True, which="edu")
+        page = self.open(self.bia)
+        self.change(dora, "apelido", "Dora Reis")
+        self.change(self.ana, "apelido", "Profa")
+        self.change(self.ana, "administrador", None, which="edu")
+        self.relay(IDLE_POLL_SECONDS)
+        self.assertEqual(self.described(page), ["dora", "ana", "edu"])
+
+    def test_large_channel_counts_its_members_except_in_released_replies(self):
+        self.patch(queries, "BRIEF_ROLES_MAX", 2)
+        self.join("dora")
+        self.private_channel("turma", "bia")
+        page, cursor = self.open(self.bia), self.done("changes", **self.bia)["cursor"]
+        self.change(self.ana, "papel", "membro", channel="turma", which="dora")
+        self.relay(IDLE_POLL_SECONDS)
+        replies = (
+            *self.events(page, "channel"),
+            self.done("settings", **self.bia, channel="turma", brief=True),
+            self.done("settings", **self.bia, channel="turma"),
+            self.done("changes", **self.bia, cursor=cursor)["deliveries"][0]["events"][0],
+        )
+        everybody = ["ana", "bia", "dora"], None
+        self.assertEqual(
+            [(sorted(each["settings"]["papel"]), each["settings"].get("total_membros")) for each in replies],
+            [(["ana"], 3), (["ana", "bia"], 3), everybody, everybody],
+        )
+
+    def test_audit_log_can_be_limited_to_its_newest_entries(self):
+        self.private_channel("turma", "bia")
+        entries, newest = (
+            self.done("settings", **self.ana, log=True, **fields)["settings"]["registro"]
+            for fields in ({}, {"limit": 1})
+        )
+        self.assertGreater(len(entries), 1)
+        self.assertEqual(newest, entries[-1:])
 
     def test_new_private_channel_reaches_scripts_and_only_the_pages_of_its_members(self):
         owner, page, script = self.open(self.ana), self.open(self.bia), self.open(self.bia, "/api/events")
@@ -75,6 +132,13 @@ class CrowdTests(FeedTestCase):
         self.assertEqual(self.online(page), [])
         for who in (self.bia, self.ana):  # with and without a stream at this web role
             self.assertEqual(json.loads(self.poll(who["token"]).body), {"here": ["bia"]})
+
+    def test_poll_is_refused_once_the_streams_of_a_removed_user_have_ended(self):
+        for _ in range(2):
+            self.open(self.bia)
+        self.change(self.ana, "banido", True, which="bia")
+        self.relay(IDLE_POLL_SECONDS)
+        self.assertEqual(self.poll(self.bia["token"]).status, 401)
 
     def test_poll_needs_the_permission_to_read_the_board(self):
         self.change(self.ana, "politica", "convite")

@@ -2,6 +2,7 @@
 
 from bisect import bisect_right
 from collections import OrderedDict, deque
+from collections.abc import Callable
 from enum import Enum, auto
 from itertools import takewhile
 from typing import Final, NamedTuple
@@ -11,6 +12,7 @@ from bulletin.core.board.outcome import Outcome
 from bulletin.core.board.rows import EditRow, PurgeRow, SettingRow, StreamRow
 from bulletin.core.board.setting_rules import Key, Reader, Scope
 from bulletin.core.board.settings import (
+    ADMINISTRATOR,
     BULK_DELETED,
     DISPLAY_NAME,
     FOLLOWING,
@@ -55,6 +57,7 @@ class Kind(Enum):
     LISTING = auto()  # the channel, which was deleted or created again, or became private or public
     JOINED = auto()  # the user, who was registered
     PERSON = auto()  # the user, as everybody sees them
+    ADMINISTRATOR = auto()  # the user, who was appointed or dismissed
     ACCOUNT = auto()  # the user, whose own settings or permissions changed
     READ = auto()  # the user; the conversation
     BOARD = auto()
@@ -75,10 +78,16 @@ class Journal:
     :param board_id: tells this board's log indexes from those of another board, such as one that was restored.
     :param applied: the last log index that is applied already.
     :param clock: the Lamport clock at that index.
+    :param is_private: returns whether a channel is private.
     """
 
-    def __init__(self, streams: StreamIndex, board_id: str, applied: int, clock: int) -> None:
+    def __init__(
+        self, streams: StreamIndex, board_id: str, applied: int, clock: int, is_private: Callable[[str], bool]
+    ) -> None:
         self._streams: Final = streams
+        self._is_private: Final = is_private
+        self.public_authors: Final[set[str]] = set()
+        """The users who have posted in a public channel since this journal began."""
         self.board_id: Final = board_id
         self.horizon = applied
         """Changes up to this index may be unknown."""
@@ -107,6 +116,8 @@ class Journal:
             if indexes is None:
                 indexes = self._post_indexes[post.stream] = deque(maxlen=COUNTED_POSTS_MAX)
             indexes.append(index)
+            if not self._is_private(post.stream):
+                self.public_authors.add(post.user)
             self._post_indexes.move_to_end(post.stream)
             if type(rows[0]) is not StreamRow and type(rows[0]) is not SettingRow:
                 return  # the post has registered nobody and follows no thread, which is the common case
@@ -167,6 +178,7 @@ class Journal:
         else:
             candidates = {
                 Change(Kind.PERSON, which): rule.key is Key.USER,
+                Change(Kind.ADMINISTRATOR, which): setting == ADMINISTRATOR,
                 Change(Kind.ACCOUNT, which): rule.key is Key.USER,
                 Change(Kind.BOARD): is_shown and rule.key is not Key.USER,
             }

@@ -1,11 +1,13 @@
 """The feed's events about people, for listeners that hold the whole list and for those that cache a part."""
 
-from collections.abc import Iterator
+from collections.abc import Container, Iterator
+from itertools import chain
 from typing import Any, Final
 
 from bulletin.core.board.model import StreamKind
-from bulletin.core.board.settings import ERASED
+from bulletin.core.board.settings import ADMINISTRATOR, ERASED, READ_POSITION
 from bulletin.core.board.state_machine import StateMachine
+from bulletin.core.server.feed.audience import Audience, Listeners
 from bulletin.core.server.feed.journal import Change, Kind
 from bulletin.core.server.reading.people_queries import describe_person
 from bulletin.core.wire.directory_requests import Profile
@@ -13,6 +15,9 @@ from bulletin.core.wire.fields import to_fields
 
 SMALL_BOARD_PEOPLE: Final = 300
 """Up to this many people, a cache holds everybody. The page's ``state/directory.js`` agrees."""
+
+ADDRESSED_PEOPLE_MAX: Final = 20
+"""More changed people than this in one reply go to everybody, since each audience scans all listeners."""
 
 POST_PROFILES_MAX: Final = 8
 """The maximum number of profiles that accompany a post. Listeners look up the others."""
@@ -45,24 +50,59 @@ def _describe(board: StateMachine, name: str, time: float, *, is_compact: bool) 
     return to_fields(Profile.of(person) if is_compact else person, aliases=True)
 
 
+def _neighbours(board: StateMachine, user: str, listeners: Listeners) -> set[int]:
+    """Return the positions of a user, of the administrators, and of those in the user's conversations."""
+    settings = board.settings
+    partners = settings.get_all(READ_POSITION, user)
+    readers = (name for name in listeners.users if name and user in settings.get_all(READ_POSITION, name))
+    users = chain((user, settings.account_of(user)), settings.get_all(ADMINISTRATOR), partners, readers)
+    positions = set(listeners.of_users(users))
+    for audience in map(listeners.of_channel, settings.channels_of(user)):
+        positions.update(range(len(listeners.users)) if audience is None else audience)
+    return positions
+
+
 def people_events(
-    board: StateMachine, changes: list[Change], time: float, *, is_cached: bool
-) -> Iterator[dict[str, Any]]:
-    """Yield the events for new, changed and erased people."""
-    joined, changed = (
+    board: StateMachine,
+    changes: list[Change],
+    listeners: Listeners,
+    public_authors: Container[str],
+    time: float,
+    *,
+    is_cached: bool,
+) -> Iterator[tuple[Audience, dict[str, Any]]]:
+    """Yield the events for new, changed and erased people, each with its audience."""
+
+    def described(names: list[str]) -> dict[str, Any]:
+        people = [_describe(board, name, time, is_compact=is_cached) for name in names]
+        return {"event": "people", "people": people}
+
+    def named(names: list[str]) -> dict[str, Any]:
+        return {"event": "strangers", "people": [{"name": name} for name in names]}
+
+    joined, changed, appointed = (
         [one.name for one in changes if one.kind is kind and board.has_user(one.name)]
-        for kind in (Kind.JOINED, Kind.PERSON)
+        for kind in (Kind.JOINED, Kind.PERSON, Kind.ADMINISTRATOR)
     )
     # The newcomers who make a board large are still described, so caches learn that they are partial.
-    if is_cached and joined and _count_people(board) - len(joined) > SMALL_BOARD_PEOPLE:
-        yield {"event": "joined", "people": [{"name": name} for name in joined]}
-    else:
+    is_partial = is_cached and _count_people(board) - len(joined) > SMALL_BOARD_PEOPLE
+    if not is_partial:
         changed = list(dict.fromkeys(joined + changed))
-    if changed:
-        people = [_describe(board, name, time, is_compact=is_cached) for name in changed]
-        yield {"event": "people", "people": people}
+    elif joined:
+        yield None, named(joined)
+    if is_partial and len(changed) <= ADDRESSED_PEOPLE_MAX:
+        for name in changed:
+            if name in public_authors or name in appointed or board.settings.is_administrator(name):
+                yield None, described([name])
+            else:
+                near = _neighbours(board, name, listeners)
+                yield tuple(sorted(near)), described([name])
+                yield tuple(n for n in range(len(listeners.users)) if n not in near), named([name])
+    elif changed:
+        yield None, described(changed)
+    # Any page may show an erased name, such as in an old reaction, and must drop it at once.
     if is_cached and (erased := erased_users(board, changes)):
-        yield {"event": "erased", "fingerprints": sorted(map(fingerprint, erased))}
+        yield None, {"event": "erased", "fingerprints": sorted(map(fingerprint, erased))}
 
 
 def with_profiles(board: StateMachine, event: dict[str, Any], time: float) -> dict[str, Any]:

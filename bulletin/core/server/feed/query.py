@@ -7,7 +7,7 @@ in its audience, whatever the listeners' web role has heard or missed.
 from collections import Counter
 from collections.abc import Callable, Iterable, Iterator
 from functools import partial
-from itertools import groupby
+from itertools import chain, groupby
 from math import inf
 from operator import itemgetter
 from typing import Any, Final
@@ -114,7 +114,11 @@ async def list_changes(
         if board.applied_state().applied != applied:
             listeners = Listeners(board.settings, credentials, request.time)
     events = _events(board, changes, posts, listeners, request.time, query)
-    deliveries = _group(events) if listeners else ()
+    # People come first, so that their posts need no lookup.
+    people = people_events(
+        board, changes, listeners, journal.public_authors, request.time, is_cached=query.caches_people
+    )
+    deliveries = _group(chain(people, events)) if listeners else ()
     return Changes(cursor, listeners.users, deliveries is not None, deliveries or ())
 
 
@@ -285,13 +289,11 @@ def _events(
     time: float,
     query: ListChanges,
 ) -> Iterator[tuple[Audience, Event]]:
-    """Yield each event with its audience. People and followed threads come before their posts, and posts before their channel's head."""
+    """Yield events with their audiences: followed threads, then their posts, then their channel's head."""
 
     def names(*kinds: Kind) -> list[str]:
         return list(dict.fromkeys(change.name for change in changes if change.kind in kinds))
 
-    for event in people_events(board, changes, time, is_cached=query.caches_people):
-        yield None, event
     if names(Kind.BOARD):
         yield (
             None,
@@ -308,7 +310,9 @@ def _events(
     listed = set(names(Kind.LISTING) if query.caches_people else names(Kind.LISTING, Kind.CREATED))
     yield from _creation_events(board, [name for name in names(Kind.CREATED) if name not in listed])
     for channel in names(Kind.CHANNEL, Kind.CREATED, Kind.LISTING):
-        yield from _channel_events(board, channel, listeners, is_listed=channel in listed)
+        yield from _channel_events(
+            board, channel, listeners, is_listed=channel in listed, is_brief=query.caches_people
+        )
     for user in names(Kind.ACCOUNT):
         yield listeners.of_users([user]), {"event": "account"}
     for kind, user, _, conversation in changes:
@@ -421,7 +425,7 @@ def _creation_events(board: StateMachine, channels: list[str]) -> Iterator[tuple
 
 
 def _channel_events(
-    board: StateMachine, channel: str, listeners: Listeners, *, is_listed: bool
+    board: StateMachine, channel: str, listeners: Listeners, *, is_listed: bool, is_brief: bool
 ) -> Iterator[tuple[Audience, Event]]:
     """Yield a channel's settings for its readers, and what everybody may know of it if that has changed."""
     if not board.has_channel(channel):
@@ -445,7 +449,7 @@ def _channel_events(
             "event": "channel",
             "channel": channel,
             **heads,
-            "settings": shared_channel_settings(board, channel),
+            "settings": shared_channel_settings(board, channel, is_brief=is_brief),
         },
     )
 

@@ -36,6 +36,7 @@ from bulletin.core.board.settings import (
     IMPORTED_CHANNEL,
     INVITE_ONLY,
     LEGACY_WEBHOOK_DEVICE,
+    MEMBER,
     PASSWORD,
     PRIVATE,
     PUSH,
@@ -86,6 +87,9 @@ from bulletin.core.wire.replies import (
 from bulletin.core.wire.requests import History, ListChannels, ListUsers, Search
 from bulletin.core.wire.setting_requests import ShowSettings
 from bulletin.core.wire.webhook_requests import CheckWebhook, ListWebhooks
+
+BRIEF_ROLES_MAX: Final = 300
+"""Above this number of roles, a channel's brief settings name only its owners and moderators."""
 
 WEBHOOKS_LISTED_MAX: Final = 2000
 """The maximum number of webhooks in one listing, so that the reply fits into a frame."""
@@ -279,10 +283,10 @@ def _check_webhook(board: StateMachine, request: Request, query: CheckWebhook) -
 def _show_settings(board: StateMachine, request: Request, query: ShowSettings) -> SettingsShown:
     if query.audit_log:
         check_administrator(board, request)
-        entries = sorted(board.settings.get_all(AUDIT_LOG).items())
+        entries = sorted(board.settings.get_all(AUDIT_LOG).items())[-query.limit :]
         return SettingsShown({AUDIT_LOG: [_audit_entry(board, request, entry) for _, entry in entries]})
     if query.channel:
-        return _channel_settings(board, request, query.user, query.channel)
+        return _channel_settings(board, request, query)
     return _user_settings(board, request, query)
 
 
@@ -311,25 +315,31 @@ def declared_settings(board: StateMachine, reader: Reader, subjects: dict[Scope,
     }
 
 
-def shared_channel_settings(board: StateMachine, channel: str) -> dict[str, Any]:
+def shared_channel_settings(board: StateMachine, channel: str, *, is_brief: bool) -> dict[str, Any]:
     """Return the settings of a channel that are the same for all its readers."""
     subjects = {Scope.CHANNEL: channel, Scope.CHANNEL_OR_BOARD: channel}
-    return declared_settings(board, Reader.MEMBERS, subjects) | {
-        ROLE: dict(board.settings.roles_in(channel)),
-        "fixados": list(board.settings.pinned(channel)),
-    }
+    shown = declared_settings(board, Reader.MEMBERS, subjects)
+    roles = board.settings.roles_in(channel)
+    if is_brief and len(roles) > BRIEF_ROLES_MAX:
+        shown["total_membros"] = len(roles)
+        roles = {user: role for user, role in roles.items() if role != MEMBER}
+    return shown | {ROLE: dict(roles), "fixados": list(board.settings.pinned(channel))}
 
 
-def _channel_settings(board: StateMachine, request: Request, named_user: str, channel: str) -> SettingsShown:
+def _channel_settings(board: StateMachine, request: Request, query: ShowSettings) -> SettingsShown:
+    channel = query.channel
     check_channel(board, request, channel)
-    settings, user, auth = board.settings, request.user or named_user, request.auth_method
+    settings, user, auth = board.settings, request.user or query.user, request.auth_method
+    shared = shared_channel_settings(board, channel, is_brief=query.brief)
+    if own_role := settings.role_in(channel, user):
+        shared[ROLE][user] = own_role
 
     def permits(rule: CommandRule[Any]) -> bool:
         return check_permission(settings, rule, user, auth, channel, request.time) is None
 
     return SettingsShown(
         {
-            **shared_channel_settings(board, channel),
+            **shared,
             "modera": is_moderator(settings, user, auth, channel),
             "pode_publicar": permits(PUBLISH),
             "pode_fixar": permits(PIN) and may_pin(settings, user, auth, channel),

@@ -75,6 +75,18 @@ export function beforeReply(hook) {
   prepare = hook;
 }
 
+let readsHeld = null;
+
+/** Delays all reads until the returned function is called. */
+export function holdReads() {
+  let release;
+  readsHeld = new Promise((resolve) => (release = resolve));
+  return () => {
+    readsHeld = null;
+    release();
+  };
+}
+
 let expectedBoard = '';
 
 /** From now on, writes take effect only on the board with this id. */
@@ -116,7 +128,8 @@ export function read(name, fields = {}, { allNames = false } = {}) {
   const reader = me && { user: me, ...(!allNames && summaryFields(name)) };
   // On a large board, other people's private channels would be most of these lists.
   const scope = ['settings', 'channels'].includes(name) && !fields.which && !fields.channel && { mine: true };
-  return ask(`${name}?${new URLSearchParams({ ...reader, ...scope, ...fields })}`, {});
+  const send = () => ask(`${name}?${new URLSearchParams({ ...reader, ...scope, ...fields })}`, {});
+  return readsHeld ? readsHeld.then(send) : send();
 }
 
 const REQUEST_MAX = 1024 * 1024; // bytes

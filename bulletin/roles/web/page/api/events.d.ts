@@ -122,7 +122,7 @@ type BoardEvent =
   | ThreadEvent
   | { event: 'stale'; channel?: string; seq?: number }
   | { event: 'people'; people: Profile[] }
-  | { event: 'joined' | 'created' }
+  | { event: 'strangers' | 'created' }
   | { event: 'erased'; fingerprints: number[] }
   | { event: 'board'; settings: AccountSettings }
   | { event: 'account' }

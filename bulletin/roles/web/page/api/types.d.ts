@@ -64,6 +64,8 @@ interface ChannelSettings {
   privado?: boolean;
   grupo?: boolean;
   papel?: Record<string, string>;
+  /** Present if `papel` omits the ordinary members of a large channel. */
+  total_membros?: number;
   silenciado?: Record<string, number>;
   arquivado?: boolean;
   anuncios?: boolean;

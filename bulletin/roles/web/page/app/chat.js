@@ -73,6 +73,7 @@ export class Chat {
     this.outbox = this.sender.outbox;
     this.outbox.uploads.listeners.push(() => this.outbox.posts().length && this.conversation?.show());
     this.loader = new Loader(this.board, () => this.#startAnew());
+    this.loader.deferReads();
     this.copy = new OfflineCopy(this.board, this.loader.follower);
     this.account = new Account(this.board, () => {
       this.stream.open();
@@ -138,10 +139,7 @@ export class Chat {
   }
 
   #listen() {
-    onNavigation(() => {
-      this.board.directory.absent.delete(this.#addressed()?.name.slice(1)); // they may have joined since
-      this.route();
-    });
+    onNavigation(() => this.route());
     find('list').addEventListener('click', ({ target }) => target.closest('a')?.href === location.href && this.route()); // no hashchange follows
     document.addEventListener('click', ({ target }) => {
       const { user, bot } = target.closest('.who, .rows .person')?.dataset ?? {};

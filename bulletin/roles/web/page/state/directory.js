@@ -7,6 +7,10 @@ import { erasedAmong } from '../model/names/erased.js';
 /** Above this, newcomers cause no event; see `core/server/feed/people.py`. */
 export const SMALL_BOARD_PEOPLE = 300;
 
+/** A stranger's changes cause no event, so a profile or a miss is checked again when used after this time. */
+const PROFILE_TTL_MS = 300_000;
+const MISS_TTL_MS = 10_000;
+
 /** @typedef {{people: (Partial<Profile> & {name: string})[]}} PeopleReply Empty fields may be omitted. */
 
 /** @type {(person: PeopleReply['people'][0]) => Profile} */
@@ -35,14 +39,22 @@ export class Directory {
   isLive = false;
   /** @type {Set<BoardEvent[]>} For each request in flight, the events that its reply may predate. */
   #inFlight = new Set();
+  /** @type {Map<string, number>} When the board last described or denied each name. */
+  #checkedAt = new Map();
 
-  /** @param {() => void} filled Called after a reply has added something. */
+  /** @param {() => void} filled Called after a reply has changed something. */
   constructor(filled) {
     this.filled = filled;
   }
 
   /** @param {string} user Whether only the board can tell if this user exists. */
   isUnknown = (user) => !this.isComplete && !this.people.has(user) && !this.absent.has(user);
+
+  /** @param {string} user Whether the name is unknown, or its entry has expired. */
+  needsLookup = (user) => {
+    const age = Date.now() - (this.#checkedAt.get(user) ?? -Infinity);
+    return !this.isComplete && age > (this.people.has(user) ? PROFILE_TTL_MS : MISS_TTL_MS);
+  };
 
   /**
    * Replaces the content, and discards the replies in flight, whose events may be lost.
@@ -52,6 +64,7 @@ export class Directory {
   reset(people, isComplete) {
     for (const table of [this.profiles, this.people, this.removed, this.absent]) table.clear();
     this.#inFlight.clear();
+    this.#checkedAt.clear();
     Object.assign(this, { isComplete, isLive: true });
     this.put(people);
   }
@@ -60,6 +73,7 @@ export class Directory {
   put(people) {
     for (const person of people) {
       this.profiles.set(person.name, fullProfile(person));
+      this.#checkedAt.set(person.name, Date.now());
       this.people.add(person.name);
       this.absent.delete(person.name);
       if (person.removed) this.removed.add(person.name);
@@ -68,6 +82,22 @@ export class Directory {
     this.isComplete &&= this.people.size <= SMALL_BOARD_PEOPLE;
     const names = [...this.profiles].map(([name, person]) => [name, person.display_name || name]);
     setDisplayNames(Object.fromEntries(names), this.removed);
+  }
+
+  /** @param {PeopleReply['people']} people Renews their entries, and returns whether any has changed. */
+  #refresh(people) {
+    for (const { name } of people) this.#checkedAt.set(name, Date.now());
+    const changed = people.filter(
+      (person) => JSON.stringify(fullProfile(person)) !== JSON.stringify(this.profiles.get(person.name)),
+    );
+    if (changed.length) this.put(changed);
+    return changed.length > 0;
+  }
+
+  /** @param {string} user The board was asked for this name. Without a profile, it is absent. */
+  #markChecked(user) {
+    if (this.isUnknown(user)) this.absent.add(user);
+    this.#checkedAt.set(user, Date.now());
   }
 
   /**
@@ -82,12 +112,11 @@ export class Directory {
     this.#inFlight.add(events);
     try {
       const reply = await request();
-      const added = reply.people.filter(({ name }) => !this.people.has(name));
-      if (this.#inFlight.has(events) && added.length + asked.length > 0) {
-        this.put(added);
-        for (const user of asked.filter(this.isUnknown)) this.absent.add(user);
+      if (this.#inFlight.has(events)) {
+        const hasChanged = this.#refresh(reply.people) || asked.some(this.isUnknown);
+        for (const user of asked) this.#markChecked(user);
         for (const event of events) this.#update(event);
-        this.filled();
+        if (hasChanged) this.filled();
       }
       return reply;
     } finally {
@@ -117,10 +146,9 @@ export class Directory {
       }
       this.put([]);
     } else if ('post' in event && event.people) {
-      const added = event.people.filter(({ name }) => !this.people.has(name));
-      if (added.length) this.put(added);
-      if (this.isUnknown(event.post.user)) this.absent.add(event.post.user);
+      this.#refresh(event.people);
+      this.#markChecked(event.post.user);
     }
-    return event.event !== 'joined' && event.event !== 'created';
+    return event.event !== 'strangers' && event.event !== 'created';
   }
 }

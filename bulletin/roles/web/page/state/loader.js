@@ -1,7 +1,7 @@
 // @ts-check
 // The requests that fill the store: all of them at the start, and later only those that an event calls for.
 
-import { beforeReply, expectBoard, ignoreRefusal, insist, read } from '../api/ask.js';
+import { beforeReply, expectBoard, holdReads, ignoreRefusal, insist, read } from '../api/ask.js';
 import { coalesced } from '../basics/coalesced.js';
 import { spread } from '../basics/spread.js';
 import { lookUpNamesWith, shownUsers } from '../model/names/directory.js';
@@ -12,6 +12,7 @@ import { knownBoard, setKnownBoard } from './known-users.js';
 import { NameLookup, loadNearPeople } from './people-requests.js';
 import { fetchUnread } from './unread/requests.js';
 
+const FIRST_CURSOR_WAIT_MS = 1000;
 const STALE_MS_MIN = 500;
 const STALE_MS_MAX = 8000;
 
@@ -25,6 +26,8 @@ export class Loader {
   #staleAt = -Infinity;
   /** Whether one of them is probably stale for this user alone, who then needn't wait for a crowd. */
   #hasOwnGap = false;
+  /** @type {(() => void) | undefined} Set while reads wait for the first cursor. */
+  #releaseReads;
 
   /**
    * @param {import('./store.js').Store} store
@@ -50,6 +53,17 @@ export class Loader {
     store.onChange((change) => this.#follow(change));
   }
 
+  /** Makes reads wait briefly for the first cursor, since whatever is read before it must be read again. */
+  deferReads() {
+    this.#releaseReads = holdReads();
+    setTimeout(() => this.#allowReads(), FIRST_CURSOR_WAIT_MS);
+  }
+
+  #allowReads() {
+    this.#releaseReads?.();
+    this.#releaseReads = undefined;
+  }
+
   /**
    * @param {string} board The board's id.
    * @param {boolean} hasGoneBack
@@ -63,7 +77,8 @@ export class Loader {
     }
     this.boardId = board;
     expectBoard(board);
-    this.store.signal({ event: 'loading' });
+    if (this.#releaseReads) this.#allowReads();
+    else this.store.signal({ event: 'loading' }); // what the views have read so far may lack changes
     await Promise.all([this.#loadLists(), loadNearPeople(this.store)]);
     this.store.recent.invalidate(); // their events are lost
     this.store.isLoaded = true;

@@ -78,7 +78,7 @@ const usersIn = (value, field = '') => {
   return Object.entries(value ?? {}).flatMap(([name, item]) => usersIn(item, name));
 };
 
-/** Looks up unknown user names, in one request for all that were asked for together. */
+/** Looks up unknown and expired user names, in one request for all that were asked for together. */
 export class NameLookup {
   /** @type {Set<string>} */
   #queued = new Set();
@@ -95,10 +95,13 @@ export class NameLookup {
 
   /** @param {string[]} users Settles when they are looked up, or that takes too long to wait for. */
   async load(users) {
-    const unknown = users.filter(this.isUnknown);
-    if (!unknown.length) return;
-    for (const user of unknown) this.#queued.add(user);
-    await Promise.race([this.#flush(), new Promise((resolve) => setTimeout(resolve, LOOKUP_WAIT_MS))]);
+    const { isLive, needsLookup } = this.store.directory;
+    const wanted = users.filter((user) => user && isLive && needsLookup(user));
+    if (!wanted.length) return;
+    for (const user of wanted) this.#queued.add(user);
+    const flushed = this.#flush();
+    if (!wanted.some(this.isUnknown)) return; // expired entries serve until the reply comes
+    await Promise.race([flushed, new Promise((resolve) => setTimeout(resolve, LOOKUP_WAIT_MS))]);
   }
 
   /** @param {object} reply Looks up the users in any reply, so that no view has to. */
@@ -109,7 +112,7 @@ export class NameLookup {
 
   #flush = coalesced(async () => {
     const { store } = this;
-    const users = [...this.#queued].filter(this.isUnknown);
+    const users = [...this.#queued].filter(store.directory.needsLookup);
     this.#queued.clear();
     while (users.length) {
       const names = users.splice(0, LOOKUP_NAMES_MAX);

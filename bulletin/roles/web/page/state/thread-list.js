@@ -172,7 +172,7 @@ export class ThreadList {
     this.#administrators = this.#currentAdministrators();
     this.#imported ||= new Map(Object.entries(this.board.settings.importados ?? {})).get(this.channel) ?? 0;
     const wanted = Math.max(this.#wanted, this.#threads.length);
-    const [answer, page] = await Promise.all([this.#ask('settings'), this.#read(wanted)]);
+    const [answer, page] = await Promise.all([this.#ask('settings', { brief: true }), this.#read(wanted)]);
     if (!answer || !page) return;
     this.#moderators = moderatorsIn(answer.settings);
     this.#threads = page.threads;

@@ -100,7 +100,8 @@ export const say = sentenceTable({
   needInvitation: 'People without a password ({count}) will be logged out. To return, they need an invitation.',
   needPassword: 'People without a password ({count}) will be asked to choose one.',
   saved: 'Saved.',
-  auditHelp: 'What administrators and moderators did. The board keeps 1,000 entries.',
+  auditHelp: 'What administrators and moderators did. The board keeps the latest entries.',
+  olderEntries: 'Show older entries',
   revokeQuestion: 'Revoke this invitation?',
   revokeHelp: 'Its link and QR code will stop working. Those who have joined stay.',
 }, {
@@ -197,7 +198,8 @@ export const say = sentenceTable({
   needInvitation: 'As pessoas sem senha ({count}) serão desconectadas. Para voltar, precisarão de um convite.',
   needPassword: 'As pessoas sem senha ({count}) terão de escolher uma.',
   saved: 'Salvo.',
-  auditHelp: 'O que fez quem administra ou modera. O mural guarda 1.000 registros.',
+  auditHelp: 'O que fez quem administra ou modera. O mural guarda os registros mais recentes.',
+  olderEntries: 'Mostrar registros mais antigos',
   revokeQuestion: 'Revogar este convite?',
   revokeHelp: 'O link e o código QR deixarão de funcionar. Quem já entrou continua no mural.',
 });

@@ -4,6 +4,7 @@
 import { ignoreRefusal, insist } from '../../api/ask.js';
 import { find } from '../../basics/dom.js';
 import { say } from '../../basics/sentences.js';
+import { loadNames } from '../../model/names/directory.js';
 import { reason } from '../../widgets/question.js';
 import { say as sayOfGroups } from '../groups/sentences.js';
 import { createChannel, isClosedChannel } from './new-channel.js';
@@ -27,6 +28,7 @@ export async function showMissing(name, board, created) {
     button.hidden = true;
   }
   shown = name;
+  if (name?.[0] === '@') loadNames([name.slice(1)]); // the miss may have expired
   let isClosed = board.secret.has(channel);
   if (channel && !isGroup && !isClosed) {
     isClosed = await insist(() => isClosedChannel(channel), () => call === calls).catch(ignoreRefusal);

@@ -46,6 +46,14 @@ export class Settings {
     this.deleted = element('p', { id: 'muted-deleted', className: 'muted', role: 'status' });
     this.pickers.muted.element.after(this.deletion.label);
     find('muted').append(this.deleted);
+    this.listAll = element('button', { type: 'button', id: 'list-members', className: 'plain older' });
+    this.listAll.onclick = async () => {
+      topic.listsAll = true;
+      await topic.load();
+      find('members').querySelector('ul button')?.focus();
+    };
+    find('members').querySelector('ul').after(this.listAll);
+    this.dialog.addEventListener('close', () => (topic.listsAll = false));
     find('settings-delete').onclick = () => this.#delete();
     this.#onSubmit('settings-form', (channel) => this.#save(channel));
     this.#onSubmit('members', (channel) => this.#setForEach(channel, this.pickers.members, { setting: 'papel', value: 'membro' }));
@@ -96,6 +104,8 @@ export class Settings {
     find('settings-edit').textContent = say(owns ? 'editChannel' : 'editTopic');
     for (const each of this.dialog.querySelectorAll('.for-owners')) each.hidden = !owns;
     this.deletion.label.hidden = !this.topic.account.administers;
+    this.listAll.hidden = !settings.total_membros || this.topic.listsAll;
+    this.listAll.textContent = say('allMembers', { count: settings.total_membros ?? 0 });
     const now = Date.now() / 1000;
     const rank = ([, role]) => Object.keys(ROLES).indexOf(role);
     this.#list('members', owns, Object.entries(settings.papel).sort((a, b) => rank(b) - rank(a)), (...entry) => this.#member(...entry));

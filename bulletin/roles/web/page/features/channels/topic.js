@@ -3,7 +3,9 @@
 import { Refused, insist, read } from '../../api/ask.js';
 import { find } from '../../basics/dom.js';
 import { say } from '../../basics/sentences.js';
+import { spread } from '../../basics/spread.js';
 import { withoutMarks } from '../../model/formatting/plain.js';
+import { withChannelEvent } from '../../model/channel-settings.js';
 import { Pins } from '../pins/pins.js';
 import { Settings } from './settings.js';
 
@@ -14,6 +16,8 @@ export class Topic {
     this.channel = '';
     this.settings = {};
     this.asked = this.shown = 0;
+    this.listsAll = false; // whether the dialog shows all members of a large channel
+    this.loadSoon = spread(() => this.load());
     this.pins = new Pins(board.user, find('pinned'), { open: look, changed: () => this.load(), loaded });
     this.dialog = new Settings(this, board);
   }
@@ -22,6 +26,7 @@ export class Topic {
   open(name) {
     this.channel = name[0] === '#' ? name.slice(1) : '';
     this.settings = {};
+    this.listsAll = false;
     this.dialog.close();
     this.show();
     return this.load();
@@ -33,10 +38,11 @@ export class Topic {
     const asked = ++this.asked;
     this.pushed = {}; // the settings of an event that comes meanwhile, which may be newer than the answer
     try {
-      const answer = await insist(() => read('settings', { channel }), () => channel === this.channel);
+      const fields = { channel, brief: !this.listsAll };
+      const answer = await insist(() => read('settings', fields), () => channel === this.channel);
       if (!answer || asked < this.shown) return; // an older answer must not come last
       this.shown = asked;
-      this.settings = { ...answer.settings, ...this.pushed };
+      this.settings = withChannelEvent(answer.settings, this.pushed, this);
       this.show();
     } catch (error) {
       if (!(error instanceof Refused)) throw error; // the posts say so, too
@@ -49,8 +55,9 @@ export class Topic {
       const permissions = () => String([this.settings.privado, this.settings.anuncios, this.settings.arquivado, this.settings.mencao_todos, this.hasOwner, this.settings.silenciado?.[this.user]]);
       const before = permissions();
       this.pushed = settings;
-      this.settings = { ...this.settings, ...settings };
+      this.settings = withChannelEvent(this.settings, settings, this);
       if (permissions() !== before) this.load();
+      else if (this.listsAll && settings.total_membros) this.loadSoon();
     }
     if (event === 'edit') this.pins.revised(post);
     if (event === 'loading') this.isOlderThanLoad = Boolean(this.channel);

@@ -42,8 +42,11 @@ export function splitMention(text, author, post) {
 /**
  * Returns a reply's text without its leading mention, when the post that it replies to is not at hand.
  * @param {string} text
+ * @param {Pick<Post, 'mencao_resposta'>} [post] The reply, if it came from the board.
  */
-export function withoutMention(text) {
+export function withoutMention(text, post) {
+  const [hidden, shown] = splitMention(text, undefined, post);
+  if (hidden) return shown;
   const rests = text[0] === '@' ? knownUsers().map((user) => splitMention(text, user)[1]) : [];
   return rests.reduce((shortest, rest) => (rest.length < shortest.length ? rest : shortest), text);
 }

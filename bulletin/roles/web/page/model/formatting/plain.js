@@ -30,6 +30,7 @@ export const plainText = (post) => withoutMarks(inWords(post));
  * @param {number} length
  */
 export function excerpt(post, length) {
-  const message = post.responde && post.type === 'channel' ? withoutMention(post.message) : post.message;
+  const message =
+    post.responde && post.type === 'channel' ? withoutMention(post.message, post) : post.message;
   return beginning(plainText({ ...post, message }).replace(/\s+/g, ' ').trim(), length);
 }
