@@ -70,6 +70,16 @@ class BotStreamTests(FeedTestCase):
             self.relay(3)
         self.assertEqual(texts(events), ["oi"])
 
+    def test_channel_joined_later_is_known_to_be_private(self):
+        self.change(self.ana, "politica", None)
+        events = self.open(self.bia, "/api/events")
+        self.change(self.ana, "papel", "membro", channel="alheio", which="bia")
+        self.say(self.ana, "oi", "alheio")
+        self.say(self.ana, "oi")
+        self.relay(3)
+        fetched = [data for name, data in events.events if name == "fetch"]
+        self.assertEqual(fetched, [{"channel": "alheio", "seq": 1}])
+
     def test_slow_client_gets_everything_when_it_reads_again(self):
         streams = self.both()
         for stream in self.web.streams.streams:
