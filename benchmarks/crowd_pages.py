@@ -172,7 +172,7 @@ class Page:
         )
         page, *_ = await asyncio.gather(
             ask("history", channel=channel, limit=80),
-            ask("settings", channel=channel),
+            ask("settings", channel=channel, brief="true"),
             ask("unread", write=True, final=True),
         )
         people = [person["name"] for person in near["people"]]
