@@ -17,6 +17,11 @@ FITS = """
     return isWhole && top >= 0 && left >= 0 && bottom <= innerHeight + 1 && right <= innerWidth + 1;
 """
 UNDECIDED_PERMISSION = "Object.defineProperty(Notification, 'permission', { value: 'default' })"
+IPHONE_SAFARI = """
+    Object.defineProperty(navigator, 'userAgent', { value: 'iPhone' });
+    delete window.Notification;
+    delete window.PushManager;
+"""
 
 
 class DailyUseTests(BrowserCase):
@@ -130,6 +135,34 @@ class DailyUseTests(BrowserCase):
         marta.find("[href='#provas'][aria-current]")
         marta.press("Here", Keys.ENTER)
         marta.wait_for_posts(["Here"])
+
+    def test_first_day_on_an_iphone_with_a_question_kept_for_later(self):
+        self.fill()
+        marta = self.open(IPHONE_SAFARI, size=(390, 780))
+        marta.find("#notification-offer")
+        self.check_screen(marta, "home-screen")
+        (dismiss,) = marta.find_all("#notification-offer button")
+        dismiss.click()
+
+        def unread():
+            states = self.write("marta", "unread", final=True)["conversations"]
+            return next(each.get("ranges") for each in states if each["name"] == "duvidas")
+
+        for root in (0, 1):
+            self.write("marta", "mark_thread", channel="duvidas", thread=root, seq=2)
+        self.assertIsNone(unread())
+        marta.run("location.hash = '#duvidas'")
+        marta.find("[data-key='thread 1'] a").click()
+        marta.press_action(marta.find("[data-key='post 1']"), "markUnread")
+        marta.wait_until(lambda: unread() == [1, 2], "the saved mark")
+        marta.find("[data-key='thread 1'] .news")
+        marta.driver.refresh()
+        marta.find("[data-key='thread 1'] .news")
+        self.check_screen(marta, "unread-question")
+        marta.driver.refresh()  # saves whatever the list has read
+        marta.find("[data-key='thread 1'] .news")
+        self.assertEqual(unread(), [1, 2])
+        self.assertIsNone(marta.first_visible("#notification-offer"))
 
     def test_first_day_with_a_mouse(self):
         command("--data", self.board.data(self.board.servers[0]), "user", "marta", "admin", program=RUN_SHORT)

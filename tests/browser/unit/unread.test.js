@@ -287,6 +287,22 @@ test('the list marks first posts as read unless they are for the user, and a thr
   assert.deepEqual(store.unread.positions.unsaved().map(({ root, seq }) => [root, seq]), [[LIST, 4], [3, 3]]);
 });
 
+test('a question that is marked as unread lowers only the positions that cover it', async (t) => {
+  const { mock } = t.mock.method(globalThis, 'fetch', async () => Response.json({}));
+  const settings = { fios: ['geral'], lido_fios: { 'geral 0': 5, 'geral 2': 4, 'geral 3': 5 } };
+  const store = newStore(5, { settings });
+  store.unread.markThreadUnread(NAME, post(2));
+  await savePositions(store);
+  const saved = mock.calls.map((call) => JSON.parse(call.arguments[1].body));
+  assert.deepEqual(
+    saved.map((each) => [each.thread, each.seq, each.only_higher]),
+    [[LIST, 1, false], [2, 1, false]],
+  );
+  assert.ok(store.unread.has(post(2)));
+  store.apply({ event: 'thread', channel: 'geral', seq: 2, following: null, read: 4 }); // on another device
+  assert.ok(!store.unread.has(post(2)));
+});
+
 test('marking everything as read includes the replies that the list has left unread', () => {
   const { unread } = newStore(2, { settings: { fios: ['geral'], lido_fios: { 'geral 0': 2 } } });
   assert.equal(unread.readTo(NAME, 1), 0);

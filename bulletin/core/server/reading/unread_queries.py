@@ -165,7 +165,8 @@ def _merge_positions(
             positions[name] = max(Position(int(generation), int(seq)), positions.get(name, Position(0, 0)))
         elif (head := board.head(StreamKind.CHANNEL, name)) and int(root) <= head.seq:
             thread = head.number, int(root)
-            threads[thread] = max(min(int(seq), head.seq), threads.get(thread, 0))
+            lowest = 0 if int(generation) else threads.get(thread, 0)  # 0 if it was marked as unread
+            threads[thread] = max(min(int(seq), head.seq), lowest)
     return positions, threads
 
 

@@ -57,6 +57,14 @@ class PositionTests(UnreadTestCase):
         self.save(0, generation=1)
         self.assertEqual(self.state(self.bia)["mentions"], [3, 4])
 
+    def test_unsaved_mark_lowers_a_position_in_a_thread(self):
+        self.fill(2)
+        self.done("mark_thread", **self.bia, channel="geral", thread=1, seq=1)
+        self.assertEqual(self.unread(self.bia, positions="1 0 0 geral"), [2])
+        self.assertEqual(self.unread(self.bia, positions="1 1 0 geral"), [1, 2])
+        self.done("mark_thread", **self.bia, channel="geral", thread=1, seq=0)
+        self.assertEqual(self.unread(self.bia), [1, 2])
+
     def test_starting_position_is_where_the_user_joined(self):
         self.done("channel", **self.ana, channel="avisos", announcements=True)
         self.fill(7, "avisos")

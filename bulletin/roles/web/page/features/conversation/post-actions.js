@@ -1,7 +1,7 @@
 // @ts-check
 // What the user can do with a post. Each action gets its post and its conversation as arguments.
 
-import { postAddress } from '../../basics/address.js';
+import { address, postAddress } from '../../basics/address.js';
 import { copy } from '../../basics/dom.js';
 import { navigate } from '../../basics/navigation.js';
 import { publicUrl } from '../../basics/page-url.js';
@@ -55,6 +55,7 @@ export class PostActions {
       !post.imported &&
       !archived &&
       !board.isMuted(post.channel ?? '');
+    const isQuestion = board.isThreaded(name) && !post.responde;
     const link = (isChain = false) =>
       postAddress({ name, post: place(post), chain: isChain }, (each) => board.exists(each));
     const react = (/** @type {string} */ emoji, remove = false) => this.react(post, emoji, remove);
@@ -67,7 +68,7 @@ export class PostActions {
       showChain: inChannel && post.responde && !chain && (() => navigate(link(true))),
       copyLink: () => copyAndConfirm(publicUrl() + link(), 'linkCopied'),
       copyText: captionOf(post) && (() => copyAndConfirm(captionOf(post), 'copied')),
-      markUnread: !chain && isCounted && (() => this.#markUnread(post, conversation)),
+      markUnread: (!chain || isQuestion) && isCounted && (() => this.#markUnread(post, conversation)),
       [isPinned ? 'unpin' : 'pin']:
         inChannel && pins.mayPin && (() => this.report(pins.set(post, !isPinned))),
       edit: writes && isMine && !post.enquete && (() => this.#edit(post, conversation)),
@@ -117,8 +118,11 @@ export class PostActions {
   }
 
   /** @type {(post: Post, conversation: Conversation) => void} */
-  #markUnread = (post, { name, posts }) => {
-    this.board.unread.markUnread(name, post.seq, posts.items);
+  #markUnread = (post, { name, posts, chain }) => {
+    if (chain) {
+      navigate(address(name)); // an open thread would be read again at once
+      this.board.unread.markThreadUnread(name, post);
+    } else this.board.unread.markUnread(name, post.seq, posts.items);
     savePositions(this.board);
   };
 

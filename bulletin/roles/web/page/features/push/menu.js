@@ -14,6 +14,9 @@ import { hasPushApi, isPushOn, subscribe, unsubscribe } from './subscription.js'
 const isIosBrowser = !matchMedia('(display-mode: standalone)').matches
   && (/iPhone|iPad/.test(navigator.userAgent) || ('standalone' in navigator && navigator.maxTouchPoints > 0));
 
+/** Whether adding the page to the home screen is what makes push available here. */
+export const needsHomeScreen = isSecureContext && isIosBrowser && !hasPushApi;
+
 /**
  * Returns the sentence for an expected failure, and throws any other.
  * @param {unknown} error

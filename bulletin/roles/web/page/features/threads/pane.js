@@ -3,6 +3,7 @@
 
 import { address, postAddress } from '../../basics/address.js';
 import { arrange, element, find, icon } from '../../basics/dom.js';
+import { session } from '../../basics/storage.js';
 import { LIST } from '../../model/places.js';
 import { without } from '../../model/ranges.js';
 import { ThreadList } from '../../state/thread-list.js';
@@ -20,6 +21,9 @@ const PLUS = 'M10 4v12M4 10h12';
 
 /** @typedef {{id: string, to: string, text: string, time: number, reply?: number, files?: Attachment[]}} Entry An entry of the outbox. */
 /** @typedef {import('../../model/ranges.js').Ranges} Ranges */
+
+/** Stores the channel in which a thread was marked as unread. Its list isn't read until the next visit. */
+const HELD_LIST = 'unread-list';
 
 export class ThreadPane {
   /** @type {ThreadList | null} */
@@ -81,6 +85,7 @@ export class ThreadPane {
     this.#start.hidden = !hasThread;
     this.#start.href = address(`#${channel}`);
     if (channel === (this.list?.channel ?? '')) return;
+    if (channel !== session.get(HELD_LIST)) session.remove(HELD_LIST);
     this.#sent = [];
     this.#listedBefore = this.#current = undefined;
     this.#dot.hidden = true;
@@ -93,6 +98,11 @@ export class ThreadPane {
   /** @param {Change} change */
   follow(change) {
     if (change.event === 'post') this.#sent = this.#sent.filter(({ id }) => id !== change.post.id);
+    if (change.event === 'unread' && this.list && change.name === `#${this.list.channel}`) {
+      session.set(HELD_LIST, this.list.channel);
+      const listed = this.board.unread.readTo(change.name, LIST);
+      this.#listedBefore = Math.min(this.#listedBefore ?? listed, listed);
+    }
     this.list?.follow(change);
   }
 
@@ -221,6 +231,7 @@ export class ThreadPane {
       for (const seq of roots) if (isProminent && this.#isReached(seq)) this.#seen.set(seq, seq);
       if (this.#scroller.scrollTop <= TOP) this.#listedTo = channels.get(list.channel) ?? 0;
     }
+    if (session.get(HELD_LIST) === list.channel) return;
     const [unseen] = isProminent ? [...this.#seen].reduce((rest, seen) => without(rest, ...seen), others) : [];
     unread.see(name, Math.min(this.#listedTo, (unseen?.[0] ?? Infinity) - 1), LIST);
   }

@@ -4,6 +4,7 @@
 import { CLOSE, element, find, icon } from '../../basics/dom.js';
 import { sentenceTable } from '../../basics/sentence-table.js';
 import { local } from '../../basics/storage.js';
+import { needsHomeScreen } from '../push/menu.js';
 import { CHECK } from '../threads/card.js';
 
 const say = sentenceTable({
@@ -12,12 +13,15 @@ const say = sentenceTable({
   channel: 'Create a channel', channelHelp: 'For announcements, questions or a private group.',
   post: 'Write a welcome', postHelp: 'It is the first thing that people will read.',
   offer: 'Get notified of mentions and private messages?', accept: 'Turn on', decline: 'Not now',
+  install: 'To get notifications, tap Share, then “Add to Home Screen”, and open the board from there.',
 }, {
   steps: 'Próximos passos', done: 'Feito', dismiss: 'Dispensar',
   invite: 'Convidar pessoas', inviteHelp: 'Compartilhe um link ou um código QR.',
   channel: 'Criar um canal', channelHelp: 'Para avisos, dúvidas ou um grupo privado.',
   post: 'Escrever as boas-vindas', postHelp: 'É a primeira coisa que as pessoas vão ler.',
   offer: 'Receber notificações de menções e mensagens privadas?', accept: 'Ativar', decline: 'Agora não',
+  install: 'Para receber notificações, toque em Compartilhar, depois em “Adicionar à Tela de Início”, '
+    + 'e abra o mural por lá.',
 });
 
 const STEPS_DISMISSED = 'steps-dismissed';
@@ -77,9 +81,12 @@ export function startWelcome(board) {
   const offer = element(
     'section',
     { id: 'notification-offer', hidden: true },
-    element('p', {}, say('offer')),
-    element('button', { type: 'button', className: 'plain', onclick: dismiss(offered) }, say('decline')),
-    element('button', { type: 'button', onclick: dismiss(offered, turnOnNotifications) }, say('accept')),
+    element('p', {}, say(needsHomeScreen ? 'install' : 'offer')),
+    element('button', { type: 'button', className: 'plain', onclick: dismiss(offered) },
+      say(needsHomeScreen ? 'dismiss' : 'decline')),
+    needsHomeScreen
+      ? ''
+      : element('button', { type: 'button', onclick: dismiss(offered, turnOnNotifications) }, say('accept')),
   );
   find('chain')?.before(list, offer);
 
@@ -91,7 +98,7 @@ export function startWelcome(board) {
     );
     list.hidden =
       !board.settings.administrador || (hasPosts && hasPeople) || local.get(STEPS_DISMISSED) !== null;
-    offer.hidden = !list.hidden || local.get(offered) !== null || !notificationSwitch();
+    offer.hidden = !list.hidden || local.get(offered) !== null || !(needsHomeScreen || notificationSwitch());
   }
   board.onChange(({ event }) => (event === 'loaded' || !list.hidden || !offer.hidden) && show());
 }

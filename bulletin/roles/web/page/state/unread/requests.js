@@ -62,9 +62,10 @@ async function estimateUnread(counted, positions) {
  */
 async function save({ user, unread }, { key, name, root, generation, seq }) {
   const order = unread.hasGenerations ? { generation } : { only_higher: !generation };
+  // The board stores no generation for a thread. There, one only says that the position was lowered.
   const [operation, fields] = root === undefined
     ? ['set', { setting: 'lido', which: name.slice(1), value: seq, ...order }]
-    : ['mark_thread', { channel: name.slice(1), thread: root, seq, only_higher: true }];
+    : ['mark_thread', { channel: name.slice(1), thread: root, seq, only_higher: !generation }];
   try {
     await write(operation, { user, ...fields }, { keepalive: true }).catch(blockedAsOutage);
   } catch (error) {

@@ -256,6 +256,21 @@ export class Unread {
     this.store.signal({ event: 'unread', name });
   }
 
+  /**
+   * Makes a thread of a threaded channel unread, with the later posts that were seen only in its list.
+   * @param {string} name
+   * @param {Post} post The thread's first post.
+   */
+  markThreadUnread(name, post) {
+    const { positions } = this;
+    const covering = [undefined, LIST, post.seq]
+      .map((root) => placeKey(name, root))
+      .filter((key) => positions.seq(key) >= post.seq);
+    positions.merge(covering.map((key) => [key, [positions.get(key)[0] + 1, post.seq - 1, false]]));
+    this.#put(post);
+    this.store.signal({ event: 'unread', name });
+  }
+
   /** @type {(key: string, before: number) => void} */
   #moved = (key, before) => {
     const { name, root } = parsePlace(key);
@@ -264,7 +279,8 @@ export class Unread {
     this.#prune(name);
     if (root && !this.#pruneRange(name, Math.max(root, before + 1), seq)) return this.#recount();
     if (!this.store.ready || !this.store.mayExist(name)) return;
-    if (hasFallen && root === undefined) this.store.signal({ event: 'unread', name });
+    const isWhole = root === undefined || (root === LIST && this.positions.all.has(key));
+    if (hasFallen && isWhole) this.store.signal({ event: 'unread', name });
     // Only the board knows which posts there are below the old position.
     if (hasFallen) this.#recount();
     else this.store.signal({ event: 'counts' });
