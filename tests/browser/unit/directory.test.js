@@ -21,7 +21,7 @@ function largeBoard(answer) {
   globalThis.fetch = async (url, { body }) => {
     requests.push(body ? JSON.parse(body) : Object.fromEntries(new URLSearchParams(url.split('?')[1])));
     const reply = answer(requests.at(-1), store);
-    return new Response(JSON.stringify(reply), { status: reply.erro ? 400 : 200 });
+    return new Response(JSON.stringify({ status: 'OK', ...reply }), { status: reply.erro ? 400 : 200 });
   };
   return { store, requests };
 }

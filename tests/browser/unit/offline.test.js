@@ -51,7 +51,7 @@ function setUp(t, events = []) {
   t.mock.method(console, 'warn', () => {});
   t.mock.method(globalThis, 'fetch', async () => ({
     ok: true,
-    json: async () => ({ complete: true, deliveries: [{ events }], messages: [post(9)] }),
+    json: async () => ({ status: 'OK', complete: true, deliveries: [{ events }], messages: [post(9)] }),
   }));
   return async () => {
     for (let step = 0; step < 4; step += 1) await settled().then(() => t.mock.timers.tick(5000));

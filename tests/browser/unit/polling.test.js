@@ -27,7 +27,9 @@ function setUp(t, tabs = 1) {
   let index = 0;
   const { mock } = t.mock.method(globalThis, 'fetch', async (url) => ({
     ok: true,
-    json: async () => ({ cursor: `a:${++index}`, complete: url.includes('cursor'), deliveries: [] }),
+    json: async () => ({
+      status: 'OK', cursor: `a:${++index}`, complete: url.includes('cursor'), deliveries: [],
+    }),
   }));
   const received = Array.from({ length: tabs }, () => []);
   for (const messages of received) new Stream('ana', (message) => messages.push(message));

@@ -11,7 +11,8 @@ const POST = { channel: 'geral', seq: 3, clock: 9, reacoes: { '👍': ['bia'] },
 test('names are fetched once for a resting pointer, and not for one that passes or presses', async (t) => {
   globalThis.window = globalThis;
   t.mock.timers.enable({ apis: ['setTimeout'] });
-  const fetch = t.mock.method(globalThis, 'fetch', async () => Response.json({ messages: [POST] }));
+  const fetch = t.mock.method(globalThis, 'fetch', async () =>
+    Response.json({ status: 'OK', messages: [POST] }));
   /** Hovers over a newly rendered button, as after each reaction of another user. */
   const hover = async (duration) => {
     const chip = { isConnected: true, setAttribute() {} };

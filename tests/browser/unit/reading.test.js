@@ -53,6 +53,7 @@ function setUp(t, count, mentions = [], create = post) {
     return {
       ok: true,
       json: async () => ({
+        status: 'OK',
         messages: since ? found.slice(0, limit) : found.slice(-limit),
         more: found.length > limit,
         replies: {},

@@ -24,7 +24,8 @@ function mockBoard(t, answers) {
     const { pathname, searchParams } = new URL(url, 'http://board/');
     const operation = pathname.replace('/api/', '');
     asked.push(operation);
-    return { ok: true, json: async () => answers[operation](Object.fromEntries(searchParams)) };
+    const fields = Object.fromEntries(searchParams);
+    return { ok: true, json: async () => ({ status: 'OK', ...(await answers[operation](fields)) }) };
   });
   return asked;
 }

@@ -81,7 +81,7 @@ async function reconnect(cursor, changes) {
     deliveries: [],
     ...changes,
   };
-  globalThis.fetch = async () => Response.json(answer);
+  globalThis.fetch = async () => Response.json({ status: 'OK', ...answer });
   const store = new Store('bia');
   setKnownBoard('bia', 'a');
   let isReplaced = false;

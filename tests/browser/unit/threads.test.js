@@ -14,7 +14,8 @@ function mockBoard(t, answer) {
     const { pathname, searchParams } = new URL(url, 'http://board/');
     const operation = pathname.replace('/api/', '');
     asked.push(operation);
-    return { ok: true, json: async () => answer(operation, Object.fromEntries(searchParams)) };
+    const fields = Object.fromEntries(searchParams);
+    return { ok: true, json: async () => ({ status: 'OK', ...(await answer(operation, fields)) }) };
   });
   return asked;
 }

@@ -34,7 +34,7 @@ class Board {
       if ((generation - this.position.generation || read - this.position.read) > 0) {
         this.position = { generation, read };
       }
-      return this.state === 'up' ? Response.json({}) : new Promise(() => {});
+      return this.state === 'up' ? Response.json({ status: 'OK' }) : new Promise(() => {});
     });
   }
 
@@ -113,7 +113,7 @@ function watch(t, settings, answer = {}) {
   t.mock.timers.enable({ apis: ['setTimeout'] });
   const { mock } = t.mock.method(globalThis, 'fetch', async (url) => ({
     ok: true,
-    json: async () => answer[url] ?? answer,
+    json: async () => ({ status: 'OK', ...(answer[url] ?? answer) }),
   }));
   const store = newStore(0, { settings });
   const loader = new Loader(store, assert.fail);
@@ -288,7 +288,7 @@ test('the list marks first posts as read unless they are for the user, and a thr
 });
 
 test('a question that is marked as unread lowers only the positions that cover it', async (t) => {
-  const { mock } = t.mock.method(globalThis, 'fetch', async () => Response.json({}));
+  const { mock } = t.mock.method(globalThis, 'fetch', async () => Response.json({ status: 'OK' }));
   const settings = { fios: ['geral'], lido_fios: { 'geral 0': 5, 'geral 2': 4, 'geral 3': 5 } };
   const store = newStore(5, { settings });
   store.unread.markThreadUnread(NAME, post(2));

@@ -23,7 +23,7 @@ async function send(t, content, intercept = () => {}) {
     const response = intercept(body);
     if (response) return response;
     stored.set(new Uint8Array(body), (Number(new URLSearchParams(address.split('?')[1]).get('part')) - 1) * PIECE);
-    return new Response('{}');
+    return Response.json({ status: 'OK' });
   });
   try {
     await upload('ana', content, { wanted: () => delays < 100, started() {}, told() {}, delayed: () => (delays += 1) });

@@ -6,7 +6,7 @@ const RETRY_AFTER_SECONDS_MAX = 300;
 const SUCCESS = ['OK', 'sucesso'];
 const PROBE = 'api/about';
 const PROBE_TIMEOUT_MS = 3000;
-const ROUTES_WITH_STATUS = /^api\/(about|publish|message|edit|delete|react|vote)$/;
+const ROUTES_WITHOUT_STATUS = /^api\/(online|qr)\b/;
 const BLOCKED_AFTER_FAILURES = 5; // with the outbox's backoff, about 15 s
 
 /**
@@ -42,7 +42,7 @@ const attempt = async (url, request) => {
   const answer = await response.json().catch(() => null);
   const { ok, status, headers } = response;
   // A proxy's own JSON must not pass for the board's.
-  const isSuccess = ok && (SUCCESS.includes(answer?.status) || !ROUTES_WITH_STATUS.test(url));
+  const isSuccess = ok && (SUCCESS.includes(answer?.status) || ROUTES_WITHOUT_STATUS.test(url));
   if (answer && (isSuccess || answer.erro)) return { kind: 'board', response, answer };
   const pause = retryAfter(headers);
   if (pause) pausedUntil = performance.now() + 1000 * pause;
