@@ -42,11 +42,8 @@ DEVELOPER_CALLS = {
     "failure",
     "wrong_type",
 }  # exception constructors and log calls, which are not translated
-DEVELOPER_TEXTS = {
-    "A post already has its number. Leave that argument out.",
-    "each file as a path, or as a pair such as ('notas.csv', data)",
-    "private message",
-}  # parts of a TypeError or a log line that are defined outside its call
+DEVELOPER_CONSTANTS = {"NUMBER_AFTER_POST", "_EXPECTED"}  # messages of a TypeError
+LOG_FRAGMENTS = {"private message"}
 
 
 def name_of(call):
@@ -69,6 +66,8 @@ def untranslated_texts(node):
     match node:
         case ast.Expr(ast.Constant()) | ast.Assert():  # docstrings and assertions are for developers
             return
+        case ast.AnnAssign(ast.Name(name)) if name in DEVELOPER_CONSTANTS:
+            return
         case ast.Call() if name_of(node) in OUTPUT_CALLS:
             arguments = [*node.args, *(keyword.value for keyword in node.keywords)]
             for text in (text for argument in arguments for text in literals(argument)):
@@ -79,7 +78,7 @@ def untranslated_texts(node):
         case ast.Constant(str() as text):
             if (
                 PHRASE.search(text)
-                and text.strip() not in COMMANDS | DEVELOPER_TEXTS
+                and text.strip() not in COMMANDS | LOG_FRAGMENTS
                 and not text.startswith("ansi")
             ):
                 yield node.lineno, text
