@@ -34,7 +34,7 @@ def call_syntax(name: str, function: Callable) -> str:
     parameters = [
         each.replace(annotation=each.empty) for each in signature.parameters.values() if each.name != "self"
     ]
-    call = name + re.sub(r"<function .*? at \w+>", "…", str(inspect.Signature(parameters)))
+    call = name + re.sub(r"<(?:function|object) .*? at \w+>", "…", str(inspect.Signature(parameters)))
     if inspect.iscoroutinefunction(function):
         call = f"await {call}"
     result = signature.return_annotation
