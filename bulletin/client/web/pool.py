@@ -34,7 +34,7 @@ UPLOAD_STALL_SECONDS: Final = 6.0
 STALLED_MAX: Final = 2 * CONNECTIONS_MAX
 """The most stalled requests at one address. Each holds a thread until its response or its read timeout."""
 
-BLOCKED_AFTER_FAILURES: Final = 4
+BLOCKED_AFTER_FAILURES: Final = 3  # as many attempts as fit in the default timeout
 """A request counts as blocked after failing this often in a row, while the probes in between succeeded."""
 
 
