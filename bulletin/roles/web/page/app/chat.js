@@ -228,7 +228,10 @@ export class Chat {
     }
     if (event === 'settings') find('password').hidden = false; // it is known now whether the dialog has to ask for the old one
     if (event === 'channels') find('lists').removeAttribute('aria-busy');
-    if (event === 'loaded') this.outbox.flush();
+    if (event === 'loaded') {
+      this.outbox.flush();
+      setTimeout(() => this.show(), PATIENCE + 100); // posts from just before a reload may still be waiting
+    }
     if (['loaded', 'channels', 'channel', 'settings', 'people', 'names', 'erased'].includes(event) && board.ready) {
       if (conversation && board.isGroup(conversation.name) && !board.exists(conversation.name)) history.replaceState(history.state, '', '#'); // the user has left it
       if (!(conversation && board.mayExist(conversation.name) && conversation.isThreaded === board.isThreaded(conversation.name))) this.route();
