@@ -7,6 +7,7 @@ what they missed from the history.
 
     service, options, tls                   start the server; its options; its certificate
     http_channel, body, twisted_check       parse requests; stream their bodies; test both at startup
+    eager_writes                            sends responses and events with fewer system calls
     routes, api, errors                     map paths to handlers; forward operations; answer errors
     visitor_connection, people_list         carry all visitors' requests; share reads of the list of people
     origins, cookies                        check ``Host`` and ``Origin`` (CORS); tokens and cookies

@@ -3,6 +3,7 @@
 import socket
 import sys
 from collections.abc import Callable, Iterable, Iterator
+from functools import partial
 from pathlib import Path
 from typing import Any, ClassVar, Final
 
@@ -14,6 +15,7 @@ from bulletin.client.connection import NO_ANSWER_MESSAGE, BoardConnection, Conne
 from bulletin.monitoring.health import Health
 from bulletin.monitoring.metrics import Sample, gauge
 from bulletin.monitoring.site import make_bounded_site
+from bulletin.roles.web.eager_writes import EagerConnection
 from bulletin.roles.web.file_cache import LIFETIME_SECONDS
 from bulletin.roles.web.http_channel import StreamingChannel, StreamingRequest
 from bulletin.roles.web.origins import OriginCheck
@@ -115,6 +117,7 @@ class Web(Role):
             self._port = self.reactor.listenTCP(self._listen.port, factory, **options)
         else:
             self._port = self.reactor.listenSSL(self._listen.port, factory, self._tls, **options)
+        self._port.transport = partial(EagerConnection, self.transport)
         if isinstance(self._port, tcp.Port) and sys.platform == "linux":  # accepted sockets inherit this
             milliseconds = round(1000 * TCP_USER_TIMEOUT_SECONDS)
             self._port.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_USER_TIMEOUT, milliseconds)
