@@ -3,6 +3,7 @@
 import attrs
 
 from bulletin.core.board.settings import RULES, TOPIC
+from bulletin.core.errors import Reason
 from bulletin.core.levels import NEWEST_LEVEL
 from bulletin.core.server import replica
 from bulletin.core.server.cluster.membership import LEARNER_REMOVAL_SECONDS
@@ -80,6 +81,15 @@ class LevelTests(BoardTestCase):
             self.board.run(0.3)
             first.kill()
         self.assert_level(OLD)
+
+    def test_retry_gets_the_reason_of_a_refusal_before_and_after_the_upgrade(self):
+        self.board.ask("publish", user="ana", channel="geral", message="oi")
+        vote = {"user": "ana", "channel": "geral", "seq": 1, "options": [1], "id": "v"}
+        answers = [self.board.ask("vote", **vote) for _ in range(2)]
+        self.restart(*self.board.servers)
+        self.assert_level(NEW)
+        answers.append(self.board.ask("vote", **vote))
+        self.assertEqual([answer["motivo"] for answer in answers], [Reason.NOT_A_POLL.word] * 3)
 
     def test_stopped_member_blocks_the_finish(self):
         self.restart(*self.board.servers, holds_upgrade=True)
