@@ -1,8 +1,10 @@
 """The logic of the broker, without I/O: it distributes requests to servers and retries them until answered.
 
 All requests of one turn of the reactor go to one server in one message, and those of the next turn go to the
-next server. Only large requests go straight to the leader. If the servers are busy, requests are queued fairly
-between client connections. If a server is lost or replies ``RETRY_ELSEWHERE``, another server gets the request.
+next server. Only large requests and grouped writes go straight to the leader. If the servers are busy,
+requests are queued fairly between client connections.
+
+If a server is lost or replies ``RETRY_ELSEWHERE``, another server gets the request.
 Two servers may therefore work on the same request, but deduplication by id lets it take effect only once.
 
 The broker does not know what a request is. Servers *claim* those that they are working on, and it retries the
@@ -280,8 +282,8 @@ class Dispatcher:
                 self._dispatch(server, share)
 
     def _first_turn(self, request: PendingRequest, ready: list[ServerConnection]) -> int:
-        """Return the turn that selects a new request's server: the leader's if it is large, or else the current one."""
-        if request.size >= LARGE_REQUEST_BYTES:
+        """Return the turn that selects a new request's server: the leader's, or the current one."""
+        if request.size >= LARGE_REQUEST_BYTES or request_codec.GROUPED_MARK in request.body:
             leader = max(ready, key=attrgetter("term"))
             if leader.term:
                 return len(ready) + ready.index(leader)  # 0 would mean that it has no turn yet

@@ -50,6 +50,9 @@ from bulletin.core.wire.requests import PAGE_FIELDS, EditPost, History, Publish,
 from bulletin.core.wire.texts import locate_invalid_character
 from bulletin.core.wire.timestamps import parse_first_timestamp
 
+GROUPED_MARK: Final = b"\xa8agrupado\xc3"
+"""The MessagePack of ``agrupado: true``, by which a broker routes a grouped write without decoding it."""
+
 _OPERATION_PREFIX: Final = re.compile(rb"[^a-z]*(?:opcao|service)[^A-Za-z]*([A-Za-z_ ]+)")
 """Matches the start of a body in either encoding, and captures the operation's name."""
 

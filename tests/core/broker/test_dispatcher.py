@@ -15,6 +15,7 @@ from bulletin.core.broker import (
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.limits import BATCH_BYTES_MAX, KIB, MIB, REQUEST_BYTES_MAX
 from bulletin.core.wire import broker as wire, replies, request_codec
+from bulletin.core.wire.requests import React
 from tests.support.fake_broker_peers import PREFIX, DispatcherHarness, outer_map_of, refusal_of, request_body
 
 A, B, C = b"A", b"B", b"C"
@@ -44,6 +45,15 @@ class RequestTests(SynchronousTestCase):
         self.harness.reply(B, first, result=wire.RETRY_ELSEWHERE)
         (retry,) = self.harness.pop_requests(A) + self.harness.pop_requests(C)
         self.assertEqual((retry.id, retry.attempt), (first.id, 2))
+
+    def test_grouped_write_goes_to_the_leader(self):
+        for server, term in ((A, 0), (B, 2), (C, 0)):
+            self.harness.heartbeat(server, term=term)
+        reaction = React("ana", False, "geral", 1, "👍", False)
+        body = request_codec.write(reaction, clock=1, timestamp=0.0, is_grouped=True)
+        for _ in range(3):
+            self.harness.send_request(content=body)
+        self.assertEqual(len(self.harness.pop_requests(B)), 3)
 
     def test_request_id_is_the_broker_prefix_plus_a_counter(self):
         """The prefix keeps ids unique across restarts."""

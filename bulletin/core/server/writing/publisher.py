@@ -68,6 +68,8 @@ class Publisher:
         """The kind, last ``seq`` and change time of each stream, ordered from oldest to newest change."""
         self._queue: list[Frames | Callable[[int], Iterable[Frames]]] = []
         """Encoded posts, which keep their own Lamport clock, and functions that encode a notice with a clock."""
+        self._changed_posts: Final[set[tuple[str, int]]] = set()
+        """The posts that have a change notice in the queue. One serves a whole group of votes."""
         self._beacon_at = float("-inf")
         self._was_leader = False
         self.published = 0
@@ -104,7 +106,8 @@ class Publisher:
 
     def publish_post_change(self, post: Head, now: Instant) -> None:
         """Announce that a post was edited or deleted, or that its reactions changed."""
-        if self.has_subscribers:
+        if self.has_subscribers and (post.stream, post.seq) not in self._changed_posts:
+            self._changed_posts.add((post.stream, post.seq))
             self._queue.append(lambda clock: [write(ChangeNotice((post,), clock, now.wall))])
 
     def publish_settings_change(self, channel: str, now: Instant) -> None:
@@ -161,6 +164,7 @@ class Publisher:
         if not self._queue:
             return []
         queue, self._queue = self._queue, []
+        self._changed_posts.clear()
         return [
             frames for item in queue for frames in (item(self._lamport.tick()) if callable(item) else (item,))
         ]
