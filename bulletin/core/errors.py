@@ -329,44 +329,44 @@ class Reason(Enum):
         "canais_demais",
         (
             "O mural atingiu o limite de canais. Arquive um canal, ou peça a quem o opera que o aumente "
-            "com 'bulletin limits --board-channels'."
+            "com 'limits --board-channels'."
         ),
         (
             "The board has reached its limit of channels. Archive a channel, or ask its operator to raise"
-            " it with 'bulletin limits --board-channels'."
+            " it with 'limits --board-channels'."
         ),
     )
     TOO_MANY_GROUPS = (
         "grupos_demais",
         (
             "O mural atingiu o limite de conversas em grupo. Peça a quem o opera que o aumente com "
-            "'bulletin limits --board-groups'."
+            "'limits --board-groups'."
         ),
         (
             "The board has reached its limit of group conversations. Ask its operator to raise it with "
-            "'bulletin limits --board-groups'."
+            "'limits --board-groups'."
         ),
     )
     TOO_MANY_FILES = (
         "arquivos_demais",
         (
             "O mural atingiu o limite de arquivos enviados. Peça a quem o opera que o aumente com "
-            "'bulletin limits --board-files'."
+            "'limits --board-files'."
         ),
         (
             "The board has reached its limit of uploaded files. Ask its operator to raise it with "
-            "'bulletin limits --board-files'."
+            "'limits --board-files'."
         ),
     )
     TOO_MANY_SETTINGS = (
         "ajustes_demais",
         (
             "O mural atingiu o limite de reações, papéis e outros itens. Peça a quem o opera que o "
-            "aumente com 'bulletin limits --board-items'."
+            "aumente com 'limits --board-items'."
         ),
         (
             "The board has reached its limit of reactions, roles and other items. Ask its operator to "
-            "raise it with 'bulletin limits --board-items'."
+            "raise it with 'limits --board-items'."
         ),
     )
     TOO_MANY_MEMBERS = (
@@ -423,28 +423,28 @@ class Reason(Enum):
         "cota_canais",
         (
             "A sua cota de canais, conversas em grupo e webhooks acabou. Peça a quem opera o mural que a "
-            "aumente com 'bulletin limits --account-channels'."
+            "aumente com 'limits --account-channels'."
         ),
         (
             "You have used up your share of channels, group conversations and webhooks. Ask the board's "
-            "operator to raise it with 'bulletin limits --account-channels'."
+            "operator to raise it with 'limits --account-channels'."
         ),
     )
     ITEM_SHARE = (
         "cota_itens",
         (
             "A sua cota de reações, anexos e outros itens acabou. Peça a quem opera o mural que a aumente"
-            " com 'bulletin limits --account-items'."
+            " com 'limits --account-items'."
         ),
         (
             "You have used up your share of reactions, attachments and other items. Ask the board's "
-            "operator to raise it with 'bulletin limits --account-items'."
+            "operator to raise it with 'limits --account-items'."
         ),
     )
     USER_SHARE = (
         "cota_usuarios",
         (
-            "A cota de novas contas acabou. Peça a quem opera o mural que a aumente com 'bulletin limits "
+            "A cota de novas contas acabou. Peça a quem opera o mural que a aumente com 'limits "
             "--invitation-accounts'."
         ),
         (
