@@ -8,6 +8,7 @@ from bulletin.cli.admin.control_client import ask_leader
 from bulletin.cli.admin.upgrade_steps import Step, describe_step, has_mixed_builds, next_step
 from bulletin.cli.admin.votes import POLL_INTERVAL_SECONDS
 from bulletin.core.errors import N_
+from bulletin.core.wire.reference import HEARTBEAT_TIMEOUT_SECONDS
 from bulletin.i18n import UserError
 from bulletin.runtime.option_types import FLAG, Option
 
@@ -28,7 +29,7 @@ from bulletin.runtime.option_types import FLAG, Option
 async def upgrade(admin: Admin, finish: bool) -> None:
     if finish:
         admin.require_unambiguous_board()
-    cluster = await inspect_cluster(admin)
+    cluster = await (_inspect_when_ready if finish else inspect_cluster)(admin)
     finishes = finish and next_step(cluster)[0] not in {Step.NONE, Step.MIXED}
     if finishes:
         cluster = await _finish(admin, cluster)
@@ -55,6 +56,16 @@ async def upgrade(admin: Admin, finish: bool) -> None:
         if step is Step.FINISH and has_mixed_builds(cluster):
             admin.show.say(Step.MIXED.value)
         admin.show.line(describe_step(admin, cluster))
+
+
+async def _inspect_when_ready(admin: Admin) -> ClusterView:
+    """Inspect the cluster, waiting briefly for unready servers, since their last heartbeat may be stale."""
+    deadline = admin.now().monotonic + HEARTBEAT_TIMEOUT_SECONDS
+    while True:
+        cluster = await inspect_cluster(admin)
+        if next_step(cluster)[0] is not Step.WAIT or admin.now().monotonic >= deadline:
+            return cluster
+        await deferLater(admin.reactor, POLL_INTERVAL_SECONDS)
 
 
 async def _finish(admin: Admin, cluster: ClusterView) -> ClusterView:
