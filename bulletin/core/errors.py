@@ -448,8 +448,8 @@ class Reason(Enum):
             "--invitation-accounts'."
         ),
         (
-            "The share of new accounts is used up. Ask the board's operator to raise it with 'bulletin "
-            "limits --invitation-accounts'."
+            "The share of new accounts is used up. Ask the board's operator to raise it with "
+            "'limits --invitation-accounts'."
         ),
     )
     POLL_OPTIONS = (
