@@ -84,6 +84,7 @@ class IncidentTests(PartialCase):
         self.check_screen(ana, "suggestion")
         ana.find("#recipients").send_keys(Keys.ENTER)
         ana.paste(ana.find("#recipients"), "CAIO LIMA;\r\nmonitor\nLima\nZeca\n")
+        ana.find("#new-message .report .unknown")
         self.assertEqual(
             [texts(ana, f"#new-message {kind} button") for kind in (".unknown", ".partial", ".left-out")],
             [["Zeca"], ["Lima"], ["monitor"]],
