@@ -21,7 +21,7 @@ IN_HANDLER: Final = ContextVar("in_handler", default=False)
 async def outlast_outage(
     link: BoardConnection, request: Callable[[], Awaitable[T]], *, even_if_blocked: bool = False
 ) -> T:
-    """Repeat an idempotent request until it succeeds, or is refused for good.
+    """Repeat an idempotent request until it succeeds, or is permanently refused.
 
     :param even_if_blocked: also wait for a firewall to let it pass.
     """

@@ -99,7 +99,7 @@ class WebSession:
             return attrs.evolve(answer, may_be_blocked=failure is None, retry_after=pause)
         if not isinstance(answer, ProxyRefusal) or answer.is_too_large:
             return answer
-        # Firewalls and login proxies use the same statuses. Only a harmless request tells them apart.
+        # Firewalls and login proxies use the same statuses. Only a probe tells them apart.
         # If that passes, the proxy may just have stopped refusing everything, hence the second attempt.
         return self._probe_failure() or attempt()
 

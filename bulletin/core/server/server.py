@@ -112,7 +112,7 @@ class ServerCore:
     :param opened: the data found on disk at startup.
     :param rng: the system's random generator, or a seeded one in a simulation.
     :param soon: schedules the turns.
-    :param later: schedules timers that are shorter than a tick. Cancelling one that has fired must be harmless.
+    :param later: schedules timers that are shorter than a tick. Cancelling one that has fired must be a no-op.
     :param now: returns the current time.
     :param operator_log: writes the operator's log.
     :param transport: sends the server's messages. It may be set later, but before the first turn.

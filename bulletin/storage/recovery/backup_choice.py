@@ -31,7 +31,7 @@ CHECKSUM_BYTES_MAX: Final = 4096
 
 @attrs.frozen
 class Backup:
-    """What a backup says of itself.
+    """The metadata stored in a backup.
 
     :param end: the term and the index of its last entry.
     :param last_post: the time of its newest post, or 0.
