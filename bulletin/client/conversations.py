@@ -18,6 +18,7 @@ from bulletin.core.wire.people_replies import GroupOpened, Person, PostsDeleted
 from bulletin.core.wire.people_requests import DeleteRecent, OpenGroup
 from bulletin.core.wire.poll_requests import CastVote
 from bulletin.core.wire.publications import Published
+from bulletin.core.wire.receipt_requests import SeenBy, ShowSeenBy
 from bulletin.core.wire.replies import Amended, Noted, PublishedPage, SettingsShown
 from bulletin.core.wire.setting_requests import SetSetting, ShowSettings
 from bulletin.core.wire.thread_requests import (
@@ -202,6 +203,10 @@ class ConversationOperations(DirectoryOperations):
         for name, seq in heads.items():
             if seq and seq > positions.get(name, 0):
                 await self.ask(SetSetting(self.user, READ_POSITION, "", name, seq, only_higher=True), Noted)
+
+    async def seen_by(self, channel: str, seq: int) -> SeenBy:
+        """Return who has not reached a post of a private announcement channel. Only its moderators may."""
+        return await self.ask(ShowSeenBy(ReadLevel.LINEARIZABLE, self.user, channel, seq), SeenBy)
 
     def _require_token(self) -> None:
         # The board would refuse with sem_permissao, whose advice is to ask a moderator.

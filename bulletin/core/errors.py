@@ -462,6 +462,13 @@ class Reason(Enum):
         "Mensagens de um canal em tópicos não podem ser marcadas como não lidas. Anote o número para voltar a ela.",
         "Posts in a threaded channel can't be marked as unread. Note the number to return to it.",
     )
+    NO_READ_RECEIPTS = (
+        "sem_vistos",
+        "Só se vê quem leu uma mensagem em um canal privado de anúncios, e só desde que os membros foram "
+        "avisados disso. Peça uma reação a eles.",
+        "You can see who has read a post only in a private announcement channel, and only since its members "
+        "were told so. Ask them for a reaction instead.",
+    )
     NOT_A_POLL = (
         "sem_enquete",
         "Esta mensagem não é uma enquete, ou foi apagada. Confira o número dela.",

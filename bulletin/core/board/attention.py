@@ -4,9 +4,11 @@ Push, the change feed, the unread counts, the list of mentions and the terminal 
 settings, so the search thread can use it too; :mod:`bulletin.core.board.notifications` looks its inputs up.
 """
 
-from collections.abc import Container
+from collections.abc import Container, Mapping
 from enum import Enum, auto
 from typing import Final
+
+import attrs
 
 from bulletin.core.board.model import Post, StreamKind
 from bulletin.core.board.settings import NOTIFY_ALL, NOTIFY_NONE
@@ -55,16 +57,18 @@ def addressees(post: Post, replied_to: str) -> set[str]:
 
 @value
 class Viewer:
-    """A user, with those inputs of the rule that are the same in every conversation.
+    """A user, with those inputs of the rule that are the same for every post.
 
     In the methods, ``follows_after`` is the ``seq`` after which the user follows the post's thread,
     :data:`UNFOLLOWED` or None; and ``replied_to`` is the `parent_author` of the post's parent, or empty.
 
     :param joined: the log position after which mentions of everyone include the user.
+    :param arrivals: the ``seq`` after which they do, in the private channels that the user joined late.
     """
 
     name: str
     joined: int = 0
+    arrivals: Mapping[str, int] = attrs.field(factory=dict, eq=False, kw_only=True)
 
     def ignores(self, author: str) -> bool:
         """Return whether this author's posts never get the user's attention."""
@@ -101,7 +105,8 @@ class Viewer:
         """Return whether a post is for the user. Private messages are counted separately, so they are not."""
         if post.deleted or post.imported or post.kind is StreamKind.INBOX:
             return False
-        address = address_of(self.name, post.mentions or (), post.may_mention_all, replied_to)
+        mentions_all = post.may_mention_all and post.seq > self.arrivals.get(post.stream, 0)
+        address = address_of(self.name, post.mentions or (), mentions_all, replied_to)
         return self.is_addressed(post.user, post.seq, address, follows_after, post.position)
 
     def attention(self, post: Post, replied_to: str, level: str, follows_after: int | None) -> int:

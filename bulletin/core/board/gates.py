@@ -88,6 +88,10 @@ class Gate:
     AUDIT_SECTIONS: Final = 9
     """Each section of the audit log has its own limit (:mod:`bulletin.core.board.audit_index`)."""
 
+    ARRIVALS: Final = 9
+    """A private channel records its last post when somebody gets access."""
+    READ_RECEIPTS: Final = 9
+
     WEBHOOKS_EXEMPTED: Final = 9
     """A webhook's name can be exempted from the rate limit. Then only administrators add webhooks with it."""
 

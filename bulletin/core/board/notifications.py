@@ -1,14 +1,16 @@
 """Applies the rule of :mod:`bulletin.core.board.attention` to users' settings, and selects whom to push."""
 
-from collections.abc import Set as AbstractSet
+from collections.abc import Iterable, Set as AbstractSet
 
 from bulletin.core.board.access.permissions import is_private, may_read
 from bulletin.core.board.attention import ANYBODY, FOR_USER, NEW_THREADS, NOTIFIES, Viewer, addressees
 from bulletin.core.board.commands import AuthMethod
+from bulletin.core.board.handlers.arrivals import arrival_of
 from bulletin.core.board.handlers.threads import is_read_in_thread, thread_followers, thread_value
 from bulletin.core.board.legacy_mentions import is_legacy_user
 from bulletin.core.board.model import Post, StreamKind, post_key
 from bulletin.core.board.settings import (
+    ARRIVAL,
     FOLLOWING,
     MODERATOR,
     NOTIFY,
@@ -49,10 +51,15 @@ def subscriptions(settings: SettingsStore, user: str, time: float) -> list[Store
     ]
 
 
-def viewer_of(board: StateMachine, user: str) -> Viewer:
-    """Return the rule's inputs for a user, who need not be registered."""
+def viewer_of(board: StateMachine, user: str, *, channels: Iterable[str] = ()) -> Viewer:
+    """Return the rule's inputs for a user, who need not be registered, and for posts in some channels."""
+    arrivals = {name: seq for name in channels if (seq := arrival_of(board.settings, name, user).seq)}
     inbox = board.head(StreamKind.INBOX, user)
-    return Viewer(user, 0 if inbox is None or is_legacy_user(board.settings, inbox) else inbox.position)
+    return Viewer(
+        user,
+        0 if inbox is None or is_legacy_user(board.settings, inbox) else inbox.position,
+        arrivals=arrivals,
+    )
 
 
 def default_level(board: StateMachine, conversation: str) -> str:
@@ -90,6 +97,8 @@ def singled_out(board: StateMachine, post: Post, replied_to: str, among: Abstrac
     if post.may_mention_all:
         heads = board.streams.by_name
         users.update(user for user in among if user in heads and heads[user].position >= post.position)
+        late = board.settings.get_all(ARRIVAL, post.stream).keys() & among
+        users.update(user for user in late if arrival_of(board.settings, post.stream, user).seq >= post.seq)
     return users
 
 
@@ -98,7 +107,7 @@ def attention_of(board: StateMachine, user: str, post: Post, replied_to: str) ->
     level = notification_level(board, user, _conversation(post))
     key = post_key(post.stream, post.thread)
     follows_after = thread_value(board.settings, FOLLOWING, user, key) if post.thread else None
-    return viewer_of(board, user).attention(post, replied_to, level, follows_after)
+    return viewer_of(board, user, channels=[post.stream]).attention(post, replied_to, level, follows_after)
 
 
 def _conversation(post: Post) -> str:

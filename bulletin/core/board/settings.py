@@ -283,6 +283,16 @@ BOT_JOINED: Final = declare("entrada_robo", Scope.CHANNEL, Key.USER, INTERNAL,
     personal=[Personal(Place.KEY, export=False)])
 """The Lamport clock at which a bot was last added to a private channel. Its updates omit earlier posts."""
 
+ARRIVAL: Final = declare("chegada", Scope.CHANNEL, Key.USER, INTERNAL,
+    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_CHANNEL, restricts=False, first_level=20,
+    personal=[Personal(Place.KEY, export=False)])
+"""The user's latest `Arrival` in a private channel that had posts."""
+
+RECEIPTS_FROM: Final = declare("vistos_desde", Scope.CHANNEL, Key.NONE, count(),
+    Writer.HANDLER, Reader.MEMBERS, Audit.NOTHING, Ends.WITH_CHANNEL, restricts=False, first_level=20,
+    personal=[])
+"""From this post on, the moderators of a private announcement channel can see who has not read a post."""
+
 MUTED: Final = declare("silenciado", Scope.CHANNEL_OR_BOARD, Key.USER, SECONDS,
     Writer.MODERATOR, Reader.MEMBERS, Audit.VALUE, Ends.WITH_CHANNEL, restricts=True)
 """A request gives the duration. The stored value is the end, in seconds since the epoch."""

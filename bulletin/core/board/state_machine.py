@@ -46,6 +46,7 @@ from bulletin.core.board.handlers import (  # noqa: F401 - importing a module de
     level_changes,
     marks,
     posts,
+    read_receipts,
     setting_changes,
     threads,
     uploads,
@@ -177,6 +178,7 @@ class StateMachine(BoardState):
             elif findings.rejected_token:
                 self._drop_if_expired(actor, findings.rejected_token.hex())
             if self.settings.added_or_removed:
+                read_receipts.follow_kind_changes(self, actor)
                 count_items(self.settings, actor)
         answer = with_inferred_reason(answer, payload) if answer.code and not answer.reason else answer
         duplicate, rows = attempt.original is not None, tuple(self.rows)

@@ -52,7 +52,7 @@ SETTINGS: Final = {
     "removido": "deleted", "senha": "password", "ficha": "token", "apelido": "display_name", "lido": "read",
     "avisos": "notifications", "limite_ritmo": "rate_limit", "sem_limite": "rate_exempt",
     # read-only
-    "total_membros": "member_count",
+    "total_membros": "member_count", "vistos_desde": "read_receipts_from",
     "grupo": "group", "fixados": "pins", "modera": "moderates", "pode_publicar": "may_post",
     "pode_fixar": "may_pin", "pode_todos": "may_mention_all", "pode_ganchos": "may_manage_webhooks",
     "privados": "private_channels", "grupos": "groups", "grupos_recebido": "groups_received",

@@ -44,14 +44,14 @@ _NEWEST_FOR_USER: Final = f"""
 # Within a channel, keys and clocks have the same order. The plus keeps SQLite off the index by clock, which
 # has all channels' rows.
 _NEWEST_FOR_EVERYONE: Final = f"""
-    SELECT clock, recipients.key FROM json_each(:channels) CROSS JOIN recipients
+    SELECT clock, recipients.key FROM json_each(:arrivals) CROSS JOIN recipients
     WHERE user = '' AND recipients.key IN (
         SELECT key FROM recipients WHERE {_FOR_EVERYONE} AND +clock < :before
-            AND key > value << {SEQ_BITS} AND key < (value + 1) << {SEQ_BITS} ORDER BY key DESC LIMIT :limit)
+            AND key > value AND key <= value | {SEQ_MAX} ORDER BY key DESC LIMIT :limit)
     ORDER BY +clock DESC LIMIT :limit"""
 _IN_CHANNEL: Final = f"""
     SELECT {_CANDIDATE} FROM recipients WHERE user = :user AND key > :after AND key < :before UNION ALL
-    SELECT {_CANDIDATE} FROM recipients WHERE {_FOR_EVERYONE} AND key > :after AND key < :before
+    SELECT {_CANDIDATE} FROM recipients WHERE {_FOR_EVERYONE} AND key > max(:after, :arrival) AND key < :before
     ORDER BY 1 DESC LIMIT :limit"""
 _CHANNELS_WITH_ROWS: Final = f"""
     SELECT json_group_array(value) FROM json_each(?) WHERE EXISTS (
@@ -116,7 +116,7 @@ def newest(
     """Return the clocks and keys of the posts below the clock ``before`` that may be for a user, newest first."""
     bindings = _bindings(selection) | {
         "before": before,
-        "channels": json.dumps(list(channels)),
+        "arrivals": json.dumps([_arrival(selection, number) for number in channels]),
         "limit": limit,
     }
     to_everyone: Any = connection.execute(_NEWEST_FOR_EVERYONE, bindings).fetchall()
@@ -134,6 +134,11 @@ def newest(
 
 def _bindings(selection: ForUser) -> dict[str, Any]:
     return {"user": selection.user, "joined": selection.viewer.joined}
+
+
+def _arrival(selection: ForUser, channel: int) -> int:
+    """Return the key after which a channel's mentions of everyone can include the user."""
+    return post_key(channel, selection.arrivals.get(channel, 0))
 
 
 def _following(selection: ForUser) -> dict[int, int]:
@@ -180,6 +185,7 @@ def unread(
     for number in _channels(connection, selection.user, channels) | _channels(
         connection, _EVERYONE, channels
     ):
+        bindings = bindings | {"arrival": _arrival(selection, number)}
         candidates = _above(connection, bindings, number, positions.get(number, 0))
         accepted = _accepted(selection.viewer, following, candidates)
         sources[number].append((key, root) for key, root, _ in accepted if key > read.get(root, 0))

@@ -5,6 +5,8 @@ from typing import Final, Self
 from bulletin.core.board.actor import Actor
 from bulletin.core.board.command_rules import BOARD, Access, CommandRule
 from bulletin.core.board.commands import AuthMethod, Command, Payload
+from bulletin.core.board.handlers.read_receipts import update_receipts
+from bulletin.core.board.settings import ANNOUNCEMENTS, RECEIPTS_FROM, RULES
 from bulletin.core.board.state import BoardState
 from bulletin.core.levels import SUPPORTED_LEVELS
 from bulletin.core.value_class import value
@@ -26,6 +28,8 @@ class NewLevel(Payload):
 
 
 def _raise_level(board: BoardState, _actor: Actor, _command: Command, new: NewLevel) -> None:
+    if board.level < RULES[RECEIPTS_FROM].first_level <= new.level:
+        update_receipts(board, board.settings.by_subject(ANNOUNCEMENTS))
     board.level = max(board.level, new.level)
 
 

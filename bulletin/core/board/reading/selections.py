@@ -116,6 +116,7 @@ class ForUser:
     :param thread_positions: the read positions in threads, which count like ``positions``.
     :param uncounted_after: pairs of a channel's number and a ``seq``. The user's own posts and the deleted ones
         above it are added to the counts, each with 0.
+    :param arrivals: `Viewer.arrivals`, by the channel's number.
     """
 
     viewer: Viewer
@@ -124,6 +125,7 @@ class ForUser:
     thread_positions: ThreadValues = attrs.field(default=frozenset(), eq=False)
     uncounted_after: tuple[tuple[int, int], ...] = attrs.field(default=(), eq=False)
     with_roots: bool = False
+    arrivals: Mapping[int, int] = attrs.field(factory=dict, eq=False)
 
     @property
     def user(self) -> str:

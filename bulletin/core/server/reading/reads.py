@@ -48,6 +48,7 @@ from bulletin.core.server.reading import (
     directory_queries,  # noqa: F401 - they declare resolvers
     import_queries,  # noqa: F401 - they declare resolvers
     people_queries,  # noqa: F401 - they declare resolvers
+    receipt_queries,  # noqa: F401 - they declare resolvers
 )
 from bulletin.core.server.reading.author_queries import authors_page
 from bulletin.core.server.reading.erased_conversation import (

@@ -8,6 +8,7 @@ import attrs
 
 from bulletin.core.board.access.permissions import may_read
 from bulletin.core.board.attention import Viewer
+from bulletin.core.board.handlers.arrivals import arrival_of, newcomer_backlog, starting_position
 from bulletin.core.board.handlers.imports import last_imported_seq
 from bulletin.core.board.handlers.read_positions import Position
 from bulletin.core.board.handlers.threads import THREAD_LIST, thread_value, thread_values
@@ -51,9 +52,6 @@ UNCOUNTED_CHANNELS_MAX: Final = 100
 UNCOUNTED_DEPTH: Final = 1000
 """Own and deleted posts are looked for in this many unread channels, among this many of the last posts of each."""
 
-NEWCOMER_ANNOUNCEMENTS: Final = 5
-"""The number of posts from before a user joined that are unread in each announcement channel."""
-
 RANGES_MAX: Final = 20_000
 """Bounds a reply. Beyond it, each further conversation lists only its last range of unread posts."""
 
@@ -74,23 +72,26 @@ def _for_user(board: StateMachine, request: Request, query: ListMentions | Count
             raise forbidden(request)
         messages = UnreadMessages(inbox.number, dict(settings.get_all(READ_POSITION, user)))
         return SearchQuery("", None, frozenset(), "", None, COUNTED_MAX, selection=messages)
-    viewer = viewer_of(board, user)
+    viewer = viewer_of(board, user, channels=settings.channels_of(user))
+    arrivals = {board.streams.by_name[name].number: seq for name, seq in viewer.arrivals.items()}
     readable = board.settings.readable_by(request.user)
     following = _thread_values(board, FOLLOWING, user)
     if isinstance(query, ListMentions):
-        selection = ForUser(viewer, following=following, with_roots=query.with_roots)
+        selection = ForUser(viewer, following=following, arrivals=arrivals, with_roots=query.with_roots)
         return SearchQuery("", None, readable, "", query.before, query.limit, selection=selection)
     if query.final:
-        state = _unread_state(board, request, query, ForUser(viewer, following=following))
+        state = _unread_state(board, request, query, ForUser(viewer, following=following, arrivals=arrivals))
         return SearchQuery("", None, readable, "", None, COUNTED_MAX, selection=state)
     positions = frozenset(
         (head.number, seq)
-        for channel, seq in settings.get_all(READ_POSITION, user).items()
+        for channel, seq in _read_seqs(board, user).items()
         if (head := board.head(StreamKind.CHANNEL, channel)) is not None
     )
     muted = {channel for channel, level in settings.get_all(NOTIFY, user).items() if level == NOTIFY_NONE}
     ranges = _uncounted_ranges(board, user, readable - muted) if query.uncounted else ()
-    selection = ForUser(viewer, positions, following, _thread_values(board, THREAD_READ, user), ranges)
+    selection = ForUser(
+        viewer, positions, following, _thread_values(board, THREAD_READ, user), ranges, arrivals=arrivals
+    )
     return SearchQuery("", None, readable - muted, "", None, COUNTED_MAX, selection=selection)
 
 
@@ -98,7 +99,7 @@ def _uncounted_ranges(
     board: StateMachine, user: str, channels: frozenset[str]
 ) -> tuple[tuple[int, int], ...]:
     """Return `ForUser.uncounted_after`. The fewer unread posts a channel has, the more each one matters."""
-    positions = board.settings.get_all(READ_POSITION, user)
+    positions = _read_seqs(board, user)
     unread = sorted(
         (head.seq - read, head.number, max(read, head.seq - UNCOUNTED_DEPTH))
         for head in map(board.streams.by_name.__getitem__, channels)
@@ -125,7 +126,7 @@ def _unread_state(
             head.seq,
             positions.get(head.name, Position(0, 0) if head.position >= joined else None),
             max(settings.purged_seq(head.name), last_imported_seq(settings, head.name)),
-            NEWCOMER_ANNOUNCEMENTS if settings.is_for_announcements(head.name) else 0,
+            newcomer_backlog(settings, head.name),
             threads.get((head.number, THREAD_LIST), 0) if settings.get(THREADED, head.name) else 0,
             settings.bulk_deleted(head.name),
         )
@@ -152,13 +153,27 @@ def _unread_state(
     )
 
 
+def _positions(board: StateMachine, user: str) -> dict[str, Position]:
+    """Return a user's stored read positions, raised to where their access to each private channel began."""
+    settings = board.settings
+    generations, stored = settings.get_all(READ_GENERATION, user), settings.get_all(READ_POSITION, user)
+    positions = {name: Position(generations.get(name, 0), seq) for name, seq in stored.items()}
+    for name in settings.channels_of(user):
+        if arrival_of(settings, name, user).seq:
+            start = starting_position(settings, name, user)
+            positions[name] = max(start, positions.get(name, start))
+    return positions
+
+
+def _read_seqs(board: StateMachine, user: str) -> dict[str, int]:
+    return {name: position.seq for name, position in _positions(board, user).items()}
+
+
 def _merge_positions(
     board: StateMachine, user: str, sent: str
 ) -> tuple[dict[str, Position], dict[tuple[int, int], int]]:
     """Return the higher of the stored and the sent positions: by conversation, and by stream and root."""
-    generations = board.settings.get_all(READ_GENERATION, user)
-    stored = board.settings.get_all(READ_POSITION, user)
-    positions = {name: Position(generations.get(name, 0), seq) for name, seq in stored.items()}
+    positions = _positions(board, user)
     threads = {(number, root): seq for number, root, seq in _thread_values(board, THREAD_READ, user)}
     for root, generation, seq, name in POSITION_LINE.findall(sent):
         if root == "-":
@@ -222,12 +237,12 @@ def count_reply(board: StateMachine, request: Request, page: PostCounts) -> Repl
             uncounted[channel].append(seq)
     if query.private:
         return UnreadChannels(tuple(Unread(name, len(seqs), tuple(seqs)) for name, seqs in mentions.items()))
-    channels = []
+    channels, positions = [], _read_seqs(board, user)
     for head in board.readable_channels(request.user):
         name = head.name
         if notification_level(board, user, name) == NOTIFY_NONE:
             continue
-        position, gone = settings.get(READ_POSITION, user, name) or 0, settings.purged_seq(name)
+        position, gone = positions.get(name, 0), settings.purged_seq(name)
         read = max(position, gone, last_imported_seq(settings, name))
         seqs = tuple(seq for seq in mentions[name] if seq > read)
         if settings.get(THREADED, name):

@@ -1,0 +1,51 @@
+"""Records when a user gets access to a private channel, which is where their unread posts begin.
+
+It is kept apart from the read position, because joining is not reading.
+"""
+
+from collections.abc import Iterable
+from typing import Final, NamedTuple
+
+from bulletin.core.board.access.permissions import is_private
+from bulletin.core.board.actor import Actor
+from bulletin.core.board.gates import Gate
+from bulletin.core.board.handlers.read_positions import Position
+from bulletin.core.board.settings import ARRIVAL, READ_GENERATION
+from bulletin.core.board.settings_store import SettingsStore
+from bulletin.core.board.state import BoardState
+
+NEWCOMER_ANNOUNCEMENTS: Final = 5
+"""The number of posts from before a user joined that are unread in each announcement channel."""
+
+
+class Arrival(NamedTuple):
+    """A channel's last post when a user got access, and the generation of their read position then."""
+
+    seq: int = 0
+    generation: int = 0
+
+
+def record_arrivals(board: BoardState, actor: Actor, channel: str, users: Iterable[str]) -> None:
+    """Record that some users have just become members. In a channel without posts, nothing is stored."""
+    settings, seq = board.settings, board.last_seq(channel)
+    if seq and actor.revision >= Gate.ARRIVALS and is_private(settings, channel):
+        for user in sorted(users):
+            settings.set(ARRIVAL, channel, user, [seq, settings.get(READ_GENERATION, user, channel) or 0])
+
+
+def arrival_of(settings: SettingsStore, channel: str, user: str) -> Arrival:
+    return Arrival(*settings.get(ARRIVAL, channel, user) or ())
+
+
+def newcomer_backlog(settings: SettingsStore, channel: str) -> int:
+    """Return how many of a channel's earlier posts are unread for somebody who joins."""
+    return NEWCOMER_ANNOUNCEMENTS if settings.is_for_announcements(channel) else 0
+
+
+def starting_position(settings: SettingsStore, channel: str, user: str) -> Position:
+    """Return the position that an arrival implies.
+
+    It outranks one from an earlier membership, but not a later "mark as unread".
+    """
+    arrival = arrival_of(settings, channel, user)
+    return Position(arrival.generation, max(0, arrival.seq - newcomer_backlog(settings, channel)))
