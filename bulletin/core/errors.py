@@ -464,10 +464,14 @@ class Reason(Enum):
     )
     NO_READ_RECEIPTS = (
         "sem_vistos",
-        "Só se vê quem leu uma mensagem em um canal privado de anúncios, e só desde que os membros foram "
-        "avisados disso. Peça uma reação a eles.",
-        "You can see who has read a post only in a private announcement channel, and only since its members "
-        "were told so. Ask them for a reaction instead.",
+        (
+            "Só se vê quem leu uma mensagem em um canal privado de anúncios, e só desde que os membros foram "
+            "avisados disso. Peça uma reação a eles."
+        ),
+        (
+            "You can see who has read a post only in a private announcement channel, and only since its members "
+            "were told so. Ask them for a reaction instead."
+        ),
     )
     NOT_A_POLL = (
         "sem_enquete",

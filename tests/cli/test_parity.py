@@ -57,6 +57,7 @@ ENTRY_POINTS = {
     "left_posts": ("left_posts", "left-posts", None),
     "find_people": ("find_people", "people", "users"),
     "read_class_list": ("read_class_list", "channel", "member"),
+    "seen_by": ("seen_by", None, None),
     "partners": ("partners", "export", None),
     "check_mentions": ("check_mentions", "publish", "say"),
     # Links are issued by the administration commands, and opened in a browser.

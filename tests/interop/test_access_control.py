@@ -175,6 +175,7 @@ class AccessControlTests(BoardTestCase):
             "people": ({},),
             "find_people": ({"channel": private},),
             "read_class_list": ({"text": ana},),
+            "seen_by": ({"channel": private, "seq": 1},),
             "partners": ({"user": ana},),
             "users": ({},),
             "channels": ({},),

@@ -43,6 +43,7 @@ from bulletin.core.wire.people_replies import (
 )
 from bulletin.core.wire.publications import to_flat_fields
 from bulletin.core.wire.push_requests import PushKey, PushTested
+from bulletin.core.wire.receipt_requests import SeenBy
 from bulletin.core.wire.replies import (
     Amended,
     ChannelCreated,
@@ -123,6 +124,7 @@ EXAMPLES = {
     PushTested: PushTested(410, "gone"),
     PeopleFound: PeopleFound((Profile("ana", "Ana", True, False, False, 0.0),), True, ("ana",), 3, 0, 1),
     ClassListRead: ClassListRead((ClassListEntry("Ana", (), partial=True),), ()),
+    SeenBy: SeenBy(1, ("ana",), ("bia",)),
     Partners: Partners(("ana",)),
     MentionReport: MentionReport(("ana",), ("bia",), ("caio",), all_denied=True),
 }

@@ -143,6 +143,7 @@ TABLE = (
     Row("files", HERE, READ, FILE_NAME),
     Row("thread", {"seq": 1} | HERE, READ, TEXT),
     Row("reply_counts", HERE, READ),
+    Row("seen_by", {"seq": 1} | HERE, allow(NOBODY)),  # test_arrivals.py has a post with read receipts
     Row("threads", HERE, READ, TEXT),
     Row("check_mentions", {"text": "@owner"} | HERE, READ),
     Row("mentions", {}, {state: callers - ANONYMOUS for state, callers in READ.items()}, TEXT),
