@@ -315,6 +315,31 @@ class Reason(Enum):
         "O histórico deste canal está sendo importado. Publique quando a importação terminar.",
         "This channel's history is being imported. Post when the import has finished.",
     )
+    OWN_POST = (
+        "propria_mensagem",
+        "Você não pode denunciar sua própria mensagem. Apague-a, se quiser.",
+        "You cannot report your own post. Delete it instead.",
+    )
+    NO_REVIEWER = (
+        "sem_revisor",
+        "Este mural não tem outro administrador para analisar a denúncia. Fale com alguém de sua confiança.",
+        "This board has no other administrator to review the report. Talk to somebody you trust.",
+    )
+    TOO_MANY_REPORTS = (
+        "denuncias_demais",
+        "Você atingiu o limite de denúncias abertas. Espere a análise delas, ou fale com um administrador.",
+        "You have reached the limit of open reports. Wait for their review, or tell an administrator.",
+    )
+    REPORTS_FULL = (
+        "denuncias_lotadas",
+        "O mural atingiu o limite de denúncias abertas. Avise quem o administra.",
+        "The board has reached its limit of open reports. Tell its administrator.",
+    )
+    NO_SUCH_REPORT = (
+        "denuncia_inexistente",
+        "Esta denúncia já foi fechada, ou não cabe a você. Consulte a lista de novo.",
+        "This report is already closed, or is not yours to review. Check the list again.",
+    )
     TOO_MANY_PINS = (
         "fixados",
         "Este canal já tem o máximo de mensagens fixadas. Desafixe uma antes.",

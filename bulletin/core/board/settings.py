@@ -436,6 +436,12 @@ VOTE: Final = declare("voto", Scope.POST, Key.USER, INTERNAL,
     personal=[Personal(Place.KEY, export=True)])
 """The numbers of the options that a user has chosen."""
 
+REPORT: Final = declare("denuncia", Scope.CHANNEL_OR_BOARD, Key.OTHER, INTERNAL,
+    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.NEVER, restricts=False, first_level=20,
+    personal=[Personal(0, export=("", "", "time", "reason", "conversation", "seq")),
+        Personal(1, export=False), Personal(Place.KEY_SUFFIX, export=False)])
+"""A `StoredReport`. Only its reporter's export has it, without the copy."""
+
 FILE: Final = declare("arquivo", Scope.FILE, Key.NONE, INTERNAL,
     Writer.SERVER, Reader.NOBODY, Audit.NOTHING, Ends.NEVER, restricts=False,
     personal=[Personal(0, export=False, erasure=Erasure.BY_HANDLER)])

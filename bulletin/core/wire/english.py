@@ -59,7 +59,9 @@ SETTINGS: Final = {
     "sem_dono": "ownerless", "importados": "imported", "seguindo": "following", "lido_fios": "threads_read",
     "canais": "restricted_channels", "novos": "new_channels", "registro": "log", "push": "push",
     "fios_moderados": "moderated_threads",
+    "denuncias": "open_reports", "ultima_denuncia": "newest_report",
     # only in a personal export
+    "denuncia": "report",
     "apelido_congelado": "earlier_display_name", "autor_topico": "written_topic", "criado": "created_channel",
     "criador_grupo": "created_group", "origem": "imported_account", "reacao": "reaction", "voto": "vote",
     # only in the audit log

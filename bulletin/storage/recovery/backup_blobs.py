@@ -105,7 +105,7 @@ def _describe_file(tables: apsw.Connection, number: int) -> str:
     key = setting_key(SettingRow(FILE, id_, "", None))
     body = tables.execute("SELECT body FROM settings WHERE key = ?", (key,)).get
     file = None if body is None else StoredFile(*decode_setting(key, body).value)
-    return f"{file.stream} #{file.seq} {file.name}" if file is not None and file.stream else id_
+    return f"{file.post[0]} #{file.seq} {file.name}" if file is not None and file.stream else id_
 
 
 class BlobAppender:

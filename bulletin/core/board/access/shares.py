@@ -20,6 +20,7 @@ from bulletin.core.board.settings import (
     ITEM_SHARE,
     PASSWORD,
     REACTION,
+    REPORT,
     RULES,
     TOKEN,
     USAGE,
@@ -75,7 +76,7 @@ def count_items(settings: SettingsStore, actor: Actor) -> None:
     changes: Counter[str] = Counter()
     for row in settings.added_or_removed:
         rule = RULES[row.setting]
-        if rule.scope is Scope.BOARD or row.setting in (PASSWORD, TOKEN, BOT):
+        if rule.scope is Scope.BOARD or row.setting in (PASSWORD, TOKEN, BOT, REPORT):
             continue  # these are bounded otherwise
         if actor.revision >= Gate.CHANNEL_VALUES_UNCOUNTED and rule.scope is Scope.CHANNEL and not row.which:
             continue  # a full share doesn't refuse these, so their removal would refund another user without end

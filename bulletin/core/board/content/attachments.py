@@ -4,7 +4,8 @@ Each file is a stream with one post per piece. The text of such a post is a *ref
 piece's bytes (see :mod:`bulletin.core.server.blobs`). Before storage format 11 the text was the piece itself, in base64. Old log
 entries still produce such *inline* pieces, which the store converts.
 
-A file is removed with the post that it is attached to. Its metadata is a `StoredFile` in the setting ``arquivo``.
+A file is removed with the post that it is attached to, unless a report holds it.
+Its metadata is a `StoredFile` in the setting ``arquivo``.
 """
 
 from collections import Counter
@@ -22,6 +23,8 @@ _FILE_STREAM_PREFIX: Final = "\x01"
 It is a control character, which no user or channel name may contain.
 """
 
+_HELD_PREFIX: Final = "\x02"
+
 _REFERENCE_PREFIX: Final = "sha256:"
 """The colon distinguishes a reference from base64."""
 
@@ -34,6 +37,14 @@ def file_stream_name(file: str) -> str:
 def file_id_of(stream: str) -> str:
     """Return the id of the file whose pieces a stream holds."""
     return stream.removeprefix(_FILE_STREAM_PREFIX)
+
+
+def held_stream_name(stream: str) -> str:
+    """Return the `StoredFile.stream` of the files that reports hold from a stream's deleted posts.
+
+    No stream has this name, so history, search and lists of files can't find them.
+    """
+    return _HELD_PREFIX + stream
 
 
 def blob_hash(data: bytes) -> bytes:
@@ -88,6 +99,16 @@ class StoredFile:
     width: int = 0
     height: int = 0
     index: int = 0
+
+    @property
+    def is_held(self) -> bool:
+        """Whether its post is deleted, and it exists only for the reviewers of a report."""
+        return self.stream.startswith(_HELD_PREFIX)
+
+    @property
+    def post(self) -> tuple[str, int]:
+        """The stream and the ``seq`` of its post, even if it is held."""
+        return self.stream.removeprefix(_HELD_PREFIX), self.seq
 
     def pack(self) -> list[Any]:
         return list(attrs.astuple(self))

@@ -7,6 +7,7 @@ from enum import Enum, auto
 from itertools import takewhile
 from typing import Final, NamedTuple
 
+from bulletin.core.board.content.reports import split_report_key
 from bulletin.core.board.model import StreamKind, split_post_key
 from bulletin.core.board.outcome import Outcome
 from bulletin.core.board.rows import EditRow, PurgeRow, SettingRow, StreamRow
@@ -27,6 +28,7 @@ from bulletin.core.board.settings import (
     READ_GENERATION,
     READ_POSITION,
     REMOVED,
+    REPORT,
     RESOLVED,
     ROLE,
     RULES,
@@ -60,6 +62,7 @@ class Kind(Enum):
     ADMINISTRATOR = auto()  # the user, who was appointed or dismissed
     ACCOUNT = auto()  # the user, whose own settings or permissions changed
     READ = auto()  # the user; the conversation
+    REPORT = auto()  # the queue of a report that was filed or closed; the accused
     BOARD = auto()
 
 
@@ -165,6 +168,8 @@ class Journal:
                 Change(Kind.PERSON, subject): setting in (PASSWORD, DISPLAY_NAME),
                 Change(Kind.ACCOUNT, subject): is_shown or setting in (PASSWORD, PUSH),
             }
+        elif setting == REPORT:
+            candidates = {Change(Kind.REPORT, subject, detail=split_report_key(which)[1]): True}
         elif rule.of_channel and subject:
             is_channel = (
                 self._streams.by_name[subject].kind is _CHANNEL
