@@ -1,7 +1,7 @@
 """`Board`'s coroutines for bots: their accounts, the stream of new posts, and replies that happen once."""
 
 from abc import abstractmethod
-from collections.abc import AsyncIterator, Callable
+from collections.abc import AsyncIterator, Callable, Iterable
 from contextlib import asynccontextmanager
 from functools import partial
 from hashlib import sha256
@@ -26,6 +26,7 @@ from bulletin.core.board.reading.history import PageQuery
 from bulletin.core.errors import Code
 from bulletin.core.limits import PAGE_POSTS_MAX, USERS_MAX
 from bulletin.core.wire.bot_requests import AddBot, Bot, BotList, ListBots, ListUpdates, RevokeBot, Updates
+from bulletin.core.wire.login_requests import EndLogins, Grant, GrantList, ListGrants
 from bulletin.core.wire.operations import ReadLevel
 from bulletin.core.wire.publications import Published
 from bulletin.core.wire.replies import TOKEN_PREFIX, Noted, Posted, PublishedPage, Receipt
@@ -90,6 +91,17 @@ class BotOperations(ConversationOperations):
             if not (page.more and page.bots):
                 break
         return bots
+
+    async def grants(self) -> GrantList:
+        """Return the bots, webhooks and links that the user has created, which outlast a change of password."""
+        return await self.ask(ListGrants(_LEVEL, self.user), GrantList)
+
+    async def end_logins(self, *, revoke: bool = False, keep: Iterable[Grant] = ()) -> None:
+        """Log out the user's other devices.
+
+        :param revoke: also revoke all the user's `grants`, except those in ``keep``.
+        """
+        await self.ask(EndLogins(self.user, revoke, tuple(grant.id for grant in keep)), Noted)
 
     async def revoke_bot(self, name: str) -> None:
         """Revoke a bot's token. Adding the bot again gives it a new one."""

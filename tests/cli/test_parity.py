@@ -37,6 +37,10 @@ ENTRY_POINTS = {
     "add_bot": ("add_bot", "bot", None),
     "bots": ("bots", "bot", None),
     "revoke_bot": ("revoke_bot", "bot", None),
+    "grants": ("grants", "logout", None),
+    "end_logins": ("end_logins", "logout", None),
+    "extend_login": (None, None, None),  # for the page
+    "lockouts": (None, None, None),  # for `doctor`
     "busiest": (None, None, None),  # for `doctor` and the page
     "check_webhook": (None, None, None),  # for the web role
     "updates": ("updates", None, None),  # for programs

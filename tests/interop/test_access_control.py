@@ -164,6 +164,7 @@ class AccessControlTests(BoardTestCase):
             "add_bot": ({"user": ana, "name": "falso", "key": "bib_" + "k" * 32},),
             "revoke_bot": ({"user": ana, "name": "falso"},),
             "busiest": ({},),
+            **dict.fromkeys(("lockouts", "grants", "extend_login", "end_logins"), ({"user": ana},)),
             "check_webhook": ({"channel": public, "key": key},),
             "links": ({},),
             "revoke_link": ({"link": "0" * 32},),

@@ -33,7 +33,10 @@ for kind, payload in {"findings": Findings, **{k: rule.payload for k, rule in CO
     print(kind, *(f"{kind}.{field.name}" for field in (attrs.fields(payload) if payload else ())))
 """
 
-LOG_ADDITIONS = {}
+LOG_ADDITIONS = {
+    "50": "extend_login needs level 20",
+    "51": "end_logins needs level 20",
+}
 """The command kinds and payload fields that would crash the previous release, and why it never gets them."""
 
 

@@ -44,6 +44,7 @@ from bulletin.core.board.handlers import (  # noqa: F401 - importing a module de
     group_conversations,
     imports,
     level_changes,
+    logins,
     marks,
     posts,
     read_receipts,

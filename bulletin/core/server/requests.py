@@ -33,6 +33,7 @@ from bulletin.core.levels import NEWEST_LEVEL
 from bulletin.core.server.auth.tokens import authenticate, authenticate_or_refuse
 from bulletin.core.server.features import Features, RequestContext
 from bulletin.core.server.refusals import adjust_refusal
+from bulletin.core.server.reporting.security_log import SecurityLog
 from bulletin.core.server.reporting.trace import Trace
 from bulletin.core.server.request_steps import CATCH_UP, Propose, Read, Request, Step
 from bulletin.core.server.similar_names import check_new_names
@@ -86,12 +87,14 @@ class Requests:
         time: CorrectedClock,
         now: Callable[[], Instant],
         random_bytes: Callable[[int], bytes],
+        security_log: SecurityLog,
         trace: Trace | None = None,
     ) -> None:
         self._lamport = lamport
         self._time = time
         self.now = now
         self._random_bytes = random_bytes
+        self._security_log = security_log
         self._trace = trace
         self.board: StateMachine | None = None
         """The current state machine, or None until the server has data."""
@@ -181,6 +184,11 @@ class Requests:
             if self.board is not None:
                 result = adjust_refusal(self.board.settings, request, result)
             body = refuse(header, result, clock, timestamp)
+        # Only requests with steps present credentials, so a plain write skips the lookup.
+        if request.steps is not None and status != wire.RETRY_ELSEWHERE and self.board is not None:
+            handler = self._features.handlers.get(type(request.operation))
+            if handler is not None and handler.authenticates:
+                self._security_log.record_login(self.board, request, result)
         if self._trace is not None:
             outcome = f"refused ({result.word})" if isinstance(result, Refusal) else "answered"
             self._trace.request(request.incoming, outcome)

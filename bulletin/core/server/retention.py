@@ -14,12 +14,13 @@ from bulletin.core.board.settings import FILE, KEEP_DAYS, KEEP_POSTS, PURGED
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.clocks import CorrectedClock, Instant
 from bulletin.core.limits import PAGE_POSTS_MAX
-from bulletin.core.server.auth.login import DAY
 from bulletin.core.server.request_steps import CATCH_UP, Read, Request, internal_request
 from bulletin.core.server.requests import Requests
 from bulletin.core.wire.operations import ReadLevel
 from bulletin.core.wire.replies import Noted, Result
 from bulletin.core.wire.requests import History
+
+DAY: Final = 86_400.0
 
 SCAN_INTERVAL_SECONDS: Final = 5.0
 """The pause between two scans of all channels."""

@@ -53,6 +53,7 @@ from bulletin.core.server.reference_client import ReferenceClient
 from bulletin.core.server.replica import Replica
 from bulletin.core.server.reporting.counters import ServerCounters
 from bulletin.core.server.reporting.notices import Notices
+from bulletin.core.server.reporting.security_log import SecurityLog
 from bulletin.core.server.reporting.trace import Trace
 from bulletin.core.server.request_steps import Request
 from bulletin.core.server.requests import Requests
@@ -156,14 +157,24 @@ class ServerCore:
         """The time at which the current input or reactor turn began."""
         self.counters: Final = ServerCounters()
         self.notices: Final = Notices()
+        self.security_log: Final = SecurityLog(self.notices)
         self.lamport: Final = LamportClock()
         self._trace: Final = Trace(self.lamport, self.notices) if settings.trace else None
         self.time: Final = CorrectedClock(self.now, settings.clock_offset, settings.clock_drift_ppm)
         self.clock_sync: Final = ClockSync(settings.name, self.time, self.notices, self.now, self._trace)
         self.publisher: Final = Publisher(self.lamport, flat_only=settings.flat_publications)
-        self.requests: Final = Requests(self.lamport, self.time, now, rng.randbytes, self._trace)
+        self.requests: Final = Requests(
+            self.lamport, self.time, now, rng.randbytes, self.security_log, self._trace
+        )
         self.requests.register(
-            PasswordLogins(self.time, now, rng.randbytes(SALT_BYTES), self.requests.command),
+            PasswordLogins(
+                self.time,
+                now,
+                rng.randbytes(SALT_BYTES),
+                self.requests.command,
+                self.security_log.record_lockout,
+            ),
+            self.security_log,
             post_inspection.EditInspector(),
             post_inspection.ReactionInspector(),
             post_inspection,
@@ -184,7 +195,7 @@ class ServerCore:
         self.disk: Final = DiskSpace(settings.free_bytes_min, self.notices)
         self._retention: Final = Retention(self.requests, self.time, settings.retention_scan_seconds)
         self._finished: Final[list[tuple[Request, Any]]] = []
-        self._proposals: Final = Proposals(self.publisher, self._finished)
+        self._proposals: Final = Proposals(self.publisher, self._finished, self.security_log)
         self._context: Final = ServerContext(
             settings=settings,
             member=opened.member,
@@ -517,6 +528,7 @@ class ServerCore:
         else:
             self.brokers.waiting_reason = self._status.waiting_reason(self.replica, self.now)
         self.router.tick(self.now)
+        self.security_log.tick(self.now)
         self.blobs.tick(self.now)
         if self.replica is not None:
             self._tick_replica(self.replica)

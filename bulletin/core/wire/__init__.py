@@ -44,6 +44,7 @@ from bulletin.core.wire import (  # noqa: F401
     feed,
     file_requests,
     import_requests,
+    login_requests,
     people_requests,
     poll_requests,
     push_requests,

@@ -28,6 +28,7 @@ from bulletin.core.wire.replies import LoggedIn, Noted, Reply
 from bulletin.core.wire.request_fields import (
     CAREFUL,
     OPTIONAL_USER,
+    SHARED,
     USER,
     WHICH,
     is_true,
@@ -191,6 +192,8 @@ class LinkLogin(Write):
 class ResetPassword(LinkLogin):
     """A request to replace a forgotten password with ``password``, which ends all other logins."""
 
+    shared: Annotated[bool, SHARED] = False
+
 
 @operation("configurar", "setup", result=LoggedIn, budget=budgets.WRITE, has_steps=True)
 @value
@@ -208,3 +211,4 @@ class SetUp(LinkLogin):
     channel_policy: Annotated[
         str, Field("criar_canais channel_policy", RULES[CHANNEL_POLICY].values.check, "")
     ] = ""
+    shared: Annotated[bool, SHARED] = False

@@ -44,6 +44,7 @@ def number_field(
     return Field(names, check, *(() if required else (default,)), number=True, minimum=minimum)
 
 
+SHARED: Final = Field("compartilhado shared", is_true, default=False)
 CAREFUL: Final = Field("conferir", is_true, default=False)
 USER: Final = Field("user", validation.writable_name)
 OPTIONAL_USER: Final = Field("user", validation.name, "")

@@ -52,6 +52,7 @@ from bulletin.core.wire.request_fields import (
     OPTIONAL_CHANNEL,
     OPTIONAL_USER,
     SEQ,
+    SHARED,
     SINCE,
     USER,
     WHICH,
@@ -118,6 +119,7 @@ class PasswordLogin(Write):
     :param new: the new password, or None to keep the current one.
     :param device: a label, chosen by the user, for the device that gets the token.
     :param device_key: the key from this device's last login, which exempts it from other devices' lockout.
+    :param shared: whether the device is a shared computer, whose token expires soon unless it is extended.
     """
 
     user: Annotated[str, USER]
@@ -130,6 +132,7 @@ class PasswordLogin(Write):
     )
     careful: Annotated[bool, CAREFUL] = False
     device_key: Annotated[str | None, Field("chave_aparelho device_key", validation.secret, None)] = None
+    shared: Annotated[bool, SHARED] = False
 
 
 def _read_login(fields: Fields) -> Write:

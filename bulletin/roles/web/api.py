@@ -17,6 +17,7 @@ from bulletin.core.wire.directory_requests import FindPeople
 from bulletin.core.wire.english import with_wire_names
 from bulletin.core.wire.envelope import Dialect, Encoding, Envelope
 from bulletin.core.wire.file_requests import Upload
+from bulletin.core.wire.login_requests import EndLogins
 from bulletin.core.wire.operations import OPERATIONS_BY_NAME, Write
 from bulletin.core.wire.people_requests import OpenGroup
 from bulletin.core.wire.poll_requests import CastVote, CreatePoll
@@ -25,9 +26,8 @@ from bulletin.roles.web.cookies import (
     bearer_token,
     cookie_device_key,
     cookie_token,
-    expire_oldest_logins,
-    set_device_key_cookie,
     set_token_cookie,
+    store_login,
 )
 from bulletin.roles.web.errors import HttpResponse, json_body, refusal_response
 from bulletin.roles.web.http_channel import StreamingRequest
@@ -44,6 +44,7 @@ _ANY_RESULT: Final[Any] = replies.Result
 _LIST_FIELDS: Final = {
     CreatePoll.operation: ("opcoes", "options"),
     CastVote.operation: ("opcoes", "options"),
+    EndLogins.operation: ("manter", "keep"),
     FindPeople.operation: ("nomes", "names"),
     OpenGroup.operation: ("membros", "members"),
 }
@@ -195,9 +196,7 @@ async def call_operation(
     except (Refused, NoAnswer) as error:
         return refusal_response(request, error, header.id)
     if isinstance(result, replies.LoggedIn) and result.token:
-        expire_oldest_logins(request)
-        set_token_cookie(request, user, result.token)
-        set_device_key_cookie(request, user, result.device_key)
+        store_login(request, user, result, shared=getattr(board_request, "shared", False))
     return HttpResponse(
         200, json_body(request, replies.fields_of_result(header, result), _ignored(name, fields))
     )

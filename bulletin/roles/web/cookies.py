@@ -15,6 +15,7 @@ from typing import Any, Final
 from twisted.web.server import Request
 
 from bulletin.core.limits import TOKEN_DAYS_DEFAULT
+from bulletin.core.wire.replies import LoggedIn
 from bulletin.roles.web.errors import header
 
 _READ_POSITIONS_COOKIE: Final = re.compile(rb"(bulletin-read\d*)=([\w.%&=+*-]{1,3800})")
@@ -53,13 +54,16 @@ def cookie_device_key(request: Request, user: str) -> str | None:
     return _read_cookie(request, _token_cookie_name(request, user) + _DEVICE_SUFFIX)
 
 
-def set_device_key_cookie(request: Request, user: str, key: str) -> None:
-    _set_cookie(
-        request, _token_cookie_name(request, user) + _DEVICE_SUFFIX, key, _COOKIE_DAYS_MAX, httpOnly=True
-    )
+def store_login(request: Request, user: str, login: LoggedIn, *, shared: bool) -> None:
+    """Set a login's cookies. A shared computer gets a session cookie, and does not become a known device."""
+    _expire_oldest_logins(request)
+    name = _token_cookie_name(request, user)
+    _set_cookie(request, name, login.token, None if shared else TOKEN_DAYS_DEFAULT, httpOnly=True)
+    device_key = "" if shared else login.device_key
+    _set_cookie(request, name + _DEVICE_SUFFIX, device_key, _COOKIE_DAYS_MAX, httpOnly=True)
 
 
-def expire_oldest_logins(request: Request) -> None:
+def _expire_oldest_logins(request: Request) -> None:
     """Delete two more cookies than a login adds, if there are too many. Browsers send the oldest first.
 
     Deleting all the surplus at once could exceed a reverse proxy's limit on the headers of a response.
@@ -100,8 +104,8 @@ def set_read_positions_cookie(request: Request, cookie: bytes) -> bool:
 
 
 def _set_cookie(
-    request: Request, name: str, value: str, days: int = TOKEN_DAYS_DEFAULT, **attributes: Any
+    request: Request, name: str, value: str, days: int | None = TOKEN_DAYS_DEFAULT, **attributes: Any
 ) -> None:
     secure = request.isSecure() or (header(request, "origin") or "").startswith("https:")
-    age = days * _SECONDS_PER_DAY if value else 0
-    request.addCookie(name, value, max_age=str(age), secure=secure, sameSite="strict", **attributes)
+    age = None if days is None else str(days * _SECONDS_PER_DAY if value else 0)
+    request.addCookie(name, value, max_age=age, secure=secure, sameSite="strict", **attributes)

@@ -13,6 +13,8 @@ from bulletin.core.clocks import CorrectedClock, Instant, LamportClock
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.server.auth.login import PasswordLogins
 from bulletin.core.server.auth.passwords import derive_at_once
+from bulletin.core.server.reporting.notices import Notices
+from bulletin.core.server.reporting.security_log import SecurityLog
 from bulletin.core.server.request_steps import Derive, Propose, Read, Request
 from bulletin.core.server.requests import (
     REQUEST_TIMEOUT_SECONDS,
@@ -33,8 +35,11 @@ class RequestsTests(SynchronousTestCase):
     def setUp(self) -> None:
         self.lamport = LamportClock(100)
         clock = CorrectedClock(NOW, offset=5.0)
-        self.requests = Requests(self.lamport, clock, lambda: NOW, Random(1).randbytes)
-        self.requests.register(PasswordLogins(clock, lambda: NOW, b"key", self.requests.command))
+        log = SecurityLog(Notices())
+        self.requests = Requests(self.lamport, clock, lambda: NOW, Random(1).randbytes, log)
+        self.requests.register(
+            PasswordLogins(clock, lambda: NOW, b"key", self.requests.command, log.record_lockout)
+        )
         self.requests.board = StateMachine.empty(9, 9)
         Driver(self.requests.board).apply_entry(login("1", "ana"), login("2", "bia"), create("3", "geral"))
 

@@ -9,6 +9,7 @@ from attrs import evolve
 from hypothesis import given, settings, strategies as st
 from twisted.trial.unittest import SynchronousTestCase
 
+from bulletin.core.board.access.grants import GrantKind
 from bulletin.core.board.access.links import LinkKind
 from bulletin.core.board.model import Poll
 from bulletin.core.board.outcome import Answer
@@ -29,6 +30,7 @@ from bulletin.core.wire.envelope import Dialect, Encoding, Header, fallback_head
 from bulletin.core.wire.erasure_requests import UserData, UserPosts
 from bulletin.core.wire.feed import Changes, Delivery
 from bulletin.core.wire.import_requests import ImportProgress
+from bulletin.core.wire.login_requests import Grant, GrantList, Lockout, LockoutList
 from bulletin.core.wire.operations import OPERATIONS_BY_NAME
 from bulletin.core.wire.people_replies import (
     About,
@@ -120,6 +122,8 @@ EXAMPLES = {
     Updates: Updates((), "ab-12", more=True, was_reset=True),
     BotList: BotList((Bot("robo", "ana", is_revoked=True),)),
     BusiestAccounts: BusiestAccounts((AccountTraffic("robo", 4, 3, 200, 1),)),
+    GrantList: GrantList((Grant("0a", GrantKind.WEBHOOK, "ci", "geral", 1.0, 0.0),)),
+    LockoutList: LockoutList((Lockout("ana", 2),), 1),
     PushKey: PushKey("BAAA"),
     PushTested: PushTested(410, "gone"),
     PeopleFound: PeopleFound((Profile("ana", "Ana", True, False, False, 0.0),), True, ("ana",), 3, 0, 1),

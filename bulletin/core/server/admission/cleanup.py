@@ -12,6 +12,7 @@ from bulletin.core.server.admission.traffic import sender_of
 from bulletin.core.server.request_steps import Request
 from bulletin.core.wire.bot_requests import RevokeBot
 from bulletin.core.wire.erasure_requests import EraseUser
+from bulletin.core.wire.login_requests import EndLogins, ExtendLogin, ListLockouts
 from bulletin.core.wire.people_requests import DeleteRecent
 from bulletin.core.wire.requests import EditPost, Login, PasswordLogin
 from bulletin.core.wire.setting_requests import SetSetting
@@ -41,13 +42,13 @@ def reserve_share(request: Request, settings: SettingsStore, time: float) -> flo
     match request.operation:
         case PasswordLogin(user):
             name, is_proven, channels = user, True, list(settings.by_subject(ROLE))
-        case Login():
+        case Login() | ExtendLogin() | EndLogins():
             channels = list(settings.by_subject(ROLE))
         case SetSetting(what=what, channel=channel) if what in _SETTINGS:
             channels = [channel]
         case EditPost(message="", stream=channel) | RevokeWebhook(channel=channel):
             channels = [channel]
-        case DeleteRecent() | EraseUser() | RevokeBot() | ListBusiest():
+        case DeleteRecent() | EraseUser() | RevokeBot() | ListBusiest() | ListLockouts():
             pass
         case _:
             return 0.0

@@ -10,6 +10,7 @@ from bulletin.core.board.access.links import find_link
 from bulletin.core.board.actor import Actor
 from bulletin.core.board.commands import AuthMethod, invite_hash, secret_hash, token_id
 from bulletin.core.board.handlers.accounts import LOGIN, NewToken, is_invited, link_of_login, login_refusal
+from bulletin.core.board.handlers.logins import token_expiry
 from bulletin.core.board.settings import INVITE, INVITE_ONLY, PASSWORD, TOKEN
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.board.text.invitation_codes import looks_generated
@@ -35,8 +36,6 @@ from bulletin.core.wire.requests import (
 )
 from bulletin.core.wire.texts import normalize_secret
 
-DAY: Final = 86_400.0
-
 FAILED_INVITATIONS_MAX: Final = 100
 """A chosen invitation code is locked after this many wrong ones. A lecture hall's typing errors must not lock it."""
 
@@ -47,6 +46,7 @@ class PasswordLogins:
     :param now: returns the current time.
     :param salt_key: a random secret from which the salts of new passwords are derived.
     :param command: returns an awaitable that proposes a command and yields its result.
+    :param on_lockout: receives the name of an account that wrong passwords have just locked.
     """
 
     def __init__(
@@ -55,11 +55,13 @@ class PasswordLogins:
         now: Callable[[], Instant],
         salt_key: bytes,
         command: Callable[..., Propose],
+        on_lockout: Callable[[str, Instant], None],
     ) -> None:
         self._time = time
         self._now = now
         self._salt_key = salt_key
         self._command = command
+        self._on_lockout = on_lockout
         self._passwords = Throttle(FAILED_GUESSES_MAX)
         """Each known device of a user has a count of its own. All other devices share one."""
         self._invitation_codes = Throttle(FAILED_INVITATIONS_MAX)
@@ -75,10 +77,12 @@ class PasswordLogins:
         return await self._try_log_in(request, login, board)  # The password was changed concurrently.
 
     @handles(ResetPassword, SetUp, authenticates=True)
-    async def use_link(self, context: RequestContext, operation: LinkLogin) -> Result:
+    async def use_link(self, context: RequestContext, operation: ResetPassword | SetUp) -> Result:
         """Log in with a setup or reset link."""
         await CATCH_UP  # This server may have become the leader just after the link was created.
-        login = PasswordLogin(operation.user, operation.password, device=operation.device)
+        login = PasswordLogin(
+            operation.user, operation.password, device=operation.device, shared=operation.shared
+        )
         return await self.log_in(context, login)
 
     def _link_fields(self, request: Request, board: StateMachine) -> tuple[dict[str, Any], bool]:
@@ -130,7 +134,7 @@ class PasswordLogins:
             new_verifier = verifier_of(salt, key)
         now = self._now()
         time = self._time.read(now)
-        expires_at = time + login.days * DAY
+        expires_at = token_expiry(time, login.days, shared=login.shared, level=board.level)
         token = token_of(key, request.retry_id, login.device, login.days, time)
         new_token = NewToken(
             known,
@@ -217,7 +221,7 @@ class PasswordLogins:
                     key = await Derive(form, salt_of(verifier), lane)
                 except Refusal:
                     # Even an overloaded server answers the right password at once if its key is cached. Retries count once.
-                    self._passwords.record_failure(secret, ("", guess), self._now())
+                    self._record_failure(secret, ("", guess))
                     raise
                 self._require_unlocked(secret)  # Concurrent guesses may have used up the allowance meanwhile.
                 if matches_verifier(verifier, key):
@@ -225,8 +229,15 @@ class PasswordLogins:
                     return key, new_password
             # Somebody who mistypes the old password repeats the same new one, which is no further guess.
             attempt = request.retry_id if guess == login.password else ""
-            self._passwords.record_failure(secret, (attempt, guess), self._now())
+            self._record_failure(secret, (attempt, guess))
         raise Refusal(Code.WRONG_PASSWORD)
+
+    def _record_failure(self, secret: tuple[str, str], guess: tuple[str, str]) -> None:
+        now = self._now()
+        was_locked = self._passwords.is_locked(secret, now)
+        self._passwords.record_failure(secret, guess, now)
+        if not was_locked and self._passwords.is_locked(secret, now):
+            self._on_lockout(secret[0], now)
 
     def _require_unlocked(self, secret: tuple[str, str]) -> None:
         if self._passwords.is_locked(secret, self._now()):

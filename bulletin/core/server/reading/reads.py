@@ -46,6 +46,7 @@ from bulletin.core.server.reading import (
     bot_queries,  # noqa: F401 - they declare resolvers
     channel_queries,  # noqa: F401 - they declare resolvers
     directory_queries,  # noqa: F401 - they declare resolvers
+    grant_queries,  # noqa: F401 - they declare resolvers
     import_queries,  # noqa: F401 - they declare resolvers
     people_queries,  # noqa: F401 - they declare resolvers
     receipt_queries,  # noqa: F401 - they declare resolvers

@@ -22,6 +22,7 @@ from bulletin.core.log.interface import (
     encode_batch,
     split_batch,
 )
+from bulletin.core.server.reporting.security_log import SecurityLog
 from bulletin.core.server.request_steps import Request
 from bulletin.core.server.similar_names import add_suggestion
 from bulletin.core.server.writing.publisher import Publisher
@@ -46,7 +47,10 @@ class Proposals:
     :param finished: receives each request with its result.
     """
 
-    def __init__(self, publisher: Publisher, finished: list[tuple[Request, Any]]) -> None:
+    def __init__(
+        self, publisher: Publisher, finished: list[tuple[Request, Any]], security_log: SecurityLog
+    ) -> None:
+        self._security_log: Final = security_log
         self._publisher: Final = publisher
         self._finished: Final = finished
         self.on_post: Callable[[Post, Instant], None] | None = None
@@ -107,6 +111,7 @@ class Proposals:
             self._publisher.publish_settings_change(operation.channel, now)
         if post is None:
             self._publisher.publish_changed_rows(outcome.rows, now)
+            self._security_log.record_command(outcome)
 
     def drain(self) -> list[Request]:
         """Forget all queued and proposed commands, and return their requests."""

@@ -83,7 +83,7 @@ REQUESTS = (
     ("webhooks", HERE),
     ("revoke_webhook", HERE | {"webhook": token_id(KEY)}),
     ("add_bot", {"name": "robo", "key": KEY}),
-    ("bots", {}),
+    *((name, {}) for name in ("bots", "grants", "lockouts", "extend_login", "end_logins")),
     ("revoke_bot", {"name": "robo"}),
     ("create_link", {"kind": "reset", "which": "dora", "key": LINK}),
     ("check_link", {"key": LINK}),

@@ -1,0 +1,86 @@
+"""The commands that extend a login on a shared computer, and that end a user's other logins."""
+
+from typing import Final
+
+import attrs
+
+from bulletin.core.board.access.audit_log import audit
+from bulletin.core.board.access.grants import grants_of
+from bulletin.core.board.actor import Actor
+from bulletin.core.board.command_rules import BOARD, Access, CommandRule, authenticated
+from bulletin.core.board.commands import Command, Payload
+from bulletin.core.board.settings import TOKEN
+from bulletin.core.board.state import BoardState
+from bulletin.core.errors import Code, Refusal
+from bulletin.core.value_class import value
+
+SHARED_LEASE_SECONDS: Final = 40 * 60
+"""A shared computer's token expires this long after its last extension. It exceeds the page's idle timeout
+plus its interval between extensions."""
+
+SHARED_LOGIN_SECONDS_MAX: Final = 12 * 3600
+
+EXTENSION_LEVEL: Final = 20
+
+GRANTS_REVOKED: Final = "revogar_acessos"
+"""The audit log's action, whose value is the number of revoked grants."""
+
+_SECONDS_PER_DAY: Final = 86_400.0
+
+
+def token_expiry(time: float, days: float, *, shared: bool, level: int) -> float:
+    """Return when a token that is issued at ``time`` expires."""
+    if not shared:
+        return time + days * _SECONDS_PER_DAY
+    return time + (SHARED_LEASE_SECONDS if level >= EXTENSION_LEVEL else SHARED_LOGIN_SECONDS_MAX)
+
+
+def _extend_login(board: BoardState, actor: Actor, command: Command, _payload: None) -> None:
+    """Extend the command's token. Any but a shared computer's already outlasts the maximum."""
+    id_ = _token_id_of(command)
+    token = board.settings.tokens(actor.user)[id_]
+    expires_at = min(actor.time + SHARED_LEASE_SECONDS, token.issued_at + SHARED_LOGIN_SECONDS_MAX)
+    if expires_at > token.expires_at:
+        board.settings.set(TOKEN, actor.user, id_, [token.device, token.issued_at, expires_at])
+
+
+EXTEND_LOGIN: Final[CommandRule[None]] = CommandRule(
+    kind=50, payload=None, handler=_extend_login,
+    applies_to=BOARD, needs=Access.NONE, who=authenticated, when_muted=True,
+)  # fmt: skip
+
+
+@value
+class Revocation(Payload):
+    """The payload of a command that ends all logins but its own.
+
+    :param revokes: whether it also revokes the user's grants.
+    :param kept: the ids of the exceptions. A list of what to revoke would miss an intruder's latest grant.
+    """
+
+    revokes: bool
+    kept: list[str] = attrs.field(hash=False)
+
+
+def _end_logins(board: BoardState, actor: Actor, command: Command, revocation: Revocation) -> None:
+    settings, kept = board.settings, set(revocation.kept)
+    for id_ in sorted(settings.get_all(TOKEN, actor.user).keys() - {_token_id_of(command)}):
+        settings.set(TOKEN, actor.user, id_, None)
+    grants = grants_of(settings, actor.user, actor.time) if revocation.revokes else []
+    revoked = [grant for grant in grants if grant.id not in kept]
+    for grant in revoked:
+        settings.set(*grant.address, None)
+    if revoked:
+        audit(settings, actor, GRANTS_REVOKED, "", "", len(revoked))
+
+
+END_LOGINS: Final = CommandRule(
+    kind=51, payload=Revocation, handler=_end_logins,
+    applies_to=BOARD, needs=Access.NONE, who=authenticated, when_muted=True,
+)  # fmt: skip
+
+
+def _token_id_of(command: Command) -> str:
+    if not isinstance(command.auth, bytes):
+        raise Refusal(Code.NOT_AUTHORIZED, "user")
+    return command.auth.hex()

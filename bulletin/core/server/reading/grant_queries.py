@@ -1,0 +1,19 @@
+"""Answers the query that lists a user's bots, webhooks and links."""
+
+from bulletin.core.board.access.grants import grants_of
+from bulletin.core.board.state_machine import StateMachine
+from bulletin.core.server.reading.read_access import Askers, forbidden, resolves
+from bulletin.core.server.request_steps import Request
+from bulletin.core.wire.login_requests import GRANTS_LISTED_MAX, Grant, GrantList, ListGrants
+
+
+@resolves(ListGrants, Askers.MEMBERS)
+def _list_grants(board: StateMachine, request: Request, _query: ListGrants) -> GrantList:
+    if not request.user:
+        raise forbidden(request)
+    stored = grants_of(board.settings, request.user, request.time)
+    listed = tuple(
+        Grant(each.id, each.kind, each.name, each.channel, each.created_at, each.expires_at)
+        for each in stored[:GRANTS_LISTED_MAX]
+    )
+    return GrantList(listed, len(stored) > len(listed))
