@@ -69,6 +69,8 @@ interface ChannelSettings {
   silenciado?: Record<string, number>;
   arquivado?: boolean;
   anuncios?: boolean;
+  /** The first post for which moderators get read receipts. */
+  vistos_desde?: number | null;
   fios?: boolean;
   mencao_todos?: boolean;
   guardar_dias?: number;

@@ -508,7 +508,7 @@ export class Chat {
       const partnerRemoved = this.board.isRemoved(conversation?.name);
       find('conversation').classList.toggle('only-reads', (this.topic.onlyReads || partnerRemoved) && !archived);
       showMute(this.board, this.topic.settings);
-      find('only-reads').textContent = partnerRemoved ? say('partnerRemoved', { name: this.board.shown(conversation.name) }) : say('onlyReads');
+      find('only-reads').textContent = partnerRemoved ? say('partnerRemoved', { name: this.board.shown(conversation.name) }) : say(this.topic.settings.vistos_desde ? 'onlyReadsSeen' : 'onlyReads');
       this.#previewMentions(); // the permission may have changed
       const isVolatile = offline
         ? this.copy.hasFailed || this.outbox.isVolatile

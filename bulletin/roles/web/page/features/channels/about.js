@@ -13,11 +13,12 @@ import { say } from './sentences.js';
 import { Webhooks } from './webhooks.js';
 
 /** @param {ChannelSettings} settings */
-function facts({ privado, papel: roles = {}, anuncios, fios, arquivado, guardar_dias: days, guardar_posts: posts }) {
+function facts({ privado, papel: roles = {}, anuncios, fios, arquivado, guardar_dias: days, guardar_posts: posts, vistos_desde: receipts }) {
   return [
     say(privado ? 'private' : 'public'),
     ...(privado && !Object.values(roles).includes('dono') ? [say('noOwner')] : []),
     ...(arquivado ? [say('archived')] : anuncios ? [say('announcements')] : fios ? [say('threads')] : []),
+    ...(receipts ? [say('readReceipts')] : []),
     ...(days ? [say(days === 1 ? 'keepDay' : 'keepDays', { count: days })] : []),
     ...(posts ? [say('keepPosts', { count: posts })] : []),
   ];

@@ -13,6 +13,7 @@ import { targetOf, withChanges } from '../../model/pending.js';
 import { place, writtenAt } from '../../model/posts.js';
 import { savePositions } from '../../state/unread/requests.js';
 import { chooseEmoji } from '../../widgets/emoji/picker.js';
+import { orOfferReload } from '../../widgets/lazy.js';
 import { question } from '../../widgets/question.js';
 import { toast } from '../../widgets/toast.js';
 import { openSheet } from './sheet.js';
@@ -69,6 +70,11 @@ export class PostActions {
       copyLink: () => copyAndConfirm(publicUrl() + link(), 'linkCopied'),
       copyText: captionOf(post) && (() => copyAndConfirm(captionOf(post), 'copied')),
       markUnread: (!chain || isQuestion) && isCounted && (() => this.#markUnread(post, conversation)),
+      seenBy:
+        moderates &&
+        !post.imported &&
+        post.seq >= (this.topic.settings.vistos_desde ?? Infinity) &&
+        (async () => (await orOfferReload(import('./seen-by.js')))?.showSeenBy(post)),
       [isPinned ? 'unpin' : 'pin']:
         inChannel && pins.mayPin && (() => this.report(pins.set(post, !isPinned))),
       edit: writes && isMine && !post.enquete && (() => this.#edit(post, conversation)),
