@@ -566,6 +566,21 @@ class Reason(Enum):
         "Um bot não pode votar, criar bots, ter senha nem ser administrador. Use a conta de uma pessoa.",
         "A bot cannot vote, add bots, have a password or be an administrator. Use a person's account.",
     )
+    UNREACHABLE = (
+        "inalcancavel",
+        "Não é possível entregar isto a quem você escolheu. Escolha outra pessoa.",
+        "This can't be delivered to a person you chose. Choose somebody else.",
+    )
+    BLOCKS_SELF = (
+        "proprio_nome",
+        "Você não pode bloquear a própria conta. Escolha outra pessoa.",
+        "You can't block yourself. Choose somebody else.",
+    )
+    INVALID_QUIET_HOURS = (
+        "sossego_invalido",
+        "Informe dois horários diferentes e um fuso horário, como 22:00-07:00 America/Sao_Paulo.",
+        "Give two different times and a time zone, such as 22:00-07:00 America/Sao_Paulo.",
+    )
     BOTS_RESERVED = (
         "robos_reservados",
         "Neste mural, só administradores podem criar bots. Peça a um deles.",

@@ -37,7 +37,10 @@ RANKS_NEEDED: Final = {
 }
 """The minimum rank needed to change each channel setting."""
 
-OWN_SETTINGS: Final = ("lido", "ficha", "apelido", "avisos", "push")
+PREFERENCES: Final = ("avisos", "conversa_silenciada", "sossego", "pausa")
+"""The settings about notifications, which need no password."""
+
+OWN_SETTINGS: Final = ("lido", "ficha", "apelido", "push", "bloqueado", *PREFERENCES)
 """The settings that belong to the user who changes them."""
 
 _CHANNEL_WRITES: Final = (
@@ -225,6 +228,25 @@ class Accounts:
                 return Code.NO_PASSWORD
         return None if 3 <= len(members) <= 50 else Code.INVALID_FIELD
 
+    def block_refusal(self, requester: Requester, *recipients: str) -> Code | None:
+        """Return the error code for reaching people of whom one has blocked the requester, or None."""
+        return (
+            Code.FORBIDDEN if any(self.get("bloqueado", one, requester.user) for one in recipients) else None
+        )
+
+    def setting_block_refusal(self, requester: Requester, change: SettingChange) -> Code | None:
+        """Return the error code for blocking oneself, or for adding one's blocker to a channel, or None."""
+        if change.setting == "bloqueado" and change.subject == change.which:
+            return Code.INVALID_FIELD
+        adds = (
+            change.setting == "papel" and change.value and not self.get("papel", change.subject, change.which)
+        )
+        return (
+            self.block_refusal(requester, change.which)
+            if adds and self._rank(requester, "") < OWNER
+            else None
+        )
+
     def has_badge(self, command: Command) -> bool:
         """Return whether a command comes from an administrator's own login."""
         is_hook = command.findings and Findings.unpack(command.findings).is_hook
@@ -334,7 +356,7 @@ class Accounts:
         if self._rank(requester, "") == OWNER:
             return True
         if change.setting in OWN_SETTINGS:
-            needs_token = change.setting not in ("apelido", "avisos")
+            needs_token = change.setting not in ("apelido", *PREFERENCES)
             return (requester.is_authenticated or not needs_token) and requester.user == change.subject
         if change.setting not in RANKS_NEEDED or not channel:
             return False
@@ -417,7 +439,7 @@ class Accounts:
         key = change.setting, change.subject, change.which
         if change.value is None:
             self.values.pop(key, None)
-        elif change.setting == "silenciado":
+        elif change.setting in ("silenciado", "pausa"):
             for which, until in self.of(change.setting, change.subject).items():
                 if until <= time:
                     del self.values[change.setting, change.subject, which]
@@ -429,7 +451,7 @@ class Accounts:
                 ("fios" if change.setting == "anuncios" else "anuncios", change.subject, ""), None
             )
         elif change.setting == "senha":
-            self._revoke(change.subject, ("ficha", "lido", "avisos"))
+            self._revoke(change.subject, ("ficha", "lido", "bloqueado", *PREFERENCES))
         elif change.setting == "banido" and change.value:
             self._revoke(change.which, ("ficha",))
             self._revoke_webhooks(change)

@@ -243,6 +243,7 @@ class BoardModel:
         extras = (
             PostExtras.unpack(command.payload) if command.kind in _POSTS and command.payload else PostExtras()
         )
+        refused = refused or self.accounts.block_refusal(requester, command.target)
         refused = refused or self._extras_refusal(requester, command, extras)
         if refused is not None:
             return WriteOutcome(refused)
@@ -371,6 +372,8 @@ class BoardModel:
                 reversed(same), key=lambda name: self._posts[name][-1].received if self._posts[name] else 0
             )
             return WriteOutcome(existing=True, channel=latest)
+        if refused := accounts.block_refusal(requester, *members):
+            return WriteOutcome(refused)
         name = f"grupo-{command.salt[:6].hex()}"
         most = accounts.get("limite_grupos", "") or self.channels_max // 2
         if sum(not self._is_orphaned(group) for group in groups) >= most:
@@ -600,6 +603,8 @@ class BoardModel:
             return WriteOutcome(Code.FORBIDDEN)
         if command.message and post.by_administrator and not self.accounts.has_badge(command):
             return WriteOutcome(Code.FORBIDDEN)
+        if command.message and (refused := self.accounts.block_refusal(requester, command.target)):
+            return WriteOutcome(refused)
         if command.message and self.threads.marks_of((channel, post.seq)).poll:
             return WriteOutcome(Code.FORBIDDEN)
         if findings_of(command).content:
@@ -619,6 +624,9 @@ class BoardModel:
             return WriteOutcome(Code.NO_SUCH_POST)
         if reaction.inbox and requester.user != command.target:
             return WriteOutcome(Code.FORBIDDEN)
+        refused = self.accounts.block_refusal(requester, posts[reaction.seq - 1].user)
+        if refused and reaction.inbox and not reaction.removes:
+            return WriteOutcome(refused)
         change = self._reactions.discard if reaction.removes else self._reactions.add
         change((command.target, reaction.seq, reaction.emoji.replace("\ufe0f", ""), requester.user))
         return WriteOutcome(seq=reaction.seq)
@@ -657,7 +665,10 @@ class BoardModel:
         if change.subject and not of_user and self._kind_of(change.subject) is not StreamKind.CHANNEL:
             return Code.NO_SUCH_CHANNEL
         referenced = (
-            [change.which] if change.setting in ("papel", "silenciado", "administrador", "banido") else []
+            [change.which]
+            if change.setting
+            in ("papel", "silenciado", "administrador", "banido", "bloqueado", "conversa_silenciada")
+            else []
         )
         is_muted = change.which in self.accounts.of("silenciado", change.subject)
         if change.setting == "silenciado" and (is_muted or self.accounts.is_webhook_name(change.which)):
@@ -686,6 +697,7 @@ class BoardModel:
         return (
             refused
             or self.accounts.mute_refusal(requester, change, command.time)
+            or self.accounts.setting_block_refusal(requester, change)
             or self.accounts.person_refusal(requester, change, command.time)
             or self._value_refusal(change)
         )
@@ -924,10 +936,13 @@ class BoardModel:
         }
         if reader == user:
             expected["lido"], expected["avisos"] = of("lido", user), of("avisos", user)
+            expected |= {each: of(each, user) for each in ("bloqueado", "conversa_silenciada")}
+            expected |= {"sossego": get("sossego", user) or "", "pausa": get("pausa", user)}
             expected["seguindo"] = self.threads.following.get(user, {})
             expected["lido_fios"] = self.threads.positions.get(user, {})
         elif expected["senha"]:
             expected |= dict.fromkeys(("lido", "ficha", "avisos", "seguindo", "lido_fios"))
+            expected |= dict.fromkeys(("bloqueado", "conversa_silenciada", "sossego", "pausa"))
         return expected
 
     def _search(self, query: Search, reader: str) -> list[ModelPost]:

@@ -9,12 +9,17 @@ from pathlib import Path
 from random import Random
 from typing import NamedTuple
 
-from bulletin.core.board.attention import FOR_USER, NOTIFIES
+from bulletin.core.board.attention import FOR_USER, FROM_BLOCKED, NOTIFIES
 from tests.core.server.push.test_push import PushCase
 from tests.support.optional import NODE
 
 SCRIPT = Path(__file__).parent / "unit" / "attention.js"
 BOTH = FOR_USER | NOTIFIES
+ACCOUNT_STEPS = {
+    "blocked": ("bloqueado", True),
+    "muted_conversation": ("conversa_silenciada", True),
+    "paused": ("pausa", 3600),
+}
 
 
 class Case(NamedTuple):
@@ -58,6 +63,20 @@ CASES = [
     Case("threaded moderator level_mentions", "oi", 0),
     Case("threaded moderator bia_asks", "oi", 0, sounds_if_missed=True),
     Case("message", "oi", NOTIFIES),
+    Case("message muted_conversation", "oi", 0),
+    Case("muted_conversation", "@ana", BOTH),
+    Case("blocked", "@ana", FROM_BLOCKED),
+    Case("blocked", "@all", FROM_BLOCKED),
+    Case("blocked level_all", "oi", FROM_BLOCKED),
+    Case("blocked ana_asks", "oi", FROM_BLOCKED),
+    Case("blocked bia_asks follows", "oi", FROM_BLOCKED),
+    Case("blocked announcements", "@ana", NOTIFIES),
+    Case("paused", "@ana", FOR_USER),
+    Case("paused", "@all", FOR_USER),
+    Case("paused announcements", "oi", 0),
+    Case("paused level_all", "oi", 0),
+    Case("paused bia_asks follows", "oi", FOR_USER),
+    Case("paused message", "oi", 0),
 ]
 
 
@@ -104,8 +123,13 @@ class AttentionTests(PushCase):
 
     def check_servers(self, case, channel):
         """Make the post, check the servers' answers, and return the page's input."""
-        is_message = case.given == "message"
-        fields = {} if is_message else self.prepare(channel, case.given.split())
+        steps = case.given.split()
+        is_message = "message" in steps
+        fields = (
+            {} if is_message else self.prepare(channel, [step for step in steps if step not in ACCOUNT_STEPS])
+        )
+        for step, (setting, value) in ACCOUNT_STEPS.items():
+            self.done("set", setting=setting, which="bia", value=step in steps and value, **self.ana)
         pushes, cursor = len(self.bodies()), self.done("changes", **self.ana)["cursor"]
         page = {
             "user": "ana",
@@ -127,7 +151,7 @@ class AttentionTests(PushCase):
         self.assertEqual(list(flags_by_clock(events).values()), [case.flags], case)
         self.assertEqual(len(self.bodies()) - pushes, bool(case.flags & NOTIFIES), case)
         self.assertEqual(seq in counts.get(channel, ()), is_for_user, case)
-        self.assertEqual(seq in plain.get(channel, ()), is_for_user and "muted" not in case.given, case)
+        self.assertEqual(seq in plain.get(channel, ()), is_for_user and "muted" not in steps, case)
         self.assertEqual((channel, seq) in listed, is_for_user, case)
         return page | {"seq": seq, "events": events, "after": after}
 
@@ -150,6 +174,10 @@ class AttentionTests(PushCase):
             logins.append({"user": user, "token": self.token(user)})
             level = rng.choice(["tudo", "nada", None])
             self.done("set", setting="avisos", which="geral", value=level, **logins[-1])
+            self.done(
+                "set", setting="bloqueado", which=rng.choice(logins[:-1])["user"], value=True, **logins[-1]
+            )
+            self.done("set", setting="pausa", value=rng.choice([3600, None]), **logins[-1])
             for _ in range(8):
                 author, other = rng.choices(logins, k=2)
                 text = rng.choice(["oi", "oi", "@all", f"@{other['user']}"])
@@ -161,6 +189,7 @@ class AttentionTests(PushCase):
             flags = flags_by_clock(events_of(changes, position))
             listed = {post["clock"] for post in self.done("mentions", limit=100, **login)["messages"]}
             self.assertEqual({clock for clock in flags if flags[clock] & FOR_USER}, listed, login["user"])
+            self.assertEqual(flags, flags_by_clock(events_of(self.changes(cursor, [login]), 0)))
 
     def test_outsiders_learn_nothing_and_clients_must_ask_for_flags(self):
         caio = {"user": "caio", "token": self.token("caio")}

@@ -20,6 +20,9 @@ FOR_USER: Final = 1
 NOTIFIES: Final = 2
 """An attention flag: while the post is unread, it causes a push or a sound."""
 
+FROM_BLOCKED: Final = 4
+"""An attention flag: the user has blocked the author, so clients fold the post and don't count it."""
+
 UNFOLLOWED: Final = 0
 """Stored in place of the ``seq`` after which a user follows a thread, if they have stopped."""
 
@@ -63,16 +66,23 @@ class Viewer:
     :data:`UNFOLLOWED` or None; and ``replied_to`` is the `parent_author` of the post's parent, or empty.
 
     :param joined: the log position after which mentions of everyone include the user.
+    :param blocked: the blocked people, with their bots and webhooks.
+    :param is_quiet: whether quiet hours or a pause apply.
     :param arrivals: the ``seq`` after which they do, in the private channels that the user joined late.
     """
 
     name: str
     joined: int = 0
     arrivals: Mapping[str, int] = attrs.field(factory=dict, eq=False, kw_only=True)
+    blocked: frozenset[str] = frozenset()
+    is_quiet: bool = False
 
-    def ignores(self, author: str) -> bool:
-        """Return whether this author's posts never get the user's attention."""
-        return author == self.name
+    def ignores(self, author: str, *, is_announcement: bool = False) -> bool:
+        """Return whether a post is neither unread nor notifies, because of its author.
+
+        A blocked person's announcement counts as an ordinary one, whomever it mentions.
+        """
+        return author == self.name or (author in self.blocked and not is_announcement)
 
     def is_addressed(
         self, author: str, seq: int, address: Address, follows_after: int | None, position: int | None = None
@@ -95,7 +105,9 @@ class Viewer:
         self, level: str, *, is_addressed: bool, is_reply: bool = False, follows_after: int | None = None
     ) -> bool:
         """Return whether a post, whose author the user doesn't ignore, notifies at a notification level."""
-        return level != NOTIFY_NONE and (
+        if self.is_quiet or level == NOTIFY_NONE:
+            return False
+        return (
             is_addressed
             or (level == NOTIFY_ALL and follows_after != UNFOLLOWED)
             or (level == NEW_THREADS and not is_reply)
@@ -109,10 +121,20 @@ class Viewer:
         address = address_of(self.name, post.mentions or (), mentions_all, replied_to)
         return self.is_addressed(post.user, post.seq, address, follows_after, post.position)
 
-    def attention(self, post: Post, replied_to: str, level: str, follows_after: int | None) -> int:
+    def attention(
+        self,
+        post: Post,
+        replied_to: str,
+        level: str,
+        follows_after: int | None,
+        *,
+        is_announcement: bool = False,
+    ) -> int:
         """Return the attention flags of a post that the user may read."""
-        if post.deleted or post.imported or self.ignores(post.user):
+        if post.deleted or post.imported or post.user == self.name:
             return 0
+        if self.ignores(post.user, is_announcement=is_announcement):
+            return FROM_BLOCKED
         is_addressed = self.is_addressed_by(post, replied_to, follows_after)
         is_notified = self.is_notified(
             level, is_addressed=is_addressed, is_reply=bool(post.reply), follows_after=follows_after

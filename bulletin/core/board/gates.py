@@ -98,3 +98,4 @@ class Gate:
     DECLARED_ERASURE: Final = 9
     """An erasure also removes settings whose value names the user, and always has the logs compacted."""
     TOPIC_AUTHOR_STORED: Final = 9
+    WEBHOOK_CREATOR_KEPT: Final = 9

@@ -2,6 +2,7 @@
 
 from collections.abc import Iterable, Set as AbstractSet
 
+from bulletin.core.board.access.blocking import blocked_authors, possible_blockers
 from bulletin.core.board.access.permissions import is_private, may_read
 from bulletin.core.board.attention import ANYBODY, FOR_USER, NEW_THREADS, NOTIFIES, Viewer, addressees
 from bulletin.core.board.commands import AuthMethod
@@ -9,15 +10,21 @@ from bulletin.core.board.handlers.arrivals import arrival_of
 from bulletin.core.board.handlers.threads import is_read_in_thread, thread_followers, thread_value
 from bulletin.core.board.legacy_mentions import is_legacy_user
 from bulletin.core.board.model import Post, StreamKind, post_key
+from bulletin.core.board.quiet_hours import covers
 from bulletin.core.board.settings import (
     ARRIVAL,
+    BLOCKED,
     FOLLOWING,
     MODERATOR,
+    MUTED_CONVERSATION,
     NOTIFY,
     NOTIFY_ALL,
     NOTIFY_MENTIONS,
+    NOTIFY_NONE,
     OWNER,
+    PAUSE,
     PUSH,
+    QUIET_HOURS,
     READ_POSITION,
     THREADED,
 )
@@ -51,14 +58,36 @@ def subscriptions(settings: SettingsStore, user: str, time: float) -> list[Store
     ]
 
 
-def viewer_of(board: StateMachine, user: str, *, channels: Iterable[str] = ()) -> Viewer:
-    """Return the rule's inputs for a user, who need not be registered, and for posts in some channels."""
-    arrivals = {name: seq for name in channels if (seq := arrival_of(board.settings, name, user).seq)}
-    inbox = board.head(StreamKind.INBOX, user)
+def quiet_users(settings: SettingsStore, among: AbstractSet[str], *times: float) -> set[str]:
+    """Return those of some users whose quiet hours or pause cover any of these times.
+
+    Pass both a post's time and the present, so that the night's posts don't notify in the morning.
+    """
+    hours, pauses, first = settings.by_subject(QUIET_HOURS), settings.by_subject(PAUSE), int(min(times))
+    quiet = {user for user in pauses.keys() & among if pauses[user][""] > first}
+    for minute in {int(time // 60) for time in times}:
+        quiet.update([user for user in hours.keys() & among if covers(hours[user][""], minute)])
+    return quiet
+
+
+def is_quiet(settings: SettingsStore, user: str, *times: float) -> bool:
+    """Like `quiet_users`, for one user."""
+    has_any = user in settings.by_subject(QUIET_HOURS) or user in settings.by_subject(PAUSE)
+    return has_any and bool(quiet_users(settings, {user}, *times))
+
+
+def viewer_of(board: StateMachine, user: str, *times: float, channels: Iterable[str] = ()) -> Viewer:
+    """Return the rule's inputs for a user, who need not be registered, and for posts in some channels.
+
+    :param times: see `quiet_users`.
+    """
+    settings, inbox = board.settings, board.head(StreamKind.INBOX, user)
     return Viewer(
         user,
-        0 if inbox is None or is_legacy_user(board.settings, inbox) else inbox.position,
-        arrivals=arrivals,
+        0 if inbox is None or is_legacy_user(settings, inbox) else inbox.position,
+        arrivals={name: seq for name in channels if (seq := arrival_of(settings, name, user).seq)},
+        blocked=blocked_authors(settings, user),
+        is_quiet=bool(times) and is_quiet(settings, user, *times),
     )
 
 
@@ -73,6 +102,8 @@ def notification_level(board: StateMachine, user: str, conversation: str) -> str
     """Return a user's notification level in a channel, or for another user's private messages."""
     if chosen := board.settings.get(NOTIFY, user, conversation):
         return str(chosen)
+    if board.settings.get(MUTED_CONVERSATION, user, conversation):
+        return NOTIFY_NONE
     level = default_level(board, conversation)
     is_watching = level == NOTIFY_MENTIONS and watches_new_threads(board.settings, user, conversation)
     return NEW_THREADS if is_watching else level
@@ -80,8 +111,8 @@ def notification_level(board: StateMachine, user: str, conversation: str) -> str
 
 def custom_levels(board: StateMachine, channel: str, among: AbstractSet[str]) -> dict[str, str]:
     """Return the levels of those of some users whose level in a channel may differ from the default."""
-    settings, chosen = board.settings, board.settings.by_subject(NOTIFY)
-    users = [user for user in chosen.keys() & among if channel in chosen[user]]
+    settings = board.settings
+    users = list(settings.attention.users_with_level[channel] & among)
     if settings.get(THREADED, channel):
         roles = settings.roles_in(channel)
         users += [user for user in roles.keys() & among if roles[user] in (OWNER, MODERATOR)]
@@ -91,9 +122,11 @@ def custom_levels(board: StateMachine, channel: str, among: AbstractSet[str]) ->
 def singled_out(board: StateMachine, post: Post, replied_to: str, among: AbstractSet[str]) -> set[str]:
     """Return those of some users whose flags for a channel post may depend on their `Viewer`.
 
-    The others' flags depend only on their level and their following, so they can be decided in bulk.
+    The others' flags depend only on their level, following and quiet hours, so they are decided in bulk.
     """
     users = {user for user in (post.user, *addressees(post, replied_to)) if user in among}
+    if board.settings.by_subject(BLOCKED):
+        users |= possible_blockers(board.settings, post.user, among)
     if post.may_mention_all:
         heads = board.streams.by_name
         users.update(user for user in among if user in heads and heads[user].position >= post.position)
@@ -102,12 +135,14 @@ def singled_out(board: StateMachine, post: Post, replied_to: str, among: Abstrac
     return users
 
 
-def attention_of(board: StateMachine, user: str, post: Post, replied_to: str) -> int:
+def attention_of(board: StateMachine, user: str, post: Post, replied_to: str, now: float) -> int:
     """Return the attention flags of a post for a user who may read it."""
     level = notification_level(board, user, _conversation(post))
     key = post_key(post.stream, post.thread)
     follows_after = thread_value(board.settings, FOLLOWING, user, key) if post.thread else None
-    return viewer_of(board, user, channels=[post.stream]).attention(post, replied_to, level, follows_after)
+    viewer = viewer_of(board, user, post.time, now, channels=[post.stream])
+    is_announcement = bool(viewer.blocked) and board.settings.is_for_announcements(post.stream)
+    return viewer.attention(post, replied_to, level, follows_after, is_announcement=is_announcement)
 
 
 def _conversation(post: Post) -> str:
@@ -119,7 +154,7 @@ def watches_new_threads(settings: SettingsStore, user: str, channel: str) -> boo
     return bool(settings.get(THREADED, channel)) and settings.role_in(channel, user) in (OWNER, MODERATOR)
 
 
-def recipients(board: StateMachine, post: Post, replied_to: str) -> set[str]:
+def recipients(board: StateMachine, post: Post, replied_to: str, now: float) -> set[str]:
     """Return the users with a push subscription who should be notified of a post now.
 
     :param replied_to: the author of the post that this one replies to in a channel, or empty.
@@ -142,11 +177,11 @@ def recipients(board: StateMachine, post: Post, replied_to: str) -> set[str]:
             custom_levels(board, post.stream, users),
             thread_followers(settings, post_key(post.stream, post.thread), users),
         )
-    return {user for user in users if _needs_push(board, user, post, replied_to)}
+    return {user for user in users if _needs_push(board, user, post, replied_to, now)}
 
 
-def _needs_push(board: StateMachine, user: str, post: Post, replied_to: str) -> bool:
-    settings, flags = board.settings, attention_of(board, user, post, replied_to)
+def _needs_push(board: StateMachine, user: str, post: Post, replied_to: str, now: float) -> bool:
+    settings, flags = board.settings, attention_of(board, user, post, replied_to, now)
     if not flags & NOTIFIES or (settings.get(READ_POSITION, user, _conversation(post)) or 0) >= post.seq:
         return False
     return post.kind is StreamKind.INBOX or (

@@ -358,6 +358,11 @@ WEBHOOK: Final = declare("gancho", Scope.CHANNEL, Key.OTHER, INTERNAL,
     personal=[Personal(1, export=("name", "", "time"))])
 """A `StoredWebhook` for the :func:`token_id` of each webhook's key."""
 
+WEBHOOK_CREATOR: Final = declare("criador_gancho", Scope.CHANNEL, Key.OTHER, INTERNAL,
+    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_CHANNEL, restricts=False, first_level=20,
+    personal=[Personal(1, export=("name",))])
+"""A webhook's name and creator. They outlast its revocation, so that a block still covers its posts."""
+
 # Users
 
 PASSWORD: Final = declare("senha", Scope.USER, Key.NONE, INTERNAL,
@@ -401,6 +406,26 @@ READ_GENERATION: Final = declare("lido_geracao", Scope.OWN, Key.OTHER, INTERNAL,
 
 NOTIFY: Final = declare("avisos", Scope.OWN, Key.CHANNEL, one_of(NOTIFY_ALL, NOTIFY_MENTIONS, NOTIFY_NONE),
     Writer.NAME, Reader.SELF, Audit.NOTHING, Ends.WITH_CHANNEL | Ends.WITH_PASSWORD, restricts=False)
+
+BLOCKED: Final = declare("bloqueado", Scope.OWN, Key.USER, TRUE,
+    Writer.SELF, Reader.SELF, Audit.NOTHING, Ends.WITH_PASSWORD, restricts=True, first_level=20,
+    personal=[Personal(Place.SUBJECT, export=True), Personal(Place.KEY, export=False)])
+"""See :mod:`bulletin.core.board.access.blocking`."""
+
+MUTED_CONVERSATION: Final = declare("conversa_silenciada", Scope.OWN, Key.USER, TRUE,
+    Writer.NAME, Reader.SELF, Audit.NOTHING, Ends.WITH_PASSWORD, restricts=False, first_level=20,
+    personal=[Personal(Place.SUBJECT, export=True), Personal(Place.KEY, export=False)])
+"""Another user's private messages arrive, but don't notify."""
+
+QUIET_HOURS: Final = declare("sossego", Scope.OWN, Key.NONE, line(NAME_BYTES_MAX),
+    Writer.NAME, Reader.SELF, Audit.NOTHING, Ends.WITH_PASSWORD, restricts=False, first_level=20,
+    personal=[Personal(Place.SUBJECT, export=True)])
+"""See :mod:`bulletin.core.board.quiet_hours`."""
+
+PAUSE: Final = declare("pausa", Scope.OWN, Key.NONE, SECONDS,
+    Writer.NAME, Reader.SELF, Audit.NOTHING, Ends.WITH_PASSWORD, restricts=False, first_level=20,
+    personal=[Personal(Place.SUBJECT, export=True)])
+"""Pauses notifications. As with :data:`MUTED`, a request gives the duration, and the end is stored."""
 
 FOLLOWING: Final = declare("seguindo", Scope.OWN, Key.POST, INTERNAL,
     Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_PASSWORD, restricts=False,

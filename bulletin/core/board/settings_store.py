@@ -7,6 +7,7 @@ from typing import Any, Final, NamedTuple
 
 import attrs
 
+from bulletin.core.board.attention_index import INDEXED_SETTINGS, AttentionIndex
 from bulletin.core.board.audit_index import AuditIndex
 from bulletin.core.board.commands import secret_hash
 from bulletin.core.board.content.attachments import FileIndex, StoredFile
@@ -109,6 +110,7 @@ class SettingsStore:
         """Whether any setting restricts users. If none does, permissions need no check."""
         self.files: Final = FileIndex()
         self.groups: Final = GroupIndex()
+        self.attention: Final = AttentionIndex()
         self._audit_index: AuditIndex | None = None
         self._reactions: Final = ReactionIndex()
         self._channels_by_title: Final[dict[str, str]] = {}
@@ -193,6 +195,8 @@ class SettingsStore:
         self._update_indexes(row, values)
         if row.setting in _COUNTED_SETTINGS:
             self._update_limit_indexes(row, values.get(row.which))
+        if row.setting in INDEXED_SETTINGS:
+            self.attention.put(row, values.get(row.which))
         self.size -= row.which in values
         if row.value is not None:
             self.size += 1
@@ -360,6 +364,13 @@ class SettingsStore:
         """Return the user that a token belongs to, or None if the token is unknown or has expired."""
         stored = self._tokens.get(token)
         return stored.user if stored is not None and stored.expires_at > time else None
+
+    def login_owner(self, token: str, time: float) -> str | None:
+        """Like `token_owner`, but return None for a legacy webhook token too."""
+        stored = self._tokens.get(token)
+        if stored is None or stored.expires_at <= time or stored.device == LEGACY_WEBHOOK_DEVICE:
+            return None
+        return stored.user
 
     def legacy_webhook_user(self, token: str) -> str | None:
         """Return the user whose login token an earlier version put into a webhook URL.

@@ -51,7 +51,10 @@ SETTINGS: Final = {
     "arquivado": "archived", "anuncios": "announcements", "fios": "threads", "mencao_todos": "mention_all",
     "removido": "deleted", "senha": "password", "ficha": "token", "apelido": "display_name", "lido": "read",
     "avisos": "notifications", "limite_ritmo": "rate_limit", "sem_limite": "rate_exempt",
+    "bloqueado": "blocked", "conversa_silenciada": "muted_conversation", "sossego": "quiet_hours",
+    "pausa": "pause",
     # read-only
+    "autores_bloqueados": "blocked_authors", "em_sossego": "is_quiet",
     "total_membros": "member_count", "vistos_desde": "read_receipts_from",
     "grupo": "group", "fixados": "pins", "modera": "moderates", "pode_publicar": "may_post",
     "pode_fixar": "may_pin", "pode_todos": "may_mention_all", "pode_ganchos": "may_manage_webhooks",
@@ -61,6 +64,7 @@ SETTINGS: Final = {
     "fios_moderados": "moderated_threads",
     "denuncias": "open_reports", "ultima_denuncia": "newest_report",
     # only in a personal export
+    "criador_gancho": "created_webhook",
     "denuncia": "report",
     "apelido_congelado": "earlier_display_name", "autor_topico": "written_topic", "criado": "created_channel",
     "criador_grupo": "created_group", "origem": "imported_account", "reacao": "reaction", "voto": "vote",

@@ -5,12 +5,14 @@ from typing import Annotated, Final
 from bulletin.core.board.command_rules import Draft
 from bulletin.core.board.commands import Value, invite_hash
 from bulletin.core.board.handlers import setting_changes
+from bulletin.core.board.quiet_hours import normalize_quiet_hours
 from bulletin.core.board.setting_rules import Key, Scope
 from bulletin.core.board.settings import (
     BANNED,
     BOARD_NAME,
     DISPLAY_NAME,
     INVITE,
+    QUIET_HOURS,
     READ_GENERATION,
     READ_POSITION,
     RULES,
@@ -77,6 +79,8 @@ def _read_set(fields: Fields) -> "SetSetting":
         raw = to_single_line(raw)
     elif what in (BOARD_NAME, DISPLAY_NAME) and isinstance(raw, str):
         raw = " ".join(raw.split()) or None
+    elif what == QUIET_HOURS and raw is not None:
+        raw = normalize_quiet_hours(raw, field)
     if raw is not None:
         rule.values.check(raw, field)
     channel = which = ""

@@ -10,13 +10,17 @@ from bulletin.core.board.settings import (
     ADMINISTRATOR,
     ANNOUNCEMENTS,
     BANNED,
+    BLOCKED,
     CHANNEL_POLICY,
     DISPLAY_NAME,
+    MUTED_CONVERSATION,
     NO_ANNOUNCEMENT_CHANNELS,
     NO_PUBLIC_CHANNELS,
     NOTIFY,
     NOTIFY_NONE,
     OPEN,
+    PAUSE,
+    QUIET_HOURS,
 )
 from bulletin.core.wire.channel_requests import CountReplies, PinPost, ShowThread
 from bulletin.core.wire.operations import Query, ReadLevel, Write
@@ -83,6 +87,14 @@ def community_request(
             ResetPassword(account, _key(rng, LinkKind.RESET), password, ""),
             SetSetting(user, DISPLAY_NAME, "", "", rng.choice(("Profe", "profe", None))),
             SetSetting(user, NOTIFY, "", channel, rng.choice((NOTIFY_NONE, None))),
+            SetSetting(account, BLOCKED, "", user, rng.choice((True, True, None))),
+            rng.choice(
+                (
+                    SetSetting(user, MUTED_CONVERSATION, "", account, rng.choice((True, None))),
+                    SetSetting(user, QUIET_HOURS, "", "", rng.choice(("22:00-07:00 UTC", None))),
+                    SetSetting(user, PAUSE, "", "", rng.choice((3600, None))),
+                )
+            ),
             SetSetting(account, ANNOUNCEMENTS, channel, "", rng.choice((True, None, None))),
             CreateChannel(user, channel, False, rng.random() < 0.3, rng.random() < 0.5),
             PinPost(user, channel, seq, rng.random() < 0.3),

@@ -38,7 +38,9 @@ _KEYS_PER_READ: Final = 100
 
 _ROOT: Final = "(SELECT root FROM replies WHERE replies.key = recipients.key)"
 _CANDIDATE: Final = f"key, {_ROOT}, clock, user, author, position, parent"
-_FOR_EVERYONE: Final = "user = '' AND author != :user AND position > :joined"
+_FOR_EVERYONE: Final = """
+    user = '' AND author != :user AND position > :joined
+    AND author NOT IN (SELECT name.value FROM json_each(:blocked) AS name)"""
 _NEWEST_FOR_USER: Final = f"""
     SELECT {_CANDIDATE} FROM recipients WHERE user = :user AND clock < :before ORDER BY clock DESC"""
 # Within a channel, keys and clocks have the same order. The plus keeps SQLite off the index by clock, which
@@ -133,7 +135,11 @@ def newest(
 
 
 def _bindings(selection: ForUser) -> dict[str, Any]:
-    return {"user": selection.user, "joined": selection.viewer.joined}
+    return {
+        "user": selection.user,
+        "joined": selection.viewer.joined,
+        "blocked": json.dumps(list(selection.viewer.blocked)),
+    }
 
 
 def _arrival(selection: ForUser, channel: int) -> int:

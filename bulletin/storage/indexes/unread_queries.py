@@ -110,7 +110,11 @@ def _uncounted(index: SearchIndex, state: UnreadState, first: dict[int, int]) ->
         for number, root, seq in state.mentions.thread_positions
         if root != THREAD_LIST and number in first and seq >= max(root, first[number])
     ]
+    blocked = state.mentions.viewer.blocked
+    announcements = {channel.stream for channel in state.channels if channel.backlog}
+    blockable = [pair for pair in ranges if pair[0] >> SEQ_BITS not in announcements]
     return [
+        *(index.query(uncounted.by_authors, blocked, blockable) if blocked else ()),
         *index.query(uncounted.own_or_deleted, state.mentions.user, ranges),
         *index.query(uncounted.replies_in, threads),
         *(root for root, _, _ in threads),
@@ -125,7 +129,7 @@ def _private(
     for name, last in (dict.fromkeys(state.partners, 0) | {name: seq for name, _, seq in senders}).items():
         generation, read = state.partners.get(name, (0, 0))
         seqs: set[int] = set()
-        if last > read and name != user:
+        if last > read and not state.mentions.viewer.ignores(name):
             inbox, limit = state.inboxes[user], min(last - read, MESSAGES_PER_SENDER_MAX, max(room, 1))
             flood = range_of(deleted, last) or ()
             starts = read_posts(tables, [post_key(inbox, seq) for seq in flood[:1]])

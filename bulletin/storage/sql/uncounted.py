@@ -1,4 +1,4 @@
-"""Finds posts above a read position that are not unread: own and deleted ones, and those read in threads."""
+"""Finds posts above a read position that are not unread: own, deleted, blocked, or read in threads."""
 
 import json
 from collections.abc import Iterable
@@ -12,10 +12,19 @@ UNCOUNTED_MAX: Final = 5000
 
 def own_or_deleted(connection: apsw.Connection, user: str, ranges: Iterable[tuple[int, int]]) -> list[int]:
     """Return the keys of those posts, within pairs of a first and a last key."""
+    return by_authors(connection, (user, ""), ranges)
+
+
+def by_authors(
+    connection: apsw.Connection, authors: Iterable[str], ranges: Iterable[tuple[int, int]]
+) -> list[int]:
+    """Return the keys of some authors' posts, within pairs of a first and a last key."""
     statement = """SELECT json_group_array(key) FROM (
         SELECT clocks.key FROM json_each(?1) AS run CROSS JOIN clocks INDEXED BY by_author
-        WHERE author IN (?2, '') AND clocks.key BETWEEN run.value ->> 0 AND run.value ->> 1 LIMIT ?3)"""
-    keys: Any = connection.execute(statement, (json.dumps(list(ranges)), user, UNCOUNTED_MAX)).get
+        WHERE author IN (SELECT value FROM json_each(?2))
+            AND clocks.key BETWEEN run.value ->> 0 AND run.value ->> 1 LIMIT ?3)"""
+    bindings = json.dumps(list(ranges)), json.dumps(list(authors)), UNCOUNTED_MAX
+    keys: Any = connection.execute(statement, bindings).get
     return list(json.loads(keys))
 
 

@@ -6,6 +6,7 @@ A setup link can't make its founder the owner of one, and a deleted one's name s
 import re
 from typing import Final
 
+from bulletin.core.board.access.blocking import check_reachable
 from bulletin.core.board.access.shares import check_room, take_share
 from bulletin.core.board.actor import Actor
 from bulletin.core.board.capacity import group_usage
@@ -63,6 +64,8 @@ def _open_group(board: BoardState, actor: Actor, command: Command, group: GroupM
     if existing:  # There are several if somebody has left a larger group.
         latest = max(existing, key=lambda stream: (stream.received, stream.number))
         return Effect(existing=True, seq=latest.number)
+    for user in members:
+        check_reachable(settings, actor.user, user, "membros")
     group_usage(board.streams, settings).check("membros")
     name = f"grupo-{command.salt[:_NAME_RANDOM_BYTES].hex()}"
     if name in board.streams.by_name:

@@ -3,6 +3,7 @@
 from typing import Final
 
 from bulletin.core.board.access.audit_log import audit
+from bulletin.core.board.access.blocking import check_reachable
 from bulletin.core.board.access.permissions import may_pin
 from bulletin.core.board.access.shares import check_room
 from bulletin.core.board.actor import Actor
@@ -62,6 +63,8 @@ def _react(board: BoardState, actor: Actor, command: Command, reaction: Reaction
         for which in own:
             settings.set(REACTION, post, which, None)
         return
+    if reaction.inbox:
+        check_reachable(settings, actor.user, actor.findings.author, "seq")
     different = len(set(map(key_of, emojis)))
     if actor.revision < Gate.SHARES:
         is_full = different > EMOJIS_PER_USER_MAX or not item_usage(settings).has_room()

@@ -5,6 +5,7 @@ from typing import Any, Final
 import attrs
 
 from bulletin.core.board.access.audit_log import audit
+from bulletin.core.board.access.blocking import check_reachable
 from bulletin.core.board.access.permissions import may_edit, may_mention_all
 from bulletin.core.board.access.shares import check_room, take_share
 from bulletin.core.board.actor import Actor
@@ -80,6 +81,8 @@ def _check_post(board: BoardState, actor: Actor, command: Command, extras: PostE
     stream = board.streams.by_name[command.target]
     if stream.kind is _INBOX and board.settings.is_banned(stream.name):
         raise Refusal(Code.USER_REMOVED if board.has_user(stream.name) else Code.NO_SUCH_USER, "receptor")
+    if stream.kind is _INBOX:
+        check_reachable(board.settings, actor.user, stream.name, "receptor")
     if extras is not None and actor.auth is not _WEBHOOK:
         check_extras(board, actor, stream, extras)
         if extras.poll_options:
@@ -201,7 +204,9 @@ def _may_edit(settings: SettingsStore, actor: Actor, command: Command, edit: Pos
     )
 
 
-def _check_edit(board: BoardState, _actor: Actor, command: Command, edit: PostEdit) -> None:
+def _check_edit(board: BoardState, actor: Actor, command: Command, edit: PostEdit) -> None:
+    if command.message and edit.inbox:
+        check_reachable(board.settings, actor.user, command.target, "receptor")
     if command.message and board.settings.get(POLL, post_key(command.target, edit.seq)):
         # The votes would seem to be for the new text.
         raise Refusal(Code.FORBIDDEN, "enquete", Reason.POLL_NOT_EDITABLE)

@@ -6,6 +6,7 @@ from typing import Any, Final, Self
 import attrs
 
 from bulletin.core.board.access.audit_log import audit
+from bulletin.core.board.access.blocking import check_reachable
 from bulletin.core.board.access.links import LinkKind, drop_links, drop_unused_links
 from bulletin.core.board.access.permissions import (
     check_channel_kind,
@@ -38,6 +39,7 @@ from bulletin.core.board.settings import (
     ANNOUNCING,
     ARCHIVED,
     BANNED,
+    BLOCKED,
     BOARD_NAME,
     BOT,
     DISPLAY_NAME,
@@ -49,6 +51,7 @@ from bulletin.core.board.settings import (
     NOTIFY,
     OWNER,
     PASSWORD,
+    PAUSE,
     PRIVATE,
     PURGED,
     PUSH,
@@ -183,6 +186,7 @@ def _change_setting(board: BoardState, actor: Actor, _command: Command, change: 
         raise Refusal(Code.FORBIDDEN, BOT, Reason.NOT_FOR_BOTS)
     _check_an_administrator_remains(board.settings, actor, change)
     _check_unarchiving(board, actor, change)
+    _check_blocks(board.settings, actor, change)
     _apply_change(board, actor, change)
     if (
         actor.revision >= Gate.WIDER_SANCTIONS
@@ -192,6 +196,15 @@ def _change_setting(board: BoardState, actor: Actor, _command: Command, change: 
     ):
         for name in (change.which, *board.settings.bots_of(change.which)):
             revoke_webhooks_of(board.settings, name)
+
+
+def _check_blocks(settings: SettingsStore, actor: Actor, change: SettingChange) -> None:
+    """Refuse to block oneself, and to add a user who has blocked the actor to a channel."""
+    if change.setting == BLOCKED and change.which == change.subject:
+        raise Refusal(Code.INVALID_FIELD, "qual", Reason.BLOCKS_SELF)
+    adds = change.setting == ROLE and change.value and not settings.role_in(change.subject, change.which)
+    if adds and not has_admin_rights(settings, actor.user, actor.auth):
+        check_reachable(settings, actor.user, change.which, "qual")
 
 
 def _change_read_position(board: BoardState, actor: Actor, change: SettingChange) -> None:
@@ -475,7 +488,7 @@ def _store_value(board: BoardState, actor: Actor, change: SettingChange) -> Any:
         return None
     _check_value(board, change)
     expired: list[str] = []
-    if setting == MUTED and isinstance(value, int | float):
+    if setting in (MUTED, PAUSE) and isinstance(value, int | float):
         value += actor.time
         expired = [name for name, until in values.items() if until <= actor.time and name != which]
     if which not in values:

@@ -15,7 +15,7 @@ from bulletin.core.board.command_rules import CHANNEL, Access, CommandRule, Targ
 from bulletin.core.board.commands import AuthMethod, Command, Payload
 from bulletin.core.board.gates import Gate
 from bulletin.core.board.handlers.posts import PUBLISH
-from bulletin.core.board.settings import CHANNEL_SHARE, OWNER, RATE_EXEMPT, TOKEN, WEBHOOK
+from bulletin.core.board.settings import CHANNEL_SHARE, OWNER, RATE_EXEMPT, TOKEN, WEBHOOK, WEBHOOK_CREATOR
 from bulletin.core.board.settings_store import SettingsStore, StoredWebhook
 from bulletin.core.board.state import BoardState
 from bulletin.core.errors import Code, Reason, Refusal
@@ -72,6 +72,9 @@ def _create_webhook(settings: SettingsStore, actor: Actor, channel: str, change:
     check_room(settings, actor, "canal")
     take_share(settings, actor, CHANNEL_SHARE, "canal")
     settings.set(WEBHOOK, channel, change.id, list(StoredWebhook(change.name, actor.user, actor.time)))
+    if actor.revision >= Gate.WEBHOOK_CREATOR_KEPT and actor.user:
+        # Not under the id, which a client could use again to overwrite this.
+        settings.set(WEBHOOK_CREATOR, channel, str(actor.clock), [change.name, actor.user])
 
 
 def _revoke_webhook(settings: SettingsStore, actor: Actor, channel: str, id_: str) -> str:

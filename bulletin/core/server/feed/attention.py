@@ -11,12 +11,20 @@ from collections.abc import Iterable, Iterator
 from functools import cache
 from typing import Any, Final
 
-from bulletin.core.board.attention import ANYBODY, UNFOLLOWED
+from bulletin.core.board.attention import ANYBODY, NOTIFIES, UNFOLLOWED, Viewer
 from bulletin.core.board.handlers.threads import thread_followers
 from bulletin.core.board.model import Post, StreamKind, post_key
-from bulletin.core.board.notifications import attention_of, custom_levels, default_level, singled_out
+from bulletin.core.board.notifications import (
+    attention_of,
+    custom_levels,
+    default_level,
+    quiet_users,
+    singled_out,
+)
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.server.feed.audience import Audience, Listeners
+
+_QUIET: Final = Viewer("", is_quiet=True)
 
 _Thread = list[tuple[Post, str]]
 """Posts, each with the user whom it replies to."""
@@ -25,8 +33,11 @@ _Thread = list[tuple[Post, str]]
 class FeedAttention:
     """The attention flags of some posts, each given with the user whom it replies to."""
 
-    def __init__(self, board: StateMachine, listeners: Listeners, posts: Iterable[tuple[Post, str]]) -> None:
-        self._board, self._listeners = board, listeners
+    def __init__(
+        self, board: StateMachine, listeners: Listeners, posts: Iterable[tuple[Post, str]], now: float
+    ) -> None:
+        self._board, self._listeners, self._now = board, listeners, now
+        self._quiet: Final[dict[tuple[str, int], frozenset[str]]] = {}
         self.defaults: Final[dict[int, int]] = {}
         """The flags for the posts' own events, by clock."""
         self._overrides: Final[defaultdict[tuple[frozenset[str], int], list[int]]] = defaultdict(list)
@@ -40,7 +51,7 @@ class FeedAttention:
                 continue
             # The sender gets the post's event too, and must not learn the recipient's settings from it.
             self.defaults[post.clock] = 0
-            if flags := attention_of(board, post.stream, post, ""):
+            if flags := attention_of(board, post.stream, post, "", now):
                 self._personal[frozenset([post.stream]), flags].append(post.clock)
         levels_in = cache(lambda channel: custom_levels(board, channel, listeners.readers_of(channel)))
         for (channel, root), thread in threads.items():
@@ -54,21 +65,42 @@ class FeedAttention:
                 {"event": "attention", "attention": flags, "clocks": clocks},
             )
 
+    def _quiet_readers(self, channel: str, second: int) -> frozenset[str]:
+        """Return the listeners whom a channel's post from that second must not notify."""
+        if (channel, second) not in self._quiet:
+            users = quiet_users(self._board.settings, self._listeners.readers_of(channel), second, self._now)
+            self._quiet[channel, second] = frozenset(users)
+        return self._quiet[channel, second]
+
     def _add_thread(self, channel: str, root: int, thread: _Thread, levels: dict[str, str]) -> None:
         """Decide the replies in a thread, or with root 0 a channel's other posts."""
         board, readers = self._board, self._listeners.readers_of(channel)
         usual = default_level(board, channel)
         followers = thread_followers(board.settings, post_key(channel, root), readers) if root else {}
         cohorts = _cohorts(levels, usual, followers, sorted(post.seq for post, _ in thread))
+
+        @cache
+        def split(users: frozenset[str] | None, second: int) -> tuple[frozenset[str], frozenset[str]]:
+            """Return a cohort's quiet users and its others. None stands for those with default settings."""
+            quiet = self._quiet_readers(channel, second)
+            if users is None:
+                return quiet.difference(*cohorts.values()), frozenset()
+            return (users & quiet, users - quiet) if quiet else (quiet, users)
+
         for post, replied_to in thread:
             default = self.defaults[post.clock] = ANYBODY.attention(post, replied_to, usual, None)
-            for (level, follows_after), users in cohorts.items():
-                if (flags := ANYBODY.attention(post, replied_to, level, follows_after)) != default:
+            for (level, follows_after), cohort in (((usual, None), None), *cohorts.items()):
+                flags = ANYBODY.attention(post, replied_to, level, follows_after) if cohort else default
+                quiet, users = split(cohort, int(post.time)) if flags & NOTIFIES else (None, cohort)
+                if users and flags != default:
                     self._overrides[users, flags].append(post.clock)
+                if quiet:
+                    flags = _QUIET.attention(post, replied_to, level, follows_after)
+                    self._overrides[quiet, flags].append(post.clock)
             exceptions: defaultdict[int, set[str]] = defaultdict(set)
             for user in singled_out(board, post, replied_to, readers):
                 shared = ANYBODY.attention(post, replied_to, levels.get(user, usual), followers.get(user))
-                if (flags := attention_of(board, user, post, replied_to)) != shared:
+                if (flags := attention_of(board, user, post, replied_to, self._now)) != shared:
                     exceptions[flags].add(user)
             for flags, names in exceptions.items():
                 self._personal[frozenset(names), flags].append(post.clock)

@@ -300,7 +300,7 @@ def _events(
             {"event": "board", "settings": declared_settings(board, Reader.MEMBERS, {Scope.BOARD: ""})},
         )
     yield from _thread_events(board, changes, listeners)
-    attention = FeedAttention(board, listeners, posts.with_replied_to() if query.attention else ())
+    attention = FeedAttention(board, listeners, posts.with_replied_to() if query.attention else (), time)
     yield from attention.events()
     for audience, event in _post_events(board, posts, listeners, attention.defaults):
         yield audience, with_profiles(board, event, time) if query.caches_people else event

@@ -68,6 +68,7 @@ class Pusher:
         gateway: PushGateway,
     ) -> None:
         self._requests = requests
+        self._time = time
         self.dispatcher: Final = Dispatcher(context, time, requests, gateway)
         self._operations: Final = PushOperations(requests, self.dispatcher, context.finished)
         self._backlogs: dict[Stream, _Backlog] = {}
@@ -187,7 +188,7 @@ class Pusher:
         is_reply = post.reply and post.kind is StreamKind.CHANNEL
         parents = await self._read((post.kind, post.stream), post.reply, post.reply) if is_reply else []
         replied_to = parent_author(parents[0]) if parents else ""
-        users = recipients(self.dispatcher.board, post, replied_to)
+        users = recipients(self.dispatcher.board, post, replied_to, self._time.read(self._requests.now()))
         return Audience(post, users, self._requests.now().monotonic)
 
     async def _read(self, stream: Stream, first: int, last: int) -> list[Post]:

@@ -4,6 +4,7 @@ from typing import Any, Final
 
 import attrs
 
+from bulletin.core.board.access.blocking import blocked_authors
 from bulletin.core.board.access.permissions import (
     check_permission,
     has_admin_rights,
@@ -23,7 +24,7 @@ from bulletin.core.board.handlers.posts import PUBLISH
 from bulletin.core.board.handlers.threads import thread_values
 from bulletin.core.board.handlers.webhooks import CHANGE_WEBHOOK
 from bulletin.core.board.model import StreamHead, StreamKind
-from bulletin.core.board.notifications import watches_new_threads
+from bulletin.core.board.notifications import is_quiet, watches_new_threads
 from bulletin.core.board.reading.history import PageQuery, conversation_sides, take_within_size
 from bulletin.core.board.reading.search import SearchQuery
 from bulletin.core.board.setting_rules import Key, Reader, Scope
@@ -381,6 +382,8 @@ def _user_settings(board: StateMachine, request: Request, query: ShowSettings) -
     if request.user == user or not settings.has_password(user):
         shown |= declared_settings(board, Reader.SELF, subjects)
         shown |= {setting: thread_values(settings, setting, user) for setting in (FOLLOWING, THREAD_READ)}
+        shown["autores_bloqueados"] = sorted(blocked_authors(settings, user))
+        shown["em_sossego"] = is_quiet(settings, user, request.time)
         shown[PUSH] = bool(settings.get_all(PUSH, user))
         shown[TOKEN] = {
             id_: {

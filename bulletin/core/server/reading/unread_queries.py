@@ -13,7 +13,7 @@ from bulletin.core.board.handlers.imports import last_imported_seq
 from bulletin.core.board.handlers.read_positions import Position
 from bulletin.core.board.handlers.threads import THREAD_LIST, thread_value, thread_values
 from bulletin.core.board.model import StreamKind, post_key, split_post_key
-from bulletin.core.board.notifications import notification_level, viewer_of
+from bulletin.core.board.notifications import is_quiet, notification_level, viewer_of
 from bulletin.core.board.reading.history import PostCounts, UnreadPage, UnreadPosts, as_quote
 from bulletin.core.board.reading.search import SearchQuery
 from bulletin.core.board.reading.selections import (
@@ -197,7 +197,7 @@ def unread_reply(board: StateMachine, request: Request, page: UnreadPage) -> Unr
         count, bounds = count_above(found.ranges, 0), tuple(chain(*found.ranges[-max(room, 1) :]))
         room -= len(found.ranges)
         mentions = tuple(found.mentions), tuple(found.mentions.values())
-        alert = _last_alert(board, viewer, found) if count else None
+        alert = _last_alert(board, viewer, found, request.time) if count else None
         states.append(
             ConversationState(
                 found.name, found.read, found.generation, is_private, count, bounds, *mentions, alert
@@ -211,8 +211,12 @@ def unread_reply(board: StateMachine, request: Request, page: UnreadPage) -> Unr
     return UnreadChannels((), tuple(states), latest, board.level >= RULES[READ_GENERATION].first_level)
 
 
-def _last_alert(board: StateMachine, viewer: Viewer, found: UnreadPosts) -> int:
+def _last_alert(board: StateMachine, viewer: Viewer, found: UnreadPosts, now: float) -> int:
     """Return the last unread post that notifies, or 0. Only the threads of mentions are known here."""
+    # Nor are the posts' times, so that of the stream's last post stands for them.
+    stream = board.streams.by_name[viewer.name if board.has_user(found.name) else found.name]
+    if is_quiet(board.settings, viewer.name, min(stream.received, now), now):
+        return 0
     level = notification_level(board, viewer.name, found.name)
     if viewer.is_notified(level, is_addressed=False):
         return found.ranges[-1][1]

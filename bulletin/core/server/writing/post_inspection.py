@@ -178,6 +178,9 @@ class ReactionInspector:
     async def inspect(self, context: RequestContext, draft: Draft) -> Findings:
         request, board = context.request, context.board
         payload: Any = draft.payload
+        if payload.inbox:  # The message's author may have blocked its recipient.
+            message = await require_post(request, draft)
+            return NO_FINDINGS if message is None else Findings(author=message.user)
         place = stream_kind_of(payload), draft.target, payload.seq
         if self._found == (place, board.erased_index):
             await _catch_up_for_write(request)  # This server may not know of a deletion yet.

@@ -15,14 +15,18 @@ from bulletin.core.board.rows import Row, SettingRow, StreamRow
 from bulletin.core.board.settings import (
     ADMINISTRATOR,
     BANNED,
+    BLOCKED,
     BOARD_NAME,
     CHANNEL_POLICY,
     DISPLAY_NAME,
     MUTED,
+    MUTED_CONVERSATION,
     NOTIFY,
     PASSWORD,
+    PAUSE,
     PINNED,
     POLICY,
+    QUIET_HOURS,
     ROLE,
 )
 from bulletin.core.clocks import Instant, LamportClock
@@ -120,7 +124,8 @@ class Publisher:
             return
         settings = [row for row in rows if isinstance(row, SettingRow)]
         people = {row.name for row in rows if isinstance(row, StreamRow) and row.kind is StreamKind.INBOX}
-        people |= {row.subject for row in settings if row.setting in (PASSWORD, DISPLAY_NAME, NOTIFY)}
+        own = PASSWORD, DISPLAY_NAME, NOTIFY, BLOCKED, MUTED_CONVERSATION, QUIET_HOURS, PAUSE
+        people |= {row.subject for row in settings if row.setting in own}
         people |= {
             row.which for row in settings if row.setting in (ADMINISTRATOR, BANNED, MUTED) and not row.subject
         }

@@ -169,7 +169,7 @@ class SubscriptionTests(SetUpBoardTestCase):
         page = read_page(
             self.cluster.leader.disk.database, PageQuery(kind, stream, None, None, None, 1), numbers
         )
-        return recipients(self.board, page.posts[0], replied_to)
+        return recipients(self.board, page.posts[0], replied_to, page.posts[0].time)
 
     def test_moderators_of_a_threaded_channel_are_notified_of_new_threads_by_default(self):
         self.change(self.ana, "fios", True, channel="geral")

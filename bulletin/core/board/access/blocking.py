@@ -1,0 +1,47 @@
+"""Who has blocked whom. A block also covers the blocked person's bots and webhooks.
+
+Commands that reach a user privately call `check_reachable`. Posts in channels are accepted, and
+:mod:`bulletin.core.board.attention` ignores them. No gate is needed, since no earlier level stores a block.
+"""
+
+from collections.abc import Set as AbstractSet
+
+from bulletin.core.board.access.permissions import may_read
+from bulletin.core.board.commands import AuthMethod
+from bulletin.core.board.model import StreamKind
+from bulletin.core.board.settings import BLOCKED
+from bulletin.core.board.settings_store import SettingsStore
+from bulletin.core.errors import Code, Reason, Refusal
+
+
+def check_reachable(settings: SettingsStore, sender: str, recipient: str, field: str) -> None:
+    """Refuse a command if its recipient has blocked its sender. The refusal doesn't mention a block."""
+    blocked = settings.get_all(BLOCKED, recipient)
+    if blocked and (sender in blocked or settings.owner_of(sender) in blocked):
+        raise Refusal(Code.FORBIDDEN, field, Reason.UNREACHABLE)
+
+
+def blocked_authors(settings: SettingsStore, user: str) -> frozenset[str]:
+    """Return the names under which the people whom a user has blocked can post."""
+    accounts = [name for person in settings.get_all(BLOCKED, user) for name in settings.with_bots(person)]
+    webhooks = [
+        name
+        for account in accounts
+        for channel, name in settings.attention.webhooks[account]
+        # A person may have registered the name of a revoked webhook.
+        if not settings.has_password(name)
+        and may_read(settings, user, AuthMethod.TOKEN, StreamKind.CHANNEL, channel)
+    ]
+    return frozenset(accounts + webhooks)
+
+
+def possible_blockers(settings: SettingsStore, author: str, among: AbstractSet[str]) -> set[str]:
+    """Return those of some users whose `blocked_authors` may include an author."""
+    index = settings.attention
+    return {
+        blocker
+        for account in (author, *index.webhook_creators[author])
+        for name in (account, settings.owner_of(account))
+        for blocker in index.blockers[name]
+        if blocker in among
+    }

@@ -1,0 +1,78 @@
+"""Quiet hours and pauses: their boundaries, and that nothing is delivered at their end."""
+
+from datetime import UTC, datetime
+
+from twisted.trial.unittest import SynchronousTestCase
+
+from bulletin.core.board.attention import FOR_USER
+from bulletin.core.board.quiet_hours import covers, normalize_quiet_hours
+from bulletin.core.errors import Refusal
+from bulletin.core.server.push.gateway import PushResponse
+from tests.core.server.push.test_push import PushCase
+
+
+class IntervalTests(SynchronousTestCase):
+    def test_interval_follows_the_wall_clock(self):
+        """Each row has the first quiet minute in UTC, and the number of quiet minutes in that night."""
+        for hours, first, length in (
+            ("22:00-07:00 America/Sao_Paulo", "2026-06-02T01:00", 540),
+            ("13:00-14:30 Asia/Kathmandu", "2026-06-02T07:15", 90),
+            ("22:00-00:00 UTC", "2026-12-31T22:00", 120),
+            ("22:00-07:00 Europe/Berlin", "2026-03-28T21:00", 480),  # summer time begins
+            ("22:00-07:00 Europe/Berlin", "2026-03-29T20:00", 540),
+            ("22:00-07:00 Europe/Berlin", "2026-10-24T20:00", 600),  # and ends
+            ("02:30-07:00 Europe/Berlin", "2026-03-29T01:00", 240),  # that night has no 02:30
+        ):
+            start = int(datetime.fromisoformat(f"{first}Z").timestamp()) // 60
+            quiet = [offset for offset in range(-120, 720) if covers(hours, start + offset)]
+            self.assertEqual(quiet, list(range(length)), (hours, first))
+
+    def test_typed_forms(self):
+        for typed in ("22-7 america/sao paulo", " 22h \u2013 7h00  America/Sao_Paulo\n"):
+            self.assertEqual(normalize_quiet_hours(typed, "valor"), "22:00-07:00 America/Sao_Paulo")
+        self.assertEqual(normalize_quiet_hours("21:30-24:00 utc", "valor"), "21:30-00:00 UTC")
+        for wrong in (
+            "22-7",
+            "0-24 UTC",
+            "24:30-7 UTC",
+            "22:60-7 UTC",
+            "22-7 ../UTC",
+            "22-7 Europe",
+            7,
+            True,
+        ):
+            self.assertRaises(Refusal, normalize_quiet_hours, wrong, "valor")
+
+
+class DeliveryTests(PushCase):
+    def check_silence_until(self, end):
+        cursor = self.done("changes", **self.ana)["cursor"]
+        self.post("@ana cedo")
+        self.cluster.run(end - self.cluster.now.wall - 3)
+        self.assertTrue(self.done("settings", **self.ana)["settings"]["em_sossego"])
+        self.post("@ana tarde")  # Its push is due after the end.
+        self.assertEqual(self.bodies(), [])
+        (state,) = self.done("unread", final=True, **self.ana)["conversations"]
+        self.assertEqual((state["mentions"], state["alert"]), ([1, 2], 0))
+        missed = self.done("changes", cursor=cursor, attention=True, **self.ana)["deliveries"]
+        flags = {event.get("attention") for each in missed for event in each["events"] if "clocks" in event}
+        self.assertEqual(flags, {FOR_USER})
+        self.post("@ana bom dia")
+        self.assertEqual(self.bodies(), ["@ana bom dia"])
+
+    def test_quiet_hours_end_without_a_burst(self):
+        end = (self.cluster.now.wall + 75) // 60 * 60
+        start, stop = (datetime.fromtimestamp(time, UTC) for time in (end + 600, end))  # across midnight
+        self.done("set", setting="sossego", value=f"{start:%H:%M}-{stop:%H:%M} UTC", **self.ana)
+        self.check_silence_until(end)
+
+    def test_pause_ends_without_a_burst(self):
+        self.done("set", setting="pausa", value=20, **self.ana)
+        self.check_silence_until(self.cluster.now.wall + 20)
+
+    def test_failed_push_is_not_retried_into_a_pause(self):
+        self.gateway.answers["phone"] = [PushResponse(503)]
+        self.post("@ana")
+        self.wait_for_first_attempt()
+        self.done("set", setting="pausa", value=3600, **self.ana)
+        self.assertEqual(len(self.bodies(seconds=60)), 1)
