@@ -1,6 +1,8 @@
 // @ts-check
 // A key-value table in IndexedDB, for what is too large for storage.js. It may be blocked or full.
 
+import { isShared } from './shared-computer.js';
+
 const NAME = `bulletin ${new URL('.', location.href).pathname}`;
 const TABLE = 'values';
 const OPEN_TIMEOUT_MS = 10_000; // a suspended tab can block a deletion, and all that waits behind it
@@ -54,7 +56,8 @@ export const database = {
   /** @type {() => Promise<string[]>} */
   keys: async () => (await transact('readonly', (table) => table.getAllKeys()))?.result ?? [],
   /** @type {(key: string, value: unknown) => Promise<boolean>} Returns whether the value is stored. */
-  set: async (key, value) => Boolean(await transact('readwrite', (table) => table.put(value, key))),
+  set: async (key, value) =>
+    !isShared() && Boolean(await transact('readwrite', (table) => table.put(value, key))),
   /** @type {(key: string) => Promise<unknown>} */
   remove: (key) => transact('readwrite', (table) => table.delete(key)),
   /** @type {() => Promise<unknown>} */

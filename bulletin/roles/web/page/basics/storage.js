@@ -11,6 +11,13 @@ const COOKIE_MAX = 3300; // nginx allows 4096 bytes for all headers of a respons
 
 let over = false; // the person has left: this page writes nothing any more
 
+let isHeld = () => false;
+
+/** From now on, the keys that pass `test` never reach the browser's storage. */
+export function holdInMemory(test) {
+  isHeld = test;
+}
+
 export const joined = (...texts) => texts.filter(Boolean).join('\n');
 
 class Store {
@@ -33,6 +40,10 @@ class Store {
   /** False if this lasts only as long as the page. */
   set(key, value) {
     if (over) return true;
+    if (isHeld(key)) {
+      this.#held.set(key, value);
+      return false;
+    }
     try {
       this.#storage.setItem(PREFIX + key, value);
     } catch {
@@ -139,7 +150,7 @@ let remembered = '';
 /** Has the server keep the person's name, and what was read, in a cookie. */
 export async function remember(user, read) {
   const cookie = `${COOKIE}=${new URLSearchParams([['user', user], ...Object.entries(read)])}`;
-  if (over || cookie === remembered || cookie.length > COOKIE_MAX) return;
+  if (over || isHeld(COOKIE) || cookie === remembered || cookie.length > COOKIE_MAX) return;
   const answer = await fetch('remember', { method: 'POST', body: cookie, keepalive: true }).catch(() => null);
   if (answer?.ok) remembered = cookie; // else it is tried again soon
 }

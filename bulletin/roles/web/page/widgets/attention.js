@@ -1,6 +1,7 @@
 // What reaches a person who looks elsewhere: the title, notifications, and what a screen reader says.
 
 import { element, find } from '../basics/dom.js';
+import { isShared } from '../basics/shared-computer.js';
 import { beginning } from '../basics/text.js';
 import { boardName } from './board-name.js';
 
@@ -25,7 +26,7 @@ function create(title, options) {
 /** Browsers want a click first. */
 export function offerNotifications() {
   const button = find('notify');
-  button.hidden = !possible || Notification.permission !== 'default' || !create('');
+  button.hidden = !possible || isShared() || Notification.permission !== 'default' || !create('');
   button.onclick = async () => {
     await Notification.requestPermission();
     button.hidden = true;
@@ -47,6 +48,7 @@ export function closeOutdatedNotifications(board) {
 }
 
 export function notify(title, body, id, clicked) {
+  if (isShared()) return; // the system stores notifications on disk
   if (!possible || Notification.permission !== 'granted') return;
   // Several tabs with the same tag show one notification. The sound is the page's own, which has a switch.
   const notification = create(title, { body: beginning(body, 200), tag: id, icon: 'icon.svg', silent: true });

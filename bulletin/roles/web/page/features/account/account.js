@@ -5,14 +5,19 @@ import { enter, objection } from '../../api/passwords.js';
 import { find } from '../../basics/dom.js';
 import { setPageUrl } from '../../basics/page-url.js';
 import { say } from '../../basics/sentences.js';
+import { isShared, wantsShared } from '../../basics/shared-computer.js';
 import { keepsCookies, local } from '../../basics/storage.js';
 import { showBoardName } from '../../widgets/board-name.js';
+import { orOfferReload } from '../../widgets/lazy.js';
 import { panel, showOnce } from '../../widgets/panel.js';
 import { question } from '../../widgets/question.js';
 import { devices } from './devices.js';
 
 /** What the person's list of devices calls this browser. */
 export const device = () => `${say('browser')} ${navigator.userAgentData?.platform ?? navigator.platform}`.trim().slice(0, 60);
+
+/** The fields that describe this browser in a login. `days` is for servers that don't know `shared` yet. */
+export const loginFields = (shared = wantsShared()) => ({ device: device(), ...(shared && { shared, days: 1 }) });
 
 /** A cookie proves a name that has a password. */
 export function requireCookies() {
@@ -77,6 +82,11 @@ export class Account {
     this.board.onChange(({ event }) => ['settings', 'board', 'people'].includes(event) && 'politica' in this.board.settings && listener());
   }
 
+  /** Offers to revoke what the user's new password has left valid. */
+  async reviewGrants() {
+    await (await orOfferReload(import('./take-back.js')))?.reviewGrants(this.board.user);
+  }
+
   /** Gives the name a password, or another one. */
   changePassword(changed) {
     const { user } = this.board;
@@ -99,9 +109,10 @@ export class Account {
         const problem = objection(chosen, repeated);
         if (problem) throw new Refused({ description: problem });
         const passwords = had ? { password: typed[0], new_password: chosen } : { password: chosen };
-        await enter({ user, ...passwords, device: device() });
+        await enter({ user, ...passwords, ...loginFields(isShared()) });
         await this.loginChanged();
         changed();
+        if (had) this.reviewGrants();
       },
     });
   }

@@ -3,7 +3,9 @@
 import { read, write } from '../../api/ask.js';
 import { element, row } from '../../basics/dom.js';
 import { say, wanted } from '../../basics/sentences.js';
+import { orOfferReload } from '../../widgets/lazy.js';
 import { reason } from '../../widgets/question.js';
+import { say as sayAccount } from './sentences.js';
 
 const moment = new Intl.DateTimeFormat(wanted, { dateStyle: 'short', timeStyle: 'short' });
 
@@ -37,5 +39,8 @@ export function devices(user) {
     const { settings } = await read('settings');
     list.replaceChildren(...Object.entries(settings.ficha).sort(([, a], [, b]) => b.desde - a.desde).map(item));
   });
-  return element('section', {}, heading, list, problem);
+  const everywhere = element('button', { type: 'button', id: 'log-out-everywhere' }, sayAccount('logOutEverywhere'));
+  everywhere.onclick = () =>
+    patiently(async () => (await orOfferReload(import('./take-back.js')))?.logOutEverywhere(user));
+  return element('section', {}, heading, list, element('footer', {}, everywhere), problem);
 }

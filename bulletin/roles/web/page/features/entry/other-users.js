@@ -1,6 +1,7 @@
 // @ts-check
 // A browser has one user at a time. Another login would stay hidden in it, and outlast "Log out".
 
+import { isShared } from '../../basics/shared-computer.js';
 import { erase, local } from '../../basics/storage.js';
 import { unsubscribe } from '../push/subscription.js';
 
@@ -14,5 +15,5 @@ export function logOutOthers(user) {
     if (other !== user) erase(other);
   }
   const subscriber = local.get('push'); // null after the storage was cleared, which a subscription survives
-  if (subscriber !== user) unsubscribe(subscriber).catch(console.warn);
+  if (subscriber !== user || isShared()) unsubscribe(subscriber).catch(console.warn);
 }

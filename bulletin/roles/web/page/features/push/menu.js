@@ -3,6 +3,7 @@
 
 import { Refused, Unavailable, insist, write } from '../../api/ask.js';
 import { element, find } from '../../basics/dom.js';
+import { isShared } from '../../basics/shared-computer.js';
 import { onChange } from '../../basics/storage.js';
 import { addToMenu } from '../../widgets/menu.js';
 import { followNotifications } from './notifications.js';
@@ -44,6 +45,7 @@ class PushMenu {
   }
 
   obstacle() {
+    if (isShared()) return 'shared';
     const isBlocked = hasPushApi && Notification.permission === 'denied';
     return obstacleTo({ isSecure: isSecureContext, hasPushApi, isIosBrowser, hasPassword: this.token !== null, isBlocked });
   }

@@ -5,6 +5,7 @@
 import { ignoreRefusal, insist, random, read } from '../../api/ask.js';
 import { coalesced } from '../../basics/coalesced.js';
 import { database } from '../../basics/database.js';
+import { isShared } from '../../basics/shared-computer.js';
 import { local } from '../../basics/storage.js';
 import { logIndexOf } from '../follower.js';
 import { cachePage, clearPrivateCaches, keepOnlyPictures } from './caches.js';
@@ -50,6 +51,7 @@ export class OfflineCopy {
     this.store = store;
     this.follower = follower;
     if (!isSecureContext) return; // without HTTPS, the page could not open from a copy
+    if (isShared()) return;
     this.#takeOver();
     store.onChange(({ event, missed }) => {
       if (event === 'loaded' || (event === 'stale' && missed)) this.#update();

@@ -1,0 +1,101 @@
+// @ts-check
+// Lists what outlasts the user's logins, and revokes it: after a new password, or with "Log out everywhere".
+
+import { ignoreRefusal, insist, read, write } from '../../api/ask.js';
+import { element, find } from '../../basics/dom.js';
+import { sentenceTable } from '../../basics/sentence-table.js';
+import { wanted } from '../../basics/sentences.js';
+import { question } from '../../widgets/question.js';
+import { say as sayAccount } from './sentences.js';
+
+/**
+ * @typedef {object} Grant
+ * @property {string} id
+ * @property {'bot' | 'webhook' | 'invite' | 'reset' | 'join'} kind
+ * @property {string} name
+ * @property {string} channel
+ * @property {number} created
+ * @property {number} expires
+ *
+ * @typedef {{grants: Grant[], more: boolean}} GrantList
+ */
+
+const say = sentenceTable({
+  changed: 'Your password was changed',
+  changedHelp: 'These still work without it. Keep only those that you recognise and need.',
+  everywhereHelp: 'This ends your logins on all devices, including this one. If somebody else knows your ' +
+    'password, change it instead.',
+  legend: 'Revoke what was created with your account',
+  revoke: 'Revoke selected',
+  more: 'There are more than this list can show. They are revoked too.',
+  bot: 'Bot {name}',
+  webhook: 'Webhook {name} in #{channel}',
+  invite: 'Invitation link',
+  reset: 'Password reset link for {name}',
+  join: 'Link to join {channel}',
+  created: 'Created {time}',
+  expires: 'Valid until {time}',
+}, {
+  changed: 'Sua senha foi trocada',
+  changedHelp: 'Estes itens continuam funcionando sem ela. Mantenha só os que você reconhece e usa.',
+  everywhereHelp: 'Isto desconecta todos os seus aparelhos, inclusive este. Se outra pessoa sabe a sua senha, ' +
+    'prefira trocá-la.',
+  legend: 'Revogar o que foi criado com a sua conta',
+  revoke: 'Revogar selecionados',
+  more: 'Há mais itens do que cabem nesta lista. Eles também serão revogados.',
+  bot: 'Bot {name}',
+  webhook: 'Webhook {name} em #{channel}',
+  invite: 'Link de convite',
+  reset: 'Link para redefinir a senha de {name}',
+  join: 'Link para entrar em {channel}',
+  created: 'Criado em {time}',
+  expires: 'Válido até {time}',
+});
+
+const dateFormat = new Intl.DateTimeFormat(wanted, { dateStyle: 'short', timeStyle: 'short' });
+
+/** @type {(box: HTMLInputElement, label: string, detail: string) => HTMLElement} */
+const option = (box, label, detail) =>
+  element('label', {}, box, element('span', {}, label, element('small', {}, detail)));
+
+/**
+ * Returns a checklist with every grant selected, and a function that applies it and ends the other logins.
+ * @param {string} user
+ * @param {GrantList} list
+ */
+function checklist(user, { grants, more }) {
+  const boxes = grants.map(({ id }) => element('input', { type: 'checkbox', checked: true, value: id }));
+  const rows = grants.map(({ kind, name, channel, created, expires }, index) => option(
+    boxes[index],
+    say(kind, { name: `\u2068${name}\u2069`, channel: `\u2068${channel}\u2069` }),
+    say(expires ? 'expires' : 'created', { time: dateFormat.format((expires || created) * 1000) }),
+  ));
+  if (more) rows.push(element('p', {}, say('more')));
+  const legend = element('legend', {}, say('legend'));
+  const details = rows.length ? [element('fieldset', { className: 'choice' }, legend, ...rows)] : [];
+  const apply = async () => {
+    const keep = boxes.filter((box) => !box.checked).map((box) => box.value);
+    await write('end_logins', { user, revoke: true, keep });
+  };
+  return { details, apply };
+}
+
+/** @param {string} user Has just set a new password. */
+export async function reviewGrants(user) {
+  const list = await insist(() => read('grants')).catch(ignoreRefusal); // refused during an upgrade
+  if (!list) return;
+  const { details, apply } = checklist(user, list);
+  if (!details.length) return;
+  question({ title: say('changed'), help: say('changedHelp'), details, button: say('revoke'), send: apply });
+}
+
+/** @param {string} user */
+export async function logOutEverywhere(user) {
+  const { details, apply } = checklist(user, await read('grants'));
+  const send = async () => {
+    await apply();
+    find('leave')?.click();
+  };
+  const title = sayAccount('logOutEverywhere');
+  question({ title, help: say('everywhereHelp'), details, button: title, send });
+}
