@@ -101,18 +101,19 @@ class CommunityOperations(ABC):
         """Create a link that sets a user's password once, by default within a day."""
         return await self._create_link(LinkKind.RESET, user, days)
 
-    async def _create_link(self, kind: LinkKind, which: str, days: int | None) -> NewLink:
+    async def _create_link(self, kind: LinkKind, which: str, days: int | None, **options: Any) -> NewLink:
         page, key = (await self.settings(mine=True)).get(PAGE_URL) or "", new_link_key()
-        created = await self.ask(requests.CreateLink(self.user, kind, key, which, days), replies.LinkCreated)
+        request = requests.CreateLink(self.user, kind, key, which, days, **options)
+        created = await self.ask(request, replies.LinkCreated)
         return NewLink(created.id, key, link_url(page, kind, key))
 
-    async def links(self) -> tuple[replies.Link, ...]:
-        """Return the links that are still valid."""
-        return (await self.ask(requests.ListLinks(_LEVEL, self.user), replies.LinkList)).links
+    async def links(self, space: str = "") -> tuple[replies.Link, ...]:
+        """Return the board's valid links, or a space's join links."""
+        return (await self.ask(requests.ListLinks(_LEVEL, self.user, space), replies.LinkList)).links
 
-    async def revoke_link(self, link: str) -> None:
-        """Revoke a link by its id."""
-        await self.ask(requests.RevokeLink(self.user, link), Noted)
+    async def revoke_link(self, link: str, space: str = "") -> None:
+        """Revoke a link by its id. A join link needs its ``space``."""
+        await self.ask(requests.RevokeLink(self.user, link, space), Noted)
 
     async def check_link(self, key: str) -> replies.LinkChecked:
         """Return what a link does, without using it.

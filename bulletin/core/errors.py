@@ -9,7 +9,15 @@ from typing import Final, Self
 
 import attrs
 
-from bulletin.core.limits import BOTS_PER_OWNER_MAX, ITEMS_MAX, MIB, NESTING_MAX, REQUEST_BYTES_MAX
+from bulletin.core.limits import (
+    BOTS_PER_OWNER_MAX,
+    ITEMS_MAX,
+    MIB,
+    NESTING_MAX,
+    REQUEST_BYTES_MAX,
+    SPACE_CHANNELS_MAX,
+    SPACE_LINKS_MAX,
+)
 
 ENGLISH: Final = "en"
 PORTUGUESE: Final = "pt"
@@ -289,6 +297,61 @@ class Reason(Enum):
         "arquivado",
         "Este canal está arquivado e só pode ser lido. Peça a um dono que o desarquive.",
         "This channel is archived, so it is read-only. Ask an owner to unarchive it.",
+    )
+    NOT_A_SPACE = (
+        "nao_e_espaco",
+        "Não existe espaço com este nome. Confira o nome na lista de espaços.",
+        "There is no space with this name. Check the name in the list of spaces.",
+    )
+    ROLE_OF_SPACE = (
+        "papel_do_espaco",
+        "Este canal usa a lista de membros do espaço{espaco}. Faça a mudança no espaço.",
+        "This channel uses the roster of the space{espaco}. Make the change in the space.",
+    )
+    SPACE_IS_PRIVATE = (
+        "espaco_privado",
+        "Os canais do espaço{espaco} são sempre privados. Tire o canal do espaço primeiro.",
+        "The channels of the space{espaco} are always private. Move the channel out first.",
+    )
+    SPACE_IN_USE = (
+        "espaco_em_uso",
+        "Este canal guarda os membros do espaço{espaco}. Apague ou tire os outros canais primeiro.",
+        "This channel holds the roster of the space{espaco}. Delete or move the other channels first.",
+    )
+    SPACE_ARCHIVED = (
+        "espaco_arquivado",
+        "O espaço{espaco} está arquivado. Um dono precisa desarquivá-lo primeiro.",
+        "The space{espaco} is archived. An owner must unarchive it first.",
+    )
+    ONLY_PRIVATE_CHANNELS = (
+        "so_privados",
+        "Um espaço só tem canais privados. Torne o canal privado primeiro.",
+        "A space has only private channels. Make the channel private first.",
+    )
+    TITLE_IN_USE = (
+        "titulo_em_uso",
+        "Outro canal já tem este título, ou um parecido. Mude o título de um deles.",
+        "Another channel already has this title, or a similar one. Change the title of one of them.",
+    )
+    REMOVED_FROM_SPACE = (
+        "removido_do_espaco",
+        "Sua conta foi removida deste espaço e não volta por link. Peça a um moderador que a adicione.",
+        "You were removed from this space, so you can't join by link. Ask a moderator to add you.",
+    )
+    LINK_NEEDS_ACCOUNT = (
+        "link_sem_contas",
+        "Este link não cria contas. Entre com a sua conta, ou peça um convite a um administrador.",
+        "This link doesn't create accounts. Log in to yours, or ask an administrator for an invitation.",
+    )
+    TOO_MANY_SPACE_CHANNELS = (
+        "canais_do_espaco",
+        f"Um espaço tem no máximo {SPACE_CHANNELS_MAX} canais. Apague ou tire um deles.",
+        f"A space has at most {SPACE_CHANNELS_MAX} channels. Delete one, or move it out.",
+    )
+    TOO_MANY_SPACE_LINKS = (
+        "links_do_espaco",
+        f"Um espaço tem no máximo {SPACE_LINKS_MAX} links. Revogue um deles.",
+        f"A space has at most {SPACE_LINKS_MAX} links. Revoke one of them.",
     )
     ANNOUNCEMENTS = (
         "anuncios",
@@ -736,6 +799,7 @@ class Refusal(Exception):
     :param subject: what the field holds, if its name doesn't tell.
     :param fits: of a text that is too long, the number of characters that fit, or 0 if unknown. Limits are in
         bytes, so the number depends on the text.
+    :param space: the name of the space that the reason refers to, or None.
     """
 
     code: Code
@@ -748,6 +812,7 @@ class Refusal(Exception):
     character: Character | None = attrs.field(default=None, eq=False)
     subject: Subject | None = attrs.field(default=None, eq=False)
     fits: int = attrs.field(default=0, eq=False)
+    space: str | None = attrs.field(default=None, eq=False)
 
     @property
     def word(self) -> str:
@@ -782,10 +847,11 @@ class Refusal(Exception):
             coisa=english_name if english else portuguese_name,
             cabem=fits if self.fits > 1 else "",
             onde=where,
+            espaco=f" {_printable(self.space)}" if self.space else "",
         )
         if self.similar is None:
             return message
-        name = self.similar if self.similar.isprintable() else ascii(self.similar)
+        name = _printable(self.similar)
         return f"{message} Did you mean {name}?" if english else f"{message} Você quis dizer {name}?"
 
     def as_value(self) -> Self:
@@ -799,6 +865,10 @@ class Refusal(Exception):
 
     def __str__(self) -> str:
         return f"{self.word}: {self.sentence(ENGLISH)}"
+
+
+def _printable(name: str) -> str:
+    return name if name.isprintable() else ascii(name)
 
 
 CODE_BY_WIRE_NAME: Final[dict[str, Code]] = {code.value.code: code for code in Code}

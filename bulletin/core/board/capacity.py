@@ -4,7 +4,7 @@ from typing import NamedTuple
 
 from bulletin.core.board.gates import Gate
 from bulletin.core.board.model import StreamKind
-from bulletin.core.board.settings import ARCHIVED, CHANNEL_LIMIT, FILE_LIMIT, GROUP_LIMIT, ITEM_LIMIT, REMOVED
+from bulletin.core.board.settings import CHANNEL_LIMIT, FILE_LIMIT, GROUP_LIMIT, ITEM_LIMIT, REMOVED
 from bulletin.core.board.settings_store import SettingsStore
 from bulletin.core.board.streams import StreamIndex
 from bulletin.core.errors import Code, Reason, Refusal
@@ -31,7 +31,7 @@ def channel_usage(streams: StreamIndex, settings: SettingsStore, revision: int) 
     if revision >= Gate.DELETED_CHANNELS_UNCOUNTED:
         used -= len(settings.by_subject(REMOVED))
     if revision >= Gate.ONLY_ACTIVE_CHANNELS_COUNTED:
-        used -= len(settings.by_subject(ARCHIVED)) + len(settings.groups.undeleted)
+        used -= len(settings.spaces.archived) + len(settings.groups.undeleted)
     else:
         used -= len(settings.groups.orphaned)
     return Usage(used, settings.get(CHANNEL_LIMIT) or streams.channels_max, Reason.TOO_MANY_CHANNELS)

@@ -54,6 +54,8 @@ EDITED: Final = "editar"
 RECENT_DELETED: Final = "apagar_recentes"
 ALL_RECENT_DELETED: Final = "apagar_tudo_recente"
 EXPORTED: Final = "exportar"
+SPACE_CREATED: Final = "criar_espaco"
+ROSTER_CHANGED: Final = "papeis"
 SET_UP: Final = "configurar"
 PASSWORD_RESET: Final = "redefinir"  # noqa: S105 - an audit entry's name, not a password
 
@@ -363,7 +365,36 @@ WEBHOOK_CREATOR: Final = declare("criador_gancho", Scope.CHANNEL, Key.OTHER, INT
     personal=[Personal(1, export=("name",))])
 """A webhook's name and creator. They outlast its revocation, so that a block still covers its posts."""
 
+# Spaces. Apart from SPACE, these are stored for a space's first channel.
+
+SPACE: Final = declare("espaco", Scope.CHANNEL, Key.NONE, line(NAME_BYTES_MAX, Subject.NAME),
+    Writer.OWNER, Reader.MEMBERS, Audit.VALUE, Ends.WITH_CHANNEL, restricts=True, first_level=20)
+"""The channel whose roster this one shares. A space's first channel names itself."""
+
+SPACE_TITLE: Final = declare("titulo_espaco", Scope.CHANNEL, Key.NONE, visible_name(Subject.TITLE),
+    Writer.OWNER, Reader.MEMBERS, Audit.REDACTED, Ends.WITH_CHANNEL, restricts=False, first_level=20)
+
+SPACE_CREATOR: Final = declare("criador_espaco", Scope.CHANNEL, Key.NONE, INTERNAL,
+    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_CHANNEL, restricts=False, first_level=20,
+    personal=[Personal(Place.VALUE, export=())])
+
+JOIN_LINK: Final = declare("link_espaco", Scope.CHANNEL, Key.OTHER, INTERNAL,
+    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_CHANNEL, restricts=False, first_level=20,
+    personal=[Personal(0, export=("", "expires"))])
+"""A `JoinLink` for the :func:`token_id` of each link's key."""
+
+BARRED: Final = declare("barrado", Scope.CHANNEL, Key.USER, TRUE,
+    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_CHANNEL, restricts=False, first_level=20)
+"""Somebody else removed the user from the space, so its links don't admit them."""
+
+SHARED_IN_SPACE: Final = frozenset({ROLE, MUTED, ARCHIVED, SPACE_TITLE})
+"""The settings of a space's first channel that apply to all its channels."""
+
 # Users
+
+MAY_INVITE: Final = declare("convida", Scope.USER, Key.NONE, TRUE,
+    Writer.ADMINISTRATOR, Reader.MEMBERS, Audit.VALUE, Ends.WITH_ACCESS, restricts=False, first_level=20)
+"""The user's join links create accounts on an invite-only board."""
 
 PASSWORD: Final = declare("senha", Scope.USER, Key.NONE, INTERNAL,
     Writer.ADMINISTRATOR, Reader.NOBODY, Audit.REDACTED, Ends.NEVER, restricts=True,

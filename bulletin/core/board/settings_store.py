@@ -21,7 +21,6 @@ from bulletin.core.board.setting_rules import Ends, Key, Scope
 from bulletin.core.board.settings import (
     ADMINISTRATOR,
     ANNOUNCING,
-    ARCHIVED,
     AUDIT_LOG,
     BANNED,
     BOT,
@@ -49,12 +48,16 @@ from bulletin.core.board.settings import (
     RESTRICTING,
     ROLE,
     RULES,
+    SHARED_IN_SPACE,
+    SPACE,
+    SPACE_TITLE,
     TITLE,
     TOKEN,
     VAPID_KEY,
     VOTE,
     WEBHOOK,
 )
+from bulletin.core.board.space_index import SPACE_SETTINGS, SpaceIndex
 from bulletin.core.board.text.names import NameIndex
 from bulletin.core.board.text.reply_mention import reply_mention
 from bulletin.core.board.text.validation import ERASED_NAME
@@ -62,6 +65,7 @@ from bulletin.core.board.text.validation import ERASED_NAME
 _EMPTY: Final[Mapping[str, Any]] = {}
 
 _COUNTED_SETTINGS: Final = frozenset({GROUP, REMOVED, GROUP_CREATOR, BANNED, BOT, AUDIT_LOG})
+_TITLE_SETTINGS: Final = frozenset({TITLE, SPACE, SPACE_TITLE})
 
 
 class StoredToken(NamedTuple):
@@ -111,27 +115,33 @@ class SettingsStore:
         self.files: Final = FileIndex()
         self.groups: Final = GroupIndex()
         self.attention: Final = AttentionIndex()
+        self.spaces: Final = SpaceIndex()
         self._audit_index: AuditIndex | None = None
         self._reactions: Final = ReactionIndex()
         self._channels_by_title: Final[dict[str, str]] = {}
-        """Maps the display title that a channel's owner has set to the channel's name."""
+        """Maps each title that is unique on the whole board to its channel or space."""
         self._channels_by_user: Final[defaultdict[str, set[str]]] = defaultdict(set)
         self._public_channels: Final[set[str]] = set()
         self.ownerless_channels: Final[set[str]] = set()
-        """The private channels without an owner, except group conversations."""
+        """The private channels without an owner, except group conversations. A space counts once."""
         self._webhook_names: Final = self._names.webhook_names
         self._bots_by_owner: Final[defaultdict[str, set[str]]] = defaultdict(set)
         self.last_reopening = object()
         """Replaced whenever a thread stops being resolved. Caches of open threads compare it."""
         for row in stored:
             self._put(row)
+        for channel in self.by_subject(TITLE).keys() | self.by_subject(SPACE_TITLE).keys():
+            self._index_title(channel, None, self._board_wide_title(channel))
 
     def set(self, setting: str, subject: str, which: str, value: Any) -> None:
         """Set a value, or remove it if ``value`` is None."""
         row, size = SettingRow(setting, subject, which, value), self.size
         changes_owner = setting == ROLE and OWNER in (value, self.get(ROLE, subject, which))
+        old_title = self._board_wide_title(subject) if setting in _TITLE_SETTINGS else None
         self._put(row)
-        if changes_owner or setting in (PRIVATE, REMOVED, GROUP):
+        if setting in _TITLE_SETTINGS:
+            self._index_title(subject, old_title, self._board_wide_title(subject))
+        if changes_owner or setting in (PRIVATE, REMOVED, GROUP, SPACE):
             self.index_channel(subject)
         if self.size != size:
             self.added_or_removed.append(row)
@@ -220,8 +230,8 @@ class SettingsStore:
             self._index_token(row)
         elif row.setting == BOT:
             self._bots_by_owner[row.value].add(row.subject)
-        elif row.setting == TITLE:
-            self._index_title(row.subject, values.get(""), row.value)
+        elif row.setting in SPACE_SETTINGS:
+            self.spaces.put(row, values.get(row.which))
         elif row.setting == DISPLAY_NAME:
             self._index_display_name(row.subject, values.get(""), row.value)
         elif row.setting == ROLE:
@@ -259,7 +269,7 @@ class SettingsStore:
             return
         if channel not in self.by_subject(PRIVATE):
             self._public_channels.add(channel)
-        elif OWNER not in self.roles_in(channel).values():
+        elif self.roster_of(channel) == channel and OWNER not in self.roles_in(channel).values():
             self.ownerless_channels.add(channel)
 
     def _index_token(self, row: SettingRow) -> None:
@@ -267,6 +277,10 @@ class SettingsStore:
             self._tokens.pop(row.which, None)
         else:
             self._tokens[row.which] = StoredToken(row.subject, *row.value)
+
+    def _board_wide_title(self, channel: str) -> str | None:
+        title: str | None = self.get(SPACE_TITLE if self.space_of(channel) else TITLE, channel)
+        return title
 
     def _index_title(self, channel: str, old: str | None, new: str | None) -> None:
         if old is not None:
@@ -417,7 +431,7 @@ class SettingsStore:
         return channel in self._values.get(REMOVED, _EMPTY)
 
     def is_archived(self, channel: str) -> bool:
-        return channel in self._values.get(ARCHIVED, _EMPTY)
+        return channel in self.spaces.archived
 
     def is_group(self, channel: str) -> bool:
         """Return whether a channel is a group conversation, or was one until it was deleted."""
@@ -429,12 +443,38 @@ class SettingsStore:
             self._audit_index = AuditIndex(self.get_all(AUDIT_LOG), self.account_of)
         return self._audit_index
 
+    def space_of(self, channel: str) -> str:
+        """Return a channel's space, or an empty string if it has none."""
+        return self.spaces.space_by_channel.get(channel, "")
+
+    def is_space(self, name: str) -> bool:
+        return name in self.spaces.channels_by_space
+
+    def space_label(self, space: str) -> str:
+        return self.get(SPACE_TITLE, space) or space
+
+    def roster_of(self, channel: str) -> str:
+        """Return the channel that stores this one's roles and mutes: its space, or else itself."""
+        return self.spaces.space_by_channel.get(channel, channel)
+
+    def sharing_roster(self, channel: str) -> list[str]:
+        """Return all channels of a channel's space, sorted, or only itself if it has no space."""
+        return sorted(self.spaces.channels_by_space.get(self.roster_of(channel), (channel,)))
+
+    def is_roster_shared(self, channel: str) -> bool:
+        """Return whether other channels depend on this one's roster."""
+        return len(self.spaces.channels_by_space.get(channel, ())) > 1
+
+    def channels_affected(self, setting: str, channel: str) -> list[str]:
+        """Return the channels whose readers see a change of this channel's setting."""
+        return self.sharing_roster(channel) if setting in SHARED_IN_SPACE else [channel]
+
     def roles_in(self, channel: str) -> Mapping[str, str]:
         """Return the role of each member of a channel. The result is a live view, so do not keep it.
 
         This method and its inverse, `channels_of`, define membership. Don't read the setting directly.
         """
-        return self._values.get(ROLE, _EMPTY).get(channel, _EMPTY)
+        return self._values.get(ROLE, _EMPTY).get(self.roster_of(channel), _EMPTY)
 
     def role_in(self, channel: str, user: str) -> str | None:
         return self.roles_in(channel).get(user)
@@ -444,8 +484,9 @@ class SettingsStore:
         return frozenset((*self._public_channels, *self.channels_of(user)))
 
     def channels_of(self, user: str) -> AbstractSet[str]:
-        """Return the channels in which a user has a role. The result is a live view, so do not keep it."""
-        return self._channels_by_user.get(user, frozenset())
+        """Return the channels in which a user has a role, directly or through a space."""
+        shared = self.spaces.channels_by_space
+        return {each for name in self._channels_by_user.get(user, ()) for each in shared.get(name, (name,))}
 
     def groups_of(self, user: str) -> list[str]:
         """Return the group conversations of which a user is a member, sorted."""
@@ -536,10 +577,8 @@ class SettingsStore:
         mutes = self._values.get(MUTED)
         if mutes is None:
             return False
-        names = {user, self.account_of(user)}
-        return any(
-            mutes.get(place, _EMPTY).get(name, time) > time for place in ("", channel) for name in names
-        )
+        names, places = {user, self.account_of(user)}, ("", self.roster_of(channel))
+        return any(mutes.get(place, _EMPTY).get(name, time) > time for place in places for name in names)
 
 
 def _ascii_lowercase(name: str) -> bytes:

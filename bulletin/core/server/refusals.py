@@ -1,19 +1,29 @@
 """Adapts a refusal to what its recipient may know."""
 
+from typing import Final
+
 import attrs
 
-from bulletin.core.board.access.permissions import closures_of, may_read
+from bulletin.core.board.access.permissions import closures_of, may_read, role_of
 from bulletin.core.board.commands import (
     AuthMethod,
 )
 from bulletin.core.board.model import StreamKind
-from bulletin.core.board.settings import INVITE_ONLY, TITLE
+from bulletin.core.board.settings import INVITE_ONLY, SPACE_TITLE, TITLE
 from bulletin.core.board.settings_store import SettingsStore
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.server.request_steps import Request
 from bulletin.core.wire.operations import Write
 from bulletin.core.wire.people_requests import LinkLogin
 from bulletin.core.wire.requests import PasswordLogin, Present
+from bulletin.core.wire.setting_requests import SetSetting
+
+_NAMING_A_SPACE: Final = (
+    Reason.ROLE_OF_SPACE,
+    Reason.SPACE_IS_PRIVATE,
+    Reason.SPACE_IN_USE,
+    Reason.SPACE_ARCHIVED,
+)
 
 
 def adjust_refusal(settings: SettingsStore, request: Request, refusal: Refusal) -> Refusal:
@@ -29,9 +39,13 @@ def adjust_refusal(settings: SettingsStore, request: Request, refusal: Refusal) 
     def is_readable(channel: str) -> bool:
         return may_read(settings, request.user, auth, StreamKind.CHANNEL, channel)
 
+    if refusal.reason in _NAMING_A_SPACE:
+        space = _refusing_space(settings, request.operation, refusal)
+        return attrs.evolve(refusal, space=space) if role_of(settings, request.user, auth, space) else refusal
     similar = refusal.similar
     if similar is not None and (
-        settings.is_erased(similar) or (settings.get(TITLE, similar) is not None and not is_readable(similar))
+        settings.is_erased(similar)
+        or ((settings.get(TITLE, similar) or settings.get(SPACE_TITLE, similar)) and not is_readable(similar))
     ):
         # The suggestion would reveal an erased name, or which private channel has a guessed title.
         return attrs.evolve(refusal, similar=None)
@@ -49,6 +63,13 @@ def adjust_refusal(settings: SettingsStore, request: Request, refusal: Refusal) 
         closure.reason for closure in closures_of(settings, draft.target, draft.rule.needs) if closure.reason
     ]
     return attrs.evolve(refusal, reason=reasons[0]) if reasons else refusal
+
+
+def _refusing_space(settings: SettingsStore, operation: object, refusal: Refusal) -> str:
+    """Return the space of the request's channel, or the one that it names, whichever field is at fault."""
+    if refusal.field == "canal":
+        return settings.roster_of(getattr(operation, "channel", ""))
+    return str(operation.value if isinstance(operation, SetSetting) else getattr(operation, "space", ""))
 
 
 def _confirms_erased_name(settings: SettingsStore, operation: object, refusal: Refusal) -> bool:

@@ -26,7 +26,7 @@ from bulletin.core.log.membership import Member, Membership
 from bulletin.core.log.messages import LogMessage
 from bulletin.core.raft.divergence import Diverged, Forked
 from bulletin.core.raft.write_ahead_log import LogDamaged
-from bulletin.core.server import file_requests
+from bulletin.core.server import file_requests, space_operations
 from bulletin.core.server.admission.disk_space import DiskSpace
 from bulletin.core.server.auth.login import PasswordLogins
 from bulletin.core.server.auth.passwords import SALT_BYTES, DeriveKey, derive_at_once
@@ -179,6 +179,7 @@ class ServerCore:
             post_inspection.ReactionInspector(),
             post_inspection,
             file_requests,
+            space_operations,
             FeedOperations(self.publisher, self._journal),
         )
         self.brokers: Final = Brokers(settings.name, settings.brokers)

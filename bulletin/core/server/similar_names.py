@@ -5,9 +5,20 @@ from typing import Final
 
 import attrs
 
+from bulletin.core.board.access.permissions import role_of
+from bulletin.core.board.commands import AuthMethod
 from bulletin.core.board.model import StreamKind
 from bulletin.core.board.setting_rules import Key
-from bulletin.core.board.settings import ADMINISTRATOR, BOARD_NAME, DISPLAY_NAME, RULES, TITLE, TOPIC
+from bulletin.core.board.settings import (
+    ADMINISTRATOR,
+    BOARD_NAME,
+    DISPLAY_NAME,
+    RULES,
+    SPACE,
+    SPACE_TITLE,
+    TITLE,
+    TOPIC,
+)
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.board.text.chosen_text import (
     check_label,
@@ -17,7 +28,7 @@ from bulletin.core.board.text.chosen_text import (
     is_emoji,
 )
 from bulletin.core.board.text.confusables import skeleton
-from bulletin.core.board.text.lookalikes import COMPARED_NAMES_MAX, Named, imitates
+from bulletin.core.board.text.lookalikes import COMPARED_NAMES_MAX, LookalikeIndex, Named, imitates
 from bulletin.core.board.text.names import EVERYONE_NAMES
 from bulletin.core.board.text.validation import visible_form
 from bulletin.core.errors import Code, Reason, Refusal, Subject
@@ -27,6 +38,7 @@ from bulletin.core.wire.people_requests import CreateLink, LinkLogin, SetUp
 from bulletin.core.wire.poll_requests import CastVote, CreatePoll
 from bulletin.core.wire.requests import CreateChannel, Login, PasswordLogin, Publish, React, Send
 from bulletin.core.wire.setting_requests import SetSetting
+from bulletin.core.wire.space_requests import AddSpaceChannel, CreateSpace
 from bulletin.core.wire.thread_requests import MarkThread
 from bulletin.core.wire.webhook_requests import CreateWebhook
 
@@ -65,6 +77,10 @@ def _check_texts(board: StateMachine, request: Write) -> Refusal | None:
             return check_shown_name(board, request.user)
         case PasswordLogin(device=device) | LinkLogin(device=device):
             return check_label(device, "aparelho")
+        case CreateSpace() | AddSpaceChannel():
+            return _check_space_channels(board, request)
+        case SetSetting(what=what) if what == SPACE:
+            return _check_moved_title(board, request)
         case SetSetting(value=str(text)):
             return _check_setting(board, request, text)
     return None
@@ -73,14 +89,16 @@ def _check_texts(board: StateMachine, request: Write) -> Refusal | None:
 def _check_setting(board: StateMachine, request: SetSetting, text: str) -> Refusal | None:
     if request.what == DISPLAY_NAME:
         return _check_display_name(board, request.which or request.user, text, request.user)
-    if request.what == TITLE:
-        return _check_title(board, request.channel, text)
+    if request.what == TITLE and (space := board.settings.space_of(request.channel)):
+        return _check_title_among(_titles_in(board, space, request.channel), text, "valor")
+    if request.what in (TITLE, SPACE_TITLE):
+        return _check_title(board, board.settings.roster_of(request.channel), text)
     return check_label(text, "valor", Subject.TOPIC) if request.what == TOPIC else None
 
 
 def _check_stream_names(board: StateMachine, request: Write) -> Refusal | None:
     """Check the names of the users and channels that a write creates or addresses."""
-    careful = getattr(request, "careful", isinstance(request, SetSetting | AddBot))
+    careful = getattr(request, "careful", isinstance(request, SetSetting | AddBot | CreateSpace))
     if not careful and not isinstance(request, _CREATIONS) and board.has_inbox(request.user):
         return None  # This is the common case: the write creates no name.
     for kind, name, field, creates in _names_in(request):
@@ -185,6 +203,45 @@ def _check_title(board: StateMachine, channel: str, title: str) -> Refusal | Non
     return check_name(title, "valor", Subject.TITLE)
 
 
+def _titles_in(board: StateMachine, space: str, besides: str = "") -> LookalikeIndex:
+    titles = LookalikeIndex()
+    for channel in board.settings.spaces.channels_by_space.get(space, set()) - {besides}:
+        titles.add(board.settings.get(TITLE, channel) or channel, channel)
+    return titles
+
+
+def _check_title_among(others: LookalikeIndex, title: str, field: str) -> Refusal | None:
+    """Refuse a title that imitates another in its space. The state machine refuses an equal one."""
+    if any(other.text != title for other in others.imitated_by(title, punctuation_counts=True)):
+        return Refusal(Code.NAME_IN_USE, field, Reason.TITLE_IN_USE)
+    return check_name(title, field, Subject.TITLE)
+
+
+def _check_space_channels(board: StateMachine, request: CreateSpace | AddSpaceChannel) -> Refusal | None:
+    is_new = isinstance(request, CreateSpace)
+    titles, field = (LookalikeIndex(), "canais") if is_new else (_titles_in(board, request.space), "titulo")
+    for channel in request.new_channels():
+        if refusal := _check_title_among(titles, channel.title, field):
+            return refusal
+        if channel.name not in board.streams.by_name and _confusable_name(board, channel.name):
+            return Refusal(Code.NAME_IN_USE, field, Reason.TITLE_IN_USE)
+        titles.add(channel.title, channel.name)
+    return None
+
+
+def _check_moved_title(board: StateMachine, request: SetSetting) -> Refusal | None:
+    """Refuse to move a channel to where its title imitates another."""
+    settings, channel, space = board.settings, request.channel, str(request.value or "")
+    title = settings.get(TITLE, channel) or channel
+    if space in (channel, settings.space_of(channel)):
+        return None
+    if not space:
+        return _check_title(board, channel, title) and Refusal(Code.NAME_IN_USE, "valor", Reason.TITLE_IN_USE)
+    # An outsider is refused anyway, and must not be able to guess the space's titles.
+    is_known = not request.user or role_of(settings, request.user, AuthMethod.TOKEN, space)
+    return _check_title_among(_titles_in(board, space), title, "valor") if is_known else None
+
+
 def _imitates_channel(board: StateMachine, text: str, besides: str) -> bool:
     return any(
         channel != besides and board.has_channel(channel)
@@ -193,7 +250,7 @@ def _imitates_channel(board: StateMachine, text: str, besides: str) -> bool:
     )
 
 
-def _names_in(request: Write) -> tuple[tuple[StreamKind, str, str, bool], ...]:
+def _names_in(request: Write) -> tuple[tuple[StreamKind, str, str, bool], ...]:  # noqa: C901 - a table
     """Return a tuple for each user or channel name that a write request mentions.
 
     Each is (stream kind, name, request field that holds the name, whether the request may create the name).
@@ -208,6 +265,8 @@ def _names_in(request: Write) -> tuple[tuple[StreamKind, str, str, bool], ...]:
                 "canal",
                 True,
             )
+        case CreateSpace(space=space):
+            return ((StreamKind.CHANNEL, space, "espaco", True),)
         case CreateLink(which=which) if which:
             return ((StreamKind.INBOX, which, "qual", False),)
         case SetSetting(what=what, which=which) if RULES[what].key is Key.CHANNEL:

@@ -51,6 +51,7 @@ from bulletin.core.wire import (  # noqa: F401
     receipt_requests,
     requests,
     setting_requests,
+    space_requests,
     thread_requests,
     traffic_requests,
     webhook_requests,

@@ -43,6 +43,7 @@ class Profile(Person):
     is_removed: Annotated[bool, Field("removed", FLAG, default=False)]
     muted_until: Annotated[float, Field("muted_until", Real(-1e18, 1e18), 0.0)]
     owner: Annotated[str, Field("owner", validation.name, "")] = ""
+    may_invite: Annotated[bool, Field("may_invite", FLAG, default=False)] = False
 
     @classmethod
     def of(cls, person: Person) -> Self:

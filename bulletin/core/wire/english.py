@@ -35,7 +35,7 @@ FIELDS: Final = {
     # errors
     "erro": "error", "definitivo": "definite", "tente_em": "retry_after",
     "campo": "field", "motivo": "reason",
-    "sobre": "subject", "cabem": "fits", "parecido": "similar",
+    "sobre": "subject", "cabem": "fits", "parecido": "similar", "espaco": "space",
 }  # fmt: skip
 """The fields that have no English alias on the wire. ``politica`` has one, but with Portuguese values."""
 
@@ -53,6 +53,7 @@ SETTINGS: Final = {
     "avisos": "notifications", "limite_ritmo": "rate_limit", "sem_limite": "rate_exempt",
     "bloqueado": "blocked", "conversa_silenciada": "muted_conversation", "sossego": "quiet_hours",
     "pausa": "pause",
+    "espaco": "space", "titulo_espaco": "space_title", "convida": "may_invite",
     # read-only
     "autores_bloqueados": "blocked_authors", "em_sossego": "is_quiet",
     "total_membros": "member_count", "vistos_desde": "read_receipts_from",
@@ -68,7 +69,9 @@ SETTINGS: Final = {
     "denuncia": "report",
     "apelido_congelado": "earlier_display_name", "autor_topico": "written_topic", "criado": "created_channel",
     "criador_grupo": "created_group", "origem": "imported_account", "reacao": "reaction", "voto": "vote",
+    "criador_espaco": "created_space", "link_espaco": "join_link", "barrado": "removed_from_space",
     # only in the audit log
+    "criar_espaco": "create_space", "papeis": "set_roles",
     "apagar_tudo_recente": "delete_all_recent", "eliminado": "erased", "exportar": "export",
     "apagar": "delete", "editar": "edit", "apagar_recentes": "delete_recent", "configurar": "setup",
     "redefinir": "reset_password", "gancho": "webhook", "fixado": "pin",

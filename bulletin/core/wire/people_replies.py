@@ -23,6 +23,7 @@ ENGLISH_POLICIES: Final = {"aberto": "open", "contas": "accounts", "convite": "i
 _COUNT: Final = Integer(0, CLOCK_MAX)
 _TIME: Final = Real(-1e18, 1e18)
 _KIND: Final = Field("tipo kind", OneOf(LinkKind), pack=str)
+_CREATES_ACCOUNTS: Final = Field("cria_contas creates_accounts", FLAG, default=False)
 _EXPIRES: Final = Field("ate expires", _TIME)
 
 
@@ -57,6 +58,7 @@ class Person:
     :param display_name: empty if the user has not chosen one.
     :param muted_until: when the user's mute on the whole board ends, in seconds since the epoch; or 0.
     :param owner: the owner of a bot, or empty for a person.
+    :param may_invite: whether an administrator has let the user's join links create accounts.
     """
 
     name: Annotated[str, Field("nome name", validation.name)]
@@ -66,6 +68,7 @@ class Person:
     is_removed: Annotated[bool, Field("banido removed", FLAG)]
     muted_until: Annotated[float, Field("silenciado muted_until", _TIME)]
     owner: Annotated[str, Field("dono owner", validation.name, "")] = ""
+    may_invite: Annotated[bool, Field("convida may_invite", FLAG, default=False)] = False
 
 
 @value
@@ -103,20 +106,25 @@ class LinkCreated(Reply):
 class LinkChecked(Reply):
     """What a valid link does.
 
-    :param which: the user whose password it resets, or empty.
+    :param which: the user whose password it resets, the space that it joins, or empty.
     :param expires: when it expires, in seconds since the epoch.
+    :param title: the title or name of that space.
+    :param creates_accounts: whether a join link also works for somebody without an account.
     """
 
     kind: Annotated[LinkKind, _KIND]
     which: Annotated[str, _optional_name("qual which")]
     expires: Annotated[float, _EXPIRES]
+    title: Annotated[str, Field("titulo title", validation.name, "")] = ""
+    creates_accounts: Annotated[bool, _CREATES_ACCOUNTS] = False
 
 
 @value
 class Link:
     """One link in a list. Its key is not stored, so it cannot be listed.
 
-    :param creator: the administrator who issued it; empty if it was issued on a server's machine.
+    :param creator: the user who issued it; empty if it was issued on a server's machine.
+    :param uses: how often somebody has joined a space with it.
     """
 
     id: Annotated[str, Field("id", validation.name)]
@@ -124,6 +132,8 @@ class Link:
     which: Annotated[str, _optional_name("qual which")]
     creator: Annotated[str, _optional_name("criador creator")]
     expires: Annotated[float, _EXPIRES]
+    uses: Annotated[int, Field("usos uses", _COUNT, 0)] = 0
+    creates_accounts: Annotated[bool, _CREATES_ACCOUNTS] = False
 
 
 @value

@@ -6,9 +6,9 @@ from typing import Annotated, Final
 from bulletin.core.board.access.links import DEFAULT_DAYS, LinkKind
 from bulletin.core.board.command_rules import Draft
 from bulletin.core.board.commands import token_id
-from bulletin.core.board.handlers import accounts, bulk_deletion, group_conversations
+from bulletin.core.board.handlers import accounts, bulk_deletion, group_conversations, joining
 from bulletin.core.board.outcome import Answer
-from bulletin.core.board.settings import BOARD_NAME, CHANNEL_POLICY, POLICY, RULES
+from bulletin.core.board.settings import BOARD_NAME, CHANNEL_POLICY, JOIN_LINK, POLICY, RULES
 from bulletin.core.board.text import validation
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.value_class import value
@@ -52,6 +52,7 @@ def _new_key(raw: object, field: str) -> str:
 
 
 _KEY: Final = Field("chave key", validation.secret)
+_SPACE: Final = Field("espaco space", validation.name, "")
 _PASSWORD: Final = Field("senha password", validation.secret)
 _DEVICE: Final = Field("aparelho device", validation.name, "")
 
@@ -120,17 +121,21 @@ def _read_new_link(fields: Fields) -> "CreateLink":
     request = from_fields(CreateLink, fields)
     if request.kind is LinkKind.RESET and not request.which:
         WHICH.refuse_missing(fields)
+    if request.kind is LinkKind.JOIN and not request.space:
+        _SPACE.refuse_missing(fields)
     return request
 
 
 @operation("criar link", "create_link", result=LinkCreated, budget=budgets.WRITE, read=_read_new_link)
 @value
 class CreateLink(Write):
-    """A request to create a setup, invitation or reset link.
+    """A request to create a setup, invitation, reset or join link.
 
     :param key: the link's secret. The client chooses it, so that a retry creates no second link.
     :param which: the user whose password a reset link resets.
     :param days: for how long the link is valid; None for the default of its kind.
+    :param space: the space that a join link joins.
+    :param replaces: whether that space's other links are revoked.
     """
 
     user: Annotated[str, OPTIONAL_USER]
@@ -138,12 +143,20 @@ class CreateLink(Write):
     key: Annotated[str, Field("chave key", _new_key)]
     which: Annotated[str, WHICH] = ""
     days: Annotated[int | None, number_field("dias days", 1, LINK_DAYS_MAX)] = None
+    space: Annotated[str, _SPACE] = ""
+    replaces: Annotated[bool, Field("substitui replace", is_true, default=False)] = False
+
+    def first_level(self) -> int:
+        return RULES[JOIN_LINK].first_level if self.kind is LinkKind.JOIN else self.operation.first_level
 
     def result(self, _answer: Answer) -> Reply:
         return LinkCreated(token_id(self.key))
 
     def draft(self) -> Draft:
         user, days = self.which if self.kind is LinkKind.RESET else "", self.days or DEFAULT_DAYS[self.kind]
+        if self.kind is LinkKind.JOIN:
+            change = joining.JoinLinkChange(token_id(self.key), days, self.replaces)
+            return joining.CHANGE_JOIN_LINK.draft(self.space, change)
         return accounts.CHANGE_LINK.draft(
             "", accounts.LinkChange(token_id(self.key), self.kind.value, user, days)
         )
@@ -152,20 +165,27 @@ class CreateLink(Write):
 @operation("listar links", "links", result=LinkList, budget=budgets.NAMES)
 @value
 class ListLinks(Query):
-    """A request for the links that are still valid."""
+    """A request for the board's valid links, or for a space's unexpired join links."""
 
     user: Annotated[str, OPTIONAL_USER] = ""
+    space: Annotated[str, _SPACE] = ""
 
 
 @operation("revogar link", "revoke_link", result=Noted, budget=budgets.WRITE)
 @value
 class RevokeLink(Write):
-    """A request to revoke a link by its id."""
+    """A request to revoke a link by its id. A join link needs its ``space``."""
 
     user: Annotated[str, OPTIONAL_USER]
     link: Annotated[str, Field("link", validation.name)]
+    space: Annotated[str, _SPACE] = ""
+
+    def first_level(self) -> int:
+        return RULES[JOIN_LINK].first_level if self.space else self.operation.first_level
 
     def draft(self) -> Draft:
+        if self.space:
+            return joining.CHANGE_JOIN_LINK.draft(self.space, joining.JoinLinkChange(self.link))
         return accounts.CHANGE_LINK.draft("", accounts.LinkChange(self.link))
 
 

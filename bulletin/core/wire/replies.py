@@ -184,6 +184,8 @@ class ChannelNames(Reply):
         send no numbers.
     :param titles: the titles of the channels that have one.
     :param archived: the channels that are read-only.
+    :param spaces: the space of each channel that has one. Its title is unique only there.
+    :param space_titles: the titles of those spaces that have one.
     """
 
     names: Annotated[tuple[str, ...], Field("channels users lista", _NAMES)]
@@ -191,6 +193,10 @@ class ChannelNames(Reply):
     seqs: Annotated[tuple[int | None, ...], Field("seqs", _SEQS, ())] = ()
     titles: Annotated[dict[str, str], Field("titulos titles", _settings, {})] = attrs.Factory(dict)
     archived: Annotated[tuple[str, ...], Field("arquivados archived", _NAMES, ())] = ()
+    spaces: Annotated[dict[str, str], Field("espacos spaces", _settings, {})] = attrs.Factory(dict)
+    space_titles: Annotated[dict[str, str], Field("titulos_espacos space_titles", _settings, {})] = (
+        attrs.Factory(dict)
+    )
 
 
 @value
@@ -424,6 +430,8 @@ def fields_of_refusal(header: Header, refusal: Refusal, message: str) -> dict[st
         inner["cabem"] = refusal.fits
     if refusal.similar is not None:
         inner["parecido"] = refusal.similar
+    if refusal.space is not None:
+        inner["espaco"] = refusal.space
     if header.dialect is Dialect.NATIVE:
         inner["msg"] = message
     if header.id is not None:
@@ -436,6 +444,8 @@ def refuse(header: Header, refusal: Refusal, clock: int, timestamp: float) -> by
     similar = refusal.similar
     if similar is not None and header.encoding is Encoding.JSON and echoable_name(similar) != similar:
         refusal = attrs.evolve(refusal, similar=None)
+    if refusal.space and header.encoding is Encoding.JSON and echoable_name(refusal.space) != refusal.space:
+        refusal = attrs.evolve(refusal, space=None)
     inner = fields_of_refusal(header, refusal, refusal.sentence())
     outer_fields = {} if header.dialect is Dialect.NATIVE else {"success": False, "message": inner["message"]}
     return encode_envelope(header, inner, clock, timestamp, outer_fields)
@@ -486,6 +496,7 @@ def read_refusal(fields: dict[str, Any]) -> Refusal:
         _suggested_name(fields.get("parecido")),
         subject=SUBJECT_BY_WIRE_NAME.get(_printable_text(fields, "sobre")),
         fits=fits if type(fits) is int else 0,
+        space=_suggested_name(fields.get("espaco")),
     )
 
 

@@ -55,7 +55,7 @@ def community_administration(
     :param others: the users without one.
     :param user: the requesting user; empty for a request through a server's control socket.
     """
-    kind = rng.choice(list(LinkKind))
+    kind = rng.choice((LinkKind.SETUP, LinkKind.INVITE, LinkKind.RESET))
     return rng.choice(
         (
             CreateLink(user, kind, _key(rng, kind), rng.choice(accounts) if kind is LinkKind.RESET else ""),

@@ -13,10 +13,12 @@ from bulletin.core.board.settings import (
     ARCHIVED,
     AUDIT_LOG,
     DISPLAY_NAME,
+    MAY_INVITE,
     MEMBER,
     PINNED,
     PRIVATE,
     ROLE,
+    SPACE_TITLE,
     THREADED,
     TITLE,
     TOPIC,
@@ -29,11 +31,13 @@ AUDIT_LOG_ENTRIES_MAX: Final = 1000
 
 _BATCH_INTERVAL_SECONDS_MAX: Final = 60
 
-_COURSE_SETTINGS: Final = frozenset({ANNOUNCEMENTS, ARCHIVED, PRIVATE, THREADED, TITLE, TOPIC})
+_COURSE_SETTINGS: Final = frozenset({ANNOUNCEMENTS, ARCHIVED, PRIVATE, SPACE_TITLE, THREADED, TITLE, TOPIC})
 """Setting one of these is part of running a course, and counts as enrolment."""
 
 
-def audit(settings: SettingsStore, actor: Actor, *entry: Any, previous: object = None) -> None:
+def audit(
+    settings: SettingsStore, actor: Actor, *entry: Any, previous: object = None, section: str | None = None
+) -> None:
     """Add an entry to the audit log.
 
     If its section is full, the oldest entry of the account with the most entries there is evicted.
@@ -41,6 +45,7 @@ def audit(settings: SettingsStore, actor: Actor, *entry: Any, previous: object =
 
     :param entry: the values of the last four :data:`~bulletin.core.board.settings.AUDIT_ENTRY_FIELDS`.
     :param previous: the value that the action has replaced.
+    :param section: the mark of the entry's section, if the action doesn't imply it.
     """
     by = _logged_name(actor)
     suffix = (
@@ -49,12 +54,12 @@ def audit(settings: SettingsStore, actor: Actor, *entry: Any, previous: object =
         else ""
     )
     has_sections = actor.revision >= Gate.AUDIT_SECTIONS
-    mark = _section_mark(settings, by, entry, previous) if has_sections else ""
+    mark = (section or _section_mark(settings, by, entry, previous)) if has_sections else ""
     key, stored = f"{actor.clock:0{CLOCK_DIGITS}x}{mark}{suffix}", [actor.time, by, *entry]
     if has_sections:
-        section = settings.audit_index.section_of(key, stored)
-        while section.size >= AUDIT_LOG_ENTRIES_MAX:
-            settings.set(AUDIT_LOG, "", section.next_to_evict(), None)
+        peers = settings.audit_index.section_of(key, stored)
+        while peers.size >= AUDIT_LOG_ENTRIES_MAX:
+            settings.set(AUDIT_LOG, "", peers.next_to_evict(), None)
     elif len(entries := settings.get_all(AUDIT_LOG)) >= AUDIT_LOG_ENTRIES_MAX:
         settings.set(AUDIT_LOG, "", _audit_entry_to_evict(settings, entries), None)
     settings.set(AUDIT_LOG, "", key, stored)
@@ -62,6 +67,8 @@ def audit(settings: SettingsStore, actor: Actor, *entry: Any, previous: object =
 
 def _section_mark(settings: SettingsStore, by: str, entry: tuple[Any, ...], previous: object) -> str:
     action, _channel, whom, value = entry
+    if action == MAY_INVITE:
+        return STAFFING
     if action != ROLE:
         return ENROLMENT if action in _COURSE_SETTINGS and value else ""
     if value and settings.account_of(whom) == settings.account_of(by):

@@ -19,9 +19,11 @@ class LinkKind(StrEnum):
     """Lets any number of people create an account on an invite-only board."""
     RESET = "reset"
     """Sets one user's password, once."""
+    JOIN = "join"
+    """Joins a space; see :mod:`bulletin.core.board.access.join_links`."""
 
 
-DEFAULT_DAYS: Final = {LinkKind.SETUP: 1, LinkKind.INVITE: 7, LinkKind.RESET: 1}
+DEFAULT_DAYS: Final = {LinkKind.SETUP: 1, LinkKind.INVITE: 7, LinkKind.RESET: 1, LinkKind.JOIN: 7}
 """For how long each kind of link is valid, unless its issuer chooses otherwise."""
 
 

@@ -15,6 +15,7 @@ from bulletin.core.board.settings import (
     ADMINISTRATOR,
     ALL_MAY_MENTION_ALL,
     ANNOUNCEMENTS,
+    ARCHIVED,
     CHANNEL_POLICY,
     CLOSURES,
     INVITE_ONLY,
@@ -90,7 +91,8 @@ def closures_of(settings: SettingsStore, channel: str, access: Access) -> list[C
     return [
         closure
         for setting, closure in CLOSURES.items()
-        if channel in settings.by_subject(setting) and (access is _POST or not closure.only_posts)
+        if channel in (settings.spaces.archived if setting == ARCHIVED else settings.by_subject(setting))
+        and (access is _POST or not closure.only_posts)
     ]
 
 

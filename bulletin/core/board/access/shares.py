@@ -40,16 +40,18 @@ _REASON_OF_SHARE: Final = {
 }
 
 
-def take_share(settings: SettingsStore, actor: Actor, share: str, field: str, holder: str = "") -> None:
-    """Count one more use of a share. This changes the state, so it must be a handler's last check.
+def take_share(
+    settings: SettingsStore, actor: Actor, share: str, field: str, holder: str = "", amount: int = 1
+) -> None:
+    """Count further uses of a share. This changes the state, so it must be a handler's last check.
 
     :param share: the setting that holds the size of the share.
     :param holder: whose share it is, if not the actor's.
     :raises Refusal: the share is used up.
     """
-    _check_share(settings, actor, share, field, holder or actor.owner)
+    _check_share(settings, actor, share, field, holder or actor.owner, amount)
     if _is_counted(settings, actor):
-        _add_usage(settings, share, holder or actor.owner, 1)
+        _add_usage(settings, share, holder or actor.owner, amount)
 
 
 def check_room(settings: SettingsStore, actor: Actor, field: str) -> None:
@@ -113,9 +115,9 @@ def _user_of(row: SettingRow) -> str:
     return row.which if row.setting == VOTE else row.subject if RULES[row.setting].of_user else ""
 
 
-def _is_used_up(settings: SettingsStore, share: str, holder: str) -> bool:
+def _is_used_up(settings: SettingsStore, share: str, holder: str, amount: int = 1) -> bool:
     allowed: int = settings.get_or_default(share) * (1 if holder else SHARES_WITHOUT_PASSWORD)
-    return (settings.get(USAGE, "", f"{share} {settings.account_of(holder)}") or 0) >= allowed
+    return (settings.get(USAGE, "", f"{share} {settings.account_of(holder)}") or 0) + amount > allowed
 
 
 def _is_counted(settings: SettingsStore, actor: Actor) -> bool:
@@ -126,8 +128,10 @@ def _is_counted(settings: SettingsStore, actor: Actor) -> bool:
     )
 
 
-def _check_share(settings: SettingsStore, actor: Actor, share: str, field: str, holder: str) -> None:
-    if _is_used_up(settings, share, holder) and _is_counted(settings, actor):
+def _check_share(
+    settings: SettingsStore, actor: Actor, share: str, field: str, holder: str, amount: int = 1
+) -> None:
+    if _is_used_up(settings, share, holder, amount) and _is_counted(settings, actor):
         raise Refusal(Code.SHARE_USED_UP, field, _REASON_OF_SHARE[share])
 
 

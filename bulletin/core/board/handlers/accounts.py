@@ -11,6 +11,7 @@ from typing import Final
 import attrs
 
 from bulletin.core.board.access.audit_log import audit
+from bulletin.core.board.access.join_links import JoinLink, find_join_link
 from bulletin.core.board.access.links import (
     LinkKind,
     StoredLink,
@@ -26,6 +27,7 @@ from bulletin.core.board.command_rules import BOARD, Access, CommandRule, Effect
 from bulletin.core.board.commands import AuthMethod, Command, Payload
 from bulletin.core.board.gates import Gate
 from bulletin.core.board.handlers.bots import revoke_tokens
+from bulletin.core.board.handlers.joining import admit, check_admission, new_account_refusal
 from bulletin.core.board.model import StreamKind
 from bulletin.core.board.settings import (
     ADMINISTRATOR,
@@ -147,7 +149,10 @@ def _log_in(board: BoardState, actor: Actor, _command: Command, new_token: NewTo
     if new_token is not None and new_token.setup and link_of_login(board.settings, actor, new_token):
         return _set_up(board, actor, new_token)
     if new_token is not None:
+        join_link = _join_link_of(board, actor, new_token)
         _issue_token(board.settings, actor, new_token)
+        if join_link is not None:
+            admit(board, actor, join_link)
     elif not board.has_user(actor.user):
         take_share(board.settings, actor, USER_SHARE, "user")
     return Effect(existing=board.create_stream(StreamKind.INBOX, actor.user, actor.position))
@@ -157,6 +162,26 @@ LOGIN: Final[CommandRule[NewToken | None]] = CommandRule(
     kind=1, payload=NewToken, is_payload_optional=True, handler=_log_in,
     applies_to=Target(_check_user_name, "user", before_user=True), needs=Access.NONE, who=anybody, when_muted=True,
 )  # fmt: skip
+
+
+def _join_link_of(board: BoardState, actor: Actor, new_token: NewToken) -> JoinLink | None:
+    """Return the join link with which a login creates an account, or None.
+
+    :raises Refusal: the link doesn't admit this user.
+    """
+    link = find_join_link(board.settings, new_token.invite, actor.time)
+    if link is None or board.settings.has_password(actor.user):
+        return None
+    if refusal := new_account_refusal(board, link, actor.user):
+        raise refusal
+    check_admission(board.settings, actor, link)
+    return link
+
+
+def _share_holder(settings: SettingsStore, invite: str, time: float) -> str:
+    """Return whose share a new account uses. All join links of a non-administrator have one share."""
+    link = find_join_link(settings, invite, time)
+    return invite if link is None or link.is_by_administrator(settings) else link.creator
 
 
 def _issue_token(settings: SettingsStore, actor: Actor, new_token: NewToken) -> None:
@@ -177,7 +202,13 @@ def _issue_token(settings: SettingsStore, actor: Actor, new_token: NewToken) -> 
         ):
             raise Refusal(Code.WRONG_INVITE, "user")
         if settings.policy == INVITE_ONLY and not (new_token.checked_verifier_hash or link):
-            take_share(settings, actor, USER_SHARE, "convite", holder=new_token.invite)
+            take_share(
+                settings,
+                actor,
+                USER_SHARE,
+                "convite",
+                holder=_share_holder(settings, new_token.invite, actor.time),
+            )
     if link is not None:
         settings.set(LINK, "", new_token.link, attrs.evolve(link, used_by=new_token.request).pack())
         if link.kind == LinkKind.RESET:
@@ -215,6 +246,8 @@ def is_invited(settings: SettingsStore, invite: str, time: float) -> bool:
     """Return whether a new account may be created with this hash of an invitation code or a link's key."""
     if settings.policy != INVITE_ONLY or invite == settings.get(INVITE):
         return True
+    if join_link := find_join_link(settings, invite, time):
+        return join_link.creates_accounts(settings)
     link = find_link(settings, invite, time)
     return link is not None and link.kind == LinkKind.INVITE
 
@@ -243,7 +276,7 @@ def _store_token(settings: SettingsStore, actor: Actor, new_token: NewToken) -> 
 def _set_up(board: BoardState, founder: Actor, new_token: NewToken) -> Effect:
     """Name the board, set its policy, and make the founder an administrator and the owner of a channel."""
     settings, (board_name, policy, channel, *channel_policy) = board.settings, new_token.setup
-    if channel == founder.user or settings.is_group(channel):
+    if channel == founder.user or settings.is_group(channel) or settings.space_of(channel):
         raise Refusal(Code.NAME_IN_USE, "canal")
     board.check_channel_name(channel, founder.revision)
     _issue_token(settings, founder, new_token)

@@ -6,14 +6,14 @@ A revoked bot keeps its name, its owner and its roles, so adding it again replac
 from typing import Final
 
 from bulletin.core.board.access.audit_log import audit
-from bulletin.core.board.access.permissions import has_admin_rights, is_private
+from bulletin.core.board.access.permissions import has_admin_rights
 from bulletin.core.board.access.shares import take_share
 from bulletin.core.board.actor import Actor
 from bulletin.core.board.command_rules import BOARD, Access, CommandRule, Effect, anybody
 from bulletin.core.board.commands import AuthMethod, Command, Payload
 from bulletin.core.board.handlers.webhooks import revoke_webhooks_of
 from bulletin.core.board.model import StreamKind
-from bulletin.core.board.settings import BOT, BOT_JOINED, BOTS_RESERVED, PASSWORD, ROLE, TOKEN, USER_SHARE
+from bulletin.core.board.settings import BOT, BOTS_RESERVED, PASSWORD, TOKEN, USER_SHARE
 from bulletin.core.board.settings_store import SettingsStore
 from bulletin.core.board.state import BoardState
 from bulletin.core.errors import Code, Reason, Refusal
@@ -91,16 +91,6 @@ def revoke_tokens(settings: SettingsStore, bot: str) -> None:
     for token in sorted(settings.get_all(TOKEN, bot)):
         settings.set(TOKEN, bot, token, None)
     revoke_webhooks_of(settings, bot)
-
-
-def update_roles(settings: SettingsStore, actor: Actor, channel: str, user: str, *, had_role: bool) -> None:
-    """Apply to bots that a user's role has changed: they leave with their owner, and join at the present."""
-    if settings.role_in(channel, user) is None:
-        for bot in settings.bots_of(user):
-            if had_role and settings.role_in(channel, bot):
-                settings.set(ROLE, channel, bot, None)
-    elif settings.owner_of(user) and not had_role and is_private(settings, channel):
-        settings.set(BOT_JOINED, channel, user, actor.clock)
 
 
 def _revoke_bot(board: BoardState, actor: Actor, command: Command, _payload: None) -> None:

@@ -133,6 +133,7 @@ def _emptied_channels(board: BoardState, author: str, time: float) -> list[str]:
         name
         for name in sorted(new)
         if board.has_channel(name)
+        and not settings.is_roster_shared(name)
         and not seq_ranges.gaps(
             settings.bulk_deleted(name), settings.purged_seq(name) + 1, board.last_seq(name)
         )

@@ -7,6 +7,7 @@ import attrs
 
 from bulletin.core.board.access.audit_log import audit
 from bulletin.core.board.access.blocking import check_reachable
+from bulletin.core.board.access.join_links import revoke_unauthorized_links
 from bulletin.core.board.access.links import LinkKind, drop_links, drop_unused_links
 from bulletin.core.board.access.permissions import (
     check_channel_kind,
@@ -22,13 +23,19 @@ from bulletin.core.board.capacity import channel_usage, item_usage
 from bulletin.core.board.command_rules import Access, CommandRule, Draft, Target
 from bulletin.core.board.commands import AuthMethod, Command, Payload, Value
 from bulletin.core.board.gates import Gate
-from bulletin.core.board.handlers.bots import update_roles
 from bulletin.core.board.handlers.posts import purge_posts
 from bulletin.core.board.handlers.read_positions import (
     Position,
     forget_thread_positions,
     implied_generation,
     stored_position,
+)
+from bulletin.core.board.handlers.roles import finish_role_change, may_assign_role
+from bulletin.core.board.handlers.space_settings import (
+    check_change_in_space,
+    check_space,
+    is_title_taken,
+    move_channel,
 )
 from bulletin.core.board.handlers.uploads import drop_file
 from bulletin.core.board.handlers.webhooks import revoke_webhooks_of
@@ -46,6 +53,7 @@ from bulletin.core.board.settings import (
     FILE,
     KEEP_DAYS,
     KEEP_POSTS,
+    MAY_INVITE,
     MODERATOR,
     MUTED,
     NOTIFY,
@@ -61,6 +69,8 @@ from bulletin.core.board.settings import (
     REMOVED,
     ROLE,
     RULES,
+    SPACE,
+    SPACE_TITLE,
     STORE_CLAIM,
     THREADED,
     TITLE,
@@ -155,6 +165,8 @@ def _may_change(settings: SettingsStore, actor: Actor, _command: Command, change
         return auth is not AuthMethod.UNAUTHENTICATED  # everybody may leave
     if change.setting == TOPIC and not (is_claimed(settings, subject) or settings.restricts_posting(subject)):
         return not is_private(settings, subject)
+    if change.setting == ROLE:
+        return may_assign_role(settings, actor, subject, change.which, change.value)
     role = role_of(settings, user, auth, subject)
     if writer is Writer.MODERATOR and role == MODERATOR:
         return change.setting != MUTED or role_of(settings, change.which, AuthMethod.TOKEN, subject) != OWNER
@@ -175,6 +187,7 @@ def _change_setting(board: BoardState, actor: Actor, _command: Command, change: 
     if actor.revision >= Gate.READ_GENERATIONS and change.setting == READ_POSITION:
         _change_read_position(board, actor, change)
         return
+    change = _resolve_in_space(board.settings, actor, change)
     stored = board.settings.get(change.setting, change.subject, change.which) or 0
     if change.only_higher and stored > change.value:  # type: ignore[operator]
         return
@@ -205,6 +218,17 @@ def _check_blocks(settings: SettingsStore, actor: Actor, change: SettingChange) 
     adds = change.setting == ROLE and change.value and not settings.role_in(change.subject, change.which)
     if adds and not has_admin_rights(settings, actor.user, actor.auth):
         check_reachable(settings, actor.user, change.which, "qual")
+
+
+def _resolve_in_space(settings: SettingsStore, actor: Actor, change: SettingChange) -> SettingChange:
+    """Apply the rules of the channel's space, if any. Mutes and the space's title are stored for the space."""
+    space = settings.space_of(change.subject)
+    if change.setting == SPACE_TITLE:
+        check_space(settings, space, "canal")
+    if not space:
+        return change
+    check_change_in_space(settings, actor, change.setting, change.subject, change.which, change.value)
+    return attrs.evolve(change, subject=space) if change.setting in (MUTED, SPACE_TITLE) else change
 
 
 def _change_read_position(board: BoardState, actor: Actor, change: SettingChange) -> None:
@@ -261,6 +285,8 @@ def _apply_change(board: BoardState, actor: Actor, change: SettingChange) -> Non
     elif setting == STORE_CLAIM:
         tokens = [*(value if isinstance(value, list) else ()), *(settings.get(STORE_CLAIM) or ())]
         settings.set(STORE_CLAIM, "", "", list(dict.fromkeys(tokens))[:CLAIM_TOKENS_MAX])
+    elif setting == SPACE:
+        move_channel(board, actor, subject, str(value or ""))
     elif setting == PUSH:
         _change_subscription(settings, change)
     elif setting == DISPLAY_NAME:
@@ -285,7 +311,7 @@ def _store_and_audit(board: BoardState, actor: Actor, change: SettingChange) -> 
     stored = _store_value(board, actor, change)
     is_audited = len(board.rows) > row_count and actor.auth is not AuthMethod.UNAUTHENTICATED
     if change.setting == ROLE:
-        update_roles(board.settings, actor, change.subject, change.which, had_role=previous is not None)
+        finish_role_change(board, actor, change.subject, change.which, had_role=previous is not None)
     if change.setting == TOPIC and actor.revision >= Gate.TOPIC_AUTHOR_STORED and len(board.rows) > row_count:
         authorship = [actor.user, stored] if actor.user and stored else None
         board.settings.set(TOPIC_AUTHOR, change.subject, "", authorship)
@@ -317,6 +343,7 @@ def _apply_consequences(board: BoardState, change: SettingChange) -> None:
         drop_unused_links(settings, LinkKind.SETUP)
     elif change.setting == ADMINISTRATOR:
         drop_links(settings, lambda link: link.creator == change.which)
+        revoke_unauthorized_links(settings, change.which)
 
 
 def end_membership(board: BoardState, user: str) -> None:
@@ -354,6 +381,7 @@ def _revoke_access(board: BoardState, event: Ends, user: str) -> None:
     settings.remove_with(event, user)
     _delete_abandoned(board, groups)
     drop_links(settings, lambda link: user in (link.user, link.creator))
+    revoke_unauthorized_links(settings, user)
     for bot in settings.bots_of(user):
         _revoke_access(board, event, bot)
 
@@ -436,13 +464,14 @@ def _check_value(board: BoardState, change: SettingChange) -> None:
     """Refuse a title that is taken, and a role for a user who can't have one."""
     settings = board.settings
     setting, subject, which, value = change.setting, change.subject, change.which, change.value
-    if setting == TITLE and isinstance(value, str):
-        other = settings.channel_by_title(value)
-        if other not in (None, subject) or (value in board.streams.by_name and value != subject):
-            raise Refusal(Code.NAME_IN_USE, "valor")
-    if setting in (ADMINISTRATOR, ROLE) and settings.is_banned(which):
+    if setting in (TITLE, SPACE_TITLE) and isinstance(value, str):
+        space = settings.space_of(subject) if setting == TITLE else ""
+        if is_title_taken(board, value, subject, space):
+            raise Refusal(Code.NAME_IN_USE, "valor", Reason.TITLE_IN_USE if space else None)
+    is_grant, grantee = setting in (ADMINISTRATOR, ROLE, MAY_INVITE), which or subject
+    if is_grant and settings.is_banned(grantee):
         raise Refusal(Code.USER_REMOVED, "qual")
-    if setting in (ADMINISTRATOR, ROLE) and not settings.has_password(which):
+    if is_grant and not settings.has_password(grantee):
         raise Refusal(Code.NO_PASSWORD, "ajuste")  # the next owner of the name would inherit it
 
 
@@ -450,7 +479,7 @@ def _is_per_conversation(setting: str, revision: int) -> bool:
     return revision >= Gate.MORE_READ_POSITIONS and setting in (READ_POSITION, NOTIFY)
 
 
-def _check_list_length(setting: str, length: int, revision: int) -> None:
+def check_list_length(setting: str, length: int, revision: int) -> None:
     """Refuse another value of a setting for a subject that has ``length`` of them, if that is its limit."""
     if _is_per_conversation(setting, revision):
         limit, reason = CONVERSATIONS_PER_USER_MAX, Reason.TOO_MANY_CONVERSATIONS
@@ -467,12 +496,14 @@ def _check_list_length(setting: str, length: int, revision: int) -> None:
 
 
 def _check_unarchiving(board: BoardState, actor: Actor, change: SettingChange) -> None:
-    """Refuse to unarchive a channel if the board has no room for another active one."""
+    """Refuse to unarchive a channel or a space if the board has no room for more active channels."""
     unarchives = (
         change.setting == ARCHIVED and not change.value and board.settings.is_archived(change.subject)
     )
     if unarchives and actor.revision >= Gate.ONLY_ACTIVE_CHANNELS_COUNTED:
-        channel_usage(board.streams, board.settings, actor.revision).check("ajuste")
+        channels = board.settings.spaces.channels_by_space.get(change.subject, ())
+        inheriting = sum(not board.settings.get(ARCHIVED, channel) for channel in channels)
+        channel_usage(board.streams, board.settings, actor.revision).check("ajuste", 1 + inheriting)
 
 
 def _store_value(board: BoardState, actor: Actor, change: SettingChange) -> Any:
@@ -494,7 +525,7 @@ def _store_value(board: BoardState, actor: Actor, change: SettingChange) -> Any:
     if which not in values:
         if _is_per_conversation(setting, actor.revision) and len(values) >= VALUES_PER_SETTING_MAX:
             expired = sorted(name for name in values if not (board.has_channel(name) or board.has_user(name)))
-        _check_list_length(setting, len(values) - len(expired), actor.revision)
+        check_list_length(setting, len(values) - len(expired), actor.revision)
         # Administrators are exempt from the limit, so that other users cannot lock them out by reaching it.
         if not has_admin_rights(settings, actor.user, actor.auth):
             item_usage(settings).check("ajuste")

@@ -6,10 +6,12 @@ from typing import Any, Final
 
 import attrs
 
+from bulletin.core.board.access.join_links import find_join_link
 from bulletin.core.board.access.links import find_link
 from bulletin.core.board.actor import Actor
 from bulletin.core.board.commands import AuthMethod, invite_hash, secret_hash, token_id
 from bulletin.core.board.handlers.accounts import LOGIN, NewToken, is_invited, link_of_login, login_refusal
+from bulletin.core.board.handlers.joining import new_account_refusal
 from bulletin.core.board.handlers.logins import token_expiry
 from bulletin.core.board.settings import INVITE, INVITE_ONLY, PASSWORD, TOKEN
 from bulletin.core.board.state_machine import StateMachine
@@ -167,7 +169,7 @@ class PasswordLogins:
         if is_known and not settings.is_erased(login.user):
             return finding or refusal
         if needs_invitation and settings.policy == INVITE_ONLY:
-            uninvited = self._check_invitation(request, login.invite, board)
+            uninvited = self._check_invitation(request, login.user, login.invite, board)
             if uninvited is not None:
                 return uninvited
         refusal = finding or refusal
@@ -175,9 +177,13 @@ class PasswordLogins:
             return Refusal(Code.FULL, "user", Reason.TOO_MANY_USERS)
         return refusal
 
-    def _check_invitation(self, request: Request, code: str | None, board: StateMachine) -> Refusal | None:
+    def _check_invitation(
+        self, request: Request, user: str, code: str | None, board: StateMachine
+    ) -> Refusal | None:
         now, hashed = self._now(), _invite_hash_for(code, board)
         time = self._time.read(now)
+        if join_link := find_join_link(board.settings, hashed, time):
+            return new_account_refusal(board, join_link, user)
         # Links and generated codes can't be guessed, so nobody can lock them.
         is_guess = (
             code is not None and not looks_generated(code) and find_link(board.settings, hashed, time) is None

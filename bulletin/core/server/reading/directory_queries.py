@@ -49,7 +49,9 @@ def neighbours(board: StateMachine, user: str) -> Iterator[str]:
     settings = board.settings
     yield from settings.bots_of(user)
     yield from filter(board.has_user, settings.get_all(READ_POSITION, user))
-    channels = sorted(filterfalse(settings.is_archived, settings.channels_of(user)))
+    channels = sorted(
+        {*map(settings.roster_of, filterfalse(settings.is_archived, settings.channels_of(user)))}
+    )
     for members in sorted(map(settings.roles_in, channels), key=len):
         yield from members
 

@@ -2,8 +2,11 @@
 
 from typing import Final
 
+from bulletin.core.board.access.join_links import find_join_link, join_links
 from bulletin.core.board.access.links import LinkKind, find_link
+from bulletin.core.board.access.permissions import is_moderator
 from bulletin.core.board.commands import token_id
+from bulletin.core.board.handlers.space_settings import check_space
 from bulletin.core.board.model import StreamKind
 from bulletin.core.board.settings import (
     ADMINISTRATOR,
@@ -11,12 +14,13 @@ from bulletin.core.board.settings import (
     DISPLAY_NAME,
     ERASED,
     LINK,
+    MAY_INVITE,
     MUTED,
 )
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.limits import KIB
-from bulletin.core.server.reading.read_access import Askers, resolves
+from bulletin.core.server.reading.read_access import Askers, check_administrator, forbidden, resolves
 from bulletin.core.server.request_steps import Request
 from bulletin.core.server.similar_names import unknown_name_refusal
 from bulletin.core.wire.people_replies import About, Link, LinkChecked, LinkList, People, Person
@@ -34,21 +38,50 @@ def _about(board: StateMachine, _request: Request, _query: ShowAbout) -> About:
 
 @resolves(CheckLink, Askers.ANYBODY)
 def _check_link(board: StateMachine, request: Request, query: CheckLink) -> LinkChecked:
-    link = find_link(board.settings, token_id(query.key), request.time)
+    settings, id_ = board.settings, token_id(query.key)
+    if join := find_join_link(settings, id_, request.time):
+        label = settings.space_label(join.space)
+        return LinkChecked(LinkKind.JOIN, join.space, join.expires_at, label, join.creates_accounts(settings))
+    link = find_link(settings, id_, request.time)
     if link is None:
         raise Refusal(Code.INVALID_LINK, "chave")
     return LinkChecked(LinkKind(link.kind), link.user, link.expires_at)
 
 
-@resolves(ListLinks, Askers.ADMINISTRATORS)
-def _list_links(board: StateMachine, request: Request, _query: ListLinks) -> LinkList:
+@resolves(ListLinks, Askers.MEMBERS)
+def _list_links(board: StateMachine, request: Request, query: ListLinks) -> LinkList:
+    links = _space_links(board, request, query.space) if query.space else _board_links(board, request)
+    return LinkList(tuple(sorted(links, key=lambda link: (link.expires, link.id))))
+
+
+def _space_links(board: StateMachine, request: Request, space: str) -> list[Link]:
     settings = board.settings
-    links = [
+    check_space(settings, space)
+    if not is_moderator(settings, request.user, request.auth_method, space):
+        raise forbidden(request)
+    return [
+        Link(
+            link.id,
+            LinkKind.JOIN,
+            space,
+            link.creator,
+            link.expires_at,
+            link.uses,
+            link.creates_accounts(settings),
+        )
+        for link in join_links(settings, space)
+        if link.expires_at > request.time
+    ]
+
+
+def _board_links(board: StateMachine, request: Request) -> list[Link]:
+    check_administrator(board, request)
+    settings = board.settings
+    return [
         Link(id_, LinkKind(link.kind), link.user, link.creator, link.expires_at)
         for id_ in settings.get_all(LINK)
         if (link := find_link(settings, id_, request.time)) is not None
     ]
-    return LinkList(tuple(sorted(links, key=lambda link: (link.expires, link.id))))
 
 
 @resolves(ListPeople, Askers.MEMBERS)
@@ -78,4 +111,5 @@ def describe_person(board: StateMachine, name: str, time: float) -> Person:
         settings.is_banned(name),
         muted_until if muted_until > time else 0.0,
         settings.owner_of(name),
+        may_invite=bool(settings.get(MAY_INVITE, name)),
     )

@@ -1,5 +1,6 @@
 """Checks the permissions of a read request, then answers it from memory or turns it into a database query."""
 
+from collections.abc import Iterable
 from typing import Any, Final
 
 import attrs
@@ -31,6 +32,7 @@ from bulletin.core.board.setting_rules import Key, Reader, Scope
 from bulletin.core.board.settings import (
     ADMINISTRATOR,
     ANNOUNCEMENTS,
+    ARCHIVED,
     AUDIT_ENTRY_FIELDS,
     AUDIT_LOG,
     FOLLOWING,
@@ -38,12 +40,14 @@ from bulletin.core.board.settings import (
     INVITE_ONLY,
     LEGACY_WEBHOOK_DEVICE,
     MEMBER,
+    MUTED,
     PASSWORD,
     PRIVATE,
     PUSH,
     READ_POSITION,
     ROLE,
     RULES,
+    SPACE_TITLE,
     THREAD_READ,
     THREADED,
     TITLE,
@@ -218,7 +222,15 @@ def _list_channels(board: StateMachine, request: Request, query: ListChannels) -
     }
     seqs = tuple(map(readable.get, names))
     titles = {name: title for name in readable if (title := settings.get(TITLE, name)) is not None}
-    return ChannelNames(names, more, seqs, titles, tuple(filter(settings.is_archived, readable)))
+    archived = tuple(filter(settings.is_archived, readable))
+    return ChannelNames(names, more, seqs, titles, archived, *_spaces_of(board, readable))
+
+
+def _spaces_of(board: StateMachine, channels: Iterable[str]) -> tuple[dict[str, str], dict[str, str]]:
+    """Return the space of each channel that has one, and the titles of those spaces."""
+    settings = board.settings
+    spaces = {name: space for name in channels if (space := settings.space_of(name))}
+    return spaces, {space: title for space in spaces.values() if (title := settings.get(SPACE_TITLE, space))}
 
 
 def _channel_names(
@@ -320,6 +332,10 @@ def shared_channel_settings(board: StateMachine, channel: str, *, is_brief: bool
     """Return the settings of a channel that are the same for all its readers."""
     subjects = {Scope.CHANNEL: channel, Scope.CHANNEL_OR_BOARD: channel}
     shown = declared_settings(board, Reader.MEMBERS, subjects)
+    if space := board.settings.space_of(channel):
+        shown[MUTED] = dict(board.settings.get_all(MUTED, space))
+        shown[ARCHIVED] = board.settings.is_archived(channel)
+        shown[SPACE_TITLE] = board.settings.get_or_default(SPACE_TITLE, space)
     roles = board.settings.roles_in(channel)
     if is_brief and len(roles) > BRIEF_ROLES_MAX:
         shown["total_membros"] = len(roles)

@@ -35,6 +35,7 @@ from bulletin.core.wire.publications import Head
 from bulletin.core.wire.request_codec import result_of
 from bulletin.core.wire.requests import CreateChannel, EditPost, React
 from bulletin.core.wire.setting_requests import SetSetting
+from bulletin.core.wire.space_requests import AddSpaceChannel, CreateSpace, JoinSpace, SetRoles
 from bulletin.core.wire.thread_requests import ResolveThread
 
 ENTRY_BYTES_MAX: Final = 128 * KIB
@@ -94,7 +95,7 @@ class Proposals:
         if post is not None and post.imported:
             # History is no news: nothing is published or pushed, except that the channel has opened.
             if settings.get(IMPORTING, post.stream) is None:
-                self._publisher.publish_settings_change(post.stream, now)
+                self._publisher.publish_settings_change([post.stream], now)
         elif post is not None:
             is_hidden = settings.has_restrictions and is_read_restricted(settings, post.kind, post.stream)
             self._publisher.publish(post, now, secret=is_hidden)
@@ -103,12 +104,8 @@ class Proposals:
         elif not outcome.answer.code and (changed := _changed_posts(board, operation, outcome)):
             for head in changed:
                 self._publisher.publish_post_change(head, now)
-        elif (isinstance(operation, SetSetting) and operation.channel and not outcome.answer.code) or (
-            isinstance(operation, CreateChannel)
-            and (operation.private or operation.announcements or operation.threads)
-            and outcome.rows
-        ):
-            self._publisher.publish_settings_change(operation.channel, now)
+        elif channels := _changed_channels(board, operation, outcome):
+            self._publisher.publish_settings_change(channels, now)
         if post is None:
             self._publisher.publish_changed_rows(outcome.rows, now)
             self._security_log.record_command(outcome)
@@ -120,6 +117,24 @@ class Proposals:
             requests += batch
         self.queued, self.in_flight = [], {}
         return requests
+
+
+def _changed_channels(board: StateMachine, operation: Write, outcome: Outcome) -> list[str]:
+    """Return the channels whose settings a request has changed."""
+    settings = board.settings
+    if isinstance(operation, CreateChannel):
+        has_settings = operation.private or operation.announcements or operation.threads
+        return [operation.channel] if has_settings and outcome.rows else []
+    if outcome.answer.code:
+        return []
+    if isinstance(operation, SetSetting):
+        return settings.channels_affected(operation.what, operation.channel) if operation.channel else []
+    if isinstance(operation, CreateSpace | AddSpaceChannel | SetRoles):
+        return settings.sharing_roster(operation.space)
+    # A login that joins is left out: next to the notice of the new user, it would reveal their space.
+    if isinstance(operation, JoinSpace) and not outcome.answer.existing:
+        return settings.sharing_roster(board.streams.by_number(outcome.answer.seq).name)
+    return []
 
 
 def _changed_posts(board: StateMachine, operation: Write, outcome: Outcome) -> list[Head]:

@@ -114,9 +114,9 @@ class Publisher:
             self._changed_posts.add((post.stream, post.seq))
             self._queue.append(lambda clock: [write(ChangeNotice((post,), clock, now.wall))])
 
-    def publish_settings_change(self, channel: str, now: Instant) -> None:
+    def publish_settings_change(self, channels: Sequence[str], now: Instant) -> None:
         if self.has_subscribers:
-            self._queue.append(lambda clock: [write(ChangeNotice((), clock, now.wall, (channel,)))])
+            self._queue.append(lambda clock: [write(ChangeNotice((), clock, now.wall, tuple(channels)))])
 
     def publish_changed_rows(self, rows: Sequence[Row], now: Instant) -> None:
         """Tell subscribers about the people, pins and board settings that a command's rows have changed."""

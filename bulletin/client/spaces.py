@@ -1,0 +1,146 @@
+"""The coroutines of `Board` that manage spaces."""
+
+from collections.abc import Iterable, Mapping
+from itertools import starmap
+from typing import Any, Final
+
+from bulletin.client.community import CommunityOperations
+from bulletin.client.links import NewLink
+from bulletin.core.board.access.links import LinkKind
+from bulletin.core.board.settings import (
+    ARCHIVED,
+    MAY_INVITE,
+    MEMBER,
+    MODERATOR,
+    OWNER,
+    ROLE,
+    SPACE,
+    SPACE_TITLE,
+)
+from bulletin.core.wire import space_replies as replies, space_requests as requests
+from bulletin.core.wire.english import wire_value
+from bulletin.core.wire.operations import ReadLevel
+
+_LEVEL: Final = ReadLevel.LINEARIZABLE
+_FIELD_OF_ROLE: Final = {OWNER: "owners", MODERATOR: "moderators", MEMBER: "members", None: "remove"}
+
+
+def _role_batches(roles: Mapping[str, str | None], own_name: str) -> list[dict[str, Any]]:
+    """Split roles into the fields of at least one request."""
+    batches: list[dict[str, Any]] = [{}]
+    # The user's own role comes last, since it may end their permission to change the others.
+    for index, user in enumerate(sorted(roles, key=own_name.__eq__)):
+        field = _FIELD_OF_ROLE.get(wire_value(ROLE, roles[user]))
+        if field is None:
+            raise ValueError(f"{roles[user]!r} is not a role. Use 'owner', 'moderator', 'member' or None.")
+        if index == len(batches) * requests.ROLES_PER_REQUEST_MAX:
+            batches.append({})
+        batches[-1][field] = (*batches[-1].get(field, ()), user)
+    return batches
+
+
+class SpaceOperations(CommunityOperations):
+    """A base class of `bulletin.client.Board`."""
+
+    # Spaces
+
+    async def create_space(
+        self,
+        name: str,
+        channels: Mapping[str, str] | None = None,
+        *,
+        roles: Mapping[str, str] | None = None,
+        language: str = "",
+        join: bool = True,
+    ) -> replies.SpaceEntered:
+        """Create a space: private channels with one roster. Its first channel is called ``name``.
+
+        :param channels: each channel's title and kind: ``announcements``, ``threads`` or ``chat``. By default
+            there is one of each, with Portuguese titles unless ``language`` is ``en``.
+        :param roles: the first members, as for `set_roles`.
+        :param join: whether this user becomes an owner. Only administrators may decline.
+        """
+        others = {
+            user: role for user, role in (roles or {}).items() if role and not (join and user == self.user)
+        }
+        first, *rest = _role_batches(others, self.user)
+        listed = tuple(starmap(requests.SpaceChannel, (channels or {}).items()))
+        request = requests.CreateSpace(self.user, name, listed, language, without_me=not join, **first)
+        created = await self.ask(request, replies.SpaceEntered)
+        for batch in rest:
+            await self.ask(requests.SetRoles(self.user, name, **batch), replies.RolesChanged)
+        return created
+
+    async def add_space_channel(self, space: str, title: str, kind: str = "chat") -> str:
+        """Create a channel in a space, and return its name."""
+        request = requests.AddSpaceChannel(self.user, space, title, kind)
+        return (await self.ask(request, replies.SpaceChannelAdded)).channel
+
+    async def set_roles(self, space: str, roles: Mapping[str, str | None], *, adopt: bool = False) -> int:
+        """Change a space's roster, and return how many roles differed. Each batch of 500 is atomic.
+
+        :param roles: ``owner``, ``moderator`` or ``member`` for each user, or None to remove them.
+        :param adopt: whether this user, an administrator, is recorded as the space's creator.
+        """
+        changed = 0
+        for batch in _role_batches(roles, self.user):
+            request = requests.SetRoles(self.user, space, adopts=adopt, **batch)
+            changed += (await self.ask(request, replies.RolesChanged)).changed
+        return changed
+
+    async def spaces(
+        self, names: Iterable[str] | None = None, *, everything: bool = False
+    ) -> list[replies.Space]:
+        """Return the user's spaces, or those among ``names``. Administrators may name any, or list all."""
+        found: list[replies.Space] = []
+        if names is not None:
+            wanted = tuple(sorted({names} if isinstance(names, str) else {*names}))
+            for start in range(0, len(wanted), requests.SPACES_PER_PAGE):
+                request = requests.ListSpaces(
+                    _LEVEL, self.user, wanted[start : start + requests.SPACES_PER_PAGE]
+                )
+                found += (await self.ask(request, replies.SpaceList)).spaces
+            return found
+        while True:
+            request = requests.ListSpaces(
+                _LEVEL, self.user, None, everything, found[-1].name if found else None
+            )
+            page = await self.ask(request, replies.SpaceList)
+            found += page.spaces
+            if not (page.more and page.spaces and page.spaces[-1].name > (request.after or "")):
+                return found
+
+    async def space_members(self, space: str) -> replies.SpaceMembers:
+        """Return a space's owners, moderators and members."""
+        return await self.ask(requests.ListSpaceMembers(_LEVEL, self.user, space), replies.SpaceMembers)
+
+    async def check_move(self, channel: str, space: str) -> replies.MovePreview:
+        """Return who would gain and lose access if a private channel moved into a space."""
+        return await self.ask(requests.CheckMove(_LEVEL, self.user, channel, space), replies.MovePreview)
+
+    async def move_channel(self, channel: str, space: str | None) -> None:
+        """Move a private channel into a space. With None it moves out, and keeps a copy of the roster."""
+        await self.set(SPACE, space, channel=channel)
+
+    async def rename_space(self, space: str, title: str | None) -> None:
+        """Choose the title that is shown in place of a space's name, or remove it."""
+        await self.set(SPACE_TITLE, title, channel=space)
+
+    async def archive_space(self, space: str, archived: bool = True) -> None:
+        """Make a space's channels read-only and suspend its links, or undo that."""
+        await self.set(ARCHIVED, archived or None, channel=space)
+
+    async def create_join_link(
+        self, space: str, days: int | None = None, *, replace: bool = False
+    ) -> NewLink:
+        """Create a link that joins a space, by default for seven days. ``replace`` revokes its other links."""
+        return await self._create_link(LinkKind.JOIN, "", days, space=space, replaces=replace)
+
+    async def join_space(self, key: str) -> replies.SpaceEntered:
+        """Join a space with a link's key or URL."""
+        request = requests.JoinSpace(self.user, key.strip().rpartition(f"#{LinkKind.JOIN}=")[2])
+        return await self.ask(request, replies.SpaceEntered)
+
+    async def allow_inviting(self, user: str, allowed: bool = True) -> None:
+        """Let a user's join links create accounts on an invite-only board, or stop that."""
+        await self.set(MAY_INVITE, allowed or None, which=user)

@@ -1,0 +1,135 @@
+"""What ``set`` does differently in a space, and how it moves a channel in or out."""
+
+from typing import Final
+
+from bulletin.core.board.access.audit_log import audit
+from bulletin.core.board.access.permissions import has_admin_rights, is_private, role_of
+from bulletin.core.board.access.shares import check_item_share
+from bulletin.core.board.actor import Actor
+from bulletin.core.board.capacity import item_usage
+from bulletin.core.board.handlers.roles import record_access
+from bulletin.core.board.settings import (
+    ARCHIVED,
+    BARRED,
+    JOIN_LINK,
+    MUTED,
+    OWNER,
+    PRIVATE,
+    REMOVED,
+    ROLE,
+    SPACE,
+    SPACE_CREATOR,
+    SPACE_TITLE,
+    TITLE,
+)
+from bulletin.core.board.settings_store import SettingsStore
+from bulletin.core.board.state import BoardState
+from bulletin.core.errors import Code, Reason, Refusal
+from bulletin.core.limits import SPACE_CHANNELS_MAX
+
+_ROSTER_SETTINGS: Final = (ROLE, MUTED)
+
+
+def check_space(settings: SettingsStore, name: str, field: str = "espaco") -> None:
+    if not settings.is_space(name):
+        raise Refusal(Code.NO_SUCH_CHANNEL, field, Reason.NOT_A_SPACE)
+
+
+def check_not_archived(settings: SettingsStore, space: str, field: str = "espaco") -> None:
+    if settings.is_archived(space):
+        raise Refusal(Code.FORBIDDEN, field, Reason.SPACE_ARCHIVED)
+
+
+def check_not_muted(settings: SettingsStore, actor: Actor, space: str) -> None:
+    is_exempt = has_admin_rights(settings, actor.user, actor.auth)
+    if not is_exempt and settings.is_muted(actor.user, space, actor.time):
+        raise Refusal(Code.MUTED, "user")
+
+
+def check_room_for_items(settings: SettingsStore, actor: Actor, field: str, count: int) -> None:
+    """Refuse to add this many values if the board or the actor's share is full. Administrators are exempt."""
+    if count > 0 and not has_admin_rights(settings, actor.user, actor.auth):
+        item_usage(settings).check(field, count)
+        check_item_share(settings, actor, field)
+
+
+def check_room_for_channel(settings: SettingsStore, space: str, field: str) -> None:
+    if len(settings.sharing_roster(space)) >= SPACE_CHANNELS_MAX:
+        raise Refusal(Code.FULL, field, Reason.TOO_MANY_SPACE_CHANNELS)
+
+
+def is_title_taken(board: BoardState, title: str, channel: str, space: str) -> bool:
+    """Return whether another channel has this title or name: in ``space``, or else on the board."""
+    settings = board.settings
+    if space:
+        others = (each for each in settings.sharing_roster(space) if each != channel)
+        return any(title in (each, settings.get(TITLE, each)) for each in others)
+    is_name = title in board.streams.by_name and title != channel
+    return is_name or settings.channel_by_title(title) not in (None, channel)
+
+
+def check_change_in_space(
+    settings: SettingsStore, actor: Actor, setting: str, channel: str, which: str, value: object
+) -> None:
+    """Refuse a change of a space's channel that would separate it from the space's roster."""
+    space = settings.space_of(channel)
+    if setting == ROLE and channel != space:
+        raise Refusal(Code.FORBIDDEN, "canal", Reason.ROLE_OF_SPACE)
+    if setting == ROLE and not (value or settings.role_in(space, which)):
+        check_room_for_items(settings, actor, "qual", 1)  # for barring a non-member
+    if setting == PRIVATE and not value:
+        raise Refusal(Code.FORBIDDEN, "canal", Reason.SPACE_IS_PRIVATE)
+    if setting == REMOVED and settings.is_roster_shared(channel):
+        raise Refusal(Code.FORBIDDEN, "canal", Reason.SPACE_IN_USE)
+    if setting == ARCHIVED and not value and channel != space:
+        check_not_archived(settings, space, "canal")
+
+
+def check_move(board: BoardState, actor: Actor, channel: str, space: str) -> None:
+    """Refuse an owner's move of a channel into ``space``, or out of its space if that is empty."""
+    settings, current = board.settings, board.settings.space_of(channel)
+    if not is_private(settings, channel):
+        raise Refusal(Code.FORBIDDEN, "canal", Reason.ONLY_PRIVATE_CHANNELS)
+    if settings.is_roster_shared(channel):
+        raise Refusal(Code.FORBIDDEN, "canal", Reason.SPACE_IN_USE)
+    check_not_archived(settings, current, "canal")
+    if space in ("", channel):
+        check_room_for_items(settings, actor, "valor", len(settings.roles_in(current)))
+    else:
+        check_space(settings, space, "valor")
+        if role_of(settings, actor.user, actor.auth, space) != OWNER:
+            raise Refusal(Code.FORBIDDEN, "valor")
+        check_not_muted(settings, actor, space)
+        check_not_archived(settings, space, "valor")
+        check_room_for_channel(settings, space, "valor")
+    if space != channel and is_title_taken(board, settings.get(TITLE, channel) or channel, channel, space):
+        raise Refusal(Code.NAME_IN_USE, "valor", Reason.TITLE_IN_USE)
+
+
+def move_channel(board: BoardState, actor: Actor, channel: str, space: str) -> None:
+    """Move a channel into a space, or out if ``space`` is empty. Its own name makes it a new space."""
+    settings, current = board.settings, board.settings.space_of(channel)
+    if space == current:
+        return
+    check_move(board, actor, channel, space)
+    if current == channel:
+        _clear(settings, channel, SPACE_TITLE, SPACE_CREATOR, JOIN_LINK, BARRED)
+    elif current:
+        # A move between spaces removes the copy again. Its rows tell the former members' clients.
+        for setting in _ROSTER_SETTINGS:
+            for user, stored in sorted(settings.get_all(setting, current).items()):
+                settings.set(setting, channel, user, stored)
+    if space == channel:
+        settings.set(SPACE_CREATOR, channel, "", actor.user)
+    elif space:
+        newcomers = settings.roles_in(space).keys() - settings.roles_in(channel).keys()
+        record_access(board, actor, channel, newcomers)
+        _clear(settings, channel, *_ROSTER_SETTINGS)
+    settings.set(SPACE, channel, "", space or None)
+    audit(settings, actor, SPACE, channel, "", space or None)
+
+
+def _clear(settings: SettingsStore, channel: str, *names: str) -> None:
+    for setting in names:
+        for which in sorted(settings.get_all(setting, channel)):
+            settings.set(setting, channel, which, None)

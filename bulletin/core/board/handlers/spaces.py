@@ -1,0 +1,232 @@
+"""The commands that create a space, add a channel to it, and change its roster in batches.
+
+A space is named after its first channel, which stores the roster, the mutes and the join links.
+"""
+
+from collections.abc import Mapping, Sequence
+from itertools import count
+from typing import Any, Final
+
+from bulletin.core.board.access.audit_log import audit
+from bulletin.core.board.access.blocking import check_reachable
+from bulletin.core.board.access.permissions import has_admin_rights, is_moderator, role_of
+from bulletin.core.board.access.shares import take_share
+from bulletin.core.board.actor import Actor
+from bulletin.core.board.audit_index import ENROLMENT, STAFFING
+from bulletin.core.board.capacity import channel_usage
+from bulletin.core.board.command_rules import BOARD, Access, CommandRule, Effect, Target, anybody
+from bulletin.core.board.commands import AuthMethod, Command, Payload
+from bulletin.core.board.handlers.roles import assign_role, is_enrolment, may_assign_role, record_access
+from bulletin.core.board.handlers.setting_changes import check_list_length
+from bulletin.core.board.handlers.space_settings import (
+    check_not_archived,
+    check_not_muted,
+    check_room_for_channel,
+    check_room_for_items,
+    check_space,
+    is_title_taken,
+)
+from bulletin.core.board.model import StreamKind
+from bulletin.core.board.settings import (
+    ANNOUNCEMENTS,
+    CHANNEL_SHARE,
+    CREATED,
+    OWNER,
+    PRIVATE,
+    ROLE,
+    ROSTER_CHANGED,
+    SPACE,
+    SPACE_CREATED,
+    SPACE_CREATOR,
+    THREADED,
+    TITLE,
+)
+from bulletin.core.board.settings_store import SettingsStore
+from bulletin.core.board.state import BoardState
+from bulletin.core.errors import Code, Reason, Refusal
+from bulletin.core.value_class import value
+
+SETTING_OF_KIND: Final = {"announcements": ANNOUNCEMENTS, "threads": THREADED, "chat": None}
+
+EXISTING_SPACE: Final = Target(
+    lambda board, _actor, command, _payload: check_space(board.settings, command.target), "espaco"
+)
+
+Roles = Mapping[str, str | None]
+
+
+@value
+class NewSpaceChannel(Payload):
+    """The payload of a command that adds a channel to a space.
+
+    :param name: gets a numeric suffix if it is taken.
+    :param kind: a key of `SETTING_OF_KIND`.
+    """
+
+    name: str
+    title: str
+    kind: str
+
+
+@value
+class NewSpace(Payload):
+    """The payload of a command that creates a space.
+
+    :param channels: the fields of each `NewSpaceChannel`. The first has the space's name.
+    :param roles: pairs of a user and a role.
+    """
+
+    channels: Sequence[Any]
+    roles: Sequence[Any]
+    without_creator: bool = False
+
+
+@value
+class RosterChange(Payload):
+    """The payload of a command that changes several roles.
+
+    :param roles: pairs of a user and a role, which is None for a removal.
+    :param adopts: whether the user, an administrator, is recorded as the space's creator.
+    """
+
+    roles: Sequence[Any]
+    adopts: bool = False
+
+
+def _create_space(board: BoardState, actor: Actor, command: Command, new: NewSpace) -> None:
+    settings, space, roles = board.settings, command.target, dict(new.roles)
+    channels = [NewSpaceChannel(*each) for each in new.channels]
+    if actor.auth is AuthMethod.UNAUTHENTICATED:
+        raise Refusal(Code.NOT_AUTHORIZED, "user")
+    if new.without_creator and not has_admin_rights(settings, actor.user, actor.auth):
+        raise Refusal(Code.FORBIDDEN, "sem_mim")
+    if not _is_free(board, space):
+        raise Refusal(Code.NAME_IN_USE, "espaco")
+    if len({channel.title for channel in channels}) < len(channels):
+        raise Refusal(Code.NAME_IN_USE, "canais", Reason.TITLE_IN_USE)
+    if actor.auth is AuthMethod.TOKEN and not new.without_creator:
+        roles[actor.user] = OWNER
+    _check_roles(board, actor, space, roles)
+    _reserve_channels(board, actor, len(channels))
+    for channel in channels:
+        _create_channel(board, actor, space, channel)
+    settings.set(SPACE_CREATOR, space, "", actor.user)
+    for user, role in roles.items():
+        assign_role(board, actor, space, user, role)
+    audit(settings, actor, SPACE_CREATED, space, "", True, section=ENROLMENT)
+
+
+CREATE_SPACE: Final = CommandRule(
+    kind=27, payload=NewSpace, handler=_create_space,
+    applies_to=BOARD, needs=Access.NONE, who=anybody, when_muted=False,
+)  # fmt: skip
+
+
+def _is_owner(settings: SettingsStore, actor: Actor, command: Command, _payload: object) -> bool:
+    return role_of(settings, actor.user, actor.auth, command.target) == OWNER
+
+
+def _add_channel(board: BoardState, actor: Actor, command: Command, new: NewSpaceChannel) -> Effect:
+    """Add a channel. The effect's ``seq`` is the number of its stream."""
+    settings, space = board.settings, command.target
+    check_not_muted(settings, actor, space)
+    check_not_archived(settings, space)
+    check_room_for_channel(settings, space, "espaco")
+    if is_title_taken(board, new.title, "", space):
+        raise Refusal(Code.NAME_IN_USE, "titulo", Reason.TITLE_IN_USE)
+    _reserve_channels(board, actor, 1)
+    name = _create_channel(board, actor, space, new)
+    record_access(board, actor, name, settings.roles_in(space))
+    audit(settings, actor, SPACE, name, "", space, section=ENROLMENT)
+    return Effect(seq=board.streams.by_name[name].number)
+
+
+ADD_SPACE_CHANNEL: Final = CommandRule(
+    kind=28, payload=NewSpaceChannel, handler=_add_channel,
+    applies_to=EXISTING_SPACE, needs=Access.NONE, who=_is_owner, when_muted=False,
+)  # fmt: skip
+
+
+def _is_free(board: BoardState, name: str) -> bool:
+    settings = board.settings
+    is_reusable = settings.is_deleted(name) and not settings.is_group(name)
+    return (is_reusable or name not in board.streams.by_name) and settings.channel_by_title(name) is None
+
+
+def _reserve_channels(board: BoardState, actor: Actor, number: int) -> None:
+    channel_usage(board.streams, board.settings, actor.revision).check("espaco", number)
+    take_share(board.settings, actor, CHANNEL_SHARE, "espaco", amount=number)
+
+
+def _create_channel(board: BoardState, actor: Actor, space: str, new: NewSpaceChannel) -> str:
+    settings, name, suffixes = board.settings, new.name, count(2)
+    while not _is_free(board, name):
+        name = f"{new.name}-{next(suffixes)}"
+    board.create_stream(StreamKind.CHANNEL, name, actor.position)
+    if actor.user:
+        settings.set(CREATED, name, "", [actor.user, actor.time])
+    settings.set(PRIVATE, name, "", True)
+    settings.set(SPACE, name, "", space)
+    settings.set(TITLE, name, "", new.title)
+    if setting := SETTING_OF_KIND[new.kind]:
+        settings.set(setting, name, "", True)
+    return name
+
+
+def _check_roles(board: BoardState, actor: Actor, space: str, roles: Roles) -> None:
+    settings = board.settings
+    for user, role in roles.items():
+        if not board.has_user(user):
+            raise Refusal(Code.NO_SUCH_USER, "membros")
+        if role and settings.is_banned(user):
+            raise Refusal(Code.USER_REMOVED, "membros")
+        if role and not settings.has_password(user):
+            raise Refusal(Code.NO_PASSWORD, "membros")
+    current = settings.roles_in(space)
+    if not has_admin_rights(settings, actor.user, actor.auth):
+        for user in (user for user, role in roles.items() if role and user not in current):
+            check_reachable(settings, actor.user, user, "membros")
+    growth = sum((role is not None) - (user in current) for user, role in roles.items())
+    check_list_length(ROLE, len(current) + growth - 1, actor.revision)
+    check_room_for_items(settings, actor, "membros", sum(user not in current for user in roles))
+
+
+def _may_change_roster(settings: SettingsStore, actor: Actor, command: Command, change: RosterChange) -> bool:
+    if change.adopts:
+        return has_admin_rights(settings, actor.user, actor.auth)
+    return is_moderator(settings, actor.user, actor.auth, command.target) and all(
+        may_assign_role(settings, actor, command.target, user, role) for user, role in change.roles
+    )
+
+
+def _change_roster(board: BoardState, actor: Actor, command: Command, change: RosterChange) -> Effect:
+    """Change all roles or none. The effect's ``seq`` is the number of those that differed."""
+    settings, space, roles = board.settings, command.target, dict(change.roles)
+    check_not_muted(settings, actor, space)
+    _check_roles(board, actor, space, roles)
+    previous = {user: old for user, role in roles.items() if (old := settings.role_in(space, user)) != role}
+    for user, role in roles.items():
+        assign_role(board, actor, space, user, role)
+    if change.adopts:
+        settings.set(SPACE_CREATOR, space, "", actor.user)
+    _audit_roles(settings, actor, space, previous, roles)
+    return Effect(seq=len(previous))
+
+
+def _audit_roles(settings: SettingsStore, actor: Actor, space: str, previous: Roles, roles: Roles) -> None:
+    """Log a batch as one entry. A role for the actor's own account gets its own, so no batch can hide it."""
+    named = list(previous)
+    if len(previous) > 1:
+        only_enrols = all(is_enrolment(old, roles[user]) for user, old in previous.items())
+        section = ENROLMENT if only_enrols else STAFFING
+        audit(settings, actor, ROSTER_CHANGED, space, "", len(previous), section=section)
+        account = settings.account_of(actor.user)
+        named = [user for user in previous if roles[user] and settings.account_of(user) == account]
+    for user in named[:1]:  # a command can have one entry in each section
+        audit(settings, actor, ROLE, space, user, roles[user], previous=previous[user])
+
+
+CHANGE_ROSTER: Final = CommandRule(
+    kind=29, payload=RosterChange, handler=_change_roster,
+    applies_to=EXISTING_SPACE, needs=Access.NONE, who=_may_change_roster, when_muted=False,
+)  # fmt: skip

@@ -1,0 +1,146 @@
+"""Resolves the queries about spaces, and adds channel names to the results of writes."""
+
+from collections.abc import Iterable
+from heapq import nsmallest
+from unicodedata import combining, normalize
+
+from bulletin.core.board.access.permissions import role_of
+from bulletin.core.board.actor import Actor
+from bulletin.core.board.handlers.setting_changes import CHANNEL_MEMBERS_MAX
+from bulletin.core.board.handlers.space_settings import check_move, check_space
+from bulletin.core.board.model import StreamKind
+from bulletin.core.board.settings import (
+    BARRED,
+    DISPLAY_NAME,
+    MEMBER,
+    MODERATOR,
+    OWNER,
+    ROLE,
+    SPACE_CREATOR,
+    SPACE_TITLE,
+)
+from bulletin.core.board.settings_store import SettingsStore
+from bulletin.core.board.state_machine import StateMachine
+from bulletin.core.board.text.validation import ERASED_NAME
+from bulletin.core.server.features import RequestContext, handles
+from bulletin.core.server.reading.read_access import Askers, check_administrator, forbidden, resolves
+from bulletin.core.server.request_steps import Request
+from bulletin.core.server.similar_names import unknown_name_refusal
+from bulletin.core.wire.english import VALUES
+from bulletin.core.wire.replies import Result
+from bulletin.core.wire.space_replies import (
+    MovePreview,
+    Space,
+    SpaceChannelAdded,
+    SpaceEntered,
+    SpaceList,
+    SpaceMembers,
+)
+from bulletin.core.wire.space_requests import (
+    SPACES_PER_PAGE,
+    AddSpaceChannel,
+    CheckMove,
+    CreateSpace,
+    JoinSpace,
+    ListSpaceMembers,
+    ListSpaces,
+    StreamNumber,
+)
+
+
+@handles(CreateSpace)
+async def create_space(context: RequestContext, operation: CreateSpace) -> Result:
+    await context.propose(operation.draft())
+    return SpaceEntered(operation.space, _channels_in(context.board, operation.space))
+
+
+@handles(AddSpaceChannel, JoinSpace)
+async def name_resulting_channel(context: RequestContext, operation: AddSpaceChannel | JoinSpace) -> Result:
+    stream = await context.propose(operation.draft())
+    assert isinstance(stream, StreamNumber)
+    name = context.board.streams.by_number(stream.number).name
+    if isinstance(operation, AddSpaceChannel):
+        return SpaceChannelAdded(name)
+    return SpaceEntered(name, _channels_in(context.board, name), stream.existing)
+
+
+def _channels_in(board: StateMachine, space: str) -> tuple[str, ...]:
+    """Return a space's first channel, and then the others in order of creation."""
+    others = board.settings.spaces.channels_by_space.get(space, set()) - {space}
+    return (space, *sorted(others, key=lambda name: board.streams.by_name[name].number))
+
+
+@resolves(ListSpaces, Askers.MEMBERS)
+def _list_spaces(board: StateMachine, request: Request, query: ListSpaces) -> SpaceList:
+    settings, user = board.settings, request.user
+    candidates: Iterable[str]
+    if query.names is not None:
+        candidates = {name for name in query.names if role_of(settings, user, request.auth_method, name)}
+    elif query.everything:
+        check_administrator(board, request)
+        candidates = settings.spaces.channels_by_space
+    else:
+        candidates = settings.channels_of(user)
+    after = query.after or ""
+    remaining = (name for name in candidates if name > after and settings.is_space(name))
+    names = nsmallest(SPACES_PER_PAGE + 1, remaining)
+    page = tuple(_describe(board, name, user) for name in names[:SPACES_PER_PAGE])
+    return SpaceList(page, len(names) > len(page))
+
+
+def _describe(board: StateMachine, space: str, user: str) -> Space:
+    settings, creator = board.settings, board.settings.get(SPACE_CREATOR, space)
+    return Space(
+        space,
+        settings.get_or_default(SPACE_TITLE, space),
+        _channels_in(board, space),
+        settings.is_archived(space),
+        len(settings.roles_in(space)),
+        VALUES[ROLE].get(settings.role_in(space, user) or "", ""),
+        ERASED_NAME if creator is None else creator,
+    )
+
+
+def _alphabetical(settings: SettingsStore, users: Iterable[str]) -> tuple[str, ...]:
+    def key(user: str) -> tuple[str, str]:
+        name = normalize("NFD", settings.display_name(user).casefold())
+        return name if name.isascii() else "".join(each for each in name if not combining(each)), user
+
+    return tuple(sorted(users, key=key))
+
+
+@resolves(ListSpaceMembers, Askers.MEMBERS)
+def _list_members(board: StateMachine, request: Request, query: ListSpaceMembers) -> SpaceMembers:
+    settings, space = board.settings, query.space
+    check_space(settings, space)
+    own_role = role_of(settings, request.user, request.auth_method, space)
+    if own_role is None:
+        raise forbidden(request)
+    roles = settings.roles_in(space)
+    users = _alphabetical(settings, roles)
+    barred = () if own_role == MEMBER else nsmallest(CHANNEL_MEMBERS_MAX, settings.get_all(BARRED, space))
+
+    def having(role: str) -> tuple[str, ...]:
+        return tuple(user for user in users if roles[user] == role)
+
+    return SpaceMembers(
+        having(OWNER),
+        having(MODERATOR),
+        having(MEMBER),
+        tuple(filter(settings.owner_of, users)),
+        _alphabetical(settings, barred),
+        {user: name for user in (*users, *barred) if (name := settings.get(DISPLAY_NAME, user))},
+    )
+
+
+@resolves(CheckMove, Askers.MEMBERS)
+def _preview_move(board: StateMachine, request: Request, query: CheckMove) -> MovePreview:
+    settings, channel = board.settings, query.channel
+    if not board.has_channel(channel):
+        raise unknown_name_refusal(board, StreamKind.CHANNEL, channel, "canal")
+    if role_of(settings, request.user, request.auth_method, channel) != OWNER:
+        raise forbidden(request)
+    if query.space != settings.space_of(channel):
+        check_move(board, Actor(request.user, request.auth_method, request.time, 0), channel, query.space)
+    before, after = settings.roles_in(channel).keys(), settings.roles_in(query.space).keys()
+    return MovePreview(_alphabetical(settings, after - before), _alphabetical(settings, before - after))

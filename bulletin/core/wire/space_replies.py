@@ -1,0 +1,101 @@
+"""The results of the operations in :mod:`bulletin.core.wire.space_requests`."""
+
+from typing import Annotated, Final
+
+from bulletin.core.board.settings import MEMBER, MODERATOR, OWNER
+from bulletin.core.board.text import validation
+from bulletin.core.limits import CLOCK_MAX
+from bulletin.core.value_class import value
+from bulletin.core.wire.fields import FLAG, Field, Integer, list_of, of_type
+from bulletin.core.wire.people_replies import objects_field
+from bulletin.core.wire.replies import Reply
+
+_COUNT: Final = Integer(0, CLOCK_MAX)
+_NAMES: Final = list_of(validation.name)
+
+
+def _names_by_name(raw: object, field: str) -> dict[str, str]:
+    pairs = of_type(dict, raw, field).items()
+    return {validation.name(key, field): validation.name(name, field) for key, name in pairs}
+
+
+@value
+class SpaceEntered(Reply):
+    """A space that was created or joined, with its channels.
+
+    :param existing: whether the user was a member already.
+    """
+
+    space: Annotated[str, Field("espaco space", validation.name)]
+    channels: Annotated[tuple[str, ...], Field("canais channels", _NAMES)]
+    existing: Annotated[bool, Field("existente", FLAG)] = False
+
+
+@value
+class SpaceChannelAdded(Reply):
+    """The name of a space's new channel."""
+
+    channel: Annotated[str, Field("canal channel", validation.name)]
+
+
+@value
+class RolesChanged(Reply):
+    """The number of users whose role has changed."""
+
+    changed: Annotated[int, Field("alterados changed", _COUNT)]
+
+
+@value
+class Space:
+    """One space in a list.
+
+    :param title: empty unless the space was renamed.
+    :param role: the user's role (``owner``, ``moderator`` or ``member``), or empty.
+    :param creator: who created or adopted it; empty for a server's machine, and ``(erased)`` after an erasure.
+    """
+
+    name: Annotated[str, Field("name", validation.name)]
+    title: Annotated[str, Field("title", validation.name, "", always=True)]
+    channels: Annotated[tuple[str, ...], Field("channels", _NAMES)]
+    archived: Annotated[bool, Field("archived", FLAG)]
+    member_count: Annotated[int, Field("member_count", _COUNT)]
+    role: Annotated[str, Field("role", validation.name, "", always=True)]
+    creator: Annotated[str, Field("creator", validation.name, "", always=True)]
+
+
+@value
+class SpaceList(Reply):
+    """One page of spaces, in order of name."""
+
+    spaces: Annotated[tuple[Space, ...], objects_field("spaces", Space)]
+    more: Annotated[bool, Field("more", FLAG)] = False
+
+
+@value
+class SpaceMembers(Reply):
+    """A space's whole roster. Each list is sorted by display name.
+
+    :param bots: those in the first three lists that are bots.
+    :param removed: for moderators, the users who can't join by link.
+    """
+
+    owners: Annotated[tuple[str, ...], Field("owners", _NAMES)]
+    moderators: Annotated[tuple[str, ...], Field("moderators", _NAMES)]
+    members: Annotated[tuple[str, ...], Field("members", _NAMES)]
+    bots: Annotated[tuple[str, ...], Field("bots", _NAMES)]
+    removed: Annotated[tuple[str, ...], Field("removed", _NAMES)]
+    display_names: Annotated[dict[str, str], Field("display_names", _names_by_name)]
+
+    @property
+    def roles(self) -> dict[str, str]:
+        """Each user's role, as the setting ``papel`` has it."""
+        lists = {OWNER: self.owners, MODERATOR: self.moderators, MEMBER: self.members}
+        return {user: role for role, users in lists.items() for user in users}
+
+
+@value
+class MovePreview(Reply):
+    """The users who would gain and lose access to a channel."""
+
+    gain: Annotated[tuple[str, ...], Field("ganham gain", _NAMES)]
+    lose: Annotated[tuple[str, ...], Field("perdem lose", _NAMES)]
