@@ -624,6 +624,61 @@ class Reason(Enum):
         ),
         "The token is wrong, has expired, was revoked, or is another user's. Log in again, or get a new one.",
     )
+    SSO_OFF = (
+        "sso_desligado",
+        "Este mural não tem login único. Entre com a senha.",
+        "This board has no single sign-on. Log in with your password.",
+    )
+    SSO_REQUIRED = (
+        "sso_obrigatorio",
+        "Aqui é preciso usar o login único, na página do mural. O menu dela dá um token para o terminal.",
+        "Single sign-on is required. Log in on the board's page, whose menu has a token for the terminal.",
+    )
+    SSO_OPEN_POLICY = (
+        "sso_mural_aberto",
+        "Um mural aberto aceita nomes sem o login único. Escolha a política de contas ou de convite.",
+        "An open board admits names without single sign-on. Choose the policy accounts or invite.",
+    )
+    SSO_UNAVAILABLE = (
+        "sso_indisponivel",
+        "O mural não alcança o provedor de login. Tente mais tarde, ou avise quem opera o mural.",
+        "The board cannot reach the login provider. Try again later, or tell the board's operator.",
+    )
+    SSO_CLIENT_REJECTED = (
+        "sso_cliente_recusado",
+        "O provedor de login recusou o id ou o segredo do mural. Avise quem opera o mural.",
+        "The login provider rejected the board's client id or secret. Tell the board's operator.",
+    )
+    SSO_INVALID_TOKEN = (
+        "sso_invalido",
+        "A resposta do provedor de login é inválida. Tente de novo em um minuto, ou avise quem opera o mural.",
+        "The login provider's answer is invalid. Try again in a minute, or tell the board's operator.",
+    )
+    SSO_ALGORITHM = (
+        "sso_algoritmo",
+        "O provedor de login não assina com RS256 nem ES256. Quem o opera precisa configurar uma chave.",
+        "The login provider does not sign with RS256 or ES256. Its operator must give it a signing key.",
+    )
+    SSO_EXPIRED = (
+        "sso_expirado",
+        "Esta tentativa de login expirou, já foi usada ou começou em outro lugar. Entre de novo.",
+        "This login attempt has expired, was already used, or began elsewhere. Log in again.",
+    )
+    SSO_IDENTITY_TAKEN = (
+        "sso_identidade_em_uso",
+        "Esta identidade já está vinculada a outra conta do mural. Use essa conta, ou fale com um admin.",
+        "This identity is already linked to another account here. Use that one, or ask an administrator.",
+    )
+    SSO_ACCOUNT_TAKEN = (
+        "sso_conta_em_uso",
+        "Esta conta já está vinculada a outra identidade. Peça um link de redefinição a um admin.",
+        "This account is already linked to another identity. Ask an administrator for a reset link.",
+    )
+    SSO_NOT_BLOCKED = (
+        "sso_sem_bloqueio",
+        "Nenhum usuário removido com este nome bloqueia uma identidade. Confira o nome.",
+        "No removed user of this name blocks an identity. Check the name.",
+    )
     NOT_FOR_BOTS = (
         "robo",
         "Um bot não pode votar, criar bots, ter senha nem ser administrador. Use a conta de uma pessoa.",

@@ -468,6 +468,31 @@ THREAD_READ: Final = declare("lido_fios", Scope.OWN, Key.POST, INTERNAL,
     personal=[Personal(Place.SUBJECT, export=("read",))])
 """The last post that the user has read in a thread. It counts where it is above :data:`READ_POSITION`."""
 
+# Single sign-on; see `bulletin.core.board.access.identities`
+
+PROVIDER: Final = declare("provedor", Scope.BOARD, Key.NONE, INTERNAL,
+    Writer.HANDLER, Reader.NOBODY, Audit.BY_HANDLER, Ends.NEVER, restricts=False, first_level=20, personal=[])
+"""The OpenID Connect `Provider`."""
+
+LINKED_IDENTITY: Final = declare("vinculo", Scope.USER, Key.NONE, INTERNAL,
+    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.WITH_PASSWORD, restricts=False, first_level=20,
+    personal=[Personal(Place.SUBJECT, export=("", "issuer", "time"))])
+"""A user's `LinkedIdentity`."""
+
+IDENTITY_OWNER: Final = declare("identidade", Scope.BOARD, Key.OTHER, INTERNAL,
+    Writer.HANDLER, Reader.NOBODY, Audit.BY_HANDLER, Ends.NEVER, restricts=False, first_level=20,
+    personal=[Personal(Place.VALUE, export=False, erasure=Erasure.KEEPS)])
+"""The user to whom each identity's hash was last linked."""
+
+USED_NONCES: Final = declare("nonces", Scope.BOARD, Key.OTHER, INTERNAL,
+    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.NEVER, restricts=False, first_level=20, personal=[])
+"""The nonces of recent ID tokens, each with the time until which it must be kept, by their first digits."""
+
+TERMINAL_TOKEN: Final = declare("ficha_terminal", Scope.OWN, Key.OTHER, INTERNAL,
+    Writer.HANDLER, Reader.NOBODY, Audit.NOTHING, Ends.NEVER, restricts=False, first_level=20,
+    personal=[Personal(Place.SUBJECT, export=False)])
+"""The id of the token that a login has issued for the terminal. Both are removed with that login."""
+
 # Posts and files
 
 PINNED: Final = declare("fixado", Scope.CHANNEL, Key.SEQ, INTERNAL,

@@ -14,6 +14,7 @@ from bulletin.core.board.content.attachments import FileIndex, StoredFile
 from bulletin.core.board.content.polls import StoredPoll, read_poll
 from bulletin.core.board.content.reaction_index import ReactionIndex
 from bulletin.core.board.group_index import GroupIndex
+from bulletin.core.board.identity_provider import Provider
 from bulletin.core.board.model import File, Post, ReactionCounts, StreamHead, post_key, split_post_key
 from bulletin.core.board.reading.seq_ranges import Ranges, range_of
 from bulletin.core.board.rows import PurgeRow, Row, SettingRow
@@ -40,6 +41,7 @@ from bulletin.core.board.settings import (
     POLICY,
     POLL,
     PRIVATE,
+    PROVIDER,
     PURGED,
     PUSH,
     REACTION,
@@ -51,6 +53,7 @@ from bulletin.core.board.settings import (
     SHARED_IN_SPACE,
     SPACE,
     SPACE_TITLE,
+    TERMINAL_TOKEN,
     TITLE,
     TOKEN,
     VAPID_KEY,
@@ -110,6 +113,7 @@ class SettingsStore:
         self.added_or_removed: Final[list[SettingRow]] = []
         """The rows of the current command that changed that number."""
         self._tokens: Final[dict[str, StoredToken]] = {}
+        self.provider: Provider | None = None
         self.has_restrictions = False
         """Whether any setting restricts users. If none does, permissions need no check."""
         self.files: Final = FileIndex()
@@ -148,8 +152,15 @@ class SettingsStore:
         self._rows.append(row)
         if setting == RESOLVED and value is None:
             self.last_reopening = object()
-        if setting == TOKEN and value is None and self.get(PUSH, subject, which) is not None:
-            self.set(PUSH, subject, which, None)  # a push subscription ends with its login
+        if setting == TOKEN and value is None:
+            self._remove_with_login(subject, which)
+
+    def _remove_with_login(self, user: str, token: str) -> None:
+        """Remove a login's push subscription, and the token that it has issued for the terminal."""
+        issued = self.get(TERMINAL_TOKEN, user, token)
+        for setting, which in (PUSH, token), (TERMINAL_TOKEN, token), (TOKEN, issued):
+            if which in self.get_all(setting, user):
+                self.set(setting, user, which, None)
 
     def remove_with(self, event: Ends, name: str) -> None:
         """Remove the values that are declared to end with an event of this channel or user."""
@@ -203,6 +214,8 @@ class SettingsStore:
         places = self._values.setdefault(row.setting, {})
         values = places.setdefault(row.subject, {})
         self._update_indexes(row, values)
+        if row.setting == PROVIDER:
+            self.provider = row.value and Provider(*row.value)
         if row.setting in _COUNTED_SETTINGS:
             self._update_limit_indexes(row, values.get(row.which))
         if row.setting in INDEXED_SETTINGS:
@@ -372,12 +385,25 @@ class SettingsStore:
 
     def tokens(self, user: str) -> dict[str, StoredToken]:
         """Return a user's tokens by their ids, including the expired ones."""
-        return {id_: StoredToken(user, *stored) for id_, stored in self.get_all(TOKEN, user).items()}
+        return {
+            id_: self._capped(StoredToken(user, *stored)) for id_, stored in self.get_all(TOKEN, user).items()
+        }
+
+    def _capped(self, token: StoredToken) -> StoredToken:
+        """Shorten a login while single sign-on is required. Rewriting all tokens would stall a large board."""
+        provider = self.provider
+        if provider is None or not provider.required_since:
+            return token
+        limit = max(token.issued_at, provider.required_since) + provider.login_seconds
+        if token.expires_at <= limit or token.device == LEGACY_WEBHOOK_DEVICE:
+            return token
+        is_exempt = self.is_administrator(token.user) or self.owner_of(token.user)
+        return token if is_exempt else token._replace(expires_at=limit)
 
     def token_owner(self, token: str, time: float) -> str | None:
         """Return the user that a token belongs to, or None if the token is unknown or has expired."""
         stored = self._tokens.get(token)
-        return stored.user if stored is not None and stored.expires_at > time else None
+        return stored.user if stored is not None and self._capped(stored).expires_at > time else None
 
     def login_owner(self, token: str, time: float) -> str | None:
         """Like `token_owner`, but return None for a legacy webhook token too."""

@@ -64,13 +64,16 @@ SETTINGS: Final = {
     "canais": "restricted_channels", "novos": "new_channels", "registro": "log", "push": "push",
     "fios_moderados": "moderated_threads",
     "denuncias": "open_reports", "ultima_denuncia": "newest_report",
+    "provedor": "provider",
     # only in a personal export
+    "vinculo": "linked_identity",
     "criador_gancho": "created_webhook",
     "denuncia": "report",
     "apelido_congelado": "earlier_display_name", "autor_topico": "written_topic", "criado": "created_channel",
     "criador_grupo": "created_group", "origem": "imported_account", "reacao": "reaction", "voto": "vote",
     "criador_espaco": "created_space", "link_espaco": "join_link", "barrado": "removed_from_space",
     # only in the audit log
+    "identidade": "identity",
     "criar_espaco": "create_space", "papeis": "set_roles",
     "apagar_tudo_recente": "delete_all_recent", "eliminado": "erased", "exportar": "export",
     "apagar": "delete", "editar": "edit", "apagar_recentes": "delete_recent", "configurar": "setup",
