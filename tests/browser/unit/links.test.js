@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 
+import './navigator.js';
 import { address, parseAddress, postAddress } from '../../../bulletin/roles/web/page/basics/address.js';
 import { channelLabels, linkChannels } from '../../../bulletin/roles/web/page/model/formatting/channel-links.js';
 

@@ -18,6 +18,8 @@ interface AccountSettings {
   politica?: string;
   criar_canais?: string;
   administrador?: boolean;
+  /** Whether the user's join links may create accounts. */
+  convida?: boolean;
   silenciado?: Record<string, number>;
   privados?: string[];
   anuncios?: string[];
@@ -44,6 +46,8 @@ interface ChannelList {
   channels: string[];
   seqs: (number | null)[];
   titulos?: Record<string, string>;
+  espacos?: Record<string, string>;
+  titulos_espacos?: Record<string, string>;
   arquivados?: string[];
   more: boolean;
 }

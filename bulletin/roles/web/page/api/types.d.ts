@@ -63,6 +63,8 @@ interface ChannelSettings {
   topico?: string;
   privado?: boolean;
   grupo?: boolean;
+  espaco?: string;
+  titulo_espaco?: string;
   papel?: Record<string, string>;
   /** Present if `papel` omits the ordinary members of a large channel. */
   total_membros?: number;

@@ -34,6 +34,7 @@ import { ThreadPane } from '../features/threads/pane.js';
 import { say as sayOfThreads } from '../features/threads/sentences.js';
 import { splitMention, withoutMention } from '../model/formatting/mention.js';
 import { plainText } from '../model/formatting/plain.js';
+import { readable } from '../model/names/readable.js';
 import { isSamePost, withChanges } from '../model/pending.js';
 import { placeOf } from '../model/places.js';
 import { place } from '../model/posts.js';
@@ -120,7 +121,7 @@ export class Chat {
       members: () => Object.keys(this.topic.settings.papel ?? {}),
       recent: () => this.conversation?.posts.items.map((post) => post.src ?? post.user).reverse() ?? [],
       mayMentionAll: () => Boolean(this.topic.settings.pode_todos),
-      channels: (typed) => this.board.namedChannels().map((channel) => (channel === typed ? channel : this.board.shown(`#${channel}`).slice(1))),
+      channels: (typed) => this.board.namedChannels().map((channel) => (channel === typed ? channel : readable(this.board.label(channel, this.conversation?.name)))),
       chainRoot: () => this.conversation?.chain?.root,
       editLast: () => this.conversation && this.actions.editLast(this.conversation),
       typed: () => this.#previewMentions(),
@@ -451,8 +452,9 @@ export class Chat {
   /** Its title may change while it is open. */
   #name(name) {
     const shown = this.board.shown(name);
-    if (find('title').textContent === shown) return;
-    find('title').textContent = shown;
+    const [heading, title] = [find('title'), this.board.title(name)];
+    if (heading.textContent === title && heading.title === shown) return;
+    Object.assign(heading, { textContent: title, title: shown });
     find('scroller').setAttribute('aria-label', say('posts', { name: shown }));
     const { chain, isThreaded } = this.conversation;
     this.composer.call(isThreaded && !chain ? sayOfThreads('write') : say(chain ? 'writeReply' : 'write', { name: shown }));

@@ -17,6 +17,7 @@ import { showBadges } from '../features/inbox/badges.js';
 import { offerSound } from '../features/inbox/chime.js';
 import { offerPush } from '../features/push/menu.js';
 import { unsubscribe } from '../features/push/subscription.js';
+import { offerSpaces } from '../features/spaces/open.js';
 import { startWelcome } from '../features/welcome/welcome.js';
 import { isAnybodyKnown, isKnown, markKnown } from '../state/known-users.js';
 import { wipeCopy } from '../state/offline/copy.js';
@@ -122,6 +123,10 @@ async function start() {
   const refresh = () => chat.loader.reloadLists();
   startProfile(user, refresh);
   offerBots(user);
+  offerSpaces(chat.board, refresh, (name) => {
+    chat.go(name);
+    chat.sidebar.drawer(false);
+  });
   offerLeftPosts(chat.account);
   offerAdministration(chat.account, refresh);
   offerPush(user, chat.account);

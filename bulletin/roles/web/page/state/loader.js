@@ -109,7 +109,10 @@ export class Loader {
     while (list.more) {
       const page = await ask('channels', { since: list.channels.at(-1) });
       for (const name of ['channels', 'seqs', 'arquivados']) list[name] = [...(list[name] ?? []), ...(page[name] ?? [])];
-      Object.assign(list, { titulos: { ...list.titulos, ...page.titulos }, more: page.more });
+      for (const name of ['titulos', 'espacos', 'titulos_espacos']) {
+        list[name] = { ...list[name], ...page[name] };
+      }
+      list.more = page.more;
     }
     return list;
   }

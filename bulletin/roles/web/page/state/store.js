@@ -4,7 +4,7 @@
 // A conversation is named as in the page's address: '#geral' is a channel, '@bia' the private one with bia. A group conversation is a channel.
 
 import { local } from '../basics/storage.js';
-import { channelLabels } from '../model/formatting/channel-links.js';
+import { NAME_MAX, channelLabels, withSpace } from '../model/formatting/channel-links.js';
 import { EVERYTHING, MENTIONS, MUTED, NEW_THREADS } from '../model/levels.js';
 import { displayName } from '../model/names/directory.js';
 import { ERASED_CONVERSATION } from '../model/names/erased.js';
@@ -19,12 +19,15 @@ import { Unread } from './unread/unread.js';
 /** The fields that the offline copy keeps, apart from people and unread posts. */
 const SNAPSHOT = /** @type {const} */ ([
   'settings', 'channels', 'secret', 'titles', 'archived', 'announcements', 'threaded', 'levels', 'groups',
-  'latest',
+  'latest', 'spaces', 'spaceTitles',
 ]);
 const SNAPSHOT_PEOPLE_MAX = 1000; // beyond this, it keeps only those whose names it shows
 
 /** @type {<T>(set: Set<T>, item: T, isMember: unknown) => void} */
 const toggle = (set, item, isMember) => void (isMember ? set.add(item) : set.delete(item));
+
+/** @type {(map: Map<string, string>, key: string, value?: string) => void} */
+const setOrDelete = (map, key, value) => void (value ? map.set(key, value) : map.delete(key));
 
 export class Store {
   /** Whether the channels are known, from the board or from the offline copy. */
@@ -39,6 +42,10 @@ export class Store {
   secret = new Set();
   /** @type {Map<string, string>} */
   titles = new Map();
+  /** @type {Map<string, string>} Each channel's space. A space is named by the channel with its roster. */
+  spaces = new Map();
+  /** @type {Map<string, string>} */
+  spaceTitles = new Map();
   /** @type {Set<string>} */
   archived = new Set();
   /** @type {Set<string>} */
@@ -128,13 +135,15 @@ export class Store {
    * Replaces the channels. Call `setSettings` first.
    * @param {ChannelList} list
    */
-  setChannels({ channels, seqs, titulos = {}, arquivados = [] }) {
+  setChannels({ channels, seqs, titulos = {}, arquivados = [], espacos = {}, titulos_espacos = {} }) {
     const listed = new Set(channels);
     for (const channel of this.channels.keys()) if (!listed.has(channel)) this.#drop(channel);
     this.channels.clear();
     this.secret = new Set(this.settings.privados);
     channels.forEach((channel, index) => seqs[index] !== null && this.channels.set(channel, seqs[index]));
     this.titles = new Map(Object.entries(titulos));
+    this.spaces = new Map(Object.entries(espacos));
+    this.spaceTitles = new Map(Object.entries(titulos_espacos));
     this.archived = new Set(arquivados);
     this.ready = true;
     this.signal({ event: 'channels' });
@@ -276,8 +285,9 @@ export class Store {
     toggle(this.archived, channel, settings.arquivado);
     toggle(this.announcements, channel, settings.anuncios);
     toggle(this.threaded, channel, settings.fios);
-    if (settings.titulo) this.titles.set(channel, settings.titulo);
-    else this.titles.delete(channel);
+    setOrDelete(this.titles, channel, settings.titulo);
+    setOrDelete(this.spaces, channel, settings.espaco);
+    setOrDelete(this.spaceTitles, channel, settings.espaco === channel ? settings.titulo_espaco : '');
     const isUnknown = !this.channels.has(channel);
     this.channels.set(channel, Math.max(seq, this.channels.get(channel) ?? 0));
     if (seq && this.#kinds() !== kinds) this.signal({ event: 'recount', isShared: true });
@@ -290,6 +300,7 @@ export class Store {
   /** @param {string} channel The user may not read it. */
   #hide(channel) {
     for (const table of [this.channels, this.titles, this.archived, this.announcements, this.threaded]) table.delete(channel);
+    for (const table of [this.spaces, this.spaceTitles]) table.delete(channel);
     this.latest.delete(`#${channel}`);
     this.recent.drop((name) => name === `#${channel}`);
   }
@@ -337,8 +348,16 @@ export class Store {
   /** The channels that people know by a name: all but the groups. */
   namedChannels = () => [...this.channels.keys()].filter((channel) => !this.groups.has(channel));
 
-  /** What people see of a conversation's name. */
-  shown = (/** @type {string} */ name) => {
+  /** Returns a conversation's space, or ''. */
+  spaceOf = (name = '') => (name[0] === '#' && this.spaces.get(name.slice(1))) || '';
+
+  spaceTitle = (/** @type {string} */ space) => readable(this.spaceTitles.get(space) ?? space);
+
+  /** A conversation's title, followed by its space's if it is in one. */
+  shown = (/** @type {string} */ name) => withSpace(this.title(name), this.spaceTitle(this.spaceOf(name)));
+
+  /** A conversation's bare title, for places that name its space already. */
+  title = (/** @type {string} */ name) => {
     if (this.isGroup(name)) {
       this.#groupTitle ??= groupTitler([...this.groups.values()], this.user);
       return this.#groupTitle(this.groups.get(name.slice(1)));
@@ -346,8 +365,28 @@ export class Store {
     return name[0] === '#' ? `#${readable(this.titles.get(name.slice(1)) ?? name.slice(1))}` : displayName(name.slice(1));
   };
 
-  /** What stands for each channel after a # in a text. */
-  labels = () => channelLabels(this.namedChannels(), this.titles);
+  /**
+   * Returns what refers to a channel after a # in a text.
+   * @param {string} channel
+   * @param {string} [here] The text's conversation.
+   */
+  label(channel, here) {
+    const [title, space] = [this.titles.get(channel) ?? channel, this.spaces.get(channel)];
+    if (!space || space === this.spaceOf(here)) return title;
+    const label = withSpace(title, this.spaceTitle(space));
+    return label.length > NAME_MAX ? channel : label;
+  }
+
+  /** @param {string} [here] Returns the channel for each label that a text in this conversation may use. */
+  labels(here) {
+    const all = this.namedChannels();
+    const siblings = all.filter((channel) => this.spaces.get(channel) === this.spaceOf(here));
+    return channelLabels(
+      all,
+      new Map(all.map((channel) => [channel, this.label(channel)])),
+      siblings.map((channel) => [this.label(channel, here), channel]),
+    );
+  }
 
   /** Whether nobody else has joined the board. */
   get isAlone() {

@@ -10,7 +10,7 @@ import { say } from './sentences.js';
 import { createLink, shareBox } from './share.js';
 import { time } from './times.js';
 
-/** @typedef {{id: string, kind: string, creator: string, expires: number}} Invitation */
+/** @typedef {{id: string, kind: string, creator: string, expires: number, usos?: number}} Invitation */
 
 const VALID_DAYS = { validDay: 1, validWeek: 7, validMonth: 30 };
 
@@ -32,27 +32,34 @@ function boardAddress(admin) {
   };
 }
 
-/** @param {import('./dialog.js').AdminDialog} admin */
-function invitations(admin) {
+/**
+ * Creates, lists and revokes the board's invitations, or a space's join links.
+ * @param {Pick<import('./dialog.js').AdminDialog, 'user' | 'attempt'>} dialog
+ * @param {{space?: string}} scope
+ */
+export function invitations(dialog, scope = {}) {
+  const kind = scope.space ? 'join' : 'invite';
   let shownId = '';
   const box = element('div');
   const days = element('select', { 'aria-label': say('validity') },
     ...Object.entries(VALID_DAYS).map(([label, value]) => element('option', { value, selected: value === 7 }, say(/** @type {keyof VALID_DAYS} */ (label)))));
   const create = element('button', { type: 'button', id: 'create-invitation' }, say('createInvitation'));
-  create.onclick = () => admin.attempt(async () => {
-    const { id, url } = await createLink(admin, { kind: 'invite', days: Number(days.value) });
-    box.replaceChildren(await shareBox(admin, url, say('invitationLink'), say('invitationLinkHelp')));
+  /** @param {{id: string, url: string}} link */
+  const share = async ({ id, url }) => {
+    box.replaceChildren(await shareBox(dialog, url, say('invitationLink'), say('invitationLinkHelp')));
     shownId = id;
     create.className = 'outlined';
     box.querySelector('button').focus();
-  });
+  };
+  create.onclick = () =>
+    dialog.attempt(() => createLink(dialog, { kind, ...scope, days: Number(days.value) }).then(share));
   const list = element('ul', { id: 'invitations', className: 'action-rows' });
   const active = element('section', { hidden: true }, element('h3', {}, say('activeInvitations')), list);
 
   /** @param {Invitation} invitation */
-  const createRow = ({ id, creator, expires }) => {
-    const send = () => admin.attempt(async () => {
-      await write('revoke_link', { user: admin.user, link: id });
+  const createRow = ({ id, creator, expires, usos: uses = 0 }) => {
+    const send = () => dialog.attempt(async () => {
+      await write('revoke_link', { user: dialog.user, link: id, ...scope });
       if (id === shownId) box.replaceChildren();
     });
     const onclick = () => {
@@ -61,16 +68,18 @@ function invitations(admin) {
     };
     const until = element('span', { id: `invitation-${id}` }, say('validUntil', { time: time(expires) }));
     return element('li', {},
-      element('div', {}, until, element('small', { className: 'muted' }, say('createdBy', { name: creator ? displayName(creator) : say('operator') }))),
+      element('div', {}, until, element('small', { className: 'muted' }, say('createdBy', { name: creator ? displayName(creator) : say('operator') })),
+        scope.space ? element('small', { className: 'muted' }, say('uses', { count: uses })) : ''),
       element('button', { type: 'button', className: 'outlined danger', 'aria-describedby': until.id, onclick }, say('revoke')));
   };
 
   return {
+    share,
     content: element('div', {}, element('p', {}, say('inviteHelp')), element('div', { className: 'controls' }, days, create), box, active),
     async load() {
       /** @type {{links: Invitation[]}} */
-      const { links } = await read('links');
-      const rows = links.filter(({ kind }) => kind === 'invite').sort((a, b) => b.expires - a.expires).map((link) => ({ key: link.id, ...link }));
+      const { links } = await read('links', scope);
+      const rows = links.filter((link) => link.kind === kind).sort((a, b) => b.expires - a.expires).map((link) => ({ key: `${link.id} ${link.usos}`, ...link }));
       arrange(list, rows, createRow, undefined);
       active.hidden = !rows.length;
     },

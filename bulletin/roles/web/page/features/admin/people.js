@@ -18,6 +18,7 @@ import { time } from './times.js';
  * @property {string} display_name
  * @property {boolean} has_password
  * @property {boolean} administrator
+ * @property {boolean} [may_invite]
  * @property {boolean} removed
  * @property {string} [owner] Only a bot has one.
  * @property {number} muted_until In seconds since the epoch, or 0.

@@ -5,6 +5,7 @@ import { read } from '../../api/ask.js';
 import { element, icon } from '../../basics/dom.js';
 import { say as sayCommon } from '../../basics/sentences.js';
 import { MUTE_SECONDS } from '../../model/mute-durations.js';
+import { actionRow } from '../../widgets/action-row.js';
 import { avatar, paintAvatar } from '../../widgets/people/avatar.js';
 import { question } from '../../widgets/question.js';
 import { askForDisplayName } from '../account/profile.js';
@@ -13,27 +14,6 @@ import { deleteRecentPosts, deletionOffer } from './recent-posts.js';
 import { askForRemoval } from './removal.js';
 import { say } from './sentences.js';
 import { createLink, shareBox } from './share.js';
-
-/**
- * A row with a title, an explanation and a button. Its elements stay when its texts change, so the button keeps the focus.
- * @param {string} id
- * @param {string} title
- * @param {() => unknown} onclick
- * @param {...HTMLElement} controls Shown before the button.
- */
-function actionRow(id, title, onclick, ...controls) {
-  const help = element('small', { id: `${id}-help`, className: 'muted', 'aria-live': 'polite' });
-  const button = element('button', { type: 'button', id, className: 'outlined', 'aria-describedby': help.id, onclick });
-  const row = element('li', {}, element('div', {}, element('h4', {}, title), help), element('div', { className: 'controls' }, ...controls, button));
-  /** @param {{label: string, explanation: string, hidden?: boolean, disabled?: boolean}} state */
-  const update = ({ label, explanation, hidden = false, disabled = false }) => {
-    if (help.textContent !== explanation) help.textContent = explanation;
-    if (button.textContent !== label) button.textContent = label;
-    button.disabled = disabled;
-    row.hidden = hidden;
-  };
-  return { row, button, update };
-}
 
 /**
  * @param {import('./dialog.js').AdminDialog} admin
@@ -105,6 +85,9 @@ export function personView(admin, person, back) {
   const rename = actionRow('rename', say('displayName'), () =>
     askForDisplayName(admin.user, name, say('renameHelp', { name }), () => Promise.all([admin.reload(), admin.refresh()])));
 
+  const inviting = actionRow('allow-inviting', say('inviting'), () =>
+    set('convida', person.may_invite ? null : true));
+
   const role = actionRow('appoint', say('role'), () => {
     if (!person.administrator) confirmAndSet('appoint', 'administrador', true);
     else if (isMe) confirmAndSet('resign', 'administrador', null);
@@ -139,6 +122,11 @@ export function personView(admin, person, back) {
       hidden: removed || !limit.isOn || !(person.owner || limit.isExempt),
     });
     rename.update({ label: say('rename'), explanation: say(removed ? 'renameRemovedHelp' : 'logsInAs', { name }) });
+    inviting.update({
+      label: say(person.may_invite ? 'forbidInviting' : 'allowInviting'),
+      explanation: say(person.may_invite ? 'mayInvite' : 'mayNotInvite'),
+      hidden: !person.may_invite && (removed || administrator || admin.account.policy !== 'convite'),
+    });
     role.update({
       label: say(!administrator ? 'appoint' : isMe ? 'resign' : 'demote'),
       explanation: say(hasPassword ? 'administratorHelp' : 'administratorNeedsPassword'),
@@ -158,7 +146,7 @@ export function personView(admin, person, back) {
         icon('m12 5-5 5 5 5'), say('allPeople')),
       element('div', { className: 'identity' }, face, element('div', {}, heading, labels)),
       element('ul', { className: 'action-rows' },
-        ...[reset, mute, posts, exemption, rename, role, removal].map(({ row }) => row)),
+        ...[reset, mute, posts, exemption, rename, inviting, role, removal].map(({ row }) => row)),
     ),
     async load() {
       const [{ people }, { settings }] = await Promise.all([

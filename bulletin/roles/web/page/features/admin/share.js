@@ -1,5 +1,5 @@
 // @ts-check
-// Creates invitation and reset links, and shows a link with its QR code.
+// Creates invitation, join and reset links, and shows a link with its QR code.
 
 import { random, write } from '../../api/ask.js';
 import { copy, element } from '../../basics/dom.js';
@@ -7,20 +7,19 @@ import { isLoopback, publicUrl } from '../../basics/page-url.js';
 import { say as sayCommon } from '../../basics/sentences.js';
 import { say } from './sentences.js';
 
-/** @typedef {import('./dialog.js').AdminDialog} AdminDialog */
-
 const KEY_BYTES = 16;
 const COPIED_MS = 2000;
 
 /**
  * Creates a link. The board stores only its key's hash, so the URL can't be shown again later.
- * @param {AdminDialog} admin
- * @param {{kind: 'invite' | 'reset', which?: string, days?: number}} fields
+ * @param {{user: string}} author
+ * @param {{kind: 'invite' | 'reset' | 'join', which?: string, days?: number, space?: string,
+ *   replace?: boolean}} fields
  * @returns {Promise<{id: string, url: string}>}
  */
-export async function createLink(admin, fields) {
+export async function createLink(author, fields) {
   const key = random(KEY_BYTES);
-  const { link: id } = await write('create_link', { user: admin.user, key, ...fields });
+  const { link: id } = await write('create_link', { user: author.user, key, ...fields });
   return { id, url: `${publicUrl()}#${fields.kind}=${key}` };
 }
 
@@ -38,13 +37,13 @@ function enlarge(image, label) {
 
 /**
  * Returns a box with a link, its QR code, and buttons to pass it on.
- * @param {AdminDialog} admin
+ * @param {{user: string}} author
  * @param {string} url
  * @param {string} label
  * @param {string} help
  */
-export async function shareBox(admin, url, label, help) {
-  const { image } = await write('qr', { user: admin.user, text: url });
+export async function shareBox(author, url, label, help) {
+  const { image } = await write('qr', { user: author.user, text: url });
   const field = element('input', { readOnly: true, value: url, onfocus: () => field.select() });
   const copyButton = element('button', { type: 'button', 'aria-live': 'polite' }, say('copyLink'));
   copyButton.onclick = () => {

@@ -1,12 +1,8 @@
 // @ts-check
 // "About this channel": what every reader sees of it, and its webhooks. The forms for owners and moderators are in settings.js.
 
-import { arrange, element } from '../../basics/dom.js';
-import { say as sayCommon } from '../../basics/sentences.js';
-import { displayName } from '../../model/names/directory.js';
-import { byDisplayName } from '../../model/names/group-title.js';
+import { element } from '../../basics/dom.js';
 import { uncover } from '../../widgets/panel.js';
-import { personRow } from '../../widgets/people/row.js';
 import { renderText } from '../conversation/log.js';
 import { ChannelFiles } from './files.js';
 import { say } from './sentences.js';
@@ -24,15 +20,9 @@ function facts({ privado, papel: roles = {}, anuncios, fios, arquivado, guardar_
   ];
 }
 
-const FIRST_MEMBERS = 8; // more would push the forms below them far down
-
 export class About {
   #topic = element('div', { className: 'whole-topic' });
   #facts = element('p', { className: 'muted facts' });
-  #everybody = element('ol', { id: 'everybody', className: 'rows' });
-  #expand = element('button', { type: 'button', id: 'all-members', className: 'plain older' });
-  #unlisted = element('p', { className: 'muted' }, say('allAreMembers'));
-  #isExpanded = false;
 
   /**
    * @param {HTMLDialogElement} dialog
@@ -48,32 +38,13 @@ export class About {
     this.webhooks = new Webhooks(board);
     dialog.querySelector('header')?.after(this.#topic, this.#facts);
     dialog.querySelector('#members')?.before(element('section', {}, element('h3', {}, say('pins')), pins.list()), this.files.section);
-    dialog.querySelector('#members ul')?.after(this.#everybody, this.#expand, this.#unlisted);
     dialog.querySelector('#settings-danger')?.before(this.webhooks.section);
     dialog.addEventListener('close', () => this.webhooks.close());
   }
 
-  /** @param {ChannelSettings} settings In a public channel, people without a role are members too. */
-  #showEverybody({ privado, papel: roles = {} }) {
-    const { isComplete } = this.board.directory;
-    this.#unlisted.hidden = privado || isComplete;
-    const everybody = privado || !isComplete ? [] : [this.board.user, ...this.board.others()];
-    const others = byDisplayName(everybody.filter((user) => !Object.hasOwn(roles, user)));
-    const listed = this.#isExpanded ? others : others.slice(0, FIRST_MEMBERS);
-    const rows = listed.map((user) => ({ user, key: `${user} ${displayName(user)}` }));
-    arrange(this.#everybody, rows, (/** @type {{user: string}} */ { user }) => personRow(user, ''));
-    this.#expand.hidden = listed.length === others.length;
-    this.#expand.textContent = sayCommon('allMembers', { count: others.length + Object.keys(roles).length });
-    this.#expand.onclick = () => {
-      this.#isExpanded = true;
-      this.#showEverybody({ privado, papel: roles });
-      this.#everybody.children[FIRST_MEMBERS]?.querySelector('button').focus();
-    };
-  }
-
   /** @param {string} channel */
   open(channel) {
-    this.#isExpanded = false;
+    delete this.#topic.dataset.text; // the same text links to other channels in another space
     this.files.open(channel);
   }
 
@@ -85,10 +56,10 @@ export class About {
     const { topico: topic = '' } = settings;
     if (this.#topic.dataset.text !== topic) {
       this.#topic.dataset.text = topic;
-      this.#topic.replaceChildren(topic ? renderText(topic, this.board) : element('p', { className: 'muted' }, say('noTopic')));
+      this.#topic.replaceChildren(topic ? renderText(topic, this.board, `#${channel}`)
+        : element('p', { className: 'muted' }, say('noTopic')));
     }
     this.#facts.textContent = facts(settings).join(' ');
-    this.#showEverybody(settings);
     this.webhooks.show(settings.pode_ganchos ? channel : '');
   }
 }

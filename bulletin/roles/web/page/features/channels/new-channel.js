@@ -6,6 +6,7 @@ import { element } from '../../basics/dom.js';
 import { say } from '../../basics/sentences.js';
 import { question } from '../../widgets/question.js';
 import { toast } from '../../widgets/toast.js';
+import { newSpaceButton } from '../spaces/open.js';
 import { KindChoice } from './kind.js';
 
 /**
@@ -72,6 +73,7 @@ export function askForChannel({ board, proven, channelPolicy }, open) {
     element('label', {}, say('channelName'), field),
     kind.fieldset,
     element('label', { className: 'tick' }, box, element('span', {}, privacy)),
+    ...(proven ? [newSpaceButton('space-instead', 'spaceInstead')] : []),
   ];
   const send = async () => {
     const name = field.value.trim().replace(/^#(?=.)/, ''); // the page shows it, so people type it

@@ -37,6 +37,9 @@ export const say = sentenceTable({
   becomesPrivate: 'Only people who were added by name will be able to read it. People who lose access: ' +
     '{count}. To keep somebody in, first use “Add” under “Members”.',
   allOthers: 'everybody else on the board',
+  findMember: 'Find a member',
+  memberCount: 'Members ({count})',
+  leaveSpaceHelp: 'You lose access to all its channels.',
   allAreMembers: 'Everybody on the board is a member.',
   locksYouOut: 'You were not added, so you will lose access too.',
   deletesOlder: 'Older posts will be permanently deleted, with their files. Days that are kept: {count}.',
@@ -75,6 +78,9 @@ export const say = sentenceTable({
   becomesPrivate: 'Só quem foi incluído pelo nome poderá ler o canal. Pessoas que perdem o acesso: ' +
     '{count}. Para manter alguém, use antes “Incluir”, em “Membros”.',
   allOthers: 'todas as outras do mural',
+  findMember: 'Buscar um membro',
+  memberCount: 'Membros ({count})',
+  leaveSpaceHelp: 'Você perde o acesso a todos os canais do espaço.',
   allAreMembers: 'Todos no mural são membros.',
   locksYouOut: 'Seu nome não foi incluído, então você também perderá o acesso.',
   deletesOlder:

@@ -1,23 +1,16 @@
 // The dialog "About this channel", and its forms. A form is shown only to those who can use it.
 
 import { write } from '../../api/ask.js';
-import { CLOSE, arrange, element, find, icon } from '../../basics/dom.js';
-import { say, wanted } from '../../basics/sentences.js';
-import { MUTE_SECONDS, isPermanent } from '../../model/mute-durations.js';
-import { displayName } from '../../model/names/directory.js';
+import { find } from '../../basics/dom.js';
+import { say } from '../../basics/sentences.js';
 import { showBeside } from '../../widgets/panel.js';
-import { PeoplePicker } from '../../widgets/people/picker.js';
-import { personRow } from '../../widgets/people/row.js';
-import { question, reason } from '../../widgets/question.js';
-import { toast } from '../../widgets/toast.js';
-import { deleteRecentPosts, deletionOffer } from '../admin/recent-posts.js';
-import { say as sayOfModeration } from '../conversation/moderation.js';
+import { question } from '../../widgets/question.js';
+import { spaceSection } from '../spaces/open.js';
 import { About } from './about.js';
 import { consequences } from './consequences.js';
+import { onSubmit } from './forms.js';
 import { KindChoice } from './kind.js';
-
-const ROLES = { membro: 'member', moderador: 'moderator', dono: 'owner' };
-const moment = new Intl.DateTimeFormat(wanted, { dateStyle: 'short', timeStyle: 'short' });
+import { Roster } from './roster.js';
 
 export class Settings {
   /** `topic` knows the channel, its settings, and what this person may change. */
@@ -25,6 +18,10 @@ export class Settings {
     Object.assign(this, { topic, board });
     this.dialog = find('settings');
     this.kind = new KindChoice(find('settings-kind'));
+    this.view = { board, source: topic, shows: this.#shows };
+    this.roster = new Roster(this.view);
+    this.space = spaceSection(board);
+    find('settings-form').before(...this.roster.forms, this.space.element);
     this.about = new About(this.dialog, board, topic.pins);
     this.dialog.addEventListener('click', ({ target }) => target.closest('.text a:not([target])') && this.close());
     find('settings-open').onclick = () => this.#open();
@@ -37,34 +34,15 @@ export class Settings {
       this.#open();
       if (!topic.settings.topico) edit();
     };
-    find('muted').querySelector('select').append(...Object.entries(MUTE_SECONDS).map(([name, value]) => element('option', { value }, say(name))));
-    this.pickers = {
-      members: this.#picker('members', true, (user) => Object.hasOwn(topic.settings.papel ?? {}, user)), // adding a moderator again would demote them
-      muted: this.#picker('muted', false, (user) => user === board.user),
-    };
-    this.deletion = deletionOffer('muted-delete');
-    this.deleted = element('p', { id: 'muted-deleted', className: 'muted', role: 'status' });
-    this.pickers.muted.element.after(this.deletion.label);
-    find('muted').append(this.deleted);
-    this.listAll = element('button', { type: 'button', id: 'list-members', className: 'plain older' });
-    this.listAll.onclick = async () => {
-      topic.listsAll = true;
-      await topic.load();
-      find('members').querySelector('ul button')?.focus();
-    };
-    find('members').querySelector('ul').after(this.listAll);
     this.dialog.addEventListener('close', () => (topic.listsAll = false));
     find('settings-delete').onclick = () => this.#delete();
-    this.#onSubmit('settings-form', (channel) => this.#save(channel));
-    this.#onSubmit('members', (channel) => this.#setForEach(channel, this.pickers.members, { setting: 'papel', value: 'membro' }));
-    this.#onSubmit('muted', (channel) => this.#mute(channel));
+    onSubmit(find('settings-form'), this.view, (channel) => this.#save(channel));
   }
 
   #open() {
-    for (const form of this.dialog.querySelectorAll('form')) form.reset();
+    find('settings-form').reset();
     for (const problem of this.dialog.querySelectorAll('.error')) problem.textContent = '';
-    for (const picker of Object.values(this.pickers)) picker.clear();
-    this.deleted.textContent = '';
+    this.roster.reset();
     showBeside(this.dialog);
     this.dialog.scrollTop = 0;
     this.about.open(this.topic.channel);
@@ -97,72 +75,19 @@ export class Settings {
   show() {
     if (!this.dialog.open) return;
     this.#fill();
-    const { owns, moderates, describes, hasOwner, settings } = this.topic;
+    const { owns, describes, hasOwner, settings } = this.topic;
     find('settings-note').textContent = hasOwner || owns ? '' : say('noOwner');
     this.about.show(this.topic.channel, settings);
     find('settings-form').hidden = find('settings-edit').hidden = !describes;
     find('settings-edit').textContent = say(owns ? 'editChannel' : 'editTopic');
     for (const each of this.dialog.querySelectorAll('.for-owners')) each.hidden = !owns;
-    this.deletion.label.hidden = !this.topic.account.administers;
-    this.listAll.hidden = !settings.total_membros || this.topic.listsAll;
-    this.listAll.textContent = say('allMembers', { count: settings.total_membros ?? 0 });
-    const now = Date.now() / 1000;
-    const rank = ([, role]) => Object.keys(ROLES).indexOf(role);
-    this.#list('members', owns, Object.entries(settings.papel).sort((a, b) => rank(b) - rank(a)), (...entry) => this.#member(...entry));
-    this.#list('muted', moderates, Object.entries(settings.silenciado).filter(([, until]) => until > now), (...entry) => this.#muted(...entry));
-  }
-
-  /** `may`: this person may change the list. */
-  #list(id, may, entries, create) {
-    const form = find(id);
-    form.hidden = !may && !entries.length && id !== 'members';
-    form.querySelector('.add').hidden = !may;
-    const rows = entries.map(([name, value]) => ({ key: JSON.stringify([name, displayName(name), value, may]), name, value }));
-    arrange(form.querySelector('ul'), rows, ({ name, value }) => create(name, value, may));
-  }
-
-  #member(name, role, may) {
-    if (name === this.board.user) return personRow(name, say(ROLES[role]), this.#button('leaveChannel', 'leaveChannel', name, () => this.#leave()));
-    if (!may) return personRow(name, say(ROLES[role]));
-    const set = (value) => this.#do(find('members'), (channel) => this.#set(channel, { setting: 'papel', which: name, value }));
-    const roles = Object.entries(ROLES).map(([value, label]) => element('option', { value, defaultSelected: value === role }, say(label)));
-    const onchange = async () => {
-      await set(select.value);
-      select.value = role; // after a refusal; an accepted role has a new row
-    };
-    const select = element('select', { 'aria-label': say('roleOf', { name: displayName(name) }), onchange }, ...roles);
-    const remove = this.#button('remove', 'removeWho', name, () => this.#remove(name));
-    Object.assign(remove, { className: 'plain icon', title: say('remove') }).replaceChildren(icon(CLOSE));
-    return personRow(name, '', select, remove);
-  }
-
-  #muted(name, until, may) {
-    const time = isPermanent(until) ? say('forGood') : say('until', { time: moment.format(until * 1000) });
-    const end = () => this.#do(find('muted'), (channel) => this.#set(channel, { setting: 'silenciado', which: name, value: null }));
-    return personRow(name, time, ...(may ? [this.#button('unmute', 'unmuteWho', name, end)] : []));
-  }
-
-  #button(label, explained, name, onclick) {
-    return element('button', { type: 'button', className: 'plain', 'aria-label': say(explained, { name: displayName(name) }), onclick }, say(label));
-  }
-
-  #remove(user) {
-    const { channel, settings } = this.topic;
-    const send = () => this.#set(channel, { setting: 'papel', which: user, value: null });
-    if (!settings.privado) return this.#do(find('members'), send); // they lose only their role
-    const names = { name: displayName(user), channel: this.board.shown(`#${channel}`) };
-    question({ title: sayOfModeration('removeQuestion', names), button: say('remove'), send });
-  }
-
-  #leave() {
-    const { channel, settings } = this.topic;
-    const owners = Object.keys(settings.papel).filter((user) => settings.papel[user] === 'dono');
-    question({
-      title: say('leaveQuestion', { name: this.board.shown(`#${channel}`) }),
-      help: say(owners.length === 1 && owners[0] === this.board.user ? 'lastOwnerHelp' : 'leaveHelp'),
-      button: say('leaveChannel'),
-      send: () => this.#set(channel, { setting: 'papel', which: this.board.user, value: null }),
-    });
+    this.space.show(this.topic);
+    const space = settings.espaco;
+    if (!space) return this.roster.show();
+    // The space's dialog has the roster, and archives the whole space.
+    for (const each of [...this.roster.forms, find('settings-private').parentElement]) each.hidden = true;
+    find('settings-archived').parentElement.hidden ||=
+      space === this.topic.channel || this.board.archived.has(space);
   }
 
   #delete() {
@@ -177,32 +102,6 @@ export class Settings {
         if (this.#shows(channel)) this.close();
       },
     });
-  }
-
-  #picker(id, needsPassword, skips) {
-    const picker = new PeoplePicker(this.board, { id: `${id}-names`, label: say('person'), needsPassword: () => needsPassword, skips });
-    find(id).querySelector('.add').prepend(picker.element);
-    return picker;
-  }
-
-  /** Sets something for each chosen person, and returns who that was. After a refusal, the remaining people stay in the picker. */
-  async #setForEach(channel, picker, fields) {
-    if (!(await picker.commit())) return [];
-    const users = picker.users();
-    for (const which of users) {
-      await write('set', { user: this.board.user, channel, which, ...fields });
-      if (this.#shows(channel)) picker.remove(which);
-    }
-    await this.topic.load();
-    return users;
-  }
-
-  async #mute(channel) {
-    const deletes = this.deletion.box.checked;
-    const users = await this.#setForEach(channel, this.pickers.muted, { setting: 'silenciado', value: Number(find('muted').querySelector('select').value) });
-    if (!users.length || !deletes) return;
-    this.deletion.box.checked = false;
-    await deleteRecentPosts(this.board.user, users, (sentence) => (this.deleted.textContent = sentence));
   }
 
   /** Only what was changed here: somebody else may have changed the rest meanwhile. */
@@ -245,36 +144,5 @@ export class Settings {
   async #set(channel, fields) {
     await write('set', { user: this.board.user, channel, ...fields });
     await this.topic.load();
-  }
-
-  #onSubmit(id, send) {
-    const form = find(id);
-    form.onsubmit = (event) => {
-      event.preventDefault();
-      this.#do(form, send);
-    };
-  }
-
-  /** Changes something. If the board refuses, the form says why. */
-  async #do(form, change) {
-    const { channel } = this.topic;
-    const problem = form.querySelector('.error');
-    const used = document.activeElement;
-    const label = used.getAttribute('aria-label');
-    problem.textContent = '';
-    form.inert = true; // one change after the other
-    try {
-      await change(channel);
-    } catch (error) {
-      if (this.#shows(channel)) problem.textContent = reason(error);
-      else toast(say('changeRefused', { name: this.board.shown(`#${channel}`), reason: reason(error) }));
-    }
-    form.inert = false;
-    if (!this.#shows(channel)) return;
-    if (document.activeElement !== used && document.activeElement.form) return; // the person has gone on to another form
-    // The list may have a new row for this person, or none any more.
-    const same = used.isConnected ? used : [...form.querySelectorAll('[aria-label]')].find((each) => each.getAttribute('aria-label') === label);
-    (same ?? form.querySelector('.add input')).focus();
-    if (problem.textContent) problem.scrollIntoView({ block: 'nearest' });
   }
 }

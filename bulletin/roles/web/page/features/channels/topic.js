@@ -7,6 +7,7 @@ import { spread } from '../../basics/spread.js';
 import { withoutMarks } from '../../model/formatting/plain.js';
 import { withChannelEvent } from '../../model/channel-settings.js';
 import { Pins } from '../pins/pins.js';
+import { showSpaceButton } from '../spaces/open.js';
 import { Settings } from './settings.js';
 
 export class Topic {
@@ -63,7 +64,7 @@ export class Topic {
     if (event === 'loading') this.isOlderThanLoad = Boolean(this.channel);
     if (event === 'account' || (event === 'loaded' && this.isOlderThanLoad)) this.load();
     if (streams?.includes(this.channel) || (event === 'loaded' && this.isOlderThanLoad)) this.pins.reload();
-    if (['settings', 'people', 'names', 'loaded'].includes(event) || (event === 'channel' && channel === this.channel)) this.show(event === 'channel');
+    if (['settings', 'channels', 'people', 'names', 'loaded'].includes(event) || (event === 'channel' && channel === this.channel)) this.show(event === 'channel');
   }
 
   /** Nobody manages a group conversation, not even an administrator. */
@@ -108,6 +109,7 @@ export class Topic {
     find('topic').textContent = withoutMarks(topic ?? '') || (roles && this.describes ? say('addTopic') : '');
     find('topic').hidden = !find('topic').textContent;
     find('topic').classList.toggle('missing', !topic);
+    showSpaceButton(this.board, this.channel);
     find('settings-open').hidden = !roles || this.#isGroup;
     this.pins.follow(this.channel, this.settings, isEvent);
     this.dialog.show();

@@ -382,7 +382,7 @@ export class Conversation {
       board.recent.keep(placeKey(name, this.chain?.first), this.posts);
     }
     const context = {
-      me, people, channels: board.labels(), name: board.shown(name), isChannel: name[0] === '#', archived, actions, react,
+      me, people, channels: board.labels(name), name: board.shown(name), isChannel: name[0] === '#', archived, actions, react,
       sender: this.sender,
       isGroup: board.isGroup(name),
       answered: (number) => this.answered(number),

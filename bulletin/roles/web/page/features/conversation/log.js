@@ -279,7 +279,8 @@ function reactions(post, { me, react, archived }) {
 }
 
 /** A text that is no post, such as a topic, formatted like one. */
-export const renderText = (text, board) => body(text, { me: board.user, people: board.people, channels: board.labels() });
+export const renderText = (text, board, here) =>
+  body(text, { me: board.user, people: board.people, channels: board.labels(here) });
 
 /** A text that can't be formatted is shown as it was typed, and its post keeps its files and reactions. */
 function body(text, context, old) {

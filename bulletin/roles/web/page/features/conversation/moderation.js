@@ -10,6 +10,7 @@ import { displayName } from '../../model/names/directory.js';
 import { question } from '../../widgets/question.js';
 import { toast } from '../../widgets/toast.js';
 import { managePerson } from '../admin/menu.js';
+import { removeFromSpace, rosterTitle } from '../spaces/open.js';
 
 export const say = sentenceTable({
   mute: 'Mute in {channel}', muteQuestion: 'Mute {name} in {channel}?',
@@ -41,10 +42,11 @@ export function moderationButtons(person, board, { channel, settings, owns, mode
   const role = new Map(Object.entries(settings.papel ?? {})).get(name);
   const isMuted = Number(settings.silenciado?.[name]) > Date.now() / 1000;
   const mayMute = channel && moderates && !administrator && (owns || role !== 'dono');
+  const space = settings.espaco;
   const mayAssign = channel && owns && hasPassword && role !== 'dono';
   const duration = element('select', { 'aria-label': sayCommon('howLong') }, ...Object.entries(MUTE_SECONDS)
     .map(([label, value]) => element('option', { value, selected: label === 'hour1' }, sayCommon(label))));
-  const names = { name: displayName(name), channel: board.shown(`#${channel}`) };
+  const names = { name: displayName(name), channel: rosterTitle(board, channel) };
 
   /** @type {(action: Change | 'manage', onclick: () => void) => HTMLElement} */
   const button = (action, onclick) =>
@@ -53,7 +55,7 @@ export function moderationButtons(person, board, { channel, settings, owns, mode
   /** @type {(action: Change, setting: string, value: () => unknown, ...all: HTMLElement[]) => HTMLElement} */
   const change = (action, setting, value, ...details) => {
     const send = async () => {
-      await write('set', { user: board.user, channel, setting, which: name, value: value() });
+      await write('set', { user: board.user, channel: space || channel, setting, which: name, value: value() });
       toast(say('saved'));
     };
     const title = say(`${action}Question`, names);
@@ -64,7 +66,9 @@ export function moderationButtons(person, board, { channel, settings, owns, mode
     mayMute && isMuted && change('unmute', 'silenciado', () => null),
     mayAssign && role !== 'moderador' && change('promote', 'papel', () => 'moderador'),
     mayAssign && role === 'moderador' && change('demote', 'papel', () => 'membro'),
-    mayAssign && role && settings.privado && change('remove', 'papel', () => null),
+    !space && mayAssign && role && settings.privado && change('remove', 'papel', () => null),
+    space && role && (mayAssign || (moderates && role === 'membro'))
+      && button('remove', () => removeFromSpace(space, name)),
     board.settings.administrador && button('manage', () => managePerson(person)),
   ].flatMap((each) => each || []);
 }

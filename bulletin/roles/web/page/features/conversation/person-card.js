@@ -62,7 +62,8 @@ export async function openCard(user, isWebhook, board, { channel, settings, owns
     };
     dialog.append(element('button', { type: 'button', id: 'card-write', onclick: write }, say('write')));
     // Only a member can be removed, and a large channel's brief settings don't name them.
-    const complete = owns && settings.total_membros ? (await read('settings', { channel })).settings : settings;
+    const complete =
+      moderates && settings.total_membros ? (await read('settings', { channel })).settings : settings;
     const actions = element('div', { className: 'entries' },
       ...moderationButtons(person, board, { channel, settings: complete, owns, moderates }));
     actions.addEventListener('click', () => dialog.close(), true);

@@ -36,6 +36,7 @@ export async function identify(known, refused) {
     if (!known && (await namesChannel(link, identity.user))) openAsChannel(link); // a channel that only members can see
     return identity;
   }
+  if (link.kind === 'join') return (await import('./join.js')).joinSpace(link.key, valid, known, refused);
   const user = await {
     setup: () => screens.setUp(link, known ?? ''),
     reset: () => screens.resetPassword(link, valid.which, known),

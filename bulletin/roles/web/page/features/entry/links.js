@@ -1,5 +1,5 @@
 // @ts-check
-// The links that let somebody in: #setup=KEY, #invite=KEY and #reset=KEY.
+// The links that let somebody in: #setup=KEY, #invite=KEY, #join=KEY and #reset=KEY.
 // A key is a secret. It leaves the address bar at once, and is only ever sent in the body of a POST.
 
 import { Refused, blockedAsOutage, insist, write } from '../../api/ask.js';
@@ -7,7 +7,7 @@ import { session } from '../../basics/storage.js';
 
 /**
  * @typedef {object} Link
- * @property {'setup' | 'invite' | 'reset'} kind
+ * @property {'setup' | 'invite' | 'join' | 'reset'} kind
  * @property {string} key
  * @property {string} channel The channel that the same address would name. If it exists, it wins.
  */
@@ -20,7 +20,7 @@ const PENDING = 'link'; // the tab keeps the link until it has been used, so tha
  */
 export function parseLink(hash) {
   // The key ends at the first character that no key has: messengers add the full stop of a sentence to a link.
-  const [, kind, key] = /^#(setup|invite|reset)=([\w-]*)/.exec(hash) ?? [];
+  const [, kind, key] = /^#(setup|invite|join|reset)=([\w-]*)/.exec(hash) ?? [];
   if (!kind) return null;
   let channel = hash.slice(1);
   try {
@@ -47,7 +47,7 @@ export const dropLink = () => session.remove(PENDING);
  * @param {string} operation
  * @param {object} fields
  */
-async function answerOrNull(operation, fields) {
+export async function answerOrNull(operation, fields) {
   try {
     return await insist(() => write(operation, fields).catch(blockedAsOutage));
   } catch (error) {
@@ -64,9 +64,10 @@ async function answerOrNull(operation, fields) {
 export const namesChannel = async ({ channel }, user) => Boolean(await answerOrNull('settings', { user, channel }));
 
 /**
- * Returns what the board knows of a link, or null if the link doesn't work. `which` is the user of a reset link.
+ * Returns what the board knows of a link, or null if the link doesn't work. `which` is the user of a reset link,
+ * or the space of a join link.
  * @param {Link} link
- * @returns {Promise<{which: string} | null>}
+ * @returns {Promise<{which: string, title: string, creates_accounts?: boolean} | null>}
  */
 export async function checkLink({ kind, key }) {
   const answer = await answerOrNull('check_link', { key });

@@ -23,9 +23,9 @@ const codeIn = (text) => parseLink(text.slice(Math.max(0, text.indexOf('#'))))?.
 
 /**
  * Shows the first screen until the board knows the name. A promise of that name. `again`: somebody who was here under this name.
- * `invitation`: the key of the invitation link that led here.
+ * `invitation`: the key of the invitation link that led here. `texts` replace its greeting and its refusal.
  */
-export function login(again = '', invitation = '') {
+export function login(again = '', invitation = '', texts = {}) {
   const form = find('login-form');
   const field = find('login-name');
   const button = find('login-button');
@@ -48,12 +48,13 @@ export function login(again = '', invitation = '') {
     showBoardName(about.name);
     document.title = boardName();
     if (!greeting()) return;
-    form.querySelector('.muted').textContent = sayEntry(greeting());
+    form.querySelector('.muted').textContent = texts.greeting ?? sayEntry(greeting());
     secrets[0].parentElement.hidden = false;
   };
   /** Whether an invite-only board has turned somebody away. Members and strangers then see the same, which reveals no name. */
   const isTurnedAway = ({ code }) => !invitation && (code === 'convite_errado' || (code === 'senha_errada' && about.policy === 'convite'));
   const explain = (error, user) => {
+    if (texts.refusal && ['senha_errada', 'convite_errado'].includes(error.code)) return texts.refusal;
     if (isTurnedAway(error)) return sayEntry(secrets[1].value ? 'notLetInWithCode' : 'notLetIn');
     if (error.code === 'senha_errada' && invitation) return sayEntry('nameHasPassword', { name: user });
     return error.code === 'convite_errado' ? sayEntry('inviteDead') : error.message;

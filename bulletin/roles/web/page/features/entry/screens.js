@@ -21,7 +21,7 @@ import { say } from './sentences.js';
  * @param {{id: string, title: string, help: string, fields?: HTMLElement[], action: string, mayCancel?: boolean, submit: (form: HTMLFormElement) => Promise<Result>}} screen
  * @returns {Promise<Result>}
  */
-function showScreen({ id, title, help, fields = [], action, mayCancel = false, submit }) {
+export function showScreen({ id, title, help, fields = [], action, mayCancel = false, submit }) {
   const [main, loginForm] = /** @type {HTMLElement[]} */ (['login', 'login-form'].map(find));
   const problem = element('p', { className: 'error', role: 'alert' });
   const button = element('button', {}, action);

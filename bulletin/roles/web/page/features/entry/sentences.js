@@ -47,6 +47,7 @@ export const say = sentenceTable({
   setupDead: 'A setup link works once, and for one day. If the board is not set up yet, run “bulletin setup” on its machine to get a new one.',
   resetDead: 'A reset link works once, and for one day. Ask an administrator for a new one.',
   inviteDead: 'The invitation has expired, was revoked, or was not copied completely. Ask for a new one. If you have joined already, continue and log in.',
+  joinDead: 'The link has expired, was revoked, or was not copied completely. Ask its sender for a new one.',
   proceed: 'Continue to the board',
 }, {
   whoMayJoin: 'Quem pode entrar?',
@@ -87,5 +88,6 @@ export const say = sentenceTable({
   setupDead: 'Um link de configuração funciona uma vez, e por um dia. Se o mural ainda não foi configurado, execute “bulletin setup” na máquina dele para obter outro.',
   resetDead: 'Um link de redefinição funciona uma vez, e por um dia. Peça outro a quem administra o mural.',
   inviteDead: 'O convite expirou, foi revogado ou não foi copiado por inteiro. Peça outro. Se você já participa, continue e entre.',
+  joinDead: 'O link expirou, foi revogado ou não foi copiado por inteiro. Peça outro a quem o enviou.',
   proceed: 'Continuar para o mural',
 });

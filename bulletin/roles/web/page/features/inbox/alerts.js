@@ -67,7 +67,8 @@ export class Alerts {
     const title = notificationTitle(
       displayName(src ?? user),
       administrator,
-      channel && !others ? board.shown(`#${channel}`).slice(1) : '',
+      channel && !others ? board.title(`#${channel}`).slice(1) : '',
+      board.spaceTitle(board.spaceOf(`#${channel ?? ''}`)),
     );
     return others ? `${title} · ${groupLabel(others.map(displayName))}` : title;
   }

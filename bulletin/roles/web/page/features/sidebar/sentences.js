@@ -10,6 +10,7 @@ export const say = sentenceTable({
   markRead: 'Mark as read',
   draft: 'Draft',
   you: 'You',
+  archive: 'Archived ({count})',
 }, {
   markAllRead: 'Marcar tudo como lido',
   allReadQuestion: 'Marcar tudo como lido?',
@@ -18,4 +19,5 @@ export const say = sentenceTable({
   markRead: 'Marcar como lido',
   draft: 'Rascunho',
   you: 'Você',
+  archive: 'Arquivados ({count})',
 });

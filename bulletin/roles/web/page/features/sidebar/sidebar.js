@@ -3,30 +3,27 @@
 import { address } from '../../basics/address.js';
 import { arrange, element, find, icon } from '../../basics/dom.js';
 import { say } from '../../basics/sentences.js';
-import { choose } from '../../basics/text.js';
 import { GROUP_ICON } from '../../model/names/group-title.js';
 import { say as sayOfNames } from '../../model/names/sentences.js';
 import { PeopleSearch } from '../../state/people-search.js';
 import { newCount, showCount } from '../../widgets/count.js';
 import { avatar, paintAvatar } from '../../widgets/people/avatar.js';
 import { say as sayOfPeople } from '../../widgets/people/sentences.js';
-import { THREADS_SIGN } from '../channels/kind.js';
 import { askForChannel } from '../channels/new-channel.js';
 import { say as sayOfInbox } from '../inbox/sentences.js';
 import { offerAllRead } from './all-read.js';
+import { groupChannels } from './channel-groups.js';
 import { findConversations, recentConversations, withDrafts } from './conversations.js';
 import { newDetails, showDetails } from './last-line.js';
 import { bestMatch, parseFilter } from './match.js';
+import { ChannelSections } from './sections.js';
+import { showSign } from './sign.js';
 import { unreadCue } from './unread-cue.js';
 
 const FEW = 10; // with fewer channels, and nobody to find, a filter only takes up room
 const MOST = 100; // names in each list: with more, the filter is quicker than scrolling
 const FOUND_PEOPLE = 20;
-const SIGNS = {
-  private: 'M5 9h10v7H5zM7 9V6.5a3 3 0 0 1 6 0V9',
-  announcements: 'M3 8v4h3.5l8 3.5v-11l-8 3.5zM6.5 12l1 4.5M17.2 8.5v3',
-  threads: THREADS_SIGN,
-};
+const CHANNELS_ABOVE_MAX = 4; // more would push the conversations off a small phone's first screen
 
 export class Sidebar {
   /** current() is the open conversation's name, go(name) opens one, ready() is called after the person chose one. */
@@ -57,16 +54,17 @@ export class Sidebar {
       }
       this.chosen();
     };
-    this.showsMuted = false;
-    find('muted-toggle').onclick = () => {
-      this.showsMuted = !this.showsMuted;
-      this.show();
-    };
+    this.sections = new ChannelSections(
+      board, (list, ...rest) => this.#list(list, '#', ...rest), () => this.show(),
+    );
     this.dot = element('span', { className: 'dot', role: 'img', 'aria-label': sayOfInbox('isUnread'), hidden: true });
     find('menu').append(this.dot);
     find('menu').onclick = () => this.drawer(true);
     find('curtain').onclick = () => this.drawer(false);
-    this.narrow.onchange = () => this.drawer(false);
+    this.narrow.onchange = () => {
+      this.drawer(false);
+      this.show();
+    };
     this.drawer(false);
 
     find('new-channel').onclick = () => askForChannel(account, (name) => {
@@ -84,7 +82,7 @@ export class Sidebar {
     find('conversation').inert = covers;
     find('curtain').hidden = !covers;
     find('menu').setAttribute('aria-expanded', covers);
-    if (covers) (find('side').querySelector('[aria-current]') ?? find('me')).focus();
+    if (covers) (find('side').querySelector('#unread-people a, [aria-current]') ?? find('me')).focus();
     else if (covered) find('menu').focus();
     return covered;
   }
@@ -122,16 +120,16 @@ export class Sidebar {
     const { board } = this;
     const filter = find('filter').value.trim();
     find('leave').textContent = say(this.account.proven ? 'logOutHere' : 'leave');
-    const important = (mark) => (name) => board.unread.count(mark + name) > 0 || this.current() === mark + name;
     const { sign, text } = parseFilter(filter);
     this.peopleSearch.update(filter && sign !== '#' ? text : null);
-    const channels = choose(sign === '@' ? [] : board.namedChannels(), text, important('#'), MOST, (name) => board.shown(`#${name}`).slice(1));
-    channels.names.sort((a, b) => board.archived.has(a) - board.archived.has(b));
+    const channels = groupChannels(board, sign === '@' ? null : text, this.current(), MOST);
     const people = filter && sign !== '#' ? findConversations(board, text, MOST) : { names: filter ? [] : recentConversations(board, this.current()), left: 0 };
 
-    this.#list(find('channels'), '#', channels.names.filter((name) => !board.isMuted(name)));
-    this.#listMuted(channels.names.filter(board.isMuted), Boolean(filter));
-    this.#list(find('people'), '', people.names);
+    this.sections.show(channels, this.current(), Boolean(filter));
+    const isCrowded = this.narrow.matches && !filter && channels.count > CHANNELS_ABOVE_MAX;
+    const first = isCrowded ? people.names.filter((name) => board.unread.calls(name)) : [];
+    this.#list(find('unread-people'), '', first);
+    this.#list(find('people'), '', people.names.filter((name) => !first.includes(name)));
     const isLarge = board.directory.isLive && !board.directory.isComplete;
     const alone = !isLarge && !board.others().length && !people.names.length;
     const local = ['localhost', '127.0.0.1', '[::1]'].includes(location.hostname);
@@ -139,7 +137,7 @@ export class Sidebar {
     const filtering = filter || document.activeElement === find('filter');
     find('filter').hidden = alone && board.channels.size < FEW && !filtering;
     const left = channels.left + people.left;
-    const nothing = filter && !channels.names.length && !people.names.length;
+    const nothing = filter && !channels.count && !people.names.length;
     const { gap } = this.peopleSearch;
     find('left-out').textContent =
       gap ? sayOfPeople(gap) : nothing ? say('nothingFound') : left ? say('more', { count: left }) : '';
@@ -157,17 +155,7 @@ export class Sidebar {
     this.pointToUnread();
   }
 
-  /** Folded away, except for the open channel and what the filter finds. */
-  #listMuted(names, isFiltered) {
-    const isOpen = this.showsMuted || isFiltered;
-    const toggle = find('muted-toggle');
-    toggle.hidden = !names.length;
-    toggle.setAttribute('aria-expanded', isOpen);
-    toggle.lastElementChild.textContent = sayOfInbox('mutedChannels', { count: names.length });
-    this.#list(find('muted-channels'), '#', names.filter((name) => isOpen || this.current() === `#${name}`));
-  }
-
-  #list(list, mark, names) {
+  #list(list, mark, names, titleOf = this.board.shown) {
     const drafted = withDrafts(this.board);
     arrange(list, names.map((name) => ({ key: mark + name })), ({ key }) => {
       const face = this.board.isGroup(key) ? element('span', { className: 'face group' }, icon(GROUP_ICON))
@@ -177,25 +165,24 @@ export class Sidebar {
     }, (item, { key }) => {
       const link = item.firstElementChild;
       const isGroup = this.board.isGroup(key);
-      const shown = this.board.shown(key).slice(key[0] === '#' && !isGroup ? 1 : 0);
+      const shown = titleOf(key).slice(key[0] === '#' && !isGroup ? 1 : 0);
       const label = link.querySelector('bdi');
       if (label.textContent !== shown) {
         label.textContent = shown;
-        if (isGroup) label.title = shown;
+        if (isGroup || this.board.spaceOf(key)) label.title = shown;
         if (key[0] === '@') paintAvatar(link.firstElementChild, key.slice(1));
       }
       if (key === this.current()) link.setAttribute('aria-current', 'page');
       else link.removeAttribute('aria-current');
       const unread = this.board.unread.count(key);
       const here = key[0] === '@' && this.board.isHere(key.slice(1));
-      const kind = key[0] === '@' || isGroup ? '' : this.board.secret.has(key.slice(1)) ? 'private' : this.board.announcements.has(key.slice(1)) ? 'announcements' : this.board.isThreaded(key) ? 'threads' : '';
+      const isChannel = key[0] === '#' && !isGroup;
+      const kinds = isChannel ? showSign(link.firstElementChild, this.board, key.slice(1)) : [];
+      link.classList.toggle('muted', isChannel && this.board.isMuted(key.slice(1)));
       link.classList.toggle('here', here);
       const archived = key[0] === '#' && this.board.archived.has(key.slice(1));
       link.classList.toggle('archived', archived);
-      link.querySelector('.spoken').textContent = isGroup ? ` (${sayOfNames('group')})` : here ? say('here') : archived ? ` (${say('archived')})` : kind ? ` (${say(kind)})` : '';
-      const sign = link.firstElementChild;
-      if (kind !== (sign.dataset.kind ?? '')) sign.replaceChildren(kind ? icon(SIGNS[kind]) : '#');
-      sign.dataset.kind = kind;
+      link.querySelector('.spoken').textContent = isGroup ? ` (${sayOfNames('group')})` : here ? say('here') : archived ? ` (${say('archived')})` : kinds.map((kind) => ` (${say(kind)})`).join('');
       link.classList.toggle('unread', unread > 0);
       link.classList.toggle('prominent', this.board.unread.isProminent(key));
       showDetails(

@@ -2,22 +2,35 @@
 // Turns #channel and #channel/12 in a post's text into links.
 
 import { address } from '../../basics/address.js';
+import { fold } from '../../basics/text.js';
 
-const NAME_MAX = 64; // characters
+export const NAME_MAX = 64; // characters
 const SIGN = /(^|[\s([{"'“‘«„¿¡,;])#(?=[^\s#])/g; // no lookbehind: older Safaris have none
 const WORD = /[\p{L}\p{M}\p{N}_]/u;
 
 /** @typedef {{text: string, href?: string, code?: boolean, mention?: boolean}} Part A part of a line, as markup.js returns it. */
 
+/** @type {(title: string, space: string) => string} */
+export const withSpace = (title, space) => (space ? `${title} · ${space}` : title);
+
+/** @typedef {[label: string, channel: string][]} Labels */
+
+/** @type {(labels: Labels, spell: (label: string) => string) => Labels} */
+const respelled = (labels, spell) => labels.map(([label, channel]) => [spell(label), channel]);
+
+/** @type {(labels: Labels) => Labels} */
+const withLowerCase = (labels) => [...respelled(labels, (label) => label.toLowerCase()), ...labels];
+
 /**
  * Returns a lookup from what people may write after # to the channel's name: its name or title, also in lower case.
  * @param {Iterable<string>} channels
  * @param {Map<string, string>} titles
+ * @param {Labels} siblings The bare titles in the text's space. They win over other channels' labels.
  */
-export function channelLabels(channels, titles) {
-  /** @type {[string, string][]} */
+export function channelLabels(channels, titles, siblings = []) {
+  /** @type {Labels} */
   const exact = [...channels].flatMap((name) => [[titles.get(name) ?? name, name], [name, name]]);
-  return new Map([...exact.map(([label, name]) => /** @type {[string, string]} */ ([label.toLowerCase(), name])), ...exact]);
+  return new Map([...respelled(siblings, fold), ...withLowerCase(exact), ...withLowerCase(siblings)]);
 }
 
 /**

@@ -25,6 +25,8 @@ export const groupLabel = (others) => `👥 ${[...others.slice(0, GROUP_NAMES).m
  * @param {string} author The name under which the author is shown.
  * @param {boolean} hasBadge
  * @param {string} channel What is shown of the channel, without the #. It is empty for a private message.
+ * @param {string} [space] The title of the channel's space.
  */
-export const notificationTitle = (author, hasBadge, channel) =>
-  [hasBadge && BADGE, delimited(author), channel && `#${delimited(channel)}`].filter(Boolean).join(' · ');
+export const notificationTitle = (author, hasBadge, channel, space) =>
+  [hasBadge && BADGE, delimited(author), channel && `#${delimited(channel)}`, space && delimited(space)]
+    .filter(Boolean).join(' · ');

@@ -1,0 +1,263 @@
+// @ts-check
+// The members and the muted people of a channel or a space, with the forms that change them.
+
+import { write } from '../../api/ask.js';
+import { CLOSE, arrange, element, icon } from '../../basics/dom.js';
+import { say, wanted } from '../../basics/sentences.js';
+import { fold } from '../../basics/text.js';
+import { MUTE_SECONDS, isPermanent } from '../../model/mute-durations.js';
+import { displayName } from '../../model/names/directory.js';
+import { byDisplayName } from '../../model/names/group-title.js';
+import { PeoplePicker } from '../../widgets/people/picker.js';
+import { personRow } from '../../widgets/people/row.js';
+import { question } from '../../widgets/question.js';
+import { deleteRecentPosts, deletionOffer } from '../admin/recent-posts.js';
+import { say as sayOfModeration } from '../conversation/moderation.js';
+import { removeFromSpace, rosterTitle } from '../spaces/open.js';
+import { attempt, onSubmit } from './forms.js';
+import { say as sayOfChannels } from './sentences.js';
+
+/** @type {Record<string, string>} */
+const ROLES = { membro: 'member', moderador: 'moderator', dono: 'owner' };
+const FEW = 8; // so many need no search, and a public channel lists no more people without a role at first
+const ROWS_MAX = 300; // until the user asks for all
+const ROLES_PER_REQUEST_MAX = 500;
+const moment = new Intl.DateTimeFormat(wanted, { dateStyle: 'short', timeStyle: 'short' });
+
+/** @type {(label: string, explained: string, user: string, onclick: () => unknown) => HTMLElement} */
+const rowButton = (label, explained, user, onclick) => element('button', {
+  type: 'button', className: 'plain', 'aria-label': say(explained, { name: displayName(user) }), onclick,
+}, say(label));
+
+export class Roster {
+  #search = element('input', {
+    type: 'search', dir: 'auto', autocomplete: 'off',
+    placeholder: sayOfChannels('findMember'), 'aria-label': sayOfChannels('findMember'),
+  });
+  #note = element('p', { className: 'muted', role: 'status' });
+  #duration = element('select', { 'aria-label': say('howLong') },
+    ...Object.entries(MUTE_SECONDS).map(([name, value]) => element('option', { value }, say(name))));
+  #isExpanded = false;
+
+  /**
+   * @param {import('./forms.js').ChannelView} view
+   * @param {string} prefix Of the elements' ids.
+   */
+  constructor(view, prefix = '') {
+    const { board, source } = (this.view = view);
+    /** @type {(id: string, needsPassword: boolean, skips: (user: string) => boolean) => PeoplePicker} */
+    const picker = (id, needsPassword, skips) => new PeoplePicker(board, {
+      id: `${prefix}${id}-names`, label: say('person'), needsPassword: () => needsPassword, skips,
+    });
+    // Adding a moderator again would demote them.
+    this.toAdd = picker('members', true, (user) => Object.hasOwn(source.settings.papel ?? {}, user));
+    this.toMute = picker('muted', false, (user) => user === board.user);
+    this.deletion = deletionOffer(`${prefix}muted-delete`);
+    this.deleted = element('p', { id: `${prefix}muted-deleted`, className: 'muted', role: 'status' });
+    this.expand = element('button', { type: 'button', id: `${prefix}all-members`, className: 'plain older' });
+    this.members = element('form', { id: `${prefix}members`, className: 'members' },
+      element('h3'),
+      element('div', { className: 'add' }, this.toAdd.element, element('button', {}, say('add'))),
+      element('p', { className: 'error', role: 'alert' }),
+      this.#search, element('ul', { className: 'rows' }), this.expand, this.#note);
+    this.muted = element('form', { id: `${prefix}muted` },
+      element('h3', {}, say('muted')), element('ul', { className: 'rows' }),
+      element('div', { className: 'add' },
+        this.toMute.element, this.deletion.label, this.#duration, element('button', {}, say('mute'))),
+      element('p', { className: 'error', role: 'alert' }), this.deleted);
+    this.forms = [this.members, this.muted];
+    onSubmit(this.members, view, (channel) => this.#add(channel));
+    onSubmit(this.muted, view, (channel) => this.#mute(channel));
+    this.#search.oninput = () => this.#loadAll();
+    this.#search.onkeydown = (/** @type {KeyboardEvent} */ event) => {
+      if (event.key === 'Enter') event.preventDefault(); // it would submit "Add"
+    };
+    this.expand.onclick = async () => {
+      const last = this.members.querySelector('.rows li:last-child .person');
+      this.#isExpanded = true;
+      await this.#loadAll();
+      last?.focus();
+    };
+  }
+
+  reset() {
+    for (const form of this.forms) {
+      form.reset();
+      form.querySelector('.error').textContent = '';
+    }
+    for (const picker of [this.toAdd, this.toMute]) picker.clear();
+    this.deleted.textContent = '';
+    this.#isExpanded = false;
+  }
+
+  show() {
+    const { board, source: { moderates, settings } } = this.view;
+    this.#showMembers();
+    const until = settings.silenciado ?? {};
+    const muted = byDisplayName(Object.keys(until).filter((user) => until[user] > Date.now() / 1000));
+    this.muted.hidden = !moderates && !muted.length;
+    this.muted.querySelector('.add').hidden = !moderates;
+    this.deletion.label.hidden = !board.settings.administrador;
+    this.#fill(this.muted, muted, (user) => until[user], (user) => this.#mutedRow(user, until[user]));
+  }
+
+  /** A large channel's brief settings omit the ordinary members. */
+  async #loadAll() {
+    const { source, shows } = this.view;
+    if (source.settings.total_membros && !source.listsAll) {
+      source.listsAll = true;
+      await source.load();
+    }
+    if (shows(source.channel)) this.#showMembers();
+  }
+
+  get #mayEnrol() {
+    const { owns, moderates, settings } = this.view.source;
+    return settings.espaco ? moderates : owns;
+  }
+
+  #showMembers() {
+    const { board, source: { settings } } = this.view;
+    const roles = new Map(Object.entries(settings.papel ?? {}));
+    // In a public channel, people without a role are members too.
+    const isUnlisted = !settings.privado && !board.directory.isComplete;
+    const others = settings.privado || isUnlisted ? []
+      : [board.user, ...board.others()].filter((user) => !roles.has(user));
+    const count = (settings.total_membros ?? roles.size) + others.length;
+    /** @type {string[]} */
+    const words = fold(this.#search.value).split(/[\s,]+/).filter(Boolean);
+    const matching = (/** @type {string[]} */ users) => byDisplayName(
+      users.filter((user) => words.every((word) => fold(`${user} ${displayName(user)}`).includes(word))));
+    const found = [...matching([...roles.keys()]), ...matching(others)];
+    const listed = this.#isExpanded ? found
+      : found.slice(0, words.length ? ROWS_MAX : Math.min(ROWS_MAX, roles.size + FEW));
+    const total = words.length ? found.length : count;
+
+    this.members.hidden = false;
+    this.members.firstChild.textContent = isUnlisted ? say('members') : sayOfChannels('memberCount', { count });
+    this.members.querySelector('.add').hidden = !this.#mayEnrol;
+    this.#search.hidden = count <= FEW && !settings.espaco && !words.length;
+    this.expand.hidden = this.#isExpanded || listed.length >= total;
+    this.expand.textContent = say('allMembers', { count: total });
+    this.#note.textContent =
+      isUnlisted ? sayOfChannels('allAreMembers') : words.length && !total ? say('nothingFound') : '';
+    this.#fill(this.members, listed, (user) => roles.get(user), (user) => this.#row(user, roles.get(user)));
+  }
+
+  /**
+   * @param {HTMLElement} form
+   * @param {string[]} users
+   * @param {(user: string) => unknown} stateOf A row is created again when this changes.
+   * @param {(user: string) => HTMLElement} create
+   */
+  #fill(form, users, stateOf, create) {
+    const { owns, moderates } = this.view.source;
+    const rows = users.map((user) =>
+      ({ user, key: JSON.stringify([user, displayName(user), stateOf(user), owns, moderates]) }));
+    arrange(form.querySelector('.rows'), rows, (/** @type {{user: string}} */ { user }) => create(user));
+  }
+
+  /**
+   * @param {string} user
+   * @param {string | undefined} role
+   */
+  #row(user, role) {
+    const { board, source } = this.view;
+    if (!role) return personRow(user, '');
+    const label = say(ROLES[role]);
+    if (user === board.user) {
+      return personRow(user, label, rowButton('leaveChannel', 'leaveChannel', user, () => this.#leave()));
+    }
+    if (!source.owns && !(this.#mayEnrol && role === 'membro')) return personRow(user, label);
+    const remove = rowButton('remove', 'removeWho', user, () => this.#remove(user));
+    Object.assign(remove, { className: 'plain icon', title: say('remove') }).replaceChildren(icon(CLOSE));
+    if (!source.owns) return personRow(user, label, remove);
+    const select = element('select', { 'aria-label': say('roleOf', { name: displayName(user) }) },
+      ...Object.entries(ROLES).map(([value, name]) =>
+        element('option', { value, defaultSelected: value === role }, say(name))));
+    select.onchange = async () => {
+      await attempt(this.members, this.view, (channel) => this.#set(channel, 'papel', user, select.value));
+      select.value = role; // after a refusal; an accepted role has a new row
+    };
+    return personRow(user, '', select, remove);
+  }
+
+  /**
+   * @param {string} user
+   * @param {number} until
+   */
+  #mutedRow(user, until) {
+    const time = isPermanent(until) ? say('forGood') : say('until', { time: moment.format(until * 1000) });
+    const end = () => attempt(this.muted, this.view, (channel) => this.#set(channel, 'silenciado', user, null));
+    const controls = this.view.source.moderates ? [rowButton('unmute', 'unmuteWho', user, end)] : [];
+    return personRow(user, time, ...controls);
+  }
+
+  /** @param {string} user */
+  #remove(user) {
+    const { board, source: { channel, settings } } = this.view;
+    if (settings.espaco) return removeFromSpace(channel, user);
+    const send = () => this.#set(channel, 'papel', user, null);
+    if (!settings.privado) return attempt(this.members, this.view, send); // they lose only their role
+    const names = { name: displayName(user), channel: rosterTitle(board, channel) };
+    question({ title: sayOfModeration('removeQuestion', names), button: say('remove'), send });
+  }
+
+  #leave() {
+    const { board, source: { channel, settings: { papel: roles = {}, espaco: space } } } = this.view;
+    const owners = Object.keys(roles).filter((user) => roles[user] === 'dono');
+    const isLastOwner = owners.length === 1 && owners[0] === board.user;
+    question({
+      title: say('leaveQuestion', { name: rosterTitle(board, channel) }),
+      help: isLastOwner ? say('lastOwnerHelp') : space ? sayOfChannels('leaveSpaceHelp') : say('leaveHelp'),
+      button: say('leaveChannel'),
+      send: () => this.#set(channel, 'papel', board.user, null),
+    });
+  }
+
+  /** @param {string} channel */
+  #add(channel) {
+    const { board: { user }, source } = this.view;
+    return source.settings.espaco
+      ? this.#sendChosen(channel, this.toAdd, ROLES_PER_REQUEST_MAX, (members) =>
+        write('set_roles', { user, space: channel, members }))
+      : this.#sendChosen(channel, this.toAdd, 1, ([which]) =>
+        write('set', { user, channel, setting: 'papel', which, value: 'membro' }));
+  }
+
+  /** @param {string} channel */
+  async #mute(channel) {
+    const { user } = this.view.board;
+    const [deletes, value] = [this.deletion.box.checked, Number(this.#duration.value)];
+    const users = await this.#sendChosen(channel, this.toMute, 1, ([which]) =>
+      write('set', { user, channel, setting: 'silenciado', which, value }));
+    if (!users.length || !deletes) return;
+    this.deletion.box.checked = false;
+    await deleteRecentPosts(user, users, (sentence) => (this.deleted.textContent = sentence));
+  }
+
+  /**
+   * Sends the chosen people in batches, and returns them. After a refusal, the rest stay in the picker.
+   * @param {string} channel
+   * @param {PeoplePicker} picker
+   * @param {number} batchSize
+   * @param {(users: string[]) => Promise<unknown>} send
+   */
+  async #sendChosen(channel, picker, batchSize, send) {
+    if (!(await picker.commit())) return [];
+    const users = picker.users();
+    for (let start = 0; start < users.length; start += batchSize) {
+      const batch = users.slice(start, start + batchSize);
+      await send(batch);
+      if (this.view.shows(channel)) picker.remove(...batch);
+    }
+    await this.view.source.load();
+    return users;
+  }
+
+  /** @type {(channel: string, setting: string, which: string, value: unknown) => Promise<void>} */
+  #set = async (channel, setting, which, value) => {
+    await write('set', { user: this.view.board.user, channel, setting, which, value });
+    await this.view.source.load();
+  };
+}

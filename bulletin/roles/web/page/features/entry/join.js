@@ -1,0 +1,67 @@
+// @ts-check
+// What a space's join link opens: a confirmation for a user who is logged in, or else the login form.
+
+import { insist, random, write } from '../../api/ask.js';
+import { address } from '../../basics/address.js';
+import { find } from '../../basics/dom.js';
+import { sentenceTable } from '../../basics/sentence-table.js';
+import { readable } from '../../model/names/readable.js';
+import { reason } from '../../widgets/question.js';
+import { answerOrNull, dropLink } from './links.js';
+import { login } from './login.js';
+import { showScreen } from './screens.js';
+import { say as sayOfEntry } from './sentences.js';
+
+const say = sentenceTable({
+  question: 'Join {space}?',
+  help: 'You are logged in as {user}.',
+  anybody: 'You are invited to {space}. Log in, or choose a name and a password if you are new here.',
+  onlyAccounts: 'You are invited to {space}. Log in with your account to join.',
+  noAccount: 'The name or the password is wrong. This link creates no accounts: if you are new here, '
+    + 'ask an administrator for an invitation.',
+  refused: 'You could not join {space}',
+}, {
+  question: 'Participar de {space}?',
+  help: 'Você entrou como {user}.',
+  anybody: 'Você recebeu um convite para {space}. Entre ou, se é a sua primeira vez, escolha um nome e '
+    + 'uma senha.',
+  onlyAccounts: 'Você recebeu um convite para {space}. Entre com a sua conta para participar.',
+  noAccount: 'O nome ou a senha não confere. Este link não cria contas: se é a sua primeira vez, '
+    + 'peça um convite a quem administra o mural.',
+  refused: 'Não foi possível participar de {space}',
+});
+
+/**
+ * Joins the space, and puts it into the address. Returns the same as `identify`.
+ * @param {string} key
+ * @param {{which: string, title: string, creates_accounts?: boolean}} link The reply of `check_link`.
+ * @param {string | undefined} known Who used the board in this browser before.
+ * @param {string} refused A known user whom the board has just refused, or ''.
+ */
+export async function joinSpace(key, { which, title, creates_accounts: createsAccounts }, known, refused) {
+  const space = readable(title);
+  const submit = async () => {};
+  let user = known ?? '';
+  // The channels that the user is a member of. They are missing without a password or a valid login.
+  const memberships = user && (await answerOrNull('settings', { user, mine: true }))?.settings.canais;
+  if (!memberships) {
+    /** @type {HTMLInputElement} */ (find('login-name')).value = user || refused;
+    user = await login('', key, createsAccounts ? { greeting: say('anybody', { space }) }
+      : { greeting: say('onlyAccounts', { space }), refusal: say('noAccount') });
+  } else if (!Object.hasOwn(memberships, which)) {
+    await showScreen({
+      id: 'join', title: say('question', { space }), help: say('help', { user }), action: sayOfEntry('join'),
+      mayCancel: true, submit,
+    });
+  }
+  try {
+    const request = { user, key, id: random(16) };
+    await insist(() => write('join_space', request));
+    history.replaceState(null, '', address(`#${which}`));
+  } catch (error) {
+    const [help, action] = [reason(error), sayOfEntry('proceed')];
+    await showScreen({ id: 'not-joined', title: say('refused', { space }), help, action, submit });
+  }
+  dropLink();
+  return { user, isChecked: !memberships };
+}

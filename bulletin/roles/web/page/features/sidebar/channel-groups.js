@@ -1,0 +1,60 @@
+// @ts-check
+// Sorts the user's channels into the sidebar's sections.
+
+import { choose, fold } from '../../basics/text.js';
+
+/**
+ * @typedef {import('../../state/store.js').Store} Store
+ * @typedef {{key: string, channels: string[]}} SpaceGroup
+ */
+
+/**
+ * Returns a space's channels in the order announcements, threads, discussions, and then by title.
+ * @param {Store} board
+ * @param {string[]} channels
+ * @returns {string[]}
+ */
+export function inSpaceOrder(board, channels) {
+  /** @type {(channel: string) => number} */
+  const rank = (channel) => (board.announcements.has(channel) ? 0 : board.threaded.has(channel) ? 1 : 2);
+  return choose(channels, '', Boolean, Infinity, (channel) => `${rank(channel)} ${board.title(`#${channel}`)}`)
+    .names;
+}
+
+/**
+ * @param {Store} board
+ * @param {string | null} filter Its words may come in any order, as in "7b chat". Null matches nothing.
+ * @param {string | undefined} current The open conversation.
+ * @param {number} limit For each list, so that archived channels never displace active ones.
+ */
+export function groupChannels(board, filter, current, limit) {
+  const words = fold(filter ?? '').split(/\s+/);
+  const title = (/** @type {string} */ channel) => board.shown(`#${channel}`);
+  const matches = (/** @type {string} */ channel) =>
+    words.every((/** @type {string} */ word) => fold(`${channel} ${title(channel)}`).includes(word));
+  const found = filter === null ? [] : board.namedChannels().filter((each) => !filter || matches(each));
+
+  /** @type {Map<string, string[]>} The key '' has the channels that are listed outside any space. */
+  const bySpace = new Map([['', []]]);
+  for (const channel of found) {
+    const space = board.spaces.get(channel) ?? '';
+    const key = board.archived.has(channel) && !board.archived.has(space) ? '' : space;
+    if (!bySpace.has(key)) bySpace.set(key, []);
+    bySpace.get(key)?.push(channel);
+  }
+  const channelsIn = (/** @type {string} */ space) => bySpace.get(space) ?? [];
+  const isImportant = (/** @type {string} */ channel) =>
+    current === `#${channel}` || board.unread.count(`#${channel}`) > 0;
+
+  /** @type {(isArchived: boolean) => {channels: string[], spaces: SpaceGroup[], left: number}} */
+  const part = (isArchived) => {
+    const belongs = (/** @type {string} */ name) => name && board.archived.has(name) === isArchived;
+    const hasImportant = (/** @type {string} */ space) => channelsIn(space).some(isImportant);
+    const channels = choose(channelsIn('').filter(belongs), '', isImportant, limit, title);
+    const spaces = choose([...bySpace.keys()].filter(belongs), '', hasImportant, limit, board.spaceTitle);
+    const group = (/** @type {string} */ key) => ({ key, channels: inSpaceOrder(board, channelsIn(key)) });
+    return { channels: channels.names, spaces: spaces.names.map(group), left: channels.left + spaces.left };
+  };
+  const [active, archived] = [part(false), part(true)];
+  return { active, archived, count: found.length, left: active.left + archived.left };
+}

@@ -1,0 +1,84 @@
+// @ts-check
+// The dialogs that create a space, and another channel in one.
+
+import { Refused, write } from '../../api/ask.js';
+import { element } from '../../basics/dom.js';
+import { say as sayCommon } from '../../basics/sentences.js';
+import { question } from '../../widgets/question.js';
+import { KindChoice } from '../channels/kind.js';
+import { say as sayOfKinds } from '../threads/sentences.js';
+import { say as sayOfButtons } from './open.js';
+import { say } from './sentences.js';
+
+/** @typedef {import('../channels/kind.js').Kind} Kind */
+
+/** @type {Kind[]} */
+const DEFAULT_CHANNELS = ['announcements', 'threads', 'discussion'];
+
+/** @type {(properties: object) => HTMLInputElement} */
+const textField = (properties) =>
+  element('input', { type: 'text', dir: 'auto', required: true, autocomplete: 'off', ...properties });
+
+/** @type {(field: HTMLInputElement, kind: Kind) => {title: string, kind: string}} */
+const channelFields = (field, kind) =>
+  ({ title: field.value.trim().replace(/^#(?=.)/, ''), kind: kind === 'discussion' ? 'chat' : kind });
+
+/** @param {Kind} kind A default channel, which the user can rename or leave out. */
+function channelChoice(kind) {
+  const field = textField({ value: say(kind), 'aria-label': say('titleOf', { name: say(kind) }) });
+  const box = element('input', { type: 'checkbox', checked: true, 'aria-label': say(kind) });
+  box.onchange = () => (field.disabled = !box.checked);
+  const help = element('small', { className: 'muted' }, sayOfKinds(`${kind}Help`));
+  return {
+    row: element('div', { className: 'tick' }, box, field, help),
+    chosen: () => (box.checked ? [channelFields(field, kind)] : []),
+  };
+}
+
+/**
+ * @param {import('./open.js').Host} host
+ * @param {(space: string) => void} created
+ */
+export function askForSpace({ board, refresh, go }, created) {
+  const name = textField({ id: 'space-name', placeholder: say('nameHint', { year: new Date().getFullYear() }) });
+  const choices = DEFAULT_CHANNELS.map(channelChoice);
+  const details = [
+    element('label', {}, say('name'), name),
+    element('fieldset', { id: 'space-channels' },
+      element('legend', {}, sayCommon('channels')), ...choices.map(({ row }) => row)),
+  ];
+  const send = async () => {
+    const channels = choices.flatMap(({ chosen }) => chosen());
+    if (!channels.length) throw new Refused({ description: say('noChannels') });
+    const { space } = await write('create_space', { user: board.user, space: name.value.trim(), channels });
+    await refresh();
+    if (!name.isConnected) return; // the user has closed the dialog meanwhile
+    name.closest('dialog')?.close();
+    go(`#${space}`);
+    created(space);
+  };
+  question({ title: sayOfButtons('newSpace'), help: say('help'), details, button: sayCommon('create'), send });
+}
+
+/**
+ * @param {import('./open.js').Host} host
+ * @param {string} space
+ * @param {(channel: string) => void} created
+ */
+export function askForSpaceChannel({ board, refresh }, space, created) {
+  const field = textField({ id: 'channel-name' });
+  const kind = new KindChoice(element('fieldset', { id: 'channel-kind', className: 'kinds' }));
+  const send = async () => {
+    const { channel } =
+      await write('add_space_channel', { user: board.user, space, ...channelFields(field, kind.value) });
+    await refresh();
+    field.closest('dialog')?.close();
+    created(channel);
+  };
+  question({
+    title: say('newChannelIn', { name: board.spaceTitle(space) }),
+    details: [element('label', {}, sayCommon('channelName'), field), kind.fieldset],
+    button: sayCommon('create'),
+    send,
+  });
+}

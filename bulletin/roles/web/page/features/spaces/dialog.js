@@ -1,0 +1,160 @@
+// @ts-check
+// A space's dialog: its roster, its join links and its settings.
+
+import { read, write } from '../../api/ask.js';
+import { element } from '../../basics/dom.js';
+import { say as sayCommon } from '../../basics/sentences.js';
+import { spread } from '../../basics/spread.js';
+import { displayName, loadNames } from '../../model/names/directory.js';
+import { ignoreFailure } from '../../state/people-requests.js';
+import { question } from '../../widgets/question.js';
+import { TabbedDialog } from '../../widgets/tabbed-dialog.js';
+import { invitations } from '../admin/invite-tab.js';
+import { createLink } from '../admin/share.js';
+import { Roster } from '../channels/roster.js';
+import { say as sayOfModeration } from '../conversation/moderation.js';
+import { askForSpace } from './create.js';
+import { say } from './sentences.js';
+import { settingsTab } from './settings-tab.js';
+
+const TABS = /** @type {const} */ (['members', 'links', 'settings']);
+
+/** @extends {TabbedDialog<typeof TABS[number]>} */
+export class SpaceDialog extends TabbedDialog {
+  /** The space's first channel, which has its name and its roster. */
+  channel = '';
+  /** @type {ChannelSettings} */
+  settings = {};
+  listsAll = false;
+  #reloadSoon = spread(() => this.reload());
+
+  /** @param {import('./open.js').Host} host */
+  constructor(host) {
+    const { board } = host;
+    const views = {
+      members: () => this.#membersTab(), links: () => this.#linksTab(), settings: () => settingsTab(this),
+    };
+    super('space', TABS.map((tab) => [tab, say(tab)]), (tab) => views[tab](),
+      () => board.spaceTitle(this.channel));
+    this.host = host;
+    this.user = board.user;
+    const shows = (/** @type {string} */ channel) => this.dialog.open && channel === this.channel;
+    this.roster = new Roster({ board, source: this, shows }, 'space-');
+    board.onChange((change) => this.dialog.open && this.#follow(change));
+    // A member's card can open the private conversation with them.
+    addEventListener('hashchange', () => location.hash.startsWith('#@') && this.dialog.close());
+  }
+
+  get owns() {
+    return Boolean(this.host.board.settings.administrador) || this.settings.papel?.[this.user] === 'dono';
+  }
+
+  get moderates() {
+    return this.owns || this.settings.papel?.[this.user] === 'moderador';
+  }
+
+  /**
+   * @param {string} space
+   * @param {typeof TABS[number]} tab
+   */
+  open(space, tab = 'members') {
+    this.#switchTo(space, tab);
+    this.select(tab);
+  }
+
+  load = () => this.reload();
+
+  /** @param {import('../../widgets/tabbed-dialog.js').View} view It is loaded after the space's settings. */
+  show(view) {
+    const { channel } = this;
+    const load = async () => {
+      const { settings } = await read('settings', { channel, brief: !this.listsAll });
+      await loadNames(Object.keys(settings.papel)); // else the rows would be sorted twice
+      if (channel !== this.channel) return;
+      this.settings = settings;
+      this.tabs.get('links').hidden = !this.moderates;
+      this.tabs.get('settings').hidden = !this.owns;
+      if (this.dialog.querySelector('[role=tab][aria-selected=true][hidden]')) this.select('members');
+      else await view.load();
+    };
+    return super.show({ content: view.content, load });
+  }
+
+  askToCreate() {
+    askForSpace(this.host, (space) => this.open(space, 'links'));
+  }
+
+  /**
+   * Also offers to replace the join links, with which the person could return under another name.
+   * @param {string} space
+   * @param {string} which
+   */
+  async askToRemove(space, which) {
+    const { user, host: { board } } = this;
+    const reply = await read('links', { space }).catch(ignoreFailure);
+    const hasLinks = reply?.links.length !== 0 && !board.archived.has(space);
+    const replaces = element('input', { type: 'checkbox', id: 'replace-link' });
+    const send = async () => {
+      await write('set', { user, channel: space, setting: 'papel', which, value: null });
+      if (!replaces.checked) return this.reload();
+      const link = await createLink(this, { kind: 'join', space, replace: true });
+      replaces.closest('dialog')?.close();
+      this.#switchTo(space, 'links');
+      const view = this.#linksTab();
+      this.select('links', view);
+      await this.attempt(() => view.share(link));
+    };
+    question({
+      title: sayOfModeration('removeQuestion', { name: displayName(which), channel: board.spaceTitle(space) }),
+      help: say('removeHelp'),
+      details: hasLinks ? [element('label', { className: 'tick' }, replaces, say('replaceLink'))] : [],
+      button: sayCommon('remove'),
+      send,
+    });
+  }
+
+  /**
+   * @param {string} space
+   * @param {string} tab The others stay hidden until the user's role is known.
+   */
+  #switchTo(space, tab) {
+    Object.assign(this, { channel: space, settings: {}, listsAll: false });
+    for (const [name, button] of this.tabs) button.hidden = name !== tab && name !== 'members';
+  }
+
+  /** @param {Change} change */
+  #follow(change) {
+    const { event } = change;
+    if (!this.host.board.spaces.has(this.channel)) this.dialog.close();
+    else if (event === 'names' || event === 'people') this.roster.show();
+    else if (event === 'loaded' || (event === 'channel' && change.channel === this.channel)) {
+      if (this.listsAll) this.#reloadSoon();
+      else this.reload();
+    }
+  }
+
+  #membersTab() {
+    this.roster.reset();
+    const content = element('div', { hidden: true }, ...this.roster.forms);
+    const load = async () => {
+      this.roster.show();
+      content.hidden = false;
+    };
+    return { content, load };
+  }
+
+  #linksTab() {
+    const view = invitations(this, { space: this.channel });
+    const caution = element('p', { className: 'caution' });
+    view.content.prepend(caution);
+    const load = async () => {
+      const { politica: policy, administrador: administers, convida: mayInvite } = this.host.board.settings;
+      const isArchived = Boolean(this.settings.arquivado);
+      const createsAccounts = policy !== 'convite' || administers || mayInvite;
+      caution.textContent = isArchived ? say('linksStopped') : createsAccounts ? '' : say('onlyAccounts');
+      view.content.querySelector('#create-invitation').disabled = isArchived;
+      await view.load();
+    };
+    return { ...view, load };
+  }
+}

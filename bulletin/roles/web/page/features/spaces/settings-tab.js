@@ -1,0 +1,57 @@
+// @ts-check
+// What a space's owners can do: rename it, add a channel, and end or reopen the term.
+
+import { write } from '../../api/ask.js';
+import { element } from '../../basics/dom.js';
+import { say as sayCommon } from '../../basics/sentences.js';
+import { actionRow } from '../../widgets/action-row.js';
+import { question } from '../../widgets/question.js';
+import { inSpaceOrder } from '../sidebar/channel-groups.js';
+import { askForSpaceChannel } from './create.js';
+import { say } from './sentences.js';
+
+/**
+ * @param {import('./dialog.js').SpaceDialog} view
+ * @returns {import('../../widgets/tabbed-dialog.js').View}
+ */
+export function settingsTab(view) {
+  const { host, user, channel: space } = view;
+  const { board } = host;
+  /** @type {(setting: string, value: unknown) => Promise<unknown>} */
+  const set = (setting, value) => write('set', { user, channel: space, setting, value }).then(view.load);
+
+  const name = actionRow('rename-space', say('name'), () => {
+    const field = element('input', { value: view.title(), required: true, dir: 'auto', autocomplete: 'off' });
+    const send = () => set('titulo_espaco', field.value.trim() === space ? null : field.value.trim());
+    const details = [element('label', {}, say('name'), field)];
+    question({ title: say('rename'), details, button: sayCommon('save'), send });
+  });
+  const channels = actionRow('add-channel', sayCommon('channels'), () =>
+    askForSpaceChannel(host, space, (channel) => {
+      view.dialog.close();
+      host.go(`#${channel}`);
+    }));
+  const term = actionRow('archive-space', say('endOfTerm'), () => {
+    if (view.settings.arquivado) return view.attempt(() => set('arquivado', null));
+    const title = say('archiveQuestion', { name: view.title() });
+    question({ title, help: say('archiveHelp'), button: say('archive'), send: () => set('arquivado', true) });
+  });
+
+  const show = () => {
+    const isArchived = Boolean(view.settings.arquivado);
+    const own = [...board.spaces.keys()].filter((channel) => board.spaces.get(channel) === space);
+    const titles = inSpaceOrder(board, own).map((channel) => board.title(`#${channel}`)).join(', ');
+    name.update({ label: say('rename'), explanation: view.title() });
+    channels.update({
+      label: sayCommon('newChannel'), explanation: say('channelsHelp', { titles }), disabled: isArchived,
+    });
+    term.update({
+      label: say(isArchived ? 'reopen' : 'archive'),
+      explanation: say(isArchived ? 'reopenHelp' : 'archiveHelp'),
+    });
+  };
+  show();
+  const list = element('ul', { id: 'space-settings', className: 'action-rows' }, name.row, channels.row, term.row);
+  const heading = element('h3', { className: 'spoken' }, say('settings'));
+  return { content: element('div', {}, heading, list), load: async () => show() };
+}
