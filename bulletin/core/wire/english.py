@@ -73,6 +73,7 @@ SETTINGS: Final = {
     "criador_grupo": "created_group", "origem": "imported_account", "reacao": "reaction", "voto": "vote",
     "criador_espaco": "created_space", "link_espaco": "join_link", "barrado": "removed_from_space",
     # only in the audit log
+    "revogar_acessos": "revoke_grants",
     "identidade": "identity",
     "criar_espaco": "create_space", "papeis": "set_roles",
     "apagar_tudo_recente": "delete_all_recent", "eliminado": "erased", "exportar": "export",

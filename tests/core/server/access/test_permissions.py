@@ -164,6 +164,8 @@ TABLE = (
     Row("revoke_bot", {"name": "ajudante"}, allow(OWNERS)),
     setting("robos_reservados", True, ADMINISTER),
     Row("busiest", {}, ADMINISTER),
+    Row("lockouts", {}, ADMINISTER),
+    *(Row(name, {}, allow(ACCOUNTS)) for name in ("grants", "extend_login", "end_logins")),
     Row("check_webhook", {"key": KEY} | HERE, in_channel(READERS)),
     setting("limite_ritmo", True, ADMINISTER),
     setting("sem_limite", True, ADMINISTER, which="bystander"),

@@ -4,9 +4,11 @@ import { Refused, askAs, blockedAsOutage, insist, pause, write } from '../api/as
 import { database } from '../basics/database.js';
 import { element, find, ignoreDoubleClicks } from '../basics/dom.js';
 import { say, translate } from '../basics/sentences.js';
+import { applySharedChoice, expireSharedLogin, isShared } from '../basics/shared-computer.js';
 import { forget, local, onChange, session } from '../basics/storage.js';
 import { endLogins } from '../features/account/account.js';
 import { startProfile } from '../features/account/profile.js';
+import { disableFormHistory, logOutWhenIdle } from '../features/account/shared-login.js';
 import { offerAdministration } from '../features/admin/menu.js';
 import { offerLeftPosts } from '../features/account/left-posts.js';
 import { offerBots } from '../features/bots/menu.js';
@@ -46,6 +48,7 @@ function reloadWithEmptyForms() {
 
 /** Shows the first screen with this name, and there the reason why the board doesn't take it. */
 async function startAgain(user) {
+  if (isShared()) return leave(user);
   await chat?.copy.wipe();
   session.remove(NAME);
   if (local.get(NAME) === user) local.remove(NAME);
@@ -75,10 +78,10 @@ addEventListener('keydown', (event) => {
 }, true);
 
 async function start() {
+  expireSharedLogin();
   translate(document);
   showBoardName();
   restartOnLinks((channel) => Boolean(chat?.board.exists(`#${channel}`)));
-  offerNotifications();
   ignoreDoubleClicks();
   // By default, a manifest is requested without the password or cookie that a reverse proxy may ask for.
   setTimeout(() => document.head.append(element('link', { rel: 'manifest', href: 'manifest.json', crossOrigin: 'use-credentials' })), LATER);
@@ -86,7 +89,9 @@ async function start() {
   const known = [session.get(NAME), local.get(NAME)].find((name) => name !== null && isKnown(name));
   if (!known) wipeCopy(); // the page may have been closed during a logout
   if (!isAnybodyKnown()) database.clear(); // unsent files stay for a user who only has to log in again
-  const { user, isChecked } = await identify(known, session.get(AGAIN) ?? '');
+  const { user, isChecked, isReset } = await identify(known, session.get(AGAIN) ?? '');
+  if (isChecked) applySharedChoice();
+  if (isShared()) wipeCopy(); // the worker stores pictures while an earlier login's cache exists
   const previous = session.get(NAME) ?? session.get(AGAIN) ?? user;
   if (previous !== user) for (const key of session.keys()) session.remove(key);
   session.remove(AGAIN);
@@ -115,6 +120,7 @@ async function start() {
   askAs(user, check);
 
   watchProxyLogin();
+  offerNotifications();
   startMenu();
   startKeyboard(find('text'));
   startOverlays();
@@ -133,6 +139,11 @@ async function start() {
   offerSound();
   startWelcome(chat.board);
   closeOutdatedNotifications(chat.board);
+  if (isShared()) {
+    disableFormHistory();
+    logOutWhenIdle(chat.account, () => leave(user));
+  }
+  if (isReset) chat.account.reviewGrants();
 
   const button = find('leave');
   button.onclick = async () => {

@@ -15,7 +15,7 @@ function openAsChannel({ channel }) {
  * Returns the user's name, and whether the board has just accepted it.
  * @param {string | undefined} known Who used the board in this browser before.
  * @param {string} refused A known user whom the board has just refused, or ''.
- * @returns {Promise<{user: string, isChecked: boolean}>}
+ * @returns {Promise<{user: string, isChecked: boolean, isReset?: boolean}>}
  */
 export async function identify(known, refused) {
   const withoutLink = async () => ({ user: known ?? (await login(refused)), isChecked: !known });
@@ -42,5 +42,5 @@ export async function identify(known, refused) {
     reset: () => screens.resetPassword(link, valid.which, known),
     invite: () => login(refused, link.key),
   }[link.kind]();
-  return { user, isChecked: true };
+  return { user, isChecked: true, isReset: link.kind === 'reset' };
 }

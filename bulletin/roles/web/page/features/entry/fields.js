@@ -2,6 +2,7 @@
 // Form fields of the screens that a link opens, and of the board's settings.
 
 import { element, icon } from '../../basics/dom.js';
+import { chooseShared, wantsShared } from '../../basics/shared-computer.js';
 import { say } from './sentences.js';
 
 const EYE = 'M2 10s3-5.5 8-5.5 8 5.5 8 5.5-3 5.5-8 5.5S2 10 2 10zM10 7.75a2.25 2.25 0 1 0 0 4.5 2.25 2.25 0 0 0 0-4.5z';
@@ -29,6 +30,14 @@ export function newPasswordField(label, input) {
     reveal.setAttribute('aria-pressed', input.type === 'text');
   };
   return labelled(label, input, reveal);
+}
+
+export function sharedComputerChoice() {
+  const onchange = () => chooseShared(box.checked);
+  const box = element('input', { type: 'checkbox', checked: wantsShared(), autocomplete: 'off', onchange });
+  addEventListener('storage', () => (box.checked = wantsShared()));
+  return element('label', { className: 'tick shared' }, box,
+    element('span', {}, say('shared'), element('small', {}, say('sharedHelp'))));
 }
 
 /** @param {string} chosen The access policy that is selected at first. */

@@ -7,8 +7,8 @@ import { say } from '../../basics/sentences.js';
 import { local } from '../../basics/storage.js';
 import { isKnown } from '../../state/known-users.js';
 import { boardName, showBoardName } from '../../widgets/board-name.js';
-import { device, endLogin, endLogins, requireCookies } from '../account/account.js';
-import { newPasswordField } from './fields.js';
+import { endLogin, endLogins, loginFields, requireCookies } from '../account/account.js';
+import { newPasswordField, sharedComputerChoice } from './fields.js';
 import { parseLink } from './links.js';
 import { say as sayEntry } from './sentences.js';
 
@@ -67,6 +67,7 @@ export function login(again = '', invitation = '', texts = {}) {
     find('login-yes').focus();
   };
 
+  if (!form.querySelector('.shared')) button.before(sharedComputerChoice());
   find('login').hidden = false;
   insist(endLogins);
   if (invitation) secrets[0].parentElement.replaceWith(newPasswordField(say('password'), secrets[0]));
@@ -93,7 +94,7 @@ export function login(again = '', invitation = '', texts = {}) {
     const enter = async (user, sure = isKnown(user)) => {
       const [password, code] = secrets.map((secret) => (secret.parentElement.hidden ? '' : secret.value));
       const invite = codeIn(code) || invitation;
-      const proof = password && { password, invite, device: device() };
+      const proof = password && { password, invite, ...loginFields() };
       if (proof && objection(password) && (chooses || invite || (about.policy === 'contas' && (await hasPassword(user)) === false))) {
         tell(objection(password));
         demand(find('login-password'));

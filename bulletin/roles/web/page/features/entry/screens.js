@@ -8,8 +8,10 @@ import { element, find } from '../../basics/dom.js';
 import { say as sayCommon } from '../../basics/sentences.js';
 import { boardName, showBoardName } from '../../widgets/board-name.js';
 import { reason } from '../../widgets/question.js';
-import { device, endLogins, requireCookies } from '../account/account.js';
-import { boardNameField, channelPolicyChoice, labelled, newPasswordField, policyChoice } from './fields.js';
+import { endLogins, loginFields, requireCookies } from '../account/account.js';
+import {
+  boardNameField, channelPolicyChoice, labelled, newPasswordField, policyChoice, sharedComputerChoice,
+} from './fields.js';
 import { dropLink } from './links.js';
 import { say } from './sentences.js';
 
@@ -74,7 +76,7 @@ function blame(input, description) {
 async function redeem(operation, fields) {
   requireCookies(); // else the link would be spent on a login that this browser can't keep
   await insist(endLogins);
-  const request = { ...fields, device: device(), id: random(16) };
+  const request = { ...fields, ...loginFields(), id: random(16) };
   await insist(() => write(operation, request));
 }
 
@@ -146,6 +148,7 @@ export async function resetPassword({ key }, user, knownUser = user) {
   };
   const help = knownUser === user ? say('resetHelp', { board: boardName() }) : say('resetOtherHelp', { name: user, known: knownUser });
   const fields = [labelled(say('yourName'), name), newPasswordField(say('newPassword'), password)];
+  fields.push(sharedComputerChoice());
   return showScreen({ id: 'reset', title: say('resetTitle'), help, fields, action: say('saveAndLogIn'), mayCancel: true, submit });
 }
 
