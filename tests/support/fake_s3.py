@@ -47,6 +47,8 @@ class FakeS3(ThreadingHTTPServer):
         """The seconds for which each request waits, as in a distant store."""
         self.error = None
         """The error code with which every request is refused, or None."""
+        self.next_errors = []
+        """The status and the code with which each of the next requests fails. Status 0 drops the connection."""
         self.answers = threading.Event()
         """Requests hang while this is clear."""
         self.answers.set()
@@ -71,7 +73,9 @@ class _Handler(BaseHTTPRequestHandler):
         store.continues += "Expect" in self.headers
         store.answers.wait()
         time.sleep(store.delay)
-        if store.error or bucket != BUCKET:
+        if store.next_errors:
+            self._refuse(*store.next_errors.pop(0))
+        elif store.error or bucket != BUCKET:
             self._refuse(403 if store.error else 404, store.error or "NoSuchBucket")
         elif not key:
             self._reply(200, self._listing(dict(parse_qsl(url.query))).encode())
@@ -92,6 +96,10 @@ class _Handler(BaseHTTPRequestHandler):
     def _listing(self, query):
         after = query.get("continuation-token") or query.get("start-after", "")
         keys = [key for key in sorted(self.server.objects) if key.startswith(query["prefix"]) and key > after]
+        if "delimiter" in query:
+            folders = sorted({key[: key.find("/", len(query["prefix"])) + 1] for key in keys} - {""})
+            rows = "".join(f"<CommonPrefixes><Prefix>{each}</Prefix></CommonPrefixes>" for each in folders)
+            return f"<ListBucketResult><IsTruncated>false</IsTruncated>{rows}</ListBucketResult>"
         contents = "".join(
             f"<Contents><Key>{key}</Key><LastModified>"
             f"{datetime.fromtimestamp(self.server.modified[key], UTC).isoformat()}</LastModified></Contents>"
@@ -103,7 +111,10 @@ class _Handler(BaseHTTPRequestHandler):
         return f"<ListBucketResult>{truncated}{token}{contents}</ListBucketResult>"
 
     def _refuse(self, status, code):
-        self._reply(status, f"<Error><Code>{code}</Code></Error>".encode())
+        if status:
+            self._reply(status, f"<Error><Code>{code}</Code></Error>".encode())
+        else:
+            self.close_connection = True
 
     def _reply(self, status, body=b""):
         self.send_response(status)

@@ -1,6 +1,7 @@
 """Sends requests to a bucket of an S3-compatible store, with botocore, which is an optional dependency."""
 
 import os
+import random
 import time
 from base64 import b64encode
 from collections.abc import Callable, Iterable, Iterator, Mapping
@@ -25,7 +26,23 @@ TIMEOUT_SECONDS: Final = 3.0
 """A request fails if the store is silent for this long."""
 
 PATIENT_TIMEOUT_SECONDS: Final = 10.0
-PATIENT_ATTEMPTS: Final = 3
+
+ATTEMPTS_MAX: Final = 5
+
+BACKOFF_SECONDS: Final = 0.05
+PATIENT_BACKOFF_SECONDS: Final = 0.25
+"""The longest pause before the first retry. It doubles with each further one."""
+
+RETRY_WINDOW_SECONDS: Final = 1.5
+PATIENT_RETRY_WINDOW_SECONDS: Final = 25.0
+"""A request that fails after this long is not retried. So a server never retries after a timeout."""
+
+_TRANSIENT_STATUSES: Final = frozenset({408, 429, 500, 502, 503, 504})
+"""These include ``InternalError``, ``ServiceUnavailable`` and ``SlowDown``."""
+
+_TRANSIENT_CODES: Final = frozenset(
+    {"BadDigest", "ConditionalRequestConflict", "OperationAborted", "RequestTimeout"}
+)
 
 PAUSE_SECONDS: Final = 1.0
 """After a failure, requests fail at once for this long, so that they don't queue up for a dead store."""
@@ -96,7 +113,7 @@ def _create_client(address: S3Address, environment: Mapping[str, str], *, is_pat
     # Waiting for "100 Continue" would cost each write a second round trip.
     session.unregister("before-call.s3", add_expect_header)
     key, secret = (environment[name].strip() for name in _KEY_VARIABLES)
-    timeout, attempts = (PATIENT_TIMEOUT_SECONDS, PATIENT_ATTEMPTS) if is_patient else (TIMEOUT_SECONDS, 1)
+    timeout = PATIENT_TIMEOUT_SECONDS if is_patient else TIMEOUT_SECONDS
     return session.create_client(
         "s3",
         region_name=address.region or "us-east-1",
@@ -109,7 +126,7 @@ def _create_client(address: S3Address, environment: Mapping[str, str], *, is_pat
             ignore_configured_endpoint_urls=True,
             connect_timeout=timeout,
             read_timeout=timeout,
-            retries={"mode": "standard", "total_max_attempts": attempts},
+            retries={"mode": "standard", "total_max_attempts": 1},  # botocore's retries have no deadline
             max_pool_connections=PARALLEL_REQUESTS,
             s3={"addressing_style": "path" if address.endpoint else "auto"},
             # Many compatible stores reject the newer checksums.
@@ -119,12 +136,25 @@ def _create_client(address: S3Address, environment: Mapping[str, str], *, is_pat
     )
 
 
+def _is_transient(error: Exception) -> bool:
+    from botocore import exceptions  # noqa: PLC0415 - optional dependency
+
+    if isinstance(error, exceptions.ClientError):
+        status = error.response.get("ResponseMetadata", {}).get("HTTPStatusCode")
+        return (
+            status in _TRANSIENT_STATUSES or error.response.get("Error", {}).get("Code") in _TRANSIENT_CODES
+        )
+    return isinstance(
+        error, exceptions.ConnectionError | exceptions.HTTPClientError | exceptions.IncompleteReadError
+    )
+
+
 class Bucket:
     """The objects below an address. The methods block, and raise :class:`BlobsUnavailable` for any failure.
 
     :param environment: has the credentials.
-    :param is_patient: whether to wait longer and retry. A running server must not: its clients retry, and a late
-        deletion is unsafe.
+    :param is_patient: whether to wait and retry for longer. A running server must not: its clients retry,
+        and a late deletion is unsafe.
     :raises UserError: see :func:`check_requirements`.
     :raises StoreError: the library rejects the address.
     """
@@ -142,6 +172,8 @@ class Bucket:
         self._environment: Final = environment
         self._monotonic: Final = monotonic
         self._pool: Final = ThreadPoolExecutor(PARALLEL_REQUESTS, "bulletin-s3")
+        self._backoff: Final = PATIENT_BACKOFF_SECONDS if is_patient else BACKOFF_SECONDS
+        self._retry_window: Final = PATIENT_RETRY_WINDOW_SECONDS if is_patient else RETRY_WINDOW_SECONDS
         self._failure = ""
         self._paused_until = -inf
         self._unresolved: Final[dict[_Access, tuple[float, Failure]]] = {}
@@ -170,25 +202,29 @@ class Bucket:
     def put(self, key: str, data: bytes) -> None:
         checksum = b64encode(md5(data, usedforsecurity=False).digest()).decode()
         with self._request("write"):
-            self._client.put_object(**self._object(key), Body=data, ContentMD5=checksum)
+            self._retry(self._client.put_object, **self._object(key), Body=data, ContentMD5=checksum)
 
     def get(self, key: str, size_max: int) -> bytes | None:
         """Return an object's contents, or None if it is missing or too large."""
-        with suppress(_NoSuchObject), self._request("read"):
+
+        def download() -> bytes | None:
             reply = self._client.get_object(**self._object(key))
             with closing(reply["Body"]) as body:
                 return bytes(body.read()) if reply.get("ContentLength", 0) <= size_max else None
+
+        with suppress(_NoSuchObject), self._request("read"):
+            return self._retry(download)
         return None
 
     def exists(self, key: str) -> bool:
         with suppress(_NoSuchObject), self._request("read"):
-            self._client.head_object(**self._object(key))
+            self._retry(self._client.head_object, **self._object(key))
             return True
         return False
 
     def delete(self, key: str) -> None:
         with suppress(_NoSuchObject), self._request("delete"):
-            self._client.delete_object(**self._object(key))
+            self._retry(self._client.delete_object, **self._object(key))
 
     def objects(self, prefix: str, after: str = "") -> Iterator[tuple[str, float]]:
         """Yield the rest of each key that begins with ``prefix``, in order, with the object's age in seconds.
@@ -199,7 +235,9 @@ class Bucket:
         position = {"StartAfter": prefix + after} if after else {}
         while True:
             with self._request("list"):
-                page = self._client.list_objects_v2(Bucket=self.address.bucket, Prefix=prefix, **position)
+                page = self._retry(
+                    self._client.list_objects_v2, Bucket=self.address.bucket, Prefix=prefix, **position
+                )
                 date = page["ResponseMetadata"]["HTTPHeaders"].get("date")
                 now = parsedate_to_datetime(date) if date else datetime.now(UTC)
                 found = [
@@ -210,6 +248,26 @@ class Bucket:
             yield from found
             if not position:
                 return
+
+    def folders(self) -> list[str]:
+        """Return the names of the folders directly below the address."""
+        prefix, paginator = self.address.folder, self._client.get_paginator("list_objects_v2")
+        with self._request("list"):
+            pages = paginator.paginate(Bucket=self.address.bucket, Prefix=prefix, Delimiter="/")
+            found = self._retry(pages.build_full_result).get("CommonPrefixes", ())
+            return [each["Prefix"].removeprefix(prefix).rstrip("/") for each in found]
+
+    def _retry(self, request: Callable[..., R], **arguments: Any) -> R:
+        """Make an idempotent request, and retry transient errors with exponential backoff and jitter."""
+        deadline = self._monotonic() + self._retry_window
+        for attempt in range(ATTEMPTS_MAX - 1):
+            try:
+                return request(**arguments)
+            except Exception as error:
+                if not _is_transient(error) or self._monotonic() >= deadline:
+                    raise
+            time.sleep(self._backoff * 2**attempt * random.uniform(0.5, 1.0))  # noqa: S311 - only jitter
+        return request(**arguments)
 
     def _object(self, key: str) -> dict[str, str]:
         return {"Bucket": self.address.bucket, "Key": self.address.folder + key}

@@ -2,6 +2,7 @@
 
 import os
 import time
+from itertools import count
 from pathlib import Path
 from types import SimpleNamespace
 
@@ -12,6 +13,7 @@ from bulletin.core.board.content.attachments import blob_hash, split_pieces
 from bulletin.core.store.blobs import FIRST_HASH, LAST_HASH, BlobsUnavailable
 from bulletin.core.store.errors import StoreError
 from bulletin.i18n import UserError
+from bulletin.storage.blobs import s3_bucket
 from bulletin.storage.blobs.blob_directory import BlobDirectory
 from bulletin.storage.blobs.blob_worker import QUEUE_SECONDS_MAX, BlobWorker
 from bulletin.storage.blobs.s3_address import S3Address
@@ -91,6 +93,32 @@ class S3BlobsTests(SynchronousTestCase):
         )
         del self.s3.objects[self.blobs.claim_url.removeprefix(f"{self.s3.address.location}/")]
         self.assertIsNone(self.blobs.read_claim())
+
+    def test_transient_errors_are_retried(self):
+        self.patch(s3_bucket, "BACKOFF_SECONDS", 0.0)
+        bucket = Bucket(self.s3.address, monotonic=lambda: self.now)
+        errors = [(503, "SlowDown"), (500, "InternalError"), (409, "OperationAborted"), (0, "")]
+        for request, expected in (
+            (lambda: bucket.put("key", b"x"), None),
+            (lambda: bucket.get("key", 1), b"x"),
+            (lambda: len([*bucket.objects("key")]), 1),
+            (lambda: bucket.delete("key"), None),
+        ):
+            self.s3.next_errors = errors.copy()
+            self.assertEqual((request(), self.s3.next_errors), (expected, []))
+        self.assertIsNone(bucket.current_failure())
+
+    def test_retries_end_at_a_permanent_error_the_last_attempt_or_the_deadline(self):
+        self.patch(s3_bucket, "BACKOFF_SECONDS", 0.0)
+        for error, seconds, attempts in (
+            ((403, "AccessDenied"), 0, 1),
+            ((400, "RequestTimeout"), 0, s3_bucket.ATTEMPTS_MAX),
+            ((503, "SlowDown"), s3_bucket.RETRY_WINDOW_SECONDS, 1),
+        ):
+            bucket = Bucket(self.s3.address, monotonic=count(0.0, seconds).__next__)
+            self.s3.next_errors = [error] * 10
+            self.assertRaises(BlobsUnavailable, bucket.put, "key", b"x")
+            self.assertEqual(len(self.s3.next_errors), 10 - attempts)
 
     def test_write_takes_one_round_trip(self):
         self.assertEqual((len(self.s3.objects), self.s3.continues), (len(BLOBS), 0))
