@@ -40,11 +40,6 @@ class WriteExecuteTests(SynchronousTestCase):
         self.assertEqual(role.returncode, 1, role.stderr)
         return role.stderr
 
-    def test_startup_error_for_etcd_over_tls_says_which_systemd_setting_to_disable(self):
-        stderr = self.startup_error("bulletin-server", "--name=a", "--data=a", "--log=etcds://127.0.0.1")
-        self.assertIn("systemctl edit bulletin-server@", stderr)
-        self.assertIn("MemoryDenyWriteExecute=no", stderr)
-
     def test_startup_error_for_https_says_which_systemd_unit_to_edit(self):
         stderr = self.startup_error("bulletin-web", "--certificate=certificate", "--key=key")
         self.assertIn("systemctl edit bulletin-web", stderr)

@@ -6,19 +6,23 @@ from io import BytesIO
 from typing import Any, Final
 
 from twisted.internet.defer import Deferred, DeferredLock
+from twisted.internet.endpoints import HostnameEndpoint
 from twisted.internet.protocol import Protocol, connectionDone
 from twisted.python.failure import Failure
 from twisted.web.client import Agent, FileBodyProducer, HTTPConnectionPool
 from twisted.web.http import OK
 from twisted.web.http_headers import Headers
-from twisted.web.iweb import IPolicyForHTTPS
+from twisted.web.iweb import IAgentEndpointFactory
 from zope.interface import implementer
 
 from bulletin.core.etcd.keys import WATCH_PATH, Json
 from bulletin.core.etcd.requests import EtcdRequest
+from bulletin.roles.server.etcd_tls import TlsEndpoint, client_context
 from bulletin.roles.server.options import EtcdAddress
 
 LOGIN_PATH: Final = "/v3/auth/authenticate"
+
+CONNECT_TIMEOUT_SECONDS: Final = 1.0
 
 UNAVAILABLE: Final = 14
 """The gRPC status code for a transient error: the request may succeed on another etcd member."""
@@ -81,14 +85,15 @@ def _parse_response(line: bytes, status: int) -> Json:
     return {"error": message, "message": message, **response}
 
 
-@implementer(IPolicyForHTTPS)
-class _TlsPolicy:
-    def __init__(self, tls: Callable[[str], Any]) -> None:
-        self._tls = tls
+@implementer(IAgentEndpointFactory)
+class _Endpoints:
+    def __init__(self, reactor: Any, address: EtcdAddress) -> None:
+        self._reactor, self._address = reactor, address
 
-    def creatorForNetloc(self, hostname: bytes, port: int) -> Any:
-        del port
-        return self._tls(hostname.decode())
+    def endpointForURI(self, uri: Any) -> Any:
+        host, address = uri.host.decode(), self._address
+        endpoint = HostnameEndpoint(self._reactor, host, uri.port, timeout=CONNECT_TIMEOUT_SECONDS)
+        return TlsEndpoint(endpoint, client_context(address.files), host) if address.encrypted else endpoint
 
 
 def _failure_reason(error: Exception) -> str:
@@ -103,10 +108,9 @@ class EtcdClient:
     answered: Callable[[EtcdRequest, Json | str], None]
     """Called with each response, or with the reason why there is none. Set it before the first request."""
 
-    def __init__(self, reactor: Any, address: EtcdAddress, tls: Callable[[str], Any] | None = None) -> None:
+    def __init__(self, reactor: Any, address: EtcdAddress) -> None:
         self._reactor = reactor
         self._address = address
-        self._tls = tls
         self._member_index = -1
         self._pool = HTTPConnectionPool(reactor)
         self._pending: set[Deferred[None]] = set()
@@ -130,13 +134,14 @@ class EtcdClient:
 
     def _connect(self) -> None:
         members = self._address.members
-        scheme = "http" if self._tls is None else "https"
+        scheme = "https" if self._address.encrypted else "http"
         self._url = f"{scheme}://{members[self._member_index % len(members)]}"
         self._pool = HTTPConnectionPool(self._reactor)
         self._pool.maxPersistentPerHost = 16
         self._pool.retryAutomatically = False
-        policy = {} if self._tls is None else {"contextFactory": _TlsPolicy(self._tls)}
-        self._agent = Agent(self._reactor, connectTimeout=1.0, pool=self._pool, **policy)
+        self._agent = Agent.usingEndpointFactory(
+            self._reactor, _Endpoints(self._reactor, self._address), self._pool
+        )
         self._headers = Headers({"content-type": ["application/json"]})
         self._login_lock = DeferredLock()
 

@@ -4,17 +4,16 @@ import re
 import socket
 from contextlib import suppress
 from pathlib import Path
-from typing import Any, ClassVar, Final
+from typing import ClassVar, Final
 from urllib.parse import parse_qsl, unquote
 
 import attrs
-from twisted.internet.error import VerifyError
 
 from bulletin.core.limits import BALLAST_BYTES, ENTRIES_RETAINED, LOG_RETENTION_SECONDS, MEMBERS_MAX, MIB
 from bulletin.core.server.settings import JOIN_ONLY, JOIN_ONLY_WORD
 from bulletin.core.store.errors import StoreError
 from bulletin.roles.machine.options import MACHINES
-from bulletin.runtime.errors import UsageError, write_execute_error_message
+from bulletin.runtime.errors import UsageError
 from bulletin.runtime.key_options import KEYS
 from bulletin.runtime.option_types import (
     CLOCK_DRIFT,
@@ -98,42 +97,12 @@ def _parse_etcd_address(text: str) -> EtcdAddress:
 LOG: Final = OptionType(_parse_etcd_address)
 
 
-def tls_options(address: EtcdAddress) -> Any:
-    """Return a function that creates Twisted's TLS client options for an etcd host name.
+def check_certificates(address: EtcdAddress | None) -> None:
+    """Raise `UsageError` if ``--log`` names a file that cannot be used for TLS."""
+    if address is not None and address.encrypted:
+        from bulletin.roles.server.etcd_tls import client_context  # noqa: PLC0415 - few boards need it
 
-    pyOpenSSL must be imported here, because :class:`bulletin.runtime.options.ProgramOptions` blocks its import
-    after parsing.
-    """
-    try:
-        from OpenSSL import SSL, crypto  # noqa: PLC0415 - optional dependency
-        from twisted.internet import ssl  # noqa: PLC0415 - optional dependency
-    except ImportError:
-        raise UsageError("etcds:// needs more packages. Install them: pip install 'twisted[tls]'") from None
-    files, pem_header = address.files, b"-----BEGIN CERTIFICATE-----"
-    trust = identity = None
-    try:
-        # Every connection needs a callback like this one. If the system forbids callbacks, fail now: later
-        # the log would only say that etcd does not answer.
-        SSL.Context(SSL.TLS_METHOD).set_verify(SSL.VERIFY_PEER, lambda *_: True)
-        if "ca" in files:
-            blocks = files["ca"].read_bytes().split(pem_header)[1:]
-            if not blocks:
-                raise ValueError("the ca file contains no certificate")
-            trust = ssl.trustRootFromCertificates(
-                [ssl.Certificate.loadPEM(pem_header + block) for block in blocks]
-            )
-        if "cert" in files:
-            pem = files["cert"].read_bytes() + b"\n" + files["key"].read_bytes()
-            identity = ssl.PrivateCertificate.loadPEM(pem)
-    except MemoryError:
-        raise UsageError(write_execute_error_message("etcds://", "bulletin-server@")) from None
-    except OSError as error:
-        raise UsageError(f"cannot read {error.filename}: {error.strerror}") from None
-    except (VerifyError, crypto.Error, SSL.Error, ValueError) as error:
-        raise UsageError(
-            f"the ca, cert and key files must be in PEM format, and the key must match the certificate ({error})"
-        ) from None
-    return lambda host: ssl.optionsForClientTLS(host, trustRoot=trust, clientCertificate=identity)
+        client_context(address.files)
 
 
 def detect_advertised_endpoint(listen: str) -> str:
@@ -166,7 +135,6 @@ def _parse_advertised(text: str) -> str:
 class Options(ProgramOptions):
     """The options of ``bulletin-server``."""
 
-    etcd_tls: Any = None
     place: PoolSlot | None = None
     """The directory claimed from ``--data-pool``. It stays locked while its server runs."""
     _port_reservation: socket.socket | None = None
@@ -273,8 +241,7 @@ class Options(ProgramOptions):
                 f"other servers cannot connect to --listen {listen}. Advertise a reachable address, such "
                 "as --advertise tcp://10.0.0.2:5561"
             )
-        if self["log"] is not None and self["log"].encrypted:
-            self.etcd_tls = tls_options(self["log"])
+        check_certificates(self["log"])
         if self["files"] is not None:
             check_requirements(self.environment)
         if self["data-pool"] is not None and (self["name"] is not None or self["data"] is not None):

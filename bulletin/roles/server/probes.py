@@ -45,7 +45,7 @@ async def _read_etcd(server: ServerRole, member: int) -> str | None:
     address = server.options["log"]
     answered: Deferred[Json | str] = Deferred()
     answered.addTimeout(ETCD_TIMEOUT_SECONDS, server.reactor, lambda *_: "no answer")
-    client = EtcdClient(server.reactor, address, server.options.etcd_tls)
+    client = EtcdClient(server.reactor, address)
     client.answered = lambda _, response: None if answered.called else answered.callback(response)
     client.send(EtcdRequest(member, TXN_PATH, EtcdKeys(address.name).poll()))
     response = await answered

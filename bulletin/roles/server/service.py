@@ -207,7 +207,7 @@ class ServerRole(Role):
         if address is not None:
             from bulletin.roles.server.etcd_client import EtcdClient  # noqa: PLC0415 - Twisted's HTTP client is large
 
-            self._etcd_client = EtcdClient(self.reactor, address, options.etcd_tls)
+            self._etcd_client = EtcdClient(self.reactor, address)
             etcd = EtcdBackend(
                 address.name, address.members, self._rng, self._etcd_client.send, admin_command
             )

@@ -21,7 +21,7 @@ from bulletin.roles.machine.roster_file import (
     save_shared_options,
     update_roster,
 )
-from bulletin.roles.server.options import LOG, Options as ServerOptions, tls_options
+from bulletin.roles.server.options import LOG, Options as ServerOptions, check_certificates
 from bulletin.roles.supervisor import identity, join, layout, logs
 from bulletin.roles.supervisor.layout import (
     DEFAULT_DATA,
@@ -207,9 +207,7 @@ class Options(ProgramOptions):
     def _check_log(self) -> None:
         if self["log"] is not None and self["laboratory"]:
             raise UsageError("--laboratory shows the servers' own Raft, so it cannot be combined with --log")
-        if self["log"] is not None and self["log"].encrypted:
-            # Import pyOpenSSL now: after parsing, `ProgramOptions` blocks it here and in all forked roles.
-            tls_options(self["log"])
+        check_certificates(self["log"])
 
     def _lock_directory(self) -> None:
         directory = self["data"]

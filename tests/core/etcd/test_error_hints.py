@@ -18,6 +18,9 @@ class ErrorHintTests(SynchronousTestCase):
             "login: etcdserver: authentication is not enabled",
             "etcdserver: permission denied",
             "etcdserver: mvcc: database space exceeded",
+            "login: CommonName of client sending a request against gateway will be ignored",
+            "write tcp 127.0.0.1:40480->127.0.0.1:2379: write: broken pipe",
+            "certificate verify failed: certificate has expired",
             "anything else",
         )
         self.assertEqual(len({hint_for(error, "school") for error in errors}), len(errors))

@@ -11,16 +11,17 @@ from twisted.internet import reactor
 from twisted.internet.defer import Deferred
 from twisted.trial.unittest import TestCase
 
+from bulletin.core.etcd.error_hints import hint_for
 from bulletin.core.etcd.keys import TXN_PATH, EtcdKeys
 from bulletin.core.etcd.requests import EtcdRequest
 from bulletin.roles.server.etcd_client import EtcdClient
-from bulletin.roles.server.options import LOG, tls_options
+from bulletin.roles.server.options import LOG, check_certificates
 from bulletin.runtime.errors import UsageError
 from bulletin.torture.cluster import free_base_port
 from bulletin.torture.waiting import until
-from tests.support.optional import ETCD, OPENSSL, TLS, skip_reason
+from tests.support.optional import ETCD, OPENSSL, skip_reason
 
-skip = skip_reason(ETCD, TLS, OPENSSL)
+skip = skip_reason(ETCD, OPENSSL)
 
 REQUEST = "openssl req -newkey rsa:2048 -nodes -subj /O={0} -keyout {0}.key -out {0}.csr"
 SIGN = "openssl x509 -req -in {0}.csr -CA ca.crt -CAkey ca.key -CAcreateserial -days 2 -extfile names -out {0}.crt"
@@ -95,10 +96,10 @@ class EtcdTlsTests(TestCase):
         except OSError:
             return False
 
-    async def send(self, name, account="board:p%40ss%2Fword@"):
-        files = "&".join(f"{kind}={self.folder}/{file}" for kind, file in FILES)
-        address = LOG.parse(f"etcds://{account}127.0.0.1:{self.port}/{name}?{files}")
-        client = EtcdClient(reactor, address, tls_options(address))
+    async def send(self, name, account="board:p%40ss%2Fword@", host="127.0.0.1", **files):
+        files = "&".join(f"{kind}={self.folder}/{file}" for kind, file in (FILES | files).items())
+        address = LOG.parse(f"etcds://{account}{host}:{self.port}/{name}?{files}")
+        client = EtcdClient(reactor, address)
         response = Deferred()
         client.answered = lambda ask, answer: response.callback(answer)
         client.send(EtcdRequest(0, TXN_PATH, EtcdKeys(name).barrier(), None))
@@ -115,10 +116,36 @@ class EtcdTlsTests(TestCase):
         self.assertIn("permission denied", (await self.send("other"))["message"])
         self.assertIn("login", await self.send("school", "board:wrong@"))
 
+    def issue(self, name, subject, issuer):
+        self.run_all(
+            f"openssl req -x509 -newkey ed25519 -nodes -subj {subject} -CA {issuer}.crt -CAkey {issuer}.key "
+            f"-keyout {name}.key -out {name}.crt"
+        )
+
+    async def test_chains_and_renewals_work_and_refused_certificates_name_the_cause(self):
+        self.issue("board", "/CN=board", "ca")
+        self.assertIn("common name", hint_for(await self.send("school"), ""))
+        self.issue("department", "/CN=department", "ca")
+        self.issue("board", "/O=board", "department")
+        self.assertIn("intermediate", hint_for(await self.send("school"), ""))
+        with (self.folder / "board.crt").open("a", encoding="utf-8", newline="\r\n") as chain:
+            chain.write("Computação\n" + (self.folder / "department.crt").read_text())
+        self.assertTrue((await self.send("school"))["succeeded"])
+        self.assertTrue((await self.send("school", ca="etcd.crt"))["succeeded"])
+        self.assertIn("verify failed", await self.send("school", ca="department.crt"))
+        self.assertIn("mismatch", await self.send("school", host="localhost"))
+
     def test_missing_invalid_or_mismatched_pem_files_are_usage_errors(self):
-        for files in ("ca=names", "cert=names&key=names", "ca=missing", "cert=board.crt&key=etcd.key"):
+        self.run_all("openssl pkey -in board.key -aes128 -passout pass:secret -out encrypted.key")
+        for files in (
+            "cert=board.crt&key=encrypted.key",
+            "ca=names",
+            "cert=names&key=names",
+            "ca=missing",
+            "cert=board.crt&key=etcd.key",
+        ):
             address = LOG.parse(f"etcds://db?{files.replace('=', f'={self.folder}/')}")
-            self.assertRaises(UsageError, tls_options, address)
+            self.assertRaises(UsageError, check_certificates, address)
 
 
-FILES = (("ca", "ca.crt"), ("cert", "board.crt"), ("key", "board.key"))
+FILES = {"ca": "ca.crt", "cert": "board.crt", "key": "board.key"}

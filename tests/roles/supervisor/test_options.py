@@ -34,7 +34,6 @@ from bulletin.storage.recovery.rescue import inspect_server, rescue
 from bulletin.storage.reference_state import ReferenceStore
 from bulletin.torture.cluster import free_base_port
 from tests.storage.harness import SqliteHarness
-from tests.support.optional import TLS, require
 
 TIMEOUT_SECONDS = 60
 
@@ -97,8 +96,6 @@ class OptionsTests(SynchronousTestCase):
             self.usage_error("--clock-offset", value)
 
     def test_etcd_certificates_are_loaded_while_parsing_options(self):
-        """Forked roles can use pyOpenSSL only if the supervisor imported it while parsing."""
-        require(TLS)
         self.assertIn("/nowhere", self.usage_error("--log", "etcds://127.0.0.1/board?ca=/nowhere"))
 
     def grow(self, *arguments):
