@@ -64,7 +64,7 @@ _WARNINGS: Final = {
         "If the servers are running, their logs say what they are waiting for."
     ),
     Code.NO_LEADER.value.code: "Requests refused because there is no quorum: {count} so far. Start the missing servers, or check the network.",
-    Code.DISK_FULL.value.code: "Requests refused because the disks of most servers are full: {count} so far. Free some space on them.",
+    Code.DISK_FULL.value.code: "Requests refused because the disks of most servers, or etcd, are full: {count} so far. Free some space there.",
     Code.TIMED_OUT.value.code: "Requests that no server answered in time: {count} so far. Check the servers, their disks and the network.",
 }
 """The warning to log for each refusal code. The key ``junk`` is for malformed messages on the server port."""

@@ -3,6 +3,7 @@
 from base64 import b64decode, b64encode
 from collections.abc import Callable
 from itertools import count
+from operator import eq, lt
 from typing import Any
 
 import attrs
@@ -154,10 +155,18 @@ class MemoryEtcd:
         return response | {"succeeded": True} if succeeded else response
 
     def _compare(self, compare: Json) -> bool:
-        key = self.keys.get(b64decode(compare["key"]))
+        keys = [self.keys[name] for name in self._names_in(compare)] or [Key(0, 0, b"", "0")]
+        holds = {"EQUAL": eq, "LESS": lt}[compare.get("result", "EQUAL")]
         if compare["target"] == "CREATE":
-            return (0 if key is None else key.created) == int(compare["create_revision"])
-        return (0 if key is None else key.modified) == int(compare["mod_revision"])
+            return all(holds(key.created, int(compare["create_revision"])) for key in keys)
+        return all(holds(key.modified, int(compare["mod_revision"])) for key in keys)
+
+    def _names_in(self, request: Json) -> list[bytes]:
+        name = b64decode(request["key"])
+        if "range_end" not in request:
+            return [name] if name in self.keys else []
+        end = b64decode(request["range_end"])
+        return sorted(each for each in self.keys if name <= each < end)
 
     def _apply(self, action: Json, events: list[tuple[bytes, Key]]) -> Json:
         ((kind, request),) = action.items()
@@ -170,8 +179,7 @@ class MemoryEtcd:
             self._puts.append((self.revision, name, key))
             events.append((name, key))
             return {"response_put": {"header": self._header()}}
-        end = b64decode(request["range_end"]) if "range_end" in request else name + b"\0"
-        found = sorted(each for each in self.keys if name <= each < end)
+        found = self._names_in(request)
         if kind == "request_delete_range":
             for each in found:
                 del self.keys[each]

@@ -4,6 +4,7 @@
 
     backend        bootstraps or joins the cluster, creates the log, and reports problems
     node           the log interface for the server
+    erasure        deletes the batches that hold erased text
     leases         the registry of live servers
     requests       timeouts and failover between etcd's members
     keys           the key layout, and the contents of requests and responses

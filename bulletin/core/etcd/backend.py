@@ -93,6 +93,11 @@ class EtcdBackend:
         """Whether etcd has deleted log entries that this server lacks."""
         return self._registry.trimmed == NEEDS_SNAPSHOT
 
+    @property
+    def is_full(self) -> bool:
+        """Whether etcd has exceeded its quota, and so refuses writes and read barriers."""
+        return self._scheduler.is_full
+
     def tick(self, local_member: Member, now: Instant, *, empty: bool, may_create: bool) -> None:
         """Run due timers, and start the background tasks if they are not running yet.
 

@@ -8,6 +8,9 @@
     PREFIX/head                      written with each batch, so its revision is that of the latest batch
     PREFIX/read                      written by each read barrier
     PREFIX/servers/MEMBER            a live server, attached to a lease
+    PREFIX/known/NAME                a server that has run, until an administrator removes it
+    PREFIX/numbers/NUMBER            the last server number that was reserved for a new machine
+    PREFIX/fence/SEEN                batches with a lower SEEN were deleted, and are no longer accepted
 
 Other programs may share the etcd cluster, so the board touches no other keys.
 """
@@ -122,8 +125,15 @@ class EtcdKeys:
     def _put(self, name: str, content: bytes = b"", **options: Any) -> Json:
         return {"request_put": {"key": self._key(name), "value": _encode(content), **options}}
 
-    def _absent(self, name: str) -> Json:
-        return {"key": self._key(name), "target": "CREATE", "create_revision": "0"}
+    def _absent(self, name: str, **options: Any) -> Json:
+        return {"key": self._key(name), "target": "CREATE", "create_revision": "0", **options}
+
+    def _span(self, first: str, end: str) -> Json:
+        return {"key": self._key(first), "range_end": self._key(end)}
+
+    def folder(self, name: str) -> Json:
+        """Build a range request for the keys below ``name/``."""
+        return self._span(f"{name}/", f"{name}0")
 
     # The log
 
@@ -146,10 +156,11 @@ class EtcdKeys:
         }
 
     def write(self, seen: int, ticket: str, kind: EntryKind, body: bytes) -> Json:
-        """Build a transaction that appends a batch, unless an earlier attempt already did."""
+        """Build a transaction that appends a batch, unless an earlier attempt did, or it is fenced off."""
         name = f"log/{seen:016x}/{ticket}"
+        no_fence = self._absent(f"fence/{seen + 1:016x}", range_end=self._key("fence0"))
         return {
-            "compare": [self._absent(name)],
+            "compare": [self._absent(name), no_fence],
             "success": [self._put(name, bytes((kind, BATCH_FORMAT)) + body), self._put("head")],
         }
 
@@ -200,13 +211,25 @@ class EtcdKeys:
             discarded.
         """
         new_start = LogStart(known.document, known.base, index)
-        trimmed_range = {
-            "key": self._key("log/"),
-            "range_end": self._key(f"log/{max(0, index - LATE_AFTER_ENTRIES):016x}/"),
-        }
+        trimmed_range = self._span("log/", f"log/{max(0, index - LATE_AFTER_ENTRIES):016x}/")
         return {
             "compare": [{"key": self._key("board"), "target": "MOD", "mod_revision": str(known.revision)}],
             "success": [self._put("board", new_start.encode()), {"request_delete_range": trimmed_range}],
+        }
+
+    def delete_before(self, anchor: Batch) -> Json:
+        """Build a transaction that deletes and fences off the batches with a lower ``seen`` than a trimmed one.
+
+        It does nothing if one of them arrived after ``anchor``, because servers may still need that one.
+        """
+        batches, fence = self._span("log/", f"log/{anchor.seen:016x}/"), f"fence/{anchor.seen:016x}"
+        return {
+            "compare": [{**batches, "target": "MOD", "result": "LESS", "mod_revision": str(anchor.revision)}],
+            "success": [
+                {"request_delete_range": batches},
+                {"request_delete_range": self._span("fence/", fence)},
+                self._put(fence),
+            ],
         }
 
     def read_at_revision(self, revision: int) -> Json:
@@ -220,20 +243,39 @@ class EtcdKeys:
     # The servers
 
     def poll(self) -> Json:
-        """Build an etcd transaction that reads which servers are live, and where the log ends and starts."""
-        servers = self._range("servers/", range_end=self._key("servers0"))
-        return {"success": [servers, self._range("head"), self._range("board")]}
+        """Build an etcd transaction that reads the live servers, the log's end and start, and the fence."""
+        servers, fence = ({"request_range": self.folder(name)} for name in ("servers", "fence"))
+        return {"success": [servers, self._range("head"), self._range("board"), fence]}
 
     def announce(self, member: Member, trimmed: int, lease: str) -> Json:
-        """Build a transaction that registers a server as live, under its lease."""
+        """Build a transaction that registers a server as live, under its lease, and as known."""
         packed = msgpack.packb([1, member.id, member.name, member.endpoint, member.rank, trimmed])
-        return {"success": [self._put(f"servers/{member.id.hex()}", packed, lease=lease)]}
+        live = self._put(f"servers/{member.id.hex()}", packed, lease=lease)
+        return {"success": [live, self._put(f"known/{member.name}", member.name.encode())]}
+
+    def forget(self, name: str) -> Json:
+        """Build a transaction that removes a server from the known ones."""
+        return {"success": [{"request_delete_range": {"key": self._key(f"known/{name}")}}]}
+
+    def reserve_number(self, number: int) -> Json:
+        """Build a transaction that reserves a server number, unless it or a higher one is taken."""
+        name = f"numbers/{number:016x}"
+        return {
+            "compare": [self._absent(name, range_end=self._key("numbers0"))],
+            "success": [{"request_delete_range": self._span("numbers/", name)}, self._put(name)],
+            "failure": [{"request_range": self.folder("numbers")}],
+        }
 
 
 def kvs_of(response: Json, position: int) -> list[Json]:
     """Return the key-value pairs that the range request at ``position`` of a transaction found."""
     kvs: list[Json] = response["responses"][position].get("response_range", {}).get("kvs", [])
     return kvs
+
+
+def highest_number_in(response: Json, position: int) -> int:
+    """Return the highest number with which a key of ``fence/`` or ``numbers/`` ends, or 0."""
+    return max((int(b64decode(kv["key"])[-16:], 16) for kv in kvs_of(response, position)), default=0)
 
 
 def revision_of(response: Json) -> int:

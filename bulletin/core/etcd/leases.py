@@ -9,6 +9,7 @@ from bulletin.core.etcd.keys import (
     TXN_PATH,
     LogStart,
     head_of,
+    highest_number_in,
     live_servers_in,
     log_start_of,
     revision_of,
@@ -58,10 +59,16 @@ class ServerRegistry:
         """The etcd revision (etcd's global write counter) of the newest log entry that polling has found."""
         self.revision = 0
         """The etcd revision of the last response to :meth:`poll`."""
-        self.is_read_only = False
-        """Whether etcd responds, but rejects writes."""
+        self.fence = 0
+        """The entries up to this index are gone from etcd; see :mod:`bulletin.core.etcd.erasure`."""
+        self._is_rejected = False
         self._lease: str | None = None
         self._announced: tuple[Member, int] | None = None
+
+    @property
+    def is_read_only(self) -> bool:
+        """Whether etcd responds, but rejects writes."""
+        return self._is_rejected or self._scheduler.is_full
 
     @property
     def is_writable(self) -> bool:
@@ -80,6 +87,7 @@ class ServerRegistry:
                 self.revision = revision_of(response)
                 self.head = max(self.head, head_of(response))
                 self.log_start = log_start_of(response, 2)
+                self.fence = highest_number_in(response, 3)
                 live = live_servers_in(response, 0)
                 ranked = sorted(live, key=lambda member: live[member] == NEEDS_SNAPSHOT)
                 self.servers = {member.id: live[member] for member in ranked}
@@ -103,12 +111,12 @@ class ServerRegistry:
                         await scheduler.request(LEASE_GRANT_PATH, {"TTL": str(LEASE_SECONDS), "ID": "0"})
                     )["ID"]
                     self._announced = None
-                if self._announced != (self.local_member, self.trimmed):
+                if self.is_read_only or self._announced != (self.local_member, self.trimmed):
                     announcement = self.local_member, self.trimmed
                     await scheduler.request(TXN_PATH, scheduler.keys.announce(*announcement, self._lease))
-                    self._announced, self.is_read_only = announcement, False
+                    self._announced, self._is_rejected, scheduler.is_full = announcement, False, False
             except RequestRejected:
-                self._announced, self.is_read_only = None, True
+                self._announced, self._is_rejected = None, True
             except RequestFailed:
                 pass
 

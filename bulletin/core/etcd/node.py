@@ -11,6 +11,7 @@ from contextlib import suppress
 from math import inf
 from typing import Final
 
+from bulletin.core.etcd.erasure import Eraser
 from bulletin.core.etcd.keys import (
     PAGE_BATCHES_MIN,
     TXN_PATH,
@@ -186,6 +187,7 @@ class EtcdNode:
         self._size = 0
         self._over_budget = 0
         """Entries up to this index are deleted from etcd even if a server needs them, to fit `BUDGET_BYTES`."""
+        self._eraser = Eraser(scheduler, registry, lambda: self.propose(EntryKind.NOOP, b""))
         scheduler.run(self._read())
 
     @property
@@ -229,7 +231,10 @@ class EtcdNode:
 
     def status(self) -> LogStatus:
         is_stalled = self._scheduler.now - self._synced_at >= DISK_STALL_SECONDS
-        return LogStatus(self._trimmed + 1, self.commit, self.commit, self.commit, self._size, is_stalled)
+        first = self._trimmed + 1
+        if self._eraser.is_pending:  # so that the server keeps trimming, up to the eraser's anchor
+            first = min(first, self._eraser.erased)
+        return LogStatus(first, self.commit, self.commit, self.commit, self._size, is_stalled)
 
     def tick(self) -> None:
         self._update_leader()
@@ -245,6 +250,7 @@ class EtcdNode:
             self._check_watch()
             if self.is_leader:
                 self._trim_etcd()
+                self._eraser.tick()
                 if self.status().stalled:
                     self.transfer_leadership()
 
@@ -422,6 +428,7 @@ class EtcdNode:
                 self.commit, self._last_term = self.commit + 1, base + batch.revision
                 entry = Entry(self.commit, self._last_term, batch.kind, batch.body, batch.ticket)
                 self._unapplied.append(entry)
+                self._eraser.last_entry = self.commit, batch
                 self._sizes.append(len(batch.body) + ENTRY_OVERHEAD_BYTES)
                 self._unapplied_bytes += len(batch.body)
                 self._size += self._sizes[-1]
@@ -445,7 +452,8 @@ class EtcdNode:
     # Trimming
 
     def trim(self, index: int, erased: int = 0, budget: int = LOG_BUDGET_BYTES) -> None:
-        del erased, budget  # etcd stores single batches, not files, and not on this server's disk
+        del budget  # the log is not on this server's disk
+        self._eraser.erased = erased
         self._synced_at = self._scheduler.now
         self._trimmed = max(self._trimmed, index)
         trimmable = self.holds.limit(self._trimmed, self._scheduler.now)

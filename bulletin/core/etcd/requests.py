@@ -16,6 +16,7 @@ from typing import Any, Final
 
 import attrs
 
+from bulletin.core.etcd.error_hints import NO_SPACE
 from bulletin.core.etcd.keys import WATCH_PATH, EtcdKeys, Json
 
 TIMEOUT_SECONDS_MIN: Final = 1.0
@@ -104,6 +105,8 @@ class RequestScheduler:
         """The last error message, from etcd or the system."""
         self.last_error_member = member_number
         """The number of the etcd member that :attr:`last_error` is about."""
+        self.is_full = False
+        """Whether etcd has exceeded its quota. The registry clears this once a write succeeds."""
 
     def run(self, task: Task | None, response: Json | RequestFailed | None = None) -> None:
         """Resume a coroutine with etcd's response, and run it until its next ``await``.
@@ -167,6 +170,7 @@ class RequestScheduler:
             self.heard_at = now
         else:
             self.last_error, self.last_error_member = reason, self._member_number
+            self.is_full |= NO_SPACE in reason
         if request.path != WATCH_PATH:
             elapsed = now - self._in_flight.pop(request)
             self.timeout = min(TIMEOUT_SECONDS_MAX, max(self.timeout, TIMEOUT_FACTOR * elapsed))

@@ -26,7 +26,7 @@ from bulletin.core.log.interface import (
     decode_batch,
     position_of,
 )
-from bulletin.core.log.membership import RECOVERED_EPOCH, Membership
+from bulletin.core.log.membership import BOOTSTRAP_INDEX, RECOVERED_EPOCH, Membership
 from bulletin.core.raft.node import Node
 from bulletin.core.server.cluster.digests import DIGEST_INTERVAL_ENTRIES
 from bulletin.core.server.cluster.membership import MembershipManager, describe_changes
@@ -93,6 +93,7 @@ class Replica:
         assert document is not None
         assert tables is not None
         self._context: Final = context
+        self._etcd: Final = etcd
         self.cluster: Final = document.cluster
         self.peers: Final = Peers(document.cluster, context.member, context.addresses, context.notices)
         self.membership = self._reported_membership = Membership.from_stored(
@@ -227,9 +228,18 @@ class Replica:
         if (
             not self.is_caught_up
             and self.is_leaderless(LOCAL_READS_AFTER_SECONDS, now)
-            and self.membership.find(self._context.member) is not None
+            and self._has_joined()
         ):
             self.is_caught_up = True
+
+    def _has_joined(self) -> bool:
+        # A restarted server cannot register in an etcd that is full or down.
+        has_etcd_data = self._etcd is not None and self.applied > BOOTSTRAP_INDEX
+        return has_etcd_data or self.membership.find(self._context.member) is not None
+
+    @property
+    def is_etcd_full(self) -> bool:
+        return self._etcd is not None and self._etcd.is_full
 
     # Applying entries
 
@@ -421,8 +431,10 @@ class Replica:
             context.publisher.publish_election(context.settings.name, now)
 
     def is_leaderless(self, seconds: float, now: Instant) -> bool:
-        """Return whether no leader has been known for at least ``seconds``."""
-        return self.log.leader is None and now.monotonic - self._leader_seen_at >= seconds
+        """Return whether no leader has been known for at least ``seconds``, or a full etcd allows none."""
+        if self.log.leader is not None:
+            return False
+        return now.monotonic - self._leader_seen_at >= seconds or self.is_etcd_full
 
     def try_leadership_transfer(self, now: Instant) -> bool:
         """Start a leadership transfer if this server leads, and return whether a successor is taking over.
