@@ -750,6 +750,11 @@ class Reason(Enum):
         "O novo mural espera por mais servidores: por padrão são três, todos com o mesmo --expect.",
         "The new board is waiting for more servers: three by default, all with the same --expect.",
     )
+    ETCD_FULL = (
+        "etcd_cheio",
+        "O etcd do mural está cheio, e só leituras locais funcionam. Avise quem opera o mural.",
+        "The board's etcd is full, so only local reads work. Tell the board's operator.",
+    )
     EMPTY_SERVERS = (
         "servidores_vazios",
         (

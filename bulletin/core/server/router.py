@@ -270,12 +270,12 @@ class RequestRouter:
         """
         if not request.is_from_broker:
             if request.deliver is not None:
-                request.deliver(self._requests.reply(request, result, now).body)
+                request.deliver(self._encode_reply(request, result, now).body)
             return
         self._clock_sync.count_messages(1)
         if self.in_progress.pop(request.id, None) is not request:
             return
-        reply = self._requests.reply(request, result, now)
+        reply = self._encode_reply(request, result, now)
         if request.bucket is not None:
             self._rate_limit.charge_reply(request, len(reply.body))
         if (
@@ -289,13 +289,23 @@ class RequestRouter:
         else:
             self._brokers.reply(reply)
 
+    def _encode_reply(
+        self, request: Request, result: Result | Refusal, now: Instant
+    ) -> broker_wire.ForwardedReply:
+        lacks_leader = isinstance(result, Refusal) and result.code is Code.NO_LEADER
+        if lacks_leader and self.replica is not None and self.replica.is_etcd_full:
+            assert isinstance(result, Refusal)
+            # No other server would do better, and with this code the broker tries none.
+            result = Refusal(Code.DISK_FULL, reason=Reason.ETCD_FULL, definite=result.definite)
+        return self._requests.reply(request, result, now)
+
     # Forwarding to the leader
 
     def hold(self, raw: broker_wire.ForwardedRequest, replica: Replica, now: Instant) -> None:
         """Queue a request to be forwarded to the leader, or refuse it if there has been no leader for too long."""
         if replica.is_leaderless(NO_LEADER_TIMEOUT_SECONDS, now):
             request = self._requests.open(raw, now)
-            self._brokers.reply(self._requests.reply(request, request.refusal(Code.NO_LEADER), now))
+            self._brokers.reply(self._encode_reply(request, request.refusal(Code.NO_LEADER), now))
         else:
             self.held.append((now.monotonic + raw.milliseconds_left / 1000, raw))
 

@@ -460,6 +460,41 @@ class TrimmingTests(LogCase):
         self.assertNotIn(backend.NO_COMPACTION_MESSAGE, warned[0].events)
 
 
+class ErasureTests(LogCase):
+    def post_and_delete(self, cluster: MemoryCluster) -> None:
+        seq = cluster.ask("publish", user="ana", canal="geral", message="regrettable", segredo="s")["seq"]
+        self.assertEqual(cluster.ask("delete", user="ana", canal="geral", seq=seq, segredo="s")["seq"], seq)
+
+    def keys_with_text(self, cluster: MemoryCluster) -> list[bytes]:
+        return [name for name, key in cluster.etcd.keys.items() if b"regrettable" in key.value]
+
+    def test_deleted_text_leaves_an_idle_etcd_and_a_delayed_write_does_not_bring_it_back(self) -> None:
+        self.trim_often(LATE_AFTER_ENTRIES)
+        cluster = self.cluster()
+        self.post_and_delete(cluster)
+        (name,) = self.keys_with_text(cluster)
+        *_, seen, ticket = name.decode().split("/")
+        body = cluster.etcd.keys[name].value[2:]
+        cluster.until(lambda: not self.keys_with_text(cluster), 10.0)
+        commit = cluster.leader.replica.log.commit
+        cluster.etcd.ask(TXN_PATH, EtcdKeys("board").write(int(seen, 16), ticket, EntryKind.OPERATIONS, body))
+        for server in cluster.servers:
+            server.kill()
+            server.start()
+        cluster.run(10.0)
+        self.assertEqual((self.keys_with_text(cluster), cluster.leader.replica.log.commit), ([], commit))
+        self.publish(cluster, 1, "x")
+        self.assertEqual([(each.installs, each.fatal) for each in cluster.servers], [(0, None)] * 3)
+
+    def test_batch_that_the_anchor_overtook_is_kept(self) -> None:
+        etcd, layout = EtcdCluster(1).etcd, EtcdKeys("board")
+        etcd.ask(TXN_PATH, layout.write(9, "anchor", EntryKind.NOOP, b""))
+        anchor = keys.Batch(etcd.revision, 9, "anchor", EntryKind.NOOP, b"")
+        etcd.ask(TXN_PATH, layout.write(8, "overtaken", EntryKind.NOOP, b""))
+        etcd.ask(TXN_PATH, layout.delete_before(anchor))
+        self.assertEqual(len(etcd.keys_with_prefix(b"board/log/")), 2)
+
+
 class MigrationTests(LogCase):
     """Tests for moving a cluster's log from Raft to etcd."""
 
@@ -563,6 +598,22 @@ class WrongEtcdTests(LogCase):
         cluster.until(lambda: not cluster.unready())
         self.publish(cluster, 1, "x")
         self.assert_converged(cluster, 1)
+
+    def test_full_etcd_is_named_to_clients_and_allows_local_reads_even_after_a_restart(self) -> None:
+        cluster = self.cluster()
+        self.publish(cluster, 1, "x")
+        cluster.run(12.0)
+        cluster.etcd.write_error = "etcdserver: mvcc: database space exceeded"
+        for _ in range(2):
+            for call in (cluster.send("history", canal="geral"), self.post(cluster, "y")):
+                cluster.until(lambda call=call: call.answered_at is not None, 3.0)
+                self.assertEqual((call.data["erro"], call.data["motivo"]), ("disco_cheio", "etcd_cheio"))
+            self.assertEqual(len(cluster.ask("history", canal="geral", leitura="local")["messages"]), 1)
+            for server in cluster.servers:
+                server.kill()
+            cluster.run(6.0)
+            cluster.start()
+            cluster.run(4.0)
 
     def put(self, cluster: MemoryCluster, name: str, content: bytes) -> None:
         put = {"key": b64encode(name.encode()).decode(), "value": b64encode(content).decode()}
