@@ -62,6 +62,13 @@ ENTRY_POINTS = {
     "find_people": ("find_people", "people", "users"),
     "read_class_list": ("read_class_list", "channel", "member"),
     "seen_by": ("seen_by", None, None),
+    "create_space": ("create_space", None, None),
+    "add_space_channel": ("add_space_channel", None, None),
+    "set_roles": ("set_roles", None, None),
+    "join_space": ("join_space", None, None),
+    "spaces": ("spaces", None, None),
+    "space_members": ("space_members", None, None),
+    "check_move": ("check_move", None, None),
     "partners": ("partners", "export", None),
     "check_mentions": ("check_mentions", "publish", "say"),
     # Links are issued by the administration commands, and opened in a browser.

@@ -37,6 +37,7 @@ class AccessControlTests(BoardTestCase):
             self.as_ana("channel", channel=channel)
         self.file = secrets.token_hex(16)
         self.as_ana("set", channel=self.private, setting="privado", value=True)
+        self.as_ana("set", channel=self.private, setting="espaco", value=self.private)
 
     def call(self, service, **data):
         return self.json_client.call(service, data).inner
@@ -150,6 +151,13 @@ class AccessControlTests(BoardTestCase):
                 }.items()
             },
             "group": ({"user": ana, "members": [bia, caio]},),
+            "create_space": ({"user": ana, "space": unique_name("turma")},),
+            "add_space_channel": ({"user": caio, "space": private, "title": "Meu"},),
+            "set_roles": ({"user": caio, "space": private, "members": [caio]},),
+            "join_space": ({"user": caio, "key": key},),
+            "spaces": ({"all": True},),
+            "space_members": ({"space": private},),
+            "check_move": ({"channel": private, "space": private},),
             "delete_recent": ({"user": caio, "which": ana}, {"user": ana, "which": ana}, {"which": ana}),
             "create_link": (
                 {"user": caio, "kind": "reset", "which": ana, "key": key},

@@ -22,6 +22,7 @@ from bulletin.core.wire.operations import OPERATIONS_BY_NAME, Write
 from bulletin.core.wire.people_requests import OpenGroup
 from bulletin.core.wire.poll_requests import CastVote, CreatePoll
 from bulletin.core.wire.requests import PasswordLogin
+from bulletin.core.wire.space_requests import CreateSpace, ListSpaces, SetRoles
 from bulletin.roles.web.cookies import (
     bearer_token,
     cookie_device_key,
@@ -41,11 +42,15 @@ _DEVICE_KEY: Final = re.compile("[0-9a-f]{1,64}")
 
 _ANY_RESULT: Final[Any] = replies.Result
 
+_ROLE_LISTS: Final = ("donos", "owners", "moderadores", "moderators", "membros", "members")
 _LIST_FIELDS: Final = {
     CreatePoll.operation: ("opcoes", "options"),
     CastVote.operation: ("opcoes", "options"),
     EndLogins.operation: ("manter", "keep"),
     FindPeople.operation: ("nomes", "names"),
+    ListSpaces.operation: ("nomes", "names"),
+    CreateSpace.operation: _ROLE_LISTS,
+    SetRoles.operation: (*_ROLE_LISTS, "remover", "remove"),
     OpenGroup.operation: ("membros", "members"),
 }
 """The names of the field that a form repeats for each item of a list."""

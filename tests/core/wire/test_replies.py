@@ -68,6 +68,15 @@ from bulletin.core.wire.replies import (
     write,
 )
 from bulletin.core.wire.request_codec import result_of
+from bulletin.core.wire.space_replies import (
+    MovePreview,
+    RolesChanged,
+    Space,
+    SpaceChannelAdded,
+    SpaceEntered,
+    SpaceList,
+    SpaceMembers,
+)
 from bulletin.core.wire.thread_requests import ThreadList, ThreadSummary
 from bulletin.core.wire.traffic_requests import AccountTraffic, BusiestAccounts
 from tests.core.wire.test_publications import INBOX, NAMES, POSTS, post, published
@@ -126,6 +135,12 @@ EXAMPLES = {
     LockoutList: LockoutList((Lockout("ana", 2),), 1),
     PushKey: PushKey("BAAA"),
     PushTested: PushTested(410, "gone"),
+    SpaceEntered: SpaceEntered("calc", ("calc", "calc-duvidas"), existing=True),
+    SpaceChannelAdded: SpaceChannelAdded("calc-lab"),
+    RolesChanged: RolesChanged(2),
+    SpaceList: SpaceList((Space("calc", "Cálculo", ("calc",), False, 2, "owner", "ana"),), more=True),
+    SpaceMembers: SpaceMembers(("ana",), (), ("robo",), ("robo",), ("bia",), {"ana": "Ana"}),
+    MovePreview: MovePreview(("ana",), ("bia",)),
     PeopleFound: PeopleFound((Profile("ana", "Ana", True, False, False, 0.0),), True, ("ana",), 3, 0, 1),
     ClassListRead: ClassListRead((ClassListEntry("Ana", (), partial=True),), ()),
     SeenBy: SeenBy(1, ("ana",), ("bia",)),

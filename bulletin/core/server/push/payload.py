@@ -55,9 +55,11 @@ def post_payload(settings: SettingsStore, post: Post, user: str, page: str) -> b
 
 
 def _channel_label(settings: SettingsStore, post: Post, user: str) -> str:
-    """Return a channel's name, or for a group conversation the first few of its other members."""
+    """Return a channel's name and space, or for a group conversation the first few of its other members."""
     if not settings.is_group(post.stream):
-        return f"\u2068#{_in_title(settings.get(TITLE, post.stream) or post.stream)}\u2069"
+        label = f"\u2068#{_in_title(settings.get(TITLE, post.stream) or post.stream)}\u2069"
+        space = settings.space_of(post.stream)
+        return f"{label} · \u2068{_in_title(settings.space_label(space))}\u2069" if space else label
     others = sorted(settings.roles_in(post.stream).keys() - {user, post.user})
     names = [f"\u2068{_in_title(settings.display_name(other))}\u2069" for other in others[:GROUP_NAMES_MAX]]
     return "👥 " + ", ".join(names + ["…"] * (len(others) > GROUP_NAMES_MAX))

@@ -3,7 +3,7 @@
 import re
 from collections.abc import Collection, Iterator
 from datetime import UTC, datetime
-from functools import cached_property
+from functools import cache, cached_property
 from math import inf
 from typing import Final
 
@@ -110,7 +110,7 @@ class _FilterParser:
         directory = self._authors if keyword == "from" else self._places(term)
         found, position, problem = _look_up(term, directory)
         directory.selected.update(found)
-        if keyword == "in" and found and self._only_in is not None and set(found) != {self._only_in}:
+        if keyword == "in" and found and self._only_in is not None and self._only_in not in found:
             problem = FilterProblem.OTHER_CHANNEL
         return position, problem
 
@@ -161,7 +161,7 @@ class _Authors:
 
 
 class _Channels:
-    """Finds readable channels by their names and titles."""
+    """Finds readable channels by their names and titles. Without ``#``, a space means all its channels."""
 
     unknown: Final = FilterProblem.NO_SUCH_CHANNEL
 
@@ -174,6 +174,21 @@ class _Channels:
         return channel in self._readable
 
     def called(self, typed: str) -> Collection[str]:
+        settings, found = self._board.settings, self._called_on_board(typed)
+        if not typed.startswith("#"):
+            found = {each for name in found for each in settings.spaces.channels_by_space.get(name, (name,))}
+        return found or self._titles_in_spaces.get(search_form(typed), ())
+
+    @cached_property
+    def _titles_in_spaces(self) -> dict[str, list[str]]:
+        """The channels by the search form of their title. The board's index of titles omits those in spaces."""
+        settings, fold = self._board.settings, cache(search_form)
+        channels: dict[str, list[str]] = {}
+        for channel in filter(settings.space_of, self._readable):
+            channels.setdefault(fold(settings.get(TITLE, channel) or channel), []).append(channel)
+        return channels
+
+    def _called_on_board(self, typed: str) -> Collection[str]:
         for name in (typed, typed.removeprefix("#")):
             if self.is_readable(name):
                 return (name,)

@@ -12,7 +12,7 @@ from tests.core.server.case import AccountsTestCase
 from tests.core.server.push.test_push import KEYS, SERVICE, ScriptedGateway
 from tests.support.memory_cluster import MemoryCluster
 
-CHANNEL = "sala"
+CHANNEL, SPACE, JOIN_KEY = "sala", "turma", "j" * 22
 TEXT, TITLE, TOPIC, FILE_NAME, LETTER = "cofre 4711", "Demissões", "Quem sai", "lista.txt", "só para você"
 FILE, KEY, OTHER_KEY = "f" * 32, "bib_" + "k" * 32, "bib_" + "o" * 32
 LINK_KEY = "l" * 22
@@ -53,6 +53,9 @@ STATES = {
 STATES["private_archived"] = STATES["private"] + STATES["archived"]
 STATES["ownerless_archived"] = STATES["ownerless"] + STATES["archived"]
 STATES["deleted"] = (*STATES["private"], {"setting": "removido", "value": True, "channel": CHANNEL})
+
+SPACE_STATES = {"space": "private", "space_archived": "private_archived"}
+"""In these, the channel inherits roles, mutes and archiving. `TABLE` must hold as in the equivalent state."""
 
 Allowed = Mapping[str, set[str]]
 
@@ -280,6 +283,49 @@ TABLE = (
     setting("politica", "contas", ADMINISTER),
 )
 
+
+def in_space(active: set[str], archived: set[str] | None = None) -> Allowed:
+    return {"private": active, "private_archived": active if archived is None else archived}
+
+
+THERE, ROSTER = {"space": SPACE}, {"channel": SPACE}
+SPACE_TABLE = (
+    Row("spaces", {}, in_space(MEMBERS), SPACE),
+    Row("spaces", {"names": [SPACE]}, in_space(MEMBERS | ADMINISTRATOR), SPACE),
+    Row("spaces", {"all": True}, in_space(ADMINISTRATOR), SPACE),
+    Row("space_members", THERE, in_space(MEMBERS | ADMINISTRATOR)),
+    Row("check_move", THERE | {"channel": "anexo"}, in_space(OWNERS, NOBODY)),
+    setting("espaco", SPACE, in_space(OWNERS, NOBODY), channel="anexo"),
+    setting("espaco", None, in_space(OWNERS, NOBODY), channel="turma-b"),
+    setting("titulo_espaco", "Turma 7", in_space(OWNERS), **ROSTER),
+    setting("convida", True, in_space(ADMINISTRATOR), which="owner"),
+    Row("create_space", {"space": "nova"}, in_space(ACCOUNTS - {"muted_everywhere"})),
+    Row("create_space", {"space": "alheia", "without_me": True}, in_space(ADMINISTRATOR)),
+    Row("add_space_channel", THERE | {"title": "Lab"}, in_space(OWNERS, NOBODY)),
+    *(setting("papel", role, in_space(MODERATORS), which="pupil", **ROSTER) for role in ("membro", None)),
+    *(Row("set_roles", THERE | {role: ["pupil"]}, in_space(MODERATORS)) for role in ("members", "remove")),
+    *(Row("set_roles", THERE | {role: ["pupil"]}, in_space(OWNERS)) for role in ("moderators", "owners")),
+    Row("set_roles", THERE | {"adopt": True}, in_space(ADMINISTRATOR)),
+    setting("privado", None, in_space(NOBODY), **ROSTER),
+    setting("removido", True, in_space(NOBODY), **ROSTER),
+    Row("links", THERE, in_space(MODERATORS), token_id(JOIN_KEY)),
+    Row("create_link", THERE | {"kind": "join", "key": "n" * 22}, in_space(MODERATORS, NOBODY)),
+    Row("check_link", {"key": JOIN_KEY}, in_space(READERS, NOBODY)),
+    Row("join_space", {"key": JOIN_KEY}, in_space(ACCOUNTS - {"former_member"}, NOBODY)),
+    Row("revoke_link", THERE | {"link": token_id(JOIN_KEY)}, in_space(MODERATORS)),
+    setting("arquivado", None, in_space(OWNERS), **ROSTER),
+)
+"""These follow `TABLE` in the `SPACE_STATES`."""
+
+TABLE_IN_SPACE = (
+    *(
+        row._replace(allowed=allow(NOBODY)) if row.fields.get("setting") == "papel" else row
+        for row in TABLE
+        if row.allowed["private"] != row.allowed["deleted"]  # The other rows don't involve the channel.
+    ),
+    *SPACE_TABLE,
+)
+
 REFUSALS = {
     "nao_autorizado",
     "sem_permissao",
@@ -294,11 +340,13 @@ REFUSALS = {
 class TableTests(SynchronousTestCase):
     def test_permission_table_covers_every_operation(self):
         operations = {operation.names[1] for operation in OPERATIONS_BY_NAME.values()}
-        self.assertEqual({row.operation for row in TABLE}, operations)
+        self.assertEqual({row.operation for row in TABLE + SPACE_TABLE}, operations)
 
     def test_permission_table_covers_every_setting(self):
         settings = {name for name, rule in RULES.items() if rule.is_settable}
-        self.assertEqual({row.fields["setting"] for row in TABLE if row.operation == "set"}, settings)
+        self.assertEqual(
+            {row.fields["setting"] for row in TABLE + SPACE_TABLE if row.operation == "set"}, settings
+        )
 
 
 class PermissionTests(AccountsTestCase):
@@ -365,9 +413,21 @@ class PermissionTests(AccountsTestCase):
             ],
         }
         texts = {"setting": "titulo", "value": TITLE} | HERE, {"setting": "topico", "value": TOPIC} | HERE
-        for fields in (*texts, *own_settings.get(caller, ()), *STATES[state]):
+        changes = [*own_settings.get(caller, ()), *STATES[SPACE_STATES.get(state, state)]]
+        if state in SPACE_STATES:
+            self.move_into_space(owner)
+            changes = [fields | ROSTER if "channel" in fields else fields for fields in changes]
+        for fields in (*texts, *changes):
             self.assertEqual(self.administer("set", **fields)["status"], "sucesso")
         return credentials
+
+    def move_into_space(self, owner):
+        self.token("pupil")
+        self.done("channel", channel="anexo", private=True, **owner)
+        self.done("create_space", channels=[{"title": title} for title in "abc"], **THERE, **owner)
+        self.done("create_link", kind="join", key=JOIN_KEY, **THERE, **owner)
+        for name, value in (("privado", True), ("espaco", SPACE)):
+            self.done("set", setting=name, value=value, **HERE, **owner)
 
     def own(self, field):
         """Return the ``seq`` of the caller's own post, the first cursor, or a spare legacy token's id."""
@@ -377,7 +437,8 @@ class PermissionTests(AccountsTestCase):
 
     def check(self, caller, state):
         credentials, wrong = self.prepare(caller, state), []
-        for row in TABLE:
+        table, state = (TABLE_IN_SPACE, SPACE_STATES[state]) if state in SPACE_STATES else (TABLE, state)
+        for row in table:
             fields = {name: self.own(name) if value is ... else value for name, value in row.fields.items()}
             answer = self.ask(row.operation, **credentials | fields)
             succeeded = "erro" not in answer and row.shows in str(answer)
@@ -394,7 +455,7 @@ class PermissionTests(AccountsTestCase):
 
 
 for _caller in sorted(CALLERS):
-    for _state in STATES:
+    for _state in (*STATES, *SPACE_STATES):
         setattr(
             PermissionTests,
             f"test_permissions_of_{_caller}_in_state_{_state}_match_the_table",

@@ -96,6 +96,15 @@ class DecisionTests(PushCase):
             )
         self.assertEqual(self.bodies("other"), [])
 
+    def test_push_names_the_space_and_follows_its_roster(self):
+        self.done("create_space", space="calc", members=["ana"], **self.bia)
+        self.post("@ana", "calc-conversa")
+        (notification,) = self.notifications()
+        self.assertRegex(notification["title"], "#Conversa.*calc")
+        self.done("set_roles", space="calc", remove=["ana"], **self.bia)
+        self.post("@ana de novo", "calc-conversa")
+        self.assertEqual(self.bodies(), ["@ana"])
+
     def test_private_messages_from_two_people_are_both_pushed(self):
         self.done("login", user="caio")
         for login in (self.bia, {"user": "caio"}):

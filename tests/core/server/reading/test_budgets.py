@@ -14,6 +14,7 @@ from tests.support.memory_cluster import MemoryCluster
 
 KEY, LINK = "bib_" + "k" * 32, "l" * 22
 HERE, PAGE = {"channel": "geral"}, {"channel": "geral", "limit": 10}
+CLASS = {"space": "calc"}
 FIRST, SKIP = HERE | {"seq": 1}, {"skip_bulk_deleted": True}
 BY_OPERATOR = {"import_user", "import_channel", "import_post", "imports", "create_link"}
 BY_OPERATOR |= {"user_posts", "user_data", "audit_export", "erase_user"}
@@ -75,6 +76,14 @@ REQUESTS = (
     ("channel", {"channel": "mural", "private": True, "announcements": True}),
     ("publish", {"channel": "mural", "message": "prova"}),
     ("seen_by", {"channel": "mural", "seq": 1}),
+    ("create_space", CLASS | {"members": ["bia"]}),
+    ("add_space_channel", CLASS | {"title": "Lab"}),
+    ("set_roles", CLASS | {"members": ["dora"]}),
+    ("spaces", {}),
+    ("space_members", CLASS),
+    ("check_move", CLASS | {"channel": "mural"}),
+    ("create_link", CLASS | {"kind": "join", "key": "j" * 22}),
+    ("join_space", {"key": "j" * 22}),
     ("group", {"members": ["bia", "dora"]}),
     ("set", HERE | {"setting": "topico", "value": "a"}),
     ("create_webhook", HERE | {"name": "ci", "key": KEY}),
@@ -167,6 +176,9 @@ class BudgetTests(SetUpBoardTestCase):
         for number, stranger in enumerate(strangers):
             channel = f"turma {number}"
             self.done("channel", **stranger, channel=channel, private=True, threads=True)
+            if number % 2:
+                self.change(stranger, "espaco", channel, channel=channel)
+                self.change(stranger, "titulo", "Dúvidas", channel=channel)
             self.say(stranger, "@todos pergunta de um assunto alheio", channel)
             self.done("group", **stranger, members=[names[number - 1], names[number - 2]])
             self.done("message", **stranger, dst=names[number - 1], message="alheio")
