@@ -11,6 +11,7 @@
     channels, moderation              list and create channels; change their settings
     members, profile                  lists of people and group conversations; names and notifications
     bots, webhooks, clocks            the commands ``bot``, ``webhook`` and ``clocks``
+    spaces/, space_names              the command ``space``; naming its channels as ``SPACE/TITLE``
     output, progress                  print results, and show progress
     post_warnings                     warns of unreachable mentions, archives and unprotected inboxes
     outage_notice, start_advice       report outages, and name the command that starts a missing role

@@ -24,13 +24,17 @@ async def users(client: CommandRunner, *, local: bool) -> None:
 
 async def channels(client: CommandRunner, *, local: bool) -> None:
     names, groups = await client.board.channels(local=local), await client.board.groups(local=local)
+    spaces = client.show.spaces
     for channel in names:
         # Scripts read each line as a channel's name.
         is_terminal = client.show.console.out.isatty()
-        line = members.channel_label(channel, groups) if is_terminal else escape_controls(channel)
-        client.show.result(
-            [line], channel=channel, **{"members": groups[channel]} if channel in groups else {}
+        line = (
+            members.channel_label(spaces.label(channel), groups) if is_terminal else escape_controls(channel)
         )
+        details: dict[str, object] = {"members": groups[channel]} if channel in groups else {}
+        if place := spaces.channels.get(channel):
+            details |= {"space": place.space, "title": place.title}
+        client.show.result([line], channel=channel, **details)
 
 
 async def create(client: CommandRunner, channel: str, **kind: bool) -> None:

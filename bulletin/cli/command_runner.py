@@ -4,6 +4,7 @@ import os
 import re
 import sys
 from collections.abc import Awaitable, Callable, Sequence
+from contextlib import suppress
 from pathlib import Path
 from typing import Any, Final
 
@@ -16,6 +17,7 @@ from bulletin.cli.moderation import report_mute_expiry
 from bulletin.cli.output import Printer, describe_refusal, unknown_outcome_advice, with_culprit
 from bulletin.cli.parser import EXIT_NO_ANSWER, EXIT_OK, EXIT_REFUSED, CommandParser
 from bulletin.cli.progress import Progress
+from bulletin.cli.space_names import fetch_space_names
 from bulletin.cli.start_advice import board_advice, explain_no_answer
 from bulletin.client.api import Board
 from bulletin.client.connection import (
@@ -47,6 +49,9 @@ It is omitted if the client can suggest a correction for a mistyped name instead
 
 A placeholder such as ``{users}`` is replaced by the full command line of that command.
 """
+
+
+_CHANNEL_PARAMETERS: Final = ("channel", "channels", "names")
 
 
 class CommandRunner(Job):
@@ -84,6 +89,7 @@ class CommandRunner(Job):
         try:
             if self.options.acts_as_token_holder:
                 await self._identify()
+            await self._resolve_paths()
             return await self.options.run(self)
         except Refused as refused:
             await self._report_refusal(refused)
@@ -105,6 +111,20 @@ class CommandRunner(Job):
             needs_user = options.command is not None and options.command.needs_user and not options["user"]
             if needs_user or refused.refusal.code is not Code.NOT_AUTHORIZED:
                 raise
+
+    async def _resolve_paths(self) -> None:
+        """Replace ``SPACE/TITLE`` in the arguments by the channel's name. Other commands cost no request."""
+        command, parameters = self.options.command, self.options.parameters
+        typed = {key: parameters[key] for key in _CHANNEL_PARAMETERS if parameters.get(key)}
+        has_path = not self.options["exact"] and any("/" in "".join(each) for each in typed.values())
+        if self.link.caller.token is None or not (has_path or (command and command.lists_channels)):
+            return
+        names = self.show.spaces = await fetch_space_names(self.board, local=bool(parameters.get("local")))
+        for key, value in typed.items() if has_path else ():
+            if isinstance(value, tuple):
+                parameters[key] = tuple(names.resolve(each) or each for each in value)
+            else:
+                parameters[key] = names.resolve(value) or value
 
     # Helpers for commands
 
@@ -154,7 +174,7 @@ class CommandRunner(Job):
 
     async def _report_refusal(self, refused: Refused) -> None:
         show, refusal = self.show, refused.refusal
-        suggestion = await self.board.near(refused)
+        suggestion = await self._suggest_path(refused) or await self.board.near(refused)
         id_ = self.board.last_id if self._posting else None
         retry_command = None if id_ is None else command_with_id(self.options, id_)
         explanation = describe_refusal(refusal, refused.sentence, show.language, retry_command, suggestion)
@@ -175,6 +195,13 @@ class CommandRunner(Job):
             self._show_hint(HINTS[refusal.code], refused)
         if refusal.code is Code.SIMILAR_NAME and not self.options["exact"]:
             show.notice(N_("To use the name as you typed it, add --exact."))
+
+    async def _suggest_path(self, refused: Refused) -> str | None:
+        """Return the channels of the user's spaces that an unknown name may mean."""
+        if refused.refusal.code is Code.NO_SUCH_CHANNEL and refused.name and self.link.caller.token:
+            with suppress(Refused, NoAnswer):  # a suggestion is optional
+                return (await fetch_space_names(self.board, local=True)).suggest(refused.name)
+        return None
 
     def _show_hint(self, template: str, refused: Refused) -> None:
         """Print a hint, with its placeholders replaced by commands that can be pasted into a shell."""

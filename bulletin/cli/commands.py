@@ -47,6 +47,7 @@ from bulletin.cli.arguments import (
 from bulletin.cli.command_runner import CommandRunner
 from bulletin.cli.output import CommandContext
 from bulletin.cli.parser import JSON, YES, Argument, Command, CommandParser
+from bulletin.cli.spaces import command as spaces
 from bulletin.client.options import CONNECTION_OPTIONS, EXACT, LANG, TEXT, complete_connection_options
 from bulletin.core.client.naming import normalize_name
 from bulletin.core.errors import N_
@@ -119,7 +120,9 @@ command(
 )(profile.people)
 
 
-command("channels", N_("list the channels, oldest first"), "", options=(LOCAL,))(channels.channels)
+command("channels", N_("list the channels, oldest first"), "", options=(LOCAL,), lists_channels=True)(
+    channels.channels
+)
 
 
 command(
@@ -245,6 +248,7 @@ command(
         Option("count", integer(1, COUNT_MAX), N_("stop after this many posts")),
     ),
     needs_proxy=True,
+    lists_channels=True,
 )(reading.tail)
 
 command(
@@ -258,6 +262,7 @@ command(
     Argument(N_("WORD"), "words", many=True),
     options=(Option("channel", TEXT, N_("search only this channel")), OLDER, limit_option(20), LOCAL),
     portuguese="buscar",
+    lists_channels=True,
 )(finding.search)
 
 
@@ -268,6 +273,7 @@ command(
     options=(OLDER, limit_option(20)),
     needs_user=True,
     portuguese="mencoes",
+    lists_channels=True,
 )(finding.mentions)
 
 
@@ -296,7 +302,18 @@ command(
         Option("clear", FLAG, N_("mark CHANNEL as read; without one, all channels and private messages")),
     ),
     needs_user=True,
+    lists_channels=True,
 )(unread.unread)
+
+
+command(
+    "seen",
+    N_("show who has not seen an announcement"),
+    N_("Shows the moderators of a private announcement channel which members have not read up to a post."),
+    CHANNEL,
+    NUMBER,
+    needs_user=True,
+)(unread.seen)
 
 
 @command(
@@ -490,6 +507,17 @@ command(
     options=(YES, moderation.DELETE_RECENT),
     subcommands=moderation.subcommand_help,
 )(channels.channel)
+
+
+command(
+    "space",
+    N_("manage a class or a team: channels with one roster"),
+    N_("A space is a set of private channels with one roster. Other commands name them as SPACE/TITLE."),
+    Argument(N_("COMMAND"), "words", optional=True, many=True),
+    options=spaces.OPTIONS,
+    subcommands=spaces.subcommand_help,
+    needs_user=True,
+)(spaces.space)
 
 
 command(

@@ -175,7 +175,7 @@ class LoginPrompt:
 
 def _invitation_key(invitation: str) -> str:
     """Return the key in an invitation link. An invitation code is returned unchanged."""
-    match = re.fullmatch(r"\s*https?://\S*#invite=([\w-]+)\s*", invitation)
+    match = re.fullmatch(r"\s*https?://\S*#(?:invite|join)=([\w-]+)\s*", invitation)
     return match[1] if match else invitation
 
 

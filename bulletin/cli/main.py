@@ -21,6 +21,7 @@ from bulletin.cli.commands import COMMANDS, Options as ClientOptions
 from bulletin.cli.connect_address import broker_address
 from bulletin.cli.login import LoginPrompt, TerminalPrompter
 from bulletin.cli.parser import Argument, Command, CommandParser
+from bulletin.cli.spaces.command import space
 from bulletin.client.config import SAVED_OPTIONS, Config
 from bulletin.client.connection import Refused
 from bulletin.client.options import has_token_but_no_user
@@ -68,7 +69,8 @@ _OWN_COMMANDS: Final[list[Command]] = []
 )
 async def connect(client: CommandRunner, address: str | None) -> None:
     """Check that a board answers, and save it with the user's name. Without an address, show what is saved."""
-    invite = address if "#invite=" in (address or "") else None  # `Options` has turned the rest into --broker
+    joins = "#join=" in (address or "")  # `Options` has turned the rest of a link into --broker
+    invite = address if joins or "#invite=" in (address or "") else None
     options = client.options
     assert isinstance(options, Options), "only this program has the command"
     if options.has_options_to_save:
@@ -81,6 +83,8 @@ async def connect(client: CommandRunner, address: str | None) -> None:
         if options["user"] is not None:
             result = await LoginPrompt(client.board, TerminalPrompter(client)).log_in(invite=invite)
             options.save_login(client.board.user, result.token or options.token_argument)
+            if joins and address:
+                await space(client, ("join", address))
     say, saved, current_broker = (
         client.show.language.translate,
         options.config.load(),

@@ -8,6 +8,7 @@ from typing import Any, Final, cast, get_args
 from bulletin.cli.members import resolve_people, set_roles
 from bulletin.cli.output import CommandContext, Printer, format_time, shown_name
 from bulletin.cli.parser import CommandParser
+from bulletin.cli.space_names import title_with_space
 from bulletin.client.api import Board
 from bulletin.client.connection import NoAnswer, Refused
 from bulletin.client.conversations import ChannelKind
@@ -25,6 +26,7 @@ from bulletin.core.board.settings import (
     MUTED,
     OWNER,
     PRIVATE,
+    RECEIPTS_FROM,
     REMOVED,
     ROLE,
     THREADED,
@@ -80,6 +82,8 @@ CHANNEL_SUBCOMMANDS: Final[dict[str, tuple[tuple[str, ...], str]]] = {
     ),
 }
 """The arguments and the description of each subcommand."""
+
+RECEIPTS_NOTICE: Final = N_("The owners and moderators of {channel} can see how far each member has read it.")
 
 BAN_SECONDS: Final = 10**10
 """The duration of a ban, which is the longest mute that the board accepts."""
@@ -224,9 +228,12 @@ def describe_channel(
         yield say(N_("Members: {users}"), users=", ".join(map(shown_name, sorted(settings[ROLE]))))
         return
     topic = settings[TOPIC] or say(N_("no topic"))
-    title = f" ({escape_controls(settings[TITLE])})" if settings.get(TITLE) else ""
+    path = title_with_space(channel, settings)
+    title = f" ({escape_controls(path)})" if path else ""
     yield f"{escape_controls(channel)}{title}: {escape_controls(topic)}"
     yield say(_describe_access(settings))
+    if settings.get(RECEIPTS_FROM):
+        yield say(RECEIPTS_NOTICE, channel=escape_controls(path or channel))
     if settings.get(THREADED):
         yield say(N_("Threaded: each post begins a thread, which can be marked as resolved."))
     if settings.get(ALL_MAY_MENTION_ALL):

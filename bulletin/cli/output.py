@@ -10,6 +10,7 @@ from typing import IO, Any, Final, Protocol
 import attrs
 
 from bulletin import invocation
+from bulletin.cli.space_names import SpaceNames
 from bulletin.client.api import Board
 from bulletin.client.attachments import text_with_attachments
 from bulletin.client.connection import Refused
@@ -160,12 +161,14 @@ class Printer:
 
     :param json: whether to print JSON instead of text.
     :param zone: the time zone for timestamps, or None for local time.
+    :param spaces: gives the paths that text shows in place of the names of spaces' channels.
     """
 
     console: Console
     language: Language
     json: bool = False
     zone: tzinfo | None = None
+    spaces: SpaceNames = attrs.Factory(SpaceNames)
 
     def line(self, text: str) -> None:
         """Print a line, except in JSON mode."""
@@ -197,6 +200,8 @@ class Printer:
 
     def translate(self, template: str, **values: object) -> str:
         """Translate a message, and fill in its values with control characters escaped."""
+        for name in values.keys() & {"channel", "stream"}:
+            values[name] = self.spaces.label(str(values[name]))
         escaped = {
             name: escape_controls(value) if isinstance(value, str) else value
             for name, value in values.items()
@@ -226,7 +231,7 @@ class Printer:
         if post.bulk_deleted and not self.json:
             return
         first, *rest = escaped_lines(self.post_text(post))
-        where = f"{shown_name(post.stream)} " if stream else ""
+        where = f"{shown_name(self.spaces.label(post.stream))} " if stream else ""
         reply_mark = f" ↩ {post.reply}" if post.reply else ""
         when = format_time(post.written, self.zone)
         badge = f" {BADGE}" if post.by_administrator else " [bot]" if post.owner else ""

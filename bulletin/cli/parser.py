@@ -76,6 +76,7 @@ class Command:
         after it.
     :param needs_user: whether it requires ``--user``.
     :param needs_proxy: whether it subscribes to new posts at the proxy.
+    :param lists_channels: whether its output names channels that were not typed, and so needs their spaces.
     :param subcommands: returns the names and descriptions of its subcommands, for its help.
     :param too_many_arguments: a custom error message for too many arguments.
     """
@@ -94,6 +95,7 @@ class Command:
     enters_channel: bool = False
     needs_user: bool = False
     needs_proxy: bool = False
+    lists_channels: bool = False
     subcommands: Callable[[Language], Sequence[tuple[str, str]]] = lambda _: ()
     too_many_arguments: str | None = None
 

@@ -1,7 +1,7 @@
-"""The ``unread`` command, which counts unread posts, and marks posts as read or unread."""
+"""The ``unread`` command, which counts unread posts, and marks posts as read or unread; and ``seen``."""
 
 from bulletin.cli.members import channel_label
-from bulletin.cli.output import CommandContext
+from bulletin.cli.output import CommandContext, name_list
 from bulletin.core.errors import N_
 from bulletin.core.wire.channel_replies import ConversationState
 from bulletin.core.wire.fields import to_fields
@@ -37,6 +37,20 @@ async def mark_unread(host: CommandContext, channel: str, seq: int) -> None:
     host.show.record(seq=seq)
 
 
+async def seen(host: CommandContext, channel: str, seq: int) -> None:
+    show, receipts = host.show, await host.board.seen_by(channel, seq)
+    show.say(
+        N_("Seen by {number} of {total}."), number=receipts.seen, total=receipts.seen + len(receipts.unseen)
+    )
+    for template, users in (
+        (N_("Not seen yet: {users}"), receipts.unseen),
+        (N_("Joined after this post, and not counted: {users}"), receipts.joined_later),
+    ):
+        if users:
+            show.say(template, users=name_list(users, len(users)))
+    show.record(**to_fields(receipts))
+
+
 async def _print_counts(host: CommandContext, channel: str | None) -> None:
     board, show = host.board, host.show
     if channel is not None:
@@ -52,7 +66,11 @@ async def _print_counts(host: CommandContext, channel: str | None) -> None:
         totals = [show.language.count("{number} post", "{number} posts", state.count)]
         if state.mentions:
             totals.append(show.language.count("{number} mention", "{number} mentions", len(state.mentions)))
-        lines = [f"{channel_label(row.channel, groups)}: {', '.join(totals)}"] if state.count else []
+        lines = (
+            [f"{channel_label(show.spaces.label(row.channel), groups)}: {', '.join(totals)}"]
+            if state.count
+            else []
+        )
         show.result(lines, **to_fields(row, aliases=True), count=state.count)
     if not any(row.channel in states for row in rows):
         show.notice(N_("There are no unread posts in the channels."))

@@ -4,7 +4,7 @@ import re
 from functools import partial
 from typing import Final
 
-from bulletin.cli import members, polls, threads
+from bulletin.cli import members, polls, threads, unread
 from bulletin.cli.arguments import NUMBER
 from bulletin.cli.chat.line_parser import USERS, command, split_words
 from bulletin.cli.chat.session import Session
@@ -56,6 +56,14 @@ async def unfollow(session: Session, seq: int) -> None:
 async def _set_following(session: Session, seq: int, *, remove: bool) -> None:
     await threads.follow(session, session.outbox.require_channel(), seq, remove=remove)
     await session.people.load_settings()
+
+
+# Announcements
+
+
+@command("visto", "seen", N_("show who has not seen an announcement"), NUMBER, listed=False)
+async def seen(session: Session, seq: int) -> None:
+    await unread.seen(session, session.outbox.require_channel(), seq)
 
 
 # Polls

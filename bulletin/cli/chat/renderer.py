@@ -236,7 +236,11 @@ class Renderer(Printer):
         is_channel, is_for_user = post.kind is StreamKind.CHANNEL, self._is_for_user(post)
         partner = post.stream if post.user == self.user else post.user
         private = self.group_label(post.stream) if is_channel else f"@{shown_name(partner)}"
-        where = (Style.PRIVATE, private) if private else (Style.CHANNEL, shown_name(post.stream))
+        where = (
+            (Style.PRIVATE, private)
+            if private
+            else (Style.CHANNEL, shown_name(self.spaces.label(post.stream)))
+        )
         clock = f" L{post.clock}" if self.shows_clocks else ""
         reply_mark = f" ↩ #{post.reply}" if post.reply else ""
         author_style = AUTHOR_STYLES[zlib.crc32(post.user.encode()) % len(AUTHOR_STYLES)]
@@ -340,7 +344,7 @@ class Renderer(Printer):
         where = (
             f"@{request.receiver}"
             if isinstance(request, Send)
-            else self.group_label(request.channel) or delimited(request.channel)
+            else self.group_label(request.channel) or delimited(self.spaces.label(request.channel))
         )
         return f"{escape_controls(where)}: {one_line(text_of(request))}"
 

@@ -10,6 +10,7 @@ from twisted.logger import Logger
 from bulletin.cli.chat.renderer import Renderer
 from bulletin.cli.outage_notice import OutageMonitor, is_transient
 from bulletin.cli.output import crash_message
+from bulletin.cli.space_names import fetch_space_names
 from bulletin.client.api import Board
 from bulletin.client.connection import AnyResult, BoardConnection, NoAnswer, Refused, as_definite
 from bulletin.client.directory import if_supported
@@ -187,9 +188,10 @@ class RetryingClient(Board):
             await self.load_own_channels()
 
     async def load_own_channels(self) -> None:
-        """Add the channels that the user may read to the name cache, ignoring failures."""
+        """Add the channels that the user may read to the name cache, and learn their spaces. Ignore failures."""
         with suppress(Refused, NoAnswer):
-            self.names.channels.update(dict.fromkeys(await self.channels(mine=True)))
+            spaces = self.renderer.spaces = await fetch_space_names(self)
+            self.names.channels.update(dict.fromkeys(spaces.readable))
 
     async def search_users(self, **selector: Any) -> PeopleFound | None:
         """Add those whom a `FindPeople` selects to the name cache. On an older board, add all and return None."""

@@ -102,7 +102,11 @@ class Session:
     @property
     def prompt(self) -> str:
         name = self.outbox.channel
-        channel = "" if name is None else self.show.group_label(name) or f"@{shown_name(name)}"
+        channel = (
+            ""
+            if name is None
+            else self.show.group_label(name) or f"@{shown_name(self.show.spaces.label(name))}"
+        )
         return f"{escape_controls(self.board.user)}{channel}> "
 
     def pending_rows(self) -> list[Row]:
@@ -157,6 +161,7 @@ class Session:
         if self.is_interactive:
             self.client.link.on_change_notice = self.people.on_change_notice
             await self.people.load()
+            await self.board.load_own_channels()
         await self.board.retry(partial(subscriptions.follow, None))
         for channel in tuple(subscriptions.to_resume):
             try:
@@ -183,10 +188,9 @@ class Session:
         client.link.on_heads = self._groups.on_heads
         client.every(LOAD_SETTINGS_INTERVAL_SECONDS, lambda: self.board.start(self._groups.follow_unread()))
         with suppress(Refused, NoAnswer):
-            await self.board.load_own_channels()
             unread_counts = (await self.subscriptions.positions.unread_counts()).items()
             news = [
-                f"{name} ({number})"
+                f"{show.spaces.label(name)} ({number})"
                 for name, number in unread_counts
                 if name not in self.subscriptions.followed
             ]

@@ -130,7 +130,7 @@ async def leave(session: Session, channel: str | None) -> None:
     channel = channel or session.outbox.channel
     if channel is None:
         raise _not_in_channel_error()
-    channel = session.board.names.channels.resolve(channel) or channel
+    channel = _channel_of_space(session, channel) or session.board.names.channels.resolve(channel) or channel
     if channel in session.subscriptions.followed:
         session.subscriptions.unfollow(channel)
     elif channel != session.outbox.channel:
@@ -144,6 +144,8 @@ async def leave(session: Session, channel: str | None) -> None:
 @command("canais", "channels", N_("list the channels and their unread counts"), aliases=("list",))
 async def channels(session: Session) -> None:
     await session.board.refresh_channels()
+    if session.show.is_authenticated:
+        await session.board.load_own_channels()
     notes = {
         name: str(number) for name, number in (await session.subscriptions.positions.unread_counts()).items()
     }
@@ -252,7 +254,8 @@ async def delete_recent(session: Session, user: str) -> None:
 @command("apagar-canal", "delete-channel", N_("delete the channel with all its posts"), CHANNEL, listed=False)
 async def delete_channel(session: Session, channel: str) -> None:
     # Typing the exact name of the current channel is the confirmation.
-    if channel != session.outbox.require_channel():
+    typed, channel = channel, session.outbox.require_channel()
+    if typed not in (channel, session.show.spaces.label(channel)):
         raise UserError(N_("Nothing was deleted. Join the channel first, then type its exact name."))
     await session.board.set(REMOVED, True, channel=channel)
     session.show.notice(N_("{channel} was deleted."), channel=channel)
@@ -714,14 +717,33 @@ async def quit_(session: Session) -> None:
 async def _resolve_channel(session: Session, typed: str) -> str:
     """Return the board's spelling of a channel name, or the typed name if no channel matches."""
     known = session.board.names.channels
+    if session.show.is_authenticated and not session.board.is_unreachable:
+        await session.board.load_own_channels()
+    if channel := _channel_of_space(session, typed):
+        return channel
     if known.resolve(typed) is None and not session.outbox.is_creating(normalize_name(typed)):
         await session.board.look_up_channel(typed)
         return known.resolve(typed) or normalize_name(typed)
     return await session.board.resolve_name(typed, known)
 
 
+def _channel_of_space(session: Session, typed: str) -> str | None:
+    """Return the channel of a path, of a title in the current space, or of a title that nothing else has.
+
+    ``/NAME`` reaches a channel whose name is also a title in the current space.
+    """
+    known = session.board.names.channels
+    spaces, current = session.show.spaces, session.outbox.channel
+    if typed == current or session.client.options["exact"]:
+        return None
+    if typed.startswith("/") and typed not in known:
+        return known.resolve(typed[1:])
+    titled = [] if known.resolve(typed) else spaces.titled(typed)
+    return spaces.resolve(typed, current) or (titled[0] if len(titled) == 1 else None)
+
+
 def _no_such_channel_error(session: Session, channel: str) -> UserError:
-    near = session.board.names.channels.closest(channel)
+    near = session.show.spaces.suggest(channel) or session.board.names.channels.closest(channel)
     if near is not None:
         return UserError(
             N_("There is no channel {channel}. Did you mean {near}?"), channel=channel, near=near
@@ -739,7 +761,10 @@ def _print_names(
 ) -> None:
     shown = names.first(LISTED_NAMES_MAX)
     session.show.print_columns(
-        f"{delimited(name)} ({notes[name]})" if name in notes else session.show.label(name) for name in shown
+        f"{delimited(session.show.spaces.label(name))} ({notes[name]})"
+        if name in notes
+        else session.show.label(name)
+        for name in shown
     )
     more = (total or len(names)) - len(shown)
     if more:

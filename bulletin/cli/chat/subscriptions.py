@@ -1,5 +1,7 @@
 """Follows channels and the inbox, and shows each post once across sessions and devices."""
 
+from contextlib import suppress
+from functools import partial
 from typing import Final
 
 import attrs
@@ -9,9 +11,11 @@ from bulletin.cli.chat.local_state import Landmark, LocalState, ReadState
 from bulletin.cli.chat.people import People
 from bulletin.cli.chat.read_positions import ReadPositions
 from bulletin.cli.chat.retrying_client import RetryingClient
+from bulletin.cli.moderation import RECEIPTS_NOTICE
 from bulletin.cli.output import BOARD_RESET_NOTICE
 from bulletin.client.connection import NoAnswer, Refused, as_definite
 from bulletin.core.board.model import StreamKind
+from bulletin.core.board.settings import RECEIPTS_FROM
 from bulletin.core.client.reader import Caught, Delivered, Failed, Revised, WasReset
 from bulletin.core.client.streams import Stream
 from bulletin.core.errors import N_, Code, Refusal
@@ -99,6 +103,13 @@ class Subscriptions:
         self.skip_resume(channel)
         if not self._board.is_interactive:
             await caught_up
+        elif channel and self._renderer.is_authenticated and channel not in self._renderer.groups:
+            self._board.start(self._tell_of_read_receipts(channel))
+
+    async def _tell_of_read_receipts(self, channel: str) -> None:
+        with suppress(Refused):  # following the channel reports the same refusal
+            if (await self._board.retry(partial(self._board.settings, channel))).get(RECEIPTS_FROM):
+                self._renderer.notice(RECEIPTS_NOTICE, channel=channel)
 
     def skip_resume(self, channel: str | None) -> None:
         """Remove a channel from the last session's channels that are waiting to be followed again."""

@@ -12,11 +12,12 @@ from bulletin.cli.export.directory import INDEX, Conversation, ExportDirectory, 
 from bulletin.cli.export.pages import ConversationPage, describe_totals, render_index
 from bulletin.cli.output import CommandContext
 from bulletin.cli.progress import Progress
+from bulletin.cli.space_names import title_with_space
 from bulletin.client.connection import Refused
 from bulletin.client.directory import if_supported
 from bulletin.client.suggestions import KnownNames
 from bulletin.core.board.model import File
-from bulletin.core.board.settings import TITLE, TOPIC
+from bulletin.core.board.settings import TOPIC
 from bulletin.core.board.text.validation import ERASED_NAME
 from bulletin.core.errors import N_, Code, Refusal
 from bulletin.core.formatting.names import delimited
@@ -201,7 +202,10 @@ class Exporter:
             conversation.title = self._display_names.get(conversation.name, "")
         else:
             settings = await self._host.board.settings(conversation.name)
-            conversation.title, conversation.topic = settings.get(TITLE) or "", settings[TOPIC]
+            conversation.title, conversation.topic = (
+                title_with_space(conversation.name, settings),
+                settings[TOPIC],
+            )
             pinned = settings.get("fixados", ())
         if self._display_names.keys() & conversation.members:
             conversation.title = ", ".join(

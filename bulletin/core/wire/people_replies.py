@@ -73,10 +73,14 @@ class Person:
 
 @value
 class People(Reply):
-    """One page of people, in order of registration."""
+    """One page of people, in order of registration.
+
+    :param unverified: for administrators, those whose user name the identity provider has yet to confirm.
+    """
 
     people: Annotated[tuple[Person, ...], objects_field("pessoas people", Person)]
     more: Annotated[bool, Field("mais more", FLAG)] = False
+    unverified: Annotated[tuple[str, ...], Field("unverified", list_of(validation.name), ())] = ()
 
 
 @value

@@ -2,9 +2,10 @@
 
 from typing import Final
 
+from bulletin.core.board.access.identities import is_unverified_name
 from bulletin.core.board.access.join_links import find_join_link, join_links
 from bulletin.core.board.access.links import LinkKind, find_link
-from bulletin.core.board.access.permissions import is_moderator
+from bulletin.core.board.access.permissions import has_admin_rights, is_moderator
 from bulletin.core.board.commands import token_id
 from bulletin.core.board.handlers.space_settings import check_space
 from bulletin.core.board.model import StreamKind
@@ -97,7 +98,9 @@ def _list_people(board: StateMachine, request: Request, query: ListPeople) -> Pe
     # A name that was registered before a webhook took it can no longer be used by a person.
     people = [name for name in names if not settings.is_webhook_name(name)]
     listed = tuple(describe_person(board, name, request.time) for name in people[:PEOPLE_PER_PAGE])
-    return People(listed, more or len(people) > PEOPLE_PER_PAGE)
+    checked = listed if has_admin_rights(settings, request.user, request.auth_method) else ()
+    unverified = tuple(person.name for person in checked if is_unverified_name(settings, person.name))
+    return People(listed, more or len(people) > PEOPLE_PER_PAGE, unverified)
 
 
 def describe_person(board: StateMachine, name: str, time: float) -> Person:

@@ -1,0 +1,253 @@
+"""The subcommands of ``space`` that list spaces, and create and manage one."""
+
+from collections.abc import Awaitable, Callable, Sequence
+from functools import partial
+from typing import Final
+
+from bulletin.cli.command_runner import CommandRunner
+from bulletin.cli.members import read_list_from_stdin, resolve_people
+from bulletin.cli.output import format_time, name_list, shown_name
+from bulletin.cli.space_names import fetch_space_names, folded
+from bulletin.cli.spaces.sync import Sync
+from bulletin.client.conversations import check_members
+from bulletin.client.suggestions import closest_match
+from bulletin.core.board.settings import ADMINISTRATOR, MEMBER, MODERATOR, OWNER, ROLE
+from bulletin.core.client.naming import normalize_name
+from bulletin.core.errors import N_
+from bulletin.core.wire.english import VALUES
+from bulletin.core.wire.people_replies import Person
+from bulletin.i18n import UserError
+from bulletin.runtime.errors import UsageError
+from bulletin.runtime.escape import escape_controls
+from bulletin.system import SYSTEM
+
+
+async def resolve_argument(client: CommandRunner, placeholder: str, typed: str) -> str:
+    """Return the board's name for a typed space or channel. Files and lists of users stay as they are."""
+    if client.options["exact"] or placeholder not in {"SPACE", "CHANNEL", "NAME", "TITLE"}:
+        return typed
+    typed = normalize_name(typed)
+    if placeholder == "CHANNEL":
+        return (await fetch_space_names(client.board)).resolve(typed) or typed
+    return await _resolve_space(client, typed) if placeholder == "SPACE" else typed
+
+
+async def _resolve_space(client: CommandRunner, typed: str) -> str:
+    board = client.board
+    if await board.spaces([typed]):
+        return typed
+    spaces = await board.spaces(everything=(await board.settings(mine=True))[ADMINISTRATOR])
+    found = [each.name for each in spaces if folded(typed) in (folded(each.name), folded(each.title))]
+    if len(found) == 1:
+        return found[0]
+    if near := closest_match(typed, (each.title or each.name for each in spaces)):
+        raise UserError(N_("You have no space {space}. Did you mean {near}?"), space=typed, near=near)
+    message = N_("You have no space {space}. To list yours, run: {command}")
+    raise UserError(message, space=typed, command=f"{client.options.runnable_command} list")
+
+
+async def _list(client: CommandRunner, **options: bool) -> None:
+    show, spaces = client.show, await client.board.spaces(everything=options["all"])
+    for each in spaces:
+        details = [show.language.count("{number} member", "{number} members", each.member_count)]
+        if each.archived:
+            details.append(show.translate(N_("archived")))
+        show.result(
+            [f"{shown_name(each.title or each.name)}: {', '.join(details)}"],
+            space=each.name,
+            title=each.title or each.name,
+            channels=each.channels,
+            members=each.member_count,
+            role=each.role or None,
+            archived=each.archived,
+        )
+    if not spaces:
+        show.notice(N_("You are in no space."))
+
+
+def _show_people(client: CommandRunner, template: str, users: Sequence[str]) -> None:
+    if users:
+        client.show.say(template, users=name_list(users, len(users)))
+
+
+async def _show(client: CommandRunner, space: str) -> None:
+    board, show = client.board, client.show
+    roster, names = await board.space_members(space), await fetch_space_names(board)
+    for found in await board.spaces([space]):
+        show.say(
+            N_("Channels: {channels}"),
+            channels=name_list([*map(names.label, found.channels)], len(found.channels)),
+        )
+        if found.archived:
+            show.say(N_("Archived: nobody can write."))
+        _show_people(client, N_("Owners: {users}"), roster.owners)
+        _show_people(client, N_("Moderators: {users}"), roster.moderators)
+        _show_people(client, N_("Members: {users}"), roster.members)
+        show.record(
+            space=space,
+            channels=found.channels,
+            archived=found.archived,
+            roles={user: VALUES[ROLE][role] for user, role in roster.roles.items()},
+        )
+
+
+async def _create(client: CommandRunner, name: str) -> None:
+    await client.board.create_space(name, language=client.show.language.code)
+    await _show(client, name)
+    message = N_("To get a link that joins it, run: {command}")
+    client.show.notice(message, command=f"{client.options.runnable_command} link {SYSTEM.quote(name)}")
+
+
+async def _people(client: CommandRunner, words: Sequence[str]) -> list[Person]:
+    people = await resolve_people(client.board, [read_list_from_stdin() + "\n"] if words == ("-",) else words)
+    if not people:
+        raise UserError(N_("The list names nobody. Give one person in each line."))
+    return people
+
+
+async def _set_roles(role: str | None, client: CommandRunner, space: str, *words: str) -> None:
+    board, show, people = client.board, client.show, await _people(client, words)
+    if role is not None:
+        check_members(people)
+    # A class list includes the teacher, whom adding it must not demote.
+    kept = (await board.space_members(space)).roles if role == MEMBER and len(people) > 1 else ()
+    users = [each.name for each in people if each.name not in kept]
+    changed = await board.set_roles(space, dict.fromkeys(users, role))
+    show.say(N_("Changes to the roster: {number}"), number=changed)
+    show.record(space=space, changed=changed)
+    if changed and role is None and board.user not in users and await board.links(space):
+        message = N_("They could still use a link with another account. To replace the links, run: {command}")
+        show.notice(
+            message, command=f"{client.options.runnable_command} link --replace {SYSTEM.quote(space)}"
+        )
+
+
+async def _link(client: CommandRunner, space: str, *, days: int | None, replace: bool) -> None:
+    show, link = client.show, await client.board.create_join_link(space, days=days, replace=replace)
+    show.result([escape_controls(link.address)], id=link.id, link=link.address)
+    if link.address.startswith("/"):
+        show.notice(N_("The URL of the web UI is not set. Put it before this link."))
+    elif SYSTEM.runs_servers:  # only there is the QR library installed
+        from bulletin.roles.supervisor.banner import qr_code  # noqa: PLC0415
+
+        if code := qr_code(link.address):
+            show.line(code)
+    checked = await client.board.check_link(link.key)
+    show.notice(
+        N_("Anybody who has this link can join until {time}.")
+        if checked.creates_accounts
+        else N_("People who have an account can join until {time}. For new accounts, ask an administrator."),
+        time=format_time(checked.expires),
+    )
+
+
+async def _links(client: CommandRunner, space: str) -> None:
+    show, links = client.show, await client.board.links(space)
+    for link in links:
+        message = N_("{id}, by {user}, until {time}. Uses: {number}")
+        show.say(
+            message, id=link.id, user=link.creator or "-", time=format_time(link.expires), number=link.uses
+        )
+        show.record(id=link.id, creator=link.creator or None, expires=link.expires, uses=link.uses)
+    if not links:
+        show.notice(N_("There are no links."))
+
+
+async def _revoke(client: CommandRunner, space: str, link: str) -> None:
+    link = link.strip().lower()
+    await client.board.revoke_link(link, space)
+    client.show.result([client.show.translate(N_("The link was revoked."))], revoked=link)
+
+
+async def _join(client: CommandRunner, link: str) -> None:
+    joined = await client.board.join_space(link)
+    names = await fetch_space_names(client.board)
+    channels = name_list([*map(names.label, joined.channels)], len(joined.channels))
+    client.show.say(N_("You are a member of: {channels}"), channels=channels)
+    client.show.record(space=joined.space, channels=joined.channels)
+
+
+async def _add_channel(
+    client: CommandRunner, space: str, title: str, *, announcements: bool, threads: bool
+) -> None:
+    if announcements and threads:
+        raise UsageError(N_("use either --announcements or --threads, not both"))
+    channel = await client.board.add_space_channel(
+        space, title, "announcements" if announcements else "threads" if threads else "chat"
+    )
+    names = await fetch_space_names(client.board)
+    client.show.say(N_("Channel {channel} created."), channel=names.label(channel))
+    client.show.record(space=space, channel=channel)
+
+
+async def _move_in(client: CommandRunner, space: str, channel: str, *, yes: bool) -> None:
+    effect = await client.board.check_move(channel, space)
+    _show_people(client, N_("These will gain access, also to the earlier posts: {users}"), effect.gain)
+    _show_people(client, N_("These will lose access: {users}"), effect.lose)
+    client.show.record(type="plan", gain=effect.gain, lose=effect.lose)
+    if not yes:
+        await client.confirm(N_("Move {channel} into {space}? [y/N]"), channel=channel, space=space)
+    await client.board.move_channel(channel, space)
+    await _show(client, space)
+
+
+async def _move_out(client: CommandRunner, channel: str) -> None:
+    await client.board.move_channel(channel, None)
+    name = client.board.spelled(channel)
+    client.show.say(N_("{name} is in no space now, and has its own roster."), name=name)
+    client.show.record(channel=name, space=None)
+
+
+async def _rename(client: CommandRunner, space: str, title: str) -> None:
+    await client.board.rename_space(space, title)
+    await _show(client, space)
+
+
+async def _archive(client: CommandRunner, *spaces: str, archived: bool) -> None:
+    message = (
+        N_("{space} is archived. Its members can still read and search it.")
+        if archived
+        else N_("{space} is active again.")
+    )
+    for space in spaces:
+        await client.board.archive_space(space, archived=archived)
+        client.show.say(message, space=space)
+        client.show.record(space=space, archived=archived)
+
+
+async def _allow_invites(client: CommandRunner, *words: str, allowed: bool) -> None:
+    for person in await _people(client, words):
+        await client.board.allow_inviting(person.name, allowed=allowed)
+        message = (
+            N_("{user} may invite new people.") if allowed else N_("{user} may no longer invite new people.")
+        )
+        client.show.say(message, user=person.name)
+        client.show.record(user=person.name, may_invite=allowed)
+
+
+async def _sync(client: CommandRunner, file: str, *, adopt: bool, remove_missing: bool, **flags: bool) -> int:
+    return await Sync(client, adopts=adopt, removes=remove_missing).run(file, **flags)
+
+
+ACTIONS: Final[dict[str, Callable[..., Awaitable[int | None]]]] = {
+    "list": _list,
+    "show": _show,
+    "create": _create,
+    "member": partial(_set_roles, MEMBER),
+    "moderator": partial(_set_roles, MODERATOR),
+    "owner": partial(_set_roles, OWNER),
+    "remove": partial(_set_roles, None),
+    "link": _link,
+    "links": _links,
+    "revoke": _revoke,
+    "join": _join,
+    "add-channel": _add_channel,
+    "move-in": _move_in,
+    "move-out": _move_out,
+    "rename": _rename,
+    "archive": partial(_archive, archived=True),
+    "unarchive": partial(_archive, archived=False),
+    "allow-invites": partial(_allow_invites, allowed=True),
+    "deny-invites": partial(_allow_invites, allowed=False),
+    "sync": _sync,
+}

@@ -1,0 +1,234 @@
+"""``space sync``: shows how the rosters differ from a registrar's file, and updates them.
+
+It keeps no state, so an interrupted run is simply repeated. It has one request in flight at a time, so other
+people's posts wait for at most one space.
+"""
+
+from collections import defaultdict
+from collections.abc import Iterator, Mapping, Sequence
+from typing import Final
+
+import attrs
+
+from bulletin.cli.command_runner import CommandRunner
+from bulletin.cli.output import Printer, describe_refusal, name_list, shown_name
+from bulletin.cli.parser import EXIT_OK, EXIT_REFUSED
+from bulletin.cli.progress import Progress
+from bulletin.cli.space_names import folded
+from bulletin.cli.spaces.enrolment_file import Enrolment, read_enrolments
+from bulletin.cli.spaces.sync_plan import Accounts, SpacePlan, group_by_space
+from bulletin.client.api import Board
+from bulletin.client.connection import Refused
+from bulletin.core.board.handlers.setting_changes import CHANNEL_MEMBERS_MAX
+from bulletin.core.board.settings import ADMINISTRATOR, MEMBER, MODERATOR, OWNER, ROLE
+from bulletin.core.errors import N_, Code
+from bulletin.core.wire.english import VALUES
+from bulletin.core.wire.operations import ReadLevel
+from bulletin.core.wire.people_replies import People, Person
+from bulletin.core.wire.people_requests import ListPeople
+from bulletin.core.wire.space_replies import Space
+from bulletin.i18n import UserError
+
+_SKIPPED_USERS: Final = {
+    "unknown": N_("Not enrolled, because nobody has the user name ({number}): {users}"),
+    "removed": N_("Not enrolled, because they were removed from the board ({number}): {users}"),
+    "no_password": N_("Not enrolled until they choose a password ({number}): {users}"),
+    "unlinked": N_("Not enrolled until they link their account to single sign-on ({number}): {users}"),
+}
+_REFUSED_SPACES: Final = {
+    "archived": N_("It is archived. Use a new name for each term, or unarchive it."),
+    "foreign": N_("Somebody else created it. To take it over, add --adopt."),
+    "taken": N_("A channel or a user has this name. Choose another name."),
+    "too_large": N_("It would have more than {most} members. Split it."),
+}
+_NEW_ROLES: Final = {
+    OWNER: N_("make owners: {users}"),
+    MODERATOR: N_("make moderators: {users}"),
+    MEMBER: N_("demote to members: {users}"),
+}
+
+
+@attrs.define
+class Sync:
+    """One run of the command. A refused space fails the run, but doesn't hold up the other spaces."""
+
+    client: CommandRunner
+    adopts: bool
+    removes: bool
+    refused: int = 0
+
+    async def run(self, file: str, *, yes: bool, dry_run: bool) -> int:
+        board, show, enrolments = self.client.board, self.client.show, read_enrolments(file)
+        if not (await board.settings(mine=True))[ADMINISTRATOR]:
+            raise UserError(N_("Only administrators can sync spaces. Log in as one."))
+        accounts = await _load_accounts(board)
+        plans, refusals = await self._plan(enrolments, accounts)
+        pending = [plan for plan in plans if plan.creates or plan.adopts or plan.changes]
+        for plan in pending:
+            _show_plan(show, plan)
+        _show_skipped_users(show, plans, accounts)
+        for space, reason in refusals.items():
+            self._refuse(space, reason, show.translate(_REFUSED_SPACES[reason], most=CHANNEL_MEMBERS_MAX))
+        _show_totals(show, plans, removes=self.removes)
+        if not pending or dry_run:
+            show.say(N_("Nothing was changed."))
+        else:
+            if not yes:
+                await self.client.confirm(N_("Apply these changes? [y/N]"))
+            await self._apply(pending)
+        return EXIT_REFUSED if self.refused else EXIT_OK
+
+    async def _plan(
+        self, enrolments: list[Enrolment], accounts: Accounts
+    ) -> tuple[list[SpacePlan], dict[str, str]]:
+        """Return the plans of the accepted spaces, and the reason for each refused one."""
+        board = self.client.board
+        spaces = {space.name: space for space in await board.spaces(everything=True)}
+        plans = group_by_space(
+            enrolments, accounts, {name: each.title or name for name, each in spaces.items()}
+        )
+        channels, refusals = set(map(folded, await board.channels())), {}
+        for plan in self._with_progress(N_("Comparing"), plans):
+            if plan.creates:
+                plan.compare(accounts, {}, (), removes=False)
+                reason = "taken" if folded(plan.name) in channels or plan.name in accounts else ""
+            else:
+                reason = await self._compare(plan, spaces[plan.name], accounts)
+            if reason or len(plan.result) > CHANNEL_MEMBERS_MAX:
+                refusals[plan.name] = reason or "too_large"
+        return [plan for plan in plans if plan.name not in refusals], refusals
+
+    async def _compare(self, plan: SpacePlan, space: Space, accounts: Accounts) -> str:
+        """Complete the plan of an existing space, or return why it is refused."""
+        plan.adopts = space.creator != self.client.board.user
+        if space.archived:
+            return "archived"
+        if plan.adopts and not self.adopts:
+            return "foreign"
+        roster = await self.client.board.space_members(space.name)
+        plan.compare(accounts, roster.roles, roster.bots, removes=self.removes)
+        return ""
+
+    async def _apply(self, plans: Sequence[SpacePlan]) -> None:
+        board, show, done = self.client.board, self.client.show, 0
+        try:
+            for plan in self._with_progress(N_("Syncing"), plans):
+                try:
+                    if plan.creates:
+                        await board.create_space(
+                            plan.name, roles=plan.added, language=show.language.code, join=False
+                        )
+                    else:
+                        await board.set_roles(plan.name, plan.changes, adopt=plan.adopts)
+                    done += 1
+                except Refused as refused:
+                    refusal = refused.refusal
+                    if (
+                        refusal.retry_after is not None
+                        or not refusal.definite
+                        or refusal.code is Code.NOT_AUTHORIZED
+                    ):
+                        raise  # the other spaces would fail too
+                    self._refuse(
+                        plan.name,
+                        refusal.code.name.lower(),
+                        describe_refusal(refusal, refused.sentence, show.language),
+                    )
+        finally:
+            show.say(N_("Spaces updated: {number} of {total}."), number=done, total=len(plans))
+            show.record(type="applied", spaces=done)
+
+    def _with_progress(self, label: str, plans: Sequence[SpacePlan]) -> Iterator[SpacePlan]:
+        show = self.client.show
+        with Progress(show.console) as progress:
+            for done, plan in enumerate(plans):
+                progress.bar(show.translate(label), done, len(plans), f"{done} / {len(plans)}")
+                yield plan
+
+    def _refuse(self, space: str, reason: str, explanation: str) -> None:
+        self.refused += 1
+        self.client.show.notice(N_("{space} was refused: {why}"), space=space, why=explanation)
+        self.client.show.record(type="refused", space=space, reason=reason)
+
+
+async def _load_accounts(board: Board) -> Accounts:
+    """List everybody. A registrar's file names most of them, so lookups would take more requests."""
+    people: list[Person] = []
+    unverified: set[str] = set()
+    while True:
+        after = people[-1].name if people else None
+        page = await board.ask(ListPeople(ReadLevel.LINEARIZABLE, board.user, after=after), People)
+        people += page.people
+        unverified.update(page.unverified)
+        if not (page.more and page.people):
+            return Accounts(people, unverified)
+
+
+def _all_names(users: Sequence[str]) -> str:
+    return name_list(users, len(users))
+
+
+def _in_english(roles: Mapping[str, str]) -> dict[str, str]:
+    return {user: VALUES[ROLE][role] for user, role in roles.items()}
+
+
+def _describe_changes(show: Printer, plan: SpacePlan) -> Iterator[str]:
+    """Yield each kind of change. Only the list of new ordinary members is abridged."""
+    if plan.creates or plan.adopts:
+        yield show.translate(N_("create it") if plan.creates else N_("adopt it"))
+    added = [user for user, role in plan.added.items() if role == MEMBER]
+    for role, template in _NEW_ROLES.items():
+        changes = plan.changed if role == MEMBER else plan.changes
+        if users := [user for user in changes if changes[user] == role]:
+            yield show.translate(template, users=_all_names(users))
+    if added:
+        yield show.translate(N_("add {number}: {users}"), number=len(added), users=name_list(added))
+    if removed := plan.removed:
+        yield show.translate(N_("remove {number}: {users}"), number=len(removed), users=_all_names(removed))
+    unconfirmed = [user for user, role in plan.result.items() if role != MEMBER and not plan.listed.get(user)]
+    if plan.adopts and unconfirmed:
+        yield show.translate(N_("these remain owners or moderators: {users}"), users=_all_names(unconfirmed))
+    if OWNER not in plan.result.values():
+        yield show.translate(N_("it will have no owner"))
+
+
+def _show_plan(show: Printer, plan: SpacePlan) -> None:
+    show.result(
+        [f"{shown_name(plan.name)}: {'; '.join(_describe_changes(show, plan))}"],
+        type="plan",
+        space=plan.name,
+        create=plan.creates,
+        adopt=plan.adopts,
+        add=_in_english(plan.added),
+        change=_in_english(plan.changed),
+        remove=plan.removed,
+    )
+
+
+def _show_skipped_users(show: Printer, plans: Sequence[SpacePlan], accounts: Accounts) -> None:
+    skipped: defaultdict[str, list[str]] = defaultdict(list)
+    for user in sorted({user for plan in plans for user in plan.listed}):
+        if reason := accounts.obstacle(user):
+            skipped[reason].append(user)
+    for reason, users in skipped.items():
+        show.say(_SKIPPED_USERS[reason], number=len(users), users=_all_names(users))
+        show.record(type="skipped", reason=reason, users=users)
+
+
+def _show_totals(show: Printer, plans: Sequence[SpacePlan], *, removes: bool) -> None:
+    absent = sum(len(plan.absent) for plan in plans)
+    if absent and not removes:
+        message = N_(
+            "Members who are not in the file, and stay: {number}. To remove them, add --remove-missing."
+        )
+        show.say(message, number=absent)
+    totals = {
+        "create": sum(plan.creates for plan in plans),
+        "add": sum(len(plan.added) for plan in plans),
+        "change": sum(len(plan.changed) for plan in plans),
+        "remove": sum(len(plan.removed) for plan in plans),
+    }
+    show.say(
+        N_("New spaces: {create}. Enrolments: {add}. Role changes: {change}. Removals: {remove}."), **totals
+    )
+    show.record(type="totals", **totals, missing=absent)

@@ -1,0 +1,162 @@
+"""The ``space`` command, and how the other commands and the chat name a space's channels."""
+
+import json
+from pathlib import Path
+
+from twisted.trial.unittest import SynchronousTestCase
+
+from bulletin.cli.moderation import RECEIPTS_NOTICE
+from bulletin.cli.spaces.enrolment_file import parse_enrolments
+from bulletin.core.board.access.identities import LinkedIdentity
+from bulletin.core.board.identity_provider import Provider
+from bulletin.core.board.settings import LINKED_IDENTITY, PROVIDER
+from bulletin.i18n import UserError
+from tests.cli.test_conversations import ConversationTestCase
+from tests.support.core_backed_board import CoreBoard
+from tests.support.fake_terminal import SessionTestCase
+
+
+class SpaceCase(ConversationTestCase):
+    def roster(self, space):
+        return self.records("ana", "space show", space)[0]["roles"]
+
+
+class SpaceTests(SpaceCase):
+    def setUp(self):
+        super().setUp()
+        for space in ("7A", "7B"):
+            self.run_as("ana", "--lang pt space create", space)
+
+    def test_a_term_from_the_link_to_the_archive(self):
+        (link,) = self.values("link", "ana", "space link 7a")
+        self.run_as("bia", "space join", link)
+        self.run_as("ana", "space member 7A ana,caio")
+        self.assertEqual(self.roster("7A"), {"ana": "owner", "bia": "member", "caio": "member"})
+        self.run_as("ana", "publish 7A/avisos prova")
+        self.run_as("bia", "unread --clear 7A/Avisos")
+        self.assertEqual(self.values("unseen", "ana", "seen 7A/Avisos 1"), [["caio"]])
+        self.run_as("ana", "space remove 7A bia")
+        self.run_as("bia", "space join", link, status=1)
+        self.run_as("ana", "space revoke 7A", *self.values("id", "ana", "space links 7A"))
+        self.assertEqual(self.records("ana", "space links 7A"), [])
+        self.run_as("ana", "space archive 7A --dry-run", status=2)
+        for action, status in (("archive", 1), ("unarchive", 0)):
+            self.run_as("ana", f"space {action} 7A")
+            self.run_as("caio", "publish 7A/conversa oi", status=status)
+
+    def test_moving_a_channel_in_needs_a_confirmation(self):
+        self.run_as("ana", "create --private lab")
+        self.run_as("ana", "space member 7A bia")
+        self.assertIn("bia", self.run_as("ana", "space move-in 7A lab", status=1)[0])
+        self.run_as("bia", "history lab", status=1)
+        self.run_as("ana", "space move-in --yes 7A lab")
+        self.run_as("ana", "space move-out 7A/lab")
+        self.run_as("ana", "space remove 7A bia")
+        self.run_as("bia", "history lab")
+
+    def test_paths_are_resolved_and_shown(self):
+        self.run_as("ana", "space rename 7B 2026/1")
+        self.run_as("ana", "publish --id 1 '2026/1 / duvidas' integral")
+        self.assertEqual(self.records("ana", "history 7A/Dúvidas"), [])
+        self.assertIn("2026/1/Dúvidas", self.run_as("ana", "search integral")[0])
+        (exported,) = self.records("ana", "export 7B/Dúvidas --to", self.mktemp())
+        self.assertIn("2026/1/Dúvidas", Path(exported["html"]).read_text(encoding="utf-8"))
+        self.run_as("ana", "publish dúvidas oi", status=1)
+        self.assertIn("7A/Dúvidas, 2026/1/Dúvidas", self.screen.stderr_lines[0])
+
+    def test_channel_that_imitates_a_path_gets_no_post(self):
+        self.run_as("bia", "create --exact 7A/Avisos")
+        self.run_as("ana", "publish 7A/Avisos gabarito", status=1)
+        self.assertEqual(self.records("bia", "history 7A/Avisos"), [])
+
+
+class ChatTests(SessionTestCase):
+    def test_title_means_the_current_space_and_members_are_told_of_receipts(self):
+        board = self.board = self.sockets.board = CoreBoard()
+        teacher = {"user": "prof", "token": board.account("prof")}
+        board.do("channel", channel="conversa")
+        self.begin()
+        self.type("/password")
+        self.answer("a password", "a password")
+        chats = [
+            board.do("create_space", **teacher, space=name, members=["ana"])["channels"][2]
+            for name in ("7A", "7B")
+        ]
+        self.type("/join 7b/avisos", "/join #conversa", "turma", "/join /conversa", "todos", seconds=5)
+        self.assertEqual(
+            [board.texts(each, **teacher) for each in ("conversa", *chats)], [["todos"], [], ["turma"]]
+        )
+        self.assertIn(RECEIPTS_NOTICE.format(channel="7B/Avisos"), " ".join(self.lines))
+        self.assertEqual(self.errors, [])
+
+
+class SyncTests(SpaceCase):
+    def setUp(self):
+        super().setUp()
+        self.board.configure("administrador", True, "ana")
+
+    def sync(self, rows, options="--yes", user="ana", status=0):
+        file = Path(self.mktemp())
+        file.write_text("\n".join(("space,user,role", *rows.split())), encoding="utf-16")
+        lines = self.run_as(user, f"--json space sync {options}", str(file), status=status)
+        return [json.loads(line) for line in lines]
+
+    def test_it_asks_first_matches_user_names_only_and_can_be_repeated(self):
+        self.run_as("caio", "name Zeca")
+        rows = "7A,Bia,owner 7a,bia,member 7A,Zeca,member 7A,eva,"
+        self.sync(rows, "", status=1)
+        self.sync(rows, "--dry-run --yes")
+        self.sync(rows, user="bia", status=1)
+        self.assertEqual(self.records("ana", "space list --all"), [])
+        skipped = {each["reason"]: each["users"] for each in self.sync(rows) if each["type"] == "skipped"}
+        self.assertEqual(skipped, {"unknown": ["Zeca"], "no_password": ["eva"]})
+        self.assertEqual(self.roster("7A"), {"bia": "owner"})
+        self.run_as("bia", "space rename 7A Sétimo")
+        self.assertNotIn("plan", [each["type"] for each in self.sync(rows, "")])
+
+    def test_only_the_option_removes_and_only_ordinary_people(self):
+        self.run_as("bia", "bot add robo")
+        self.sync("7A,ana,owner 7A,bia,moderator 7A,caio,member 7A,robo,member")
+        self.sync("7A,ana,")
+        self.assertIn("caio", self.roster("7A"))
+        self.sync("7A,ana,", "--yes --remove-missing")
+        self.assertEqual(self.roster("7A"), {"ana": "owner", "bia": "moderator", "robo": "member"})
+
+    def test_accounts_that_the_provider_has_not_confirmed_are_listed_instead(self):
+        issuer = "https://sso.example.org"
+        self.board.configure(PROVIDER, list(Provider(issuer, "board", "Escola", "openid", "", "uid", 7)))
+        self.board.settings.set(LINKED_IDENTITY, "bia", "", list(LinkedIdentity("00", issuer, 0.0, "uid")))
+        self.assertIn(
+            {"type": "skipped", "reason": "unlinked", "users": ["caio"]}, self.sync("7A,bia, 7A,caio,")
+        )
+        self.assertEqual(self.roster("7A"), {"bia": "member"})
+        self.assertNotIn("unverified", self.board.do("people", user="bia", token=self.tokens["bia"]))
+
+    def test_refused_spaces_do_not_hold_up_the_others(self):
+        self.run_as("caio", "space create 7A")
+        self.sync("6A,caio,owner")
+        self.run_as("ana", "space archive 6A")
+        records = self.sync("6A,bia, 7A,bia, geral,bia, 8A,bia,", status=1)
+        refused = {each["space"]: each["reason"] for each in records if each["type"] == "refused"}
+        self.assertEqual(refused, {"6A": "archived", "7A": "foreign", "geral": "taken"})
+        self.assertEqual(
+            [list(self.roster(each)) for each in ("6A", "7A", "8A")], [["caio"], ["caio"], ["bia"]]
+        )
+        self.sync("7A,caio,", "--yes --adopt")
+        self.sync("7A,bia,owner 7A,caio,member")
+        self.assertEqual(self.roster("7A"), {"bia": "owner", "caio": "member"})
+
+
+class EnrolmentFileTests(SynchronousTestCase):
+    def test_files_as_spreadsheets_save_them(self):
+        for text in (
+            'space,user,role\n"Física, 1",007,member',
+            "sep=;\nMatrículas\n\nPapel;Nota;Usuário;Espaço\n;;;\nAluno;9,5; 007 ;Física,\xa01;\n",
+            '"SPACE"\t"User name"\t"Role"\nFi\u0301sica, 1\t007\tMember\n',
+        ):
+            self.assertEqual(parse_enrolments(text), [("Física, 1", "007", "membro")], text)
+
+    def test_doubtful_row_is_refused_with_its_line(self):
+        for row in ("7A,bia,chefe", ",bia,member", "7A", '7A,"bia,member', "7,A,,member", "x" * 65 + ",bia,"):
+            error = self.assertRaises(UserError, parse_enrolments, f"space,user,role\n\n{row}\n7A,ana,\n")
+            self.assertEqual(error.values["line"], 3, row)
