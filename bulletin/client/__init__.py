@@ -51,6 +51,7 @@ from bulletin.core.errors import Character, Code, Reason, Refusal, Subject
 from bulletin.core.wire.bot_requests import Bot
 from bulletin.core.wire.channel_replies import ConversationState, MentionReport, Unread, UnreadChannels
 from bulletin.core.wire.directory_requests import ClassListEntry
+from bulletin.core.wire.login_requests import Grant, GrantList
 from bulletin.core.wire.people_replies import About, Link, LinkChecked, Person
 from bulletin.core.wire.publications import Published
 from bulletin.core.wire.replies import LoggedIn, Posted, PublishedPage, Receipt, Webhook
@@ -70,6 +71,8 @@ __all__ = [
     "Failed",
     "File",
     "FilterProblem",
+    "Grant",
+    "GrantList",
     "Link",
     "LinkChecked",
     "LinkKind",

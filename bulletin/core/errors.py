@@ -699,6 +699,11 @@ class Reason(Enum):
         "Informe dois horários diferentes e um fuso horário, como 22:00-07:00 America/Sao_Paulo.",
         "Give two different times and a time zone, such as 22:00-07:00 America/Sao_Paulo.",
     )
+    BOT_OWNER_OUTSIDE = (
+        "dono_do_robo",
+        "O dono de um bot pode ler tudo o que ele lê. Adicione o dono a este canal privado primeiro.",
+        "A bot's owner can read whatever it reads. Add the owner to this private channel first.",
+    )
     BOTS_RESERVED = (
         "robos_reservados",
         "Neste mural, só administradores podem criar bots. Peça a um deles.",

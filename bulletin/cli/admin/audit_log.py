@@ -11,6 +11,7 @@ from bulletin.cli.moderation import BAN_SECONDS
 from bulletin.cli.output import format_time
 from bulletin.core.board import settings
 from bulletin.core.board.access.links import LinkKind
+from bulletin.core.board.handlers.logins import GRANTS_REVOKED
 from bulletin.core.errors import N_
 from bulletin.i18n import Language
 from bulletin.runtime.escape import escape_controls
@@ -128,6 +129,7 @@ _TEMPLATES: Final[dict[tuple[str, Any], str]] = {
     ),
     (settings.EXPORTED, True): N_("{by} exported the posts of {whom}"),
     (settings.ERASED, True): N_("{by} erased an account"),
+    (GRANTS_REVOKED, True): N_("{by} revoked their own bots, webhooks or links: {value}"),
     (settings.BOT, True): N_("{by} added the bot {whom}"),
     (settings.BOT, False): N_("{by} revoked the token of the bot {whom}"),
     (settings.BOTS_RESERVED, True): N_("{by} let only administrators add bots"),

@@ -92,6 +92,8 @@ class Gate:
     """A private channel records its last post when somebody gets access."""
     READ_RECEIPTS: Final = 9
 
+    BOTS_FOLLOW_OWNERS: Final = 9
+    """A bot is in a private channel only while its owner is a member or an administrator."""
     WEBHOOKS_EXEMPTED: Final = 9
     """A webhook's name can be exempted from the rate limit. Then only administrators add webhooks with it."""
 

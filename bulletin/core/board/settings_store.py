@@ -129,6 +129,7 @@ class SettingsStore:
         self.ownerless_channels: Final[set[str]] = set()
         """The private channels without an owner, except group conversations. A space counts once."""
         self._webhook_names: Final = self._names.webhook_names
+        self._webhooks_by_creator: Final[defaultdict[str, set[tuple[str, str]]]] = defaultdict(set)
         self._bots_by_owner: Final[defaultdict[str, set[str]]] = defaultdict(set)
         self.last_reopening = object()
         """Replaced whenever a thread stops being resolved. Caches of open threads compare it."""
@@ -254,8 +255,8 @@ class SettingsStore:
             users = self._names.removed if row.setting == BANNED else self._names.erased
             (users.add if row.value else users.discard)(row.which)
         elif row.setting == WEBHOOK:
-            self._count_webhook(values.get(row.which), -1)
-            self._count_webhook(row.value, 1)
+            self._index_webhook(row, values.get(row.which), -1)
+            self._index_webhook(row, row.value, 1)
 
     def _update_limit_indexes(self, row: SettingRow, old: Any) -> None:
         """Update the indexes of group conversations and of the audit log for a row that replaces ``old``."""
@@ -311,9 +312,11 @@ class SettingsStore:
             self._names.add(new, user)
             self._users_by_display_name[_ascii_lowercase(new)] = user
 
-    def _count_webhook(self, webhook: list[Any] | None, step: int) -> None:
+    def _index_webhook(self, row: SettingRow, webhook: list[Any] | None, step: int) -> None:
         if webhook is not None:
-            name = StoredWebhook(*webhook).name
+            name, creator, _ = StoredWebhook(*webhook)
+            created = self._webhooks_by_creator[creator]
+            (created.add if step > 0 else created.discard)((row.subject, row.which))
             if name not in self._webhook_names:
                 self._names.webhooks.add(name, name)
             self._webhook_names[name] += step
@@ -422,6 +425,10 @@ class SettingsStore:
 
     def webhooks(self, channel: str) -> dict[str, StoredWebhook]:
         return {id_: StoredWebhook(*stored) for id_, stored in self.get_all(WEBHOOK, channel).items()}
+
+    def webhooks_of(self, creator: str) -> list[tuple[str, str]]:
+        """Return the channel and id of each webhook that a user has created, sorted."""
+        return sorted(self._webhooks_by_creator.get(creator, ()))
 
     def webhook_creator(self, channel: str, id_: str) -> str:
         """Return the user who created a webhook, which must exist."""

@@ -187,7 +187,8 @@ class Requests:
         # Only requests with steps present credentials, so a plain write skips the lookup.
         if request.steps is not None and status != wire.RETRY_ELSEWHERE and self.board is not None:
             handler = self._features.handlers.get(type(request.operation))
-            if handler is not None and handler.authenticates:
+            is_guess = isinstance(result, Refusal) and result.code is Code.WRONG_PASSWORD
+            if is_guess or (handler is not None and handler.authenticates):
                 self._security_log.record_login(self.board, request, result)
         if self._trace is not None:
             outcome = f"refused ({result.word})" if isinstance(result, Refusal) else "answered"

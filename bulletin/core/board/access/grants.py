@@ -5,10 +5,11 @@ from enum import StrEnum
 
 import attrs
 
+from bulletin.core.board.access.join_links import JoinLink
 from bulletin.core.board.access.links import LinkKind, stored_links
 from bulletin.core.board.commands import token_id
-from bulletin.core.board.settings import LINK, TOKEN, WEBHOOK
-from bulletin.core.board.settings_store import SettingsStore
+from bulletin.core.board.settings import JOIN_LINK, LINK, TOKEN, WEBHOOK
+from bulletin.core.board.settings_store import SettingsStore, StoredWebhook
 
 
 class GrantKind(StrEnum):
@@ -48,16 +49,19 @@ def grants_of(settings: SettingsStore, user: str, time: float) -> list[StoredGra
 
 
 def _find_grants(settings: SettingsStore, user: str, time: float) -> Iterator[StoredGrant]:
-    creators = settings.with_bots(user)
     for bot in settings.bots_of(user):
         for id_, token in settings.tokens(bot).items():
             yield StoredGrant((TOKEN, bot, id_), GrantKind.BOT, bot, created_at=token.issued_at)
-    for channel in settings.by_subject(WEBHOOK):
-        for id_, hook in settings.webhooks(channel).items():
-            if hook.creator in creators:
-                yield StoredGrant(
-                    (WEBHOOK, channel, id_), GrantKind.WEBHOOK, hook.name, channel, hook.created_at
-                )
+    for creator in settings.with_bots(user):
+        for channel, id_ in settings.webhooks_of(creator):
+            name, _, created_at = StoredWebhook(*settings.get(WEBHOOK, channel, id_))
+            yield StoredGrant((WEBHOOK, channel, id_), GrantKind.WEBHOOK, name, channel, created_at)
+        # The links of an archived space are included, because they work again if it is unarchived.
+        for id_ in settings.spaces.links_by_creator.get(creator, ()):
+            space = settings.spaces.space_by_link[id_]
+            expires_at = JoinLink(space, id_, *settings.get(JOIN_LINK, space, id_)).expires_at
+            if expires_at > time:
+                yield StoredGrant((JOIN_LINK, space, id_), GrantKind.JOIN, "", space, expires_at=expires_at)
     for id_, link in stored_links(settings).items():
         if link.creator == user and link.expires_at > time and not link.used_by:
             kind = GrantKind.RESET if link.kind == LinkKind.RESET else GrantKind.INVITE

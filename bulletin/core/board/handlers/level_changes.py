@@ -5,6 +5,8 @@ from typing import Final, Self
 from bulletin.core.board.actor import Actor
 from bulletin.core.board.command_rules import BOARD, Access, CommandRule
 from bulletin.core.board.commands import AuthMethod, Command, Payload
+from bulletin.core.board.gates import REVISION_OF_LEVEL, Gate
+from bulletin.core.board.handlers.bot_membership import enforce_at_upgrade
 from bulletin.core.board.handlers.read_receipts import update_receipts
 from bulletin.core.board.settings import ANNOUNCEMENTS, RECEIPTS_FROM, RULES
 from bulletin.core.board.state import BoardState
@@ -27,9 +29,11 @@ class NewLevel(Payload):
         return new
 
 
-def _raise_level(board: BoardState, _actor: Actor, _command: Command, new: NewLevel) -> None:
+def _raise_level(board: BoardState, actor: Actor, _command: Command, new: NewLevel) -> None:
     if board.level < RULES[RECEIPTS_FROM].first_level <= new.level:
         update_receipts(board, board.settings.by_subject(ANNOUNCEMENTS))
+    if REVISION_OF_LEVEL[board.level] < Gate.BOTS_FOLLOW_OWNERS <= REVISION_OF_LEVEL[new.level]:
+        enforce_at_upgrade(board, actor)
     board.level = max(board.level, new.level)
 
 

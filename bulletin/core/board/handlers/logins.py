@@ -6,10 +6,11 @@ import attrs
 
 from bulletin.core.board.access.audit_log import audit
 from bulletin.core.board.access.grants import grants_of
+from bulletin.core.board.access.identities import check_password_login, is_terminal_token, unlink
 from bulletin.core.board.actor import Actor
 from bulletin.core.board.command_rules import BOARD, Access, CommandRule, authenticated
 from bulletin.core.board.commands import Command, Payload
-from bulletin.core.board.settings import TOKEN
+from bulletin.core.board.settings import TERMINAL_TOKEN, TOKEN
 from bulletin.core.board.state import BoardState
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.value_class import value
@@ -36,12 +37,15 @@ def token_expiry(time: float, days: float, *, shared: bool, level: int) -> float
 
 
 def _extend_login(board: BoardState, actor: Actor, command: Command, _payload: None) -> None:
-    """Extend the command's token. Any but a shared computer's already outlasts the maximum."""
-    id_ = _token_id_of(command)
-    token = board.settings.tokens(actor.user)[id_]
-    expires_at = min(actor.time + SHARED_LEASE_SECONDS, token.issued_at + SHARED_LOGIN_SECONDS_MAX)
-    if expires_at > token.expires_at:
-        board.settings.set(TOKEN, actor.user, id_, [token.device, token.issued_at, expires_at])
+    """Extend a login and its terminal token. Any but a shared computer's already outlasts the maximum."""
+    settings, user, login = board.settings, actor.user, _token_id_of(command)
+    if is_terminal_token(settings, user, login):
+        raise Refusal(Code.FORBIDDEN, "user")  # It would outlast the login that issued it.
+    tokens = settings.tokens(user)
+    expires_at = min(actor.time + SHARED_LEASE_SECONDS, tokens[login].issued_at + SHARED_LOGIN_SECONDS_MAX)
+    for id_ in login, settings.get(TERMINAL_TOKEN, user, login):
+        if (token := tokens.get(id_)) and expires_at > token.expires_at:
+            settings.set(TOKEN, user, id_, [token.device, token.issued_at, expires_at])
 
 
 EXTEND_LOGIN: Final[CommandRule[None]] = CommandRule(
@@ -56,14 +60,20 @@ class Revocation(Payload):
 
     :param revokes: whether it also revokes the user's grants.
     :param kept: the ids of the exceptions. A list of what to revoke would miss an intruder's latest grant.
+    :param unlinks: whether it unlinks the user's identity. The proposing server has checked the password.
     """
 
     revokes: bool
     kept: list[str] = attrs.field(hash=False)
+    unlinks: bool = False
 
 
 def _end_logins(board: BoardState, actor: Actor, command: Command, revocation: Revocation) -> None:
     settings, kept = board.settings, set(revocation.kept)
+    if revocation.unlinks:
+        # Where single sign-on is required, a password must not be able to replace the identity.
+        check_password_login(settings, actor.user, is_reset=False)
+        unlink(settings, actor.user)
     for id_ in sorted(settings.get_all(TOKEN, actor.user).keys() - {_token_id_of(command)}):
         settings.set(TOKEN, actor.user, id_, None)
     grants = grants_of(settings, actor.user, actor.time) if revocation.revokes else []

@@ -23,6 +23,7 @@ from bulletin.core.board.capacity import channel_usage, item_usage
 from bulletin.core.board.command_rules import Access, CommandRule, Draft, Target
 from bulletin.core.board.commands import AuthMethod, Command, Payload, Value
 from bulletin.core.board.gates import Gate
+from bulletin.core.board.handlers.bot_membership import check_bots_may_join
 from bulletin.core.board.handlers.posts import purge_posts
 from bulletin.core.board.handlers.read_positions import (
     Position,
@@ -460,7 +461,7 @@ def _check_topic_permission(settings: SettingsStore, actor: Actor, channel: str)
         raise Refusal(Code.FORBIDDEN, "ajuste")
 
 
-def _check_value(board: BoardState, change: SettingChange) -> None:
+def _check_value(board: BoardState, actor: Actor, change: SettingChange) -> None:
     """Refuse a title that is taken, and a role for a user who can't have one."""
     settings = board.settings
     setting, subject, which, value = change.setting, change.subject, change.which, change.value
@@ -473,6 +474,8 @@ def _check_value(board: BoardState, change: SettingChange) -> None:
         raise Refusal(Code.USER_REMOVED, "qual")
     if is_grant and not settings.has_password(grantee):
         raise Refusal(Code.NO_PASSWORD, "ajuste")  # the next owner of the name would inherit it
+    if setting == ROLE and is_private(settings, subject):
+        check_bots_may_join(settings, actor, subject, [which])
 
 
 def _is_per_conversation(setting: str, revision: int) -> bool:
@@ -517,7 +520,7 @@ def _store_value(board: BoardState, actor: Actor, change: SettingChange) -> Any:
         if setting == PASSWORD:
             _revoke_access(board, Ends.WITH_PASSWORD, subject)
         return None
-    _check_value(board, change)
+    _check_value(board, actor, change)
     expired: list[str] = []
     if setting in (MUTED, PAUSE) and isinstance(value, int | float):
         value += actor.time

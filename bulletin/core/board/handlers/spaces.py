@@ -16,6 +16,7 @@ from bulletin.core.board.audit_index import ENROLMENT, STAFFING
 from bulletin.core.board.capacity import channel_usage
 from bulletin.core.board.command_rules import BOARD, Access, CommandRule, Effect, Target, anybody
 from bulletin.core.board.commands import AuthMethod, Command, Payload
+from bulletin.core.board.handlers.bot_membership import check_bots_may_join
 from bulletin.core.board.handlers.roles import assign_role, is_enrolment, may_assign_role, record_access
 from bulletin.core.board.handlers.setting_changes import check_list_length
 from bulletin.core.board.handlers.space_settings import (
@@ -182,6 +183,8 @@ def _check_roles(board: BoardState, actor: Actor, space: str, roles: Roles) -> N
             raise Refusal(Code.USER_REMOVED, "membros")
         if role and not settings.has_password(user):
             raise Refusal(Code.NO_PASSWORD, "membros")
+    if board.has_channel(space) or not settings.owner_of(actor.user):  # A bot's new space admits its owner.
+        check_bots_may_join(settings, actor, space, {user for user, role in roles.items() if role})
     current = settings.roles_in(space)
     if not has_admin_rights(settings, actor.user, actor.auth):
         for user in (user for user, role in roles.items() if role and user not in current):

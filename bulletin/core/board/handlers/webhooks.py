@@ -94,11 +94,5 @@ def _revoke_webhook(settings: SettingsStore, actor: Actor, channel: str, id_: st
 
 def revoke_webhooks_of(settings: SettingsStore, creator: str) -> None:
     """Revoke the webhooks that a user has created."""
-    created = sorted(
-        (channel, id_)
-        for channel in settings.by_subject(WEBHOOK)
-        for id_, webhook in settings.webhooks(channel).items()
-        if webhook.creator == creator
-    )
-    for channel, id_ in created:
+    for channel, id_ in settings.webhooks_of(creator):
         settings.set(WEBHOOK, channel, id_, None)

@@ -99,7 +99,7 @@ class UpdateTests(BotCase):
         return texts, page["cursor"]
 
     def test_readable_posts_of_others_come_in_order_also_after_a_restart(self):
-        self.private_channel("nosso", "robo")
+        self.private_channel("nosso", "bia", "robo")
         self.private_channel("alheio", "bia")
         self.say(self.ana, "antes")
         _, start = self.read("")

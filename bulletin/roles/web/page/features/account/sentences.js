@@ -23,7 +23,7 @@ export const say = sentenceTable({
   displayName: 'Nome de exibição',
   nameTaken: 'Este nome é parecido demais com o de outra pessoa. Escolha outro.',
   save: 'Salvar',
-  logOutEverywhere: 'Sair de todos os aparelhos',
+  logOutEverywhere: 'Sair de todos os dispositivos',
   idleTitle: 'Você ainda está aí?',
   idleHelp: 'Este computador é compartilhado, então sua sessão vai terminar em instantes.',
   stayLoggedIn: 'Continuar aqui',

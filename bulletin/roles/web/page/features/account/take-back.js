@@ -4,7 +4,7 @@
 import { ignoreRefusal, insist, read, write } from '../../api/ask.js';
 import { element, find } from '../../basics/dom.js';
 import { sentenceTable } from '../../basics/sentence-table.js';
-import { wanted } from '../../basics/sentences.js';
+import { say as sayCommon, wanted } from '../../basics/sentences.js';
 import { question } from '../../widgets/question.js';
 import { say as sayAccount } from './sentences.js';
 
@@ -17,7 +17,8 @@ import { say as sayAccount } from './sentences.js';
  * @property {number} created
  * @property {number} expires
  *
- * @typedef {{grants: Grant[], more: boolean}} GrantList
+ * @typedef {{grants: Grant[], more: boolean, provider?: string, linked?: number,
+ *   may_unlink?: boolean}} GrantList
  */
 
 const say = sentenceTable({
@@ -35,10 +36,14 @@ const say = sentenceTable({
   join: 'Link to join {channel}',
   created: 'Created {time}',
   expires: 'Valid until {time}',
+  identity: 'Linked login: {provider}, since {time}.',
+  askToUnlink: 'If it is not yours, ask an administrator to unlink it.',
+  unlink: 'Unlink it',
+  unlinkHelp: 'Choose this if you did not link it yourself.',
 }, {
   changed: 'Sua senha foi trocada',
   changedHelp: 'Estes itens continuam funcionando sem ela. Mantenha só os que você reconhece e usa.',
-  everywhereHelp: 'Isto desconecta todos os seus aparelhos, inclusive este. Se outra pessoa sabe a sua senha, ' +
+  everywhereHelp: 'Isto desconecta todos os seus dispositivos, inclusive este. Se outra pessoa sabe a sua senha, ' +
     'prefira trocá-la.',
   legend: 'Revogar o que foi criado com a sua conta',
   revoke: 'Revogar selecionados',
@@ -50,6 +55,10 @@ const say = sentenceTable({
   join: 'Link para entrar em {channel}',
   created: 'Criado em {time}',
   expires: 'Válido até {time}',
+  identity: 'Login vinculado: {provider}, desde {time}.',
+  askToUnlink: 'Se não for seu, peça a um administrador que o desvincule.',
+  unlink: 'Desvincular',
+  unlinkHelp: 'Escolha isto se não foi você quem o vinculou.',
 });
 
 const dateFormat = new Intl.DateTimeFormat(wanted, { dateStyle: 'short', timeStyle: 'short' });
@@ -59,11 +68,32 @@ const option = (box, label, detail) =>
   element('label', {}, box, element('span', {}, label, element('small', {}, detail)));
 
 /**
+ * Describes the linked identity. Unlinking is not preselected, since it is normally the user's own.
+ * @param {GrantList} list
+ * @param {HTMLInputElement} password Is required while unlinking is selected.
+ * @returns {HTMLElement[]}
+ */
+function identityChoice({ provider, linked = 0, may_unlink: mayUnlink }, password) {
+  if (!provider) return [];
+  const description = say('identity', { provider, time: dateFormat.format(linked * 1000) });
+  if (!mayUnlink) return [element('p', {}, `${description} ${say('askToUnlink')}`)];
+  const field = element('label', { hidden: true }, sayCommon('password'), password);
+  const box = element('input', { type: 'checkbox', id: 'unlink' });
+  box.onchange = () => {
+    field.hidden = !box.checked;
+    password.required = box.checked;
+  };
+  const choice = option(box, say('unlink'), say('unlinkHelp'));
+  return [element('fieldset', { className: 'choice' }, element('legend', {}, description), choice), field];
+}
+
+/**
  * Returns a checklist with every grant selected, and a function that applies it and ends the other logins.
  * @param {string} user
  * @param {GrantList} list
  */
-function checklist(user, { grants, more }) {
+function checklist(user, list) {
+  const { grants, more } = list;
   const boxes = grants.map(({ id }) => element('input', { type: 'checkbox', checked: true, value: id }));
   const rows = grants.map(({ kind, name, channel, created, expires }, index) => option(
     boxes[index],
@@ -73,9 +103,12 @@ function checklist(user, { grants, more }) {
   if (more) rows.push(element('p', {}, say('more')));
   const legend = element('legend', {}, say('legend'));
   const details = rows.length ? [element('fieldset', { className: 'choice' }, legend, ...rows)] : [];
+  const password = element('input', { type: 'password', autocomplete: 'current-password' });
+  details.push(...identityChoice(list, password));
   const apply = async () => {
     const keep = boxes.filter((box) => !box.checked).map((box) => box.value);
-    await write('end_logins', { user, revoke: true, keep });
+    const unlinking = password.required && { unlink_password: password.value };
+    await write('end_logins', { user, revoke: true, keep, ...unlinking });
   };
   return { details, apply };
 }
@@ -97,5 +130,5 @@ export async function logOutEverywhere(user) {
     find('leave')?.click();
   };
   const title = sayAccount('logOutEverywhere');
-  question({ title, help: say('everywhereHelp'), details, button: title, send });
+  question({ title, help: say('everywhereHelp'), details, button: sayCommon('logOut'), send });
 }

@@ -100,6 +100,7 @@ const ENGLISH = {
   'apagar_recentes off': '{by} deleted the reactions by {whom} of the last 24 hours',
   'apagar_tudo_recente off': '{by} deleted the reactions or new channels by {whom} of the last 24 hours',
   apagar_tudo_recente: '{by} deleted the posts and private messages by {whom} of the last 24 hours: {value}',
+  revogar_acessos: '{by} revoked their own bots, webhooks or links: {value}',
   robo: '{by} added the bot {which}',
   'robo off': '{by} revoked the token of the bot {which}',
   robos_reservados: '{by} let only administrators add bots',
@@ -212,6 +213,7 @@ const say = sentenceTable(ENGLISH, {
   'apagar_tudo_recente off': '{by} apagou as reações ou os canais novos de {whom} das últimas 24 horas',
   apagar_tudo_recente:
     '{by} apagou as mensagens, também as privadas, de {whom} das últimas 24 horas: {value}',
+  revogar_acessos: '{by} revogou os próprios bots, webhooks ou links: {value}',
   robo: '{by} adicionou o bot {which}',
   'robo off': '{by} revogou o token do bot {which}',
   robos_reservados: '{by} permitiu que só administradores adicionem bots',
