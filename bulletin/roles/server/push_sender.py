@@ -1,16 +1,11 @@
-"""Encrypts pushes and posts them to the push services, in worker threads.
-
-This uses `http.client`, which follows no redirect. Twisted's HTTPS client needs pyOpenSSL, which fails under the
-``MemoryDenyWriteExecute`` of the systemd units.
-"""
+"""Encrypts pushes and posts them to the push services, in worker threads."""
 
 import select
-import ssl
 import time
 from collections.abc import Callable
 from email.utils import parsedate_to_datetime
-from functools import cache, lru_cache, partial
-from http.client import HTTPConnection, HTTPException, HTTPResponse, HTTPSConnection
+from functools import lru_cache, partial
+from http.client import HTTPConnection, HTTPException, HTTPResponse
 from threading import Thread
 from typing import Any, Final
 
@@ -20,6 +15,7 @@ from twisted.python.threadpool import ThreadPool
 
 from bulletin.core.server.push.gateway import NO_ANSWER, PushRequest, PushResponse
 from bulletin.core.server.push.services import Origin
+from bulletin.roles.outgoing_http import new_connection
 from bulletin.roles.server import push_crypto
 from bulletin.runtime.option_types import HostPort
 
@@ -39,7 +35,6 @@ DETAIL_LENGTH_MAX: Final = 200
 _log = Logger()
 
 _authorization = lru_cache(maxsize=256)(push_crypto.vapid_authorization)
-_tls_context = cache(ssl.create_default_context)
 
 
 class PushSender:
@@ -61,7 +56,8 @@ class PushSender:
 
     def send(self, request: PushRequest, done: Callable[[PushResponse], object]) -> None:
         origin = request.endpoint.origin
-        connection = self._idle[origin].pop() if self._idle.get(origin) else self._new_connection(origin)
+        idle = self._idle.get(origin)
+        connection = idle.pop() if idle else new_connection(origin, self._relay, TIMEOUT_SECONDS)
 
         def finished(_succeeded: bool, result: PushResponse | Failure) -> None:
             self._reactor.callFromThread(self._finish, origin, connection, result, done)
@@ -72,16 +68,6 @@ class PushSender:
         """Close the idle connections, and ignore the answers that are still to come."""
         self._is_closed = True
         self._close_idle()
-
-    def _new_connection(self, origin: Origin) -> HTTPConnection:
-        if origin.scheme == "http":
-            return HTTPConnection(origin.host, origin.port, timeout=TIMEOUT_SECONDS)
-        relay = None if origin.is_loopback else self._relay
-        host, port = (origin.host, origin.port) if relay is None else (relay.host.strip("[]"), relay.port)
-        connection = HTTPSConnection(host, port, timeout=TIMEOUT_SECONDS, context=_tls_context())
-        if relay is not None:
-            connection.set_tunnel(origin.host, origin.port)
-        return connection
 
     def _finish(
         self,

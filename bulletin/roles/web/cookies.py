@@ -21,6 +21,7 @@ from bulletin.roles.web.errors import header
 _READ_POSITIONS_COOKIE: Final = re.compile(rb"(bulletin-read\d*)=([\w.%&=+*-]{1,3800})")
 _BEARER: Final = "bearer "
 _SECONDS_PER_DAY: Final = 86_400
+_SSO_ATTEMPT_DAYS: Final = 30 * 60 / _SECONDS_PER_DAY
 _DEVICE_SUFFIX: Final = "-device"
 
 _LOGIN_COOKIE: Final = re.compile(rf"\b(bulletin-[0-9a-f]{{24}}(?:{_DEVICE_SUFFIX})?)=")
@@ -59,8 +60,23 @@ def store_login(request: Request, user: str, login: LoggedIn, *, shared: bool) -
     _expire_oldest_logins(request)
     name = _token_cookie_name(request, user)
     _set_cookie(request, name, login.token, None if shared else TOKEN_DAYS_DEFAULT, httpOnly=True)
-    device_key = "" if shared else login.device_key
-    _set_cookie(request, name + _DEVICE_SUFFIX, device_key, _COOKIE_DAYS_MAX, httpOnly=True)
+    if shared or login.device_key:  # Single sign-on has none, and must not delete the password's.
+        device_key = "" if shared else login.device_key
+        _set_cookie(request, name + _DEVICE_SUFFIX, device_key, _COOKIE_DAYS_MAX, httpOnly=True)
+
+
+def cookie_sso_secret(request: Request, state: str) -> str | None:
+    return _read_cookie(request, _sso_cookie_name(request, state))
+
+
+def set_sso_secret_cookie(request: Request, state: str, secret: str) -> None:
+    """Store the secret of a single sign-on attempt, or delete it if it is empty."""
+    _set_cookie(request, _sso_cookie_name(request, state), secret, _SSO_ATTEMPT_DAYS, httpOnly=True)
+
+
+def _sso_cookie_name(request: Request, state: str) -> str:
+    """Give each attempt its own cookie, since several tabs may log in at once."""
+    return _token_cookie_name(request, state).replace("-", "-sso-")
 
 
 def _expire_oldest_logins(request: Request) -> None:
@@ -104,8 +120,8 @@ def set_read_positions_cookie(request: Request, cookie: bytes) -> bool:
 
 
 def _set_cookie(
-    request: Request, name: str, value: str, days: int | None = TOKEN_DAYS_DEFAULT, **attributes: Any
+    request: Request, name: str, value: str, days: float | None = TOKEN_DAYS_DEFAULT, **attributes: Any
 ) -> None:
     secure = request.isSecure() or (header(request, "origin") or "").startswith("https:")
-    age = None if days is None else str(days * _SECONDS_PER_DAY if value else 0)
+    age = None if days is None else str(round(days * _SECONDS_PER_DAY) if value else 0)
     request.addCookie(name, value, max_age=age, secure=secure, sameSite="strict", **attributes)

@@ -11,6 +11,7 @@ from typing import Final
 import attrs
 
 from bulletin.core.board.access.audit_log import audit
+from bulletin.core.board.access.identities import check_access_policy, check_password_login, unlink
 from bulletin.core.board.access.join_links import JoinLink, find_join_link
 from bulletin.core.board.access.links import (
     LinkKind,
@@ -149,10 +150,9 @@ def _log_in(board: BoardState, actor: Actor, _command: Command, new_token: NewTo
     if new_token is not None and new_token.setup and link_of_login(board.settings, actor, new_token):
         return _set_up(board, actor, new_token)
     if new_token is not None:
-        join_link = _join_link_of(board, actor, new_token)
-        _issue_token(board.settings, actor, new_token)
-        if join_link is not None:
-            admit(board, actor, join_link)
+        if actor.auth is not AuthMethod.ADMINISTRATOR:
+            check_password_login(board.settings, actor.user, is_reset=bool(new_token.link))
+        accept_login(board, actor, new_token)
     elif not board.has_user(actor.user):
         take_share(board.settings, actor, USER_SHARE, "user")
     return Effect(existing=board.create_stream(StreamKind.INBOX, actor.user, actor.position))
@@ -164,7 +164,20 @@ LOGIN: Final[CommandRule[NewToken | None]] = CommandRule(
 )  # fmt: skip
 
 
-def _join_link_of(board: BoardState, actor: Actor, new_token: NewToken) -> JoinLink | None:
+def accept_login(board: BoardState, actor: Actor, new_token: NewToken, *, is_admitted: bool = False) -> None:
+    """Issue a token, and add a new account to the space of its join link.
+
+    :param is_admitted: whether a claim of the single sign-on provider replaces the invitation.
+    """
+    join_link = _join_link_of(board, actor, new_token, is_admitted=is_admitted)
+    _issue_token(board.settings, actor, new_token, is_admitted=is_admitted)
+    if join_link is not None:
+        admit(board, actor, join_link)
+
+
+def _join_link_of(
+    board: BoardState, actor: Actor, new_token: NewToken, *, is_admitted: bool
+) -> JoinLink | None:
     """Return the join link with which a login creates an account, or None.
 
     :raises Refusal: the link doesn't admit this user.
@@ -172,7 +185,7 @@ def _join_link_of(board: BoardState, actor: Actor, new_token: NewToken) -> JoinL
     link = find_join_link(board.settings, new_token.invite, actor.time)
     if link is None or board.settings.has_password(actor.user):
         return None
-    if refusal := new_account_refusal(board, link, actor.user):
+    if not is_admitted and (refusal := new_account_refusal(board, link, actor.user)):
         raise refusal
     check_admission(board.settings, actor, link)
     return link
@@ -184,7 +197,9 @@ def _share_holder(settings: SettingsStore, invite: str, time: float) -> str:
     return invite if link is None or link.is_by_administrator(settings) else link.creator
 
 
-def _issue_token(settings: SettingsStore, actor: Actor, new_token: NewToken) -> None:
+def _issue_token(
+    settings: SettingsStore, actor: Actor, new_token: NewToken, *, is_admitted: bool = False
+) -> None:
     """Store a user's new token, and the new password if there is one. This uses up the login's link, if any.
 
     The login is refused if the password has changed since the proposing server checked it.
@@ -197,11 +212,10 @@ def _issue_token(settings: SettingsStore, actor: Actor, new_token: NewToken) -> 
     if not is_administrator:
         if new_token.checked_verifier_hash != settings.verifier_hash(user):
             raise Refusal(Code.NOT_AUTHORIZED, "user")
-        if not (
-            new_token.checked_verifier_hash or link or is_invited(settings, new_token.invite, actor.time)
-        ):
+        needs_invitation = not (new_token.checked_verifier_hash or link or is_admitted)
+        if needs_invitation and not is_invited(settings, new_token.invite, actor.time):
             raise Refusal(Code.WRONG_INVITE, "user")
-        if settings.policy == INVITE_ONLY and not (new_token.checked_verifier_hash or link):
+        if settings.policy == INVITE_ONLY and needs_invitation:
             take_share(
                 settings,
                 actor,
@@ -214,11 +228,17 @@ def _issue_token(settings: SettingsStore, actor: Actor, new_token: NewToken) -> 
         if link.kind == LinkKind.RESET:
             audit(settings, attrs.evolve(actor, user=link.creator), PASSWORD_RESET, "", user, True)
     _store_token(settings, actor, new_token)
-    is_reset = new_token.verifier and (is_administrator or link is not None)
-    for bot in settings.bots_of(user) if is_reset else ():  # An intruder may have added it.
-        revoke_tokens(settings, bot)
+    if new_token.verifier and (is_administrator or link is not None):
+        _undo_intrusion(settings, user)
     if is_administrator and new_token.verifier:
         audit(settings, actor, PASSWORD, "", user, True)
+
+
+def _undo_intrusion(settings: SettingsStore, user: str) -> None:
+    """After a reset, remove the ways in that an intruder may have added."""
+    unlink(settings, user)
+    for bot in settings.bots_of(user):
+        revoke_tokens(settings, bot)
 
 
 def login_refusal(settings: SettingsStore, user: str) -> Refusal | None:
@@ -279,6 +299,7 @@ def _set_up(board: BoardState, founder: Actor, new_token: NewToken) -> Effect:
     if channel == founder.user or settings.is_group(channel) or settings.space_of(channel):
         raise Refusal(Code.NAME_IN_USE, "canal")
     board.check_channel_name(channel, founder.revision)
+    check_access_policy(settings.provider, policy)
     _issue_token(settings, founder, new_token)
     existed = board.create_stream(StreamKind.INBOX, founder.user, founder.position)
     board.create_stream(StreamKind.CHANNEL, channel, founder.position)

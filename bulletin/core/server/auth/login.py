@@ -87,6 +87,15 @@ class PasswordLogins:
         )
         return await self.log_in(context, login)
 
+    async def verify_password(self, request: Request, login: PasswordLogin, board: StateMachine) -> None:
+        """Refuse unless the account exists and has this password. This issues no token."""
+        verifier = board.settings.get(PASSWORD, login.user)
+        if verifier is None or board.settings.owner_of(login.user):
+            raise Refusal(Code.WRONG_PASSWORD)
+        device = self._known_device(request, login, verifier, board)
+        lane = LoginLane.KNOWN_DEVICE if device else LoginLane.ACCOUNT
+        await self._check_password(request, login, verifier, device, lane)
+
     def _link_fields(self, request: Request, board: StateMachine) -> tuple[dict[str, Any], bool]:
         """Return the fields of `NewToken` that describe a request's link, and whether it resets the password now.
 
@@ -144,7 +153,7 @@ class PasswordLogins:
             token_id(token),
             login.device,
             expires_at,
-            _invite_hash_for(login.invite, board),
+            invite_hash_for(login.invite, board),
             **link_fields,
         )
         # Bypass deduplication: a retry has a later token expiry, so it would be refused as a reused id.
@@ -169,7 +178,7 @@ class PasswordLogins:
         if is_known and not settings.is_erased(login.user):
             return finding or refusal
         if needs_invitation and settings.policy == INVITE_ONLY:
-            uninvited = self._check_invitation(request, login.user, login.invite, board)
+            uninvited = self.check_invitation(request, login.user, login.invite, board)
             if uninvited is not None:
                 return uninvited
         refusal = finding or refusal
@@ -177,10 +186,10 @@ class PasswordLogins:
             return Refusal(Code.FULL, "user", Reason.TOO_MANY_USERS)
         return refusal
 
-    def _check_invitation(
+    def check_invitation(
         self, request: Request, user: str, code: str | None, board: StateMachine
     ) -> Refusal | None:
-        now, hashed = self._now(), _invite_hash_for(code, board)
+        now, hashed = self._now(), invite_hash_for(code, board)
         time = self._time.read(now)
         if join_link := find_join_link(board.settings, hashed, time):
             return new_account_refusal(board, join_link, user)
@@ -250,7 +259,7 @@ class PasswordLogins:
             raise Refusal(Code.TOO_MANY_TRIES)
 
 
-def _invite_hash_for(code: str | None, board: StateMachine) -> str:
+def invite_hash_for(code: str | None, board: StateMachine) -> str:
     """Return the hash of an invitation code.
 
     The same code can be written in several Unicode forms. If one of them matches the hash that the board has

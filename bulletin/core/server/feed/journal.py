@@ -18,6 +18,7 @@ from bulletin.core.board.settings import (
     DISPLAY_NAME,
     FOLLOWING,
     IMPORTING,
+    LINKED_IDENTITY,
     PASSWORD,
     PINNED,
     POLL,
@@ -166,7 +167,7 @@ class Journal:
         if rule.of_user:
             candidates = {
                 Change(Kind.PERSON, subject): setting in (PASSWORD, DISPLAY_NAME),
-                Change(Kind.ACCOUNT, subject): is_shown or setting in (PASSWORD, PUSH),
+                Change(Kind.ACCOUNT, subject): is_shown or setting in (LINKED_IDENTITY, PASSWORD, PUSH),
             }
         elif setting == REPORT:
             candidates = {Change(Kind.REPORT, subject, detail=split_report_key(which)[1]): True}
