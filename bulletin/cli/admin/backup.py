@@ -6,13 +6,11 @@ from functools import partial
 from pathlib import Path
 from typing import Any
 
-from twisted.internet.task import deferLater
-
 from bulletin.cli.admin.backup_status import INTERVAL_SECONDS, read_status, update_status
 from bulletin.cli.admin.cluster_view import host_name
 from bulletin.cli.admin.command_runner import Admin, command
 from bulletin.cli.admin.control_client import has_current_tables
-from bulletin.cli.admin.votes import POLL_INTERVAL_SECONDS
+from bulletin.cli.admin.waiting import Wait
 from bulletin.cli.output import format_time
 from bulletin.cli.parser import EXIT_OK, EXIT_REFUSED, EXIT_USAGE, Argument
 from bulletin.core.errors import N_
@@ -203,17 +201,16 @@ def _has_quorum_elsewhere(server: Path) -> bool:
 async def _choose_server(admin: Admin, servers: Sequence[Path]) -> tuple[Path, Freshness]:
     """Return the directory to back up: that of a server which passes a read barrier, or else the newest."""
     newest = servers[0]
-    deadline = admin.now().monotonic + admin.options["timeout"]
+    wait = Wait(admin, admin.options["timeout"], N_("a quorum"))
     # A supervisor counts too: its server may be down only for a restart.
     supervised = [server.parent for server in servers if (server.parent / LAYOUT_FILE).exists()]
     while any(map(is_in_use, (*servers, *supervised))):
         for server in servers:
             if await has_current_tables(admin, server):
                 return server, Freshness.CURRENT
-        if admin.now().monotonic >= deadline:
+        if not await wait.pause():
             admin.show.notice(N_("No quorum confirmed that this server has the latest posts."))
             return newest, Freshness.UNCONFIRMED
-        await deferLater(admin.reactor, POLL_INTERVAL_SECONDS)
     return newest, Freshness.STOPPED
 
 

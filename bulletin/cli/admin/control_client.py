@@ -11,9 +11,9 @@ from typing import Any, Final
 import attrs
 from twisted.internet.defer import TimeoutError as DeferTimeoutError
 from twisted.internet.error import ConnectError, ConnectionClosed
-from twisted.internet.task import deferLater
 
 from bulletin.cli.admin.command_runner import Admin, UnavailableError
+from bulletin.cli.admin.waiting import Wait
 from bulletin.cli.output import describe_refusal
 from bulletin.client.directory import closest_user
 from bulletin.core.errors import N_, Code, Refusal
@@ -49,7 +49,6 @@ BATCH_BYTES_MAX: Final = REQUEST_BYTES_MAX
 OUTAGE_SECONDS_MAX: Final = 60.0
 """For how long a batch is retried while no server can handle it."""
 
-RETRY_SECONDS: Final = 0.25
 
 PROBE_TIMEOUT_SECONDS: Final = 10.0
 """Longer than the server's own timeouts for etcd and the S3 store."""
@@ -166,9 +165,18 @@ async def has_current_tables(admin: Admin, server: Path) -> bool:
 
 async def request_probe(admin: Admin, server: Path) -> Mapping[str, Any]:
     """Return a server's reply to ``POST /probe``: empty if there is none, as from a server of level 18."""
+    return await _inspect(admin, server, "POST /probe")
+
+
+async def request_leftovers(admin: Admin, server: Path, recorded: Sequence[str]) -> Mapping[str, Any]:
+    """Return a server's reply to ``POST /leftovers``, which is empty if there is none."""
+    return await _inspect(admin, server, "POST /leftovers", json.dumps(recorded).encode())
+
+
+async def _inspect(admin: Admin, server: Path, request: str, body: bytes = b"") -> Mapping[str, Any]:
     try:
         answer = await http_client.send_request(
-            admin.reactor, server, "POST /probe", PROBE_TIMEOUT_SECONDS, bytes_max=FRAME_BYTES_MAX
+            admin.reactor, server, request, PROBE_TIMEOUT_SECONDS, body=body, bytes_max=FRAME_BYTES_MAX
         )
     except (OSError, ConnectError, ConnectionClosed, DeferTimeoutError):
         return {}
@@ -218,7 +226,7 @@ async def send_batch(admin: Admin, requests: Sequence[Timed]) -> list[Result | R
 
 
 async def _send_bodies(admin: Admin, bodies: list[bytes]) -> list[Result | Refusal]:
-    deadline = admin.now().monotonic + OUTAGE_SECONDS_MAX
+    wait = Wait(admin, OUTAGE_SECONDS_MAX, N_("the servers"))
     while True:
         try:
             async for answer in _local_replies(admin, "POST /requests", b"\n".join(bodies)):
@@ -231,9 +239,8 @@ async def _send_bodies(admin: Admin, bodies: list[bytes]) -> list[Result | Refus
                 why = describe_refusal(attrs.evolve(temporary[0], definite=True), "", admin.show.language)
         except (NoServerError, UnavailableError) as error:
             why = admin.show.language.translate_error(error)
-        if admin.now().monotonic >= deadline:
+        if not await wait.pause():
             raise UnavailableError(N_("{why} Afterwards, run the same command again to continue."), why=why)
-        await deferLater(admin.reactor, RETRY_SECONDS)
 
 
 async def find_people(admin: Admin, query: FindPeople) -> PeopleFound:

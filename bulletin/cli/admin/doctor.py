@@ -14,6 +14,7 @@ from bulletin.cli.admin.diagnosis.evidence import Evidence, collect_evidence
 from bulletin.cli.admin.diagnosis.report import diagnose
 from bulletin.cli.admin.diagnosis.room import is_nearly_full
 from bulletin.cli.admin.diagnosis.verdicts import Finding, Unchecked
+from bulletin.cli.admin.leftovers import say_leftovers
 from bulletin.cli.admin.tolerance import say_tolerance
 from bulletin.cli.admin.upgrade_steps import Step, describe_step, next_step
 from bulletin.cli.output import format_time
@@ -86,6 +87,7 @@ async def doctor(
     if cluster.leader is not None:
         await say_busiest(admin)
     _suggest_room(admin, cluster, findings)
+    await say_leftovers(admin, cluster.local_servers[0]["directory"])
     if next_step(cluster)[0] not in (Step.NONE, Step.WAIT):  # the findings cover a server that is not ready
         show.line(describe_step(admin, cluster))
     return EXIT_REFUSED if findings else EXIT_OK
@@ -130,7 +132,6 @@ def _say_unchecked(admin: Admin, evidence: Evidence, unchecked: Sequence[Uncheck
         (N_("damage to old posts ('backup' finds it)"), True),
         (N_("the web UI (add --http)"), not evidence.reports),
         (N_("the other machines' web UI, agent and standby reference"), has_peers),
-        (N_("the free space in etcd"), cluster.uses_etcd),
     )
     what = "; ".join(show.translate(template) for template, applies in out_of_reach if applies)
     show.say(N_("Not covered: {what}."), what=what)

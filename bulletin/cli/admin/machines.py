@@ -9,19 +9,18 @@ from secrets import token_hex
 from typing import Final
 
 import attrs
-from twisted.internet.task import deferLater
 
-from bulletin.cli.admin.cluster_view import ClusterView, ServerRow, inspect_cluster
+from bulletin.cli.admin.cluster_view import ClusterView, ServerRow, host_name, inspect_cluster
 from bulletin.cli.admin.command_runner import Admin, UnavailableError, command
 from bulletin.cli.admin.control_client import fetch_local_states
 from bulletin.cli.admin.tolerance import say_tolerance
 from bulletin.cli.admin.votes import (
     NO_LEADER,
-    POLL_INTERVAL_SECONDS,
     REFUSAL_MESSAGES,
     change_vote,
     reserve_server_number,
 )
+from bulletin.cli.admin.waiting import Wait
 from bulletin.cli.parser import Argument
 from bulletin.core.errors import N_
 from bulletin.core.server.cluster.membership_messages import VoterChangeOutcome
@@ -37,6 +36,7 @@ from bulletin.roles.machine.roster_file import (
     save_roster,
     update_roster,
 )
+from bulletin.roles.server.options import LOG, EtcdAddress
 from bulletin.roles.supervisor import banner, identity, layout
 from bulletin.runtime import key_options
 from bulletin.runtime.option_types import FLAG, Option, integer
@@ -94,15 +94,29 @@ async def add_machine(admin: Admin, minutes: int, advertise: str | None) -> None
         )
     )
     show.result([f"  {line}"], join=roster.own.address, secret=secret, expires=expires, command=line)
+    if log := load_shared_options(data).get("log"):
+        _explain_inherited_log(admin, LOG.parse(log), roster.own)
+
+
+def _explain_inherited_log(admin: Admin, log: EtcdAddress, own: Machine) -> None:
+    if log.files:
+        template = N_("For etcd, the new machine needs these files too, or a --log of its own: {files}")
+        admin.show.notice(template, files=", ".join(map(str, log.files.values())))
+    if own.host != layout.HOST and all(host_name(f"tcp://{each}") == layout.HOST for each in log.members):
+        template = N_(
+            "--log has only loopback addresses. Give the new machine a --log that reaches the same etcd."
+        )
+        admin.show.notice(template)
 
 
 async def _inspect_after_restart(admin: Admin) -> ClusterView:
     """Inspect the cluster. An interrupted ``add-machine`` may have left the supervisor restarting its servers."""
-    data, deadline = admin.options["data"], admin.now().monotonic + RESTART_TIMEOUT_SECONDS
-    while load_roster(data) is not None and is_in_use(data) and admin.now().monotonic < deadline:
+    data, wait = admin.options["data"], Wait(admin, RESTART_TIMEOUT_SECONDS, N_("the servers"))
+    while load_roster(data) is not None and is_in_use(data):
         with suppress(UserError):
             return await inspect_cluster(admin)
-        await deferLater(admin.reactor, POLL_INTERVAL_SECONDS)
+        if not await wait.pause():
+            break
     return await inspect_cluster(admin)
 
 
@@ -121,10 +135,10 @@ def _create_roster(cluster: ClusterView, advertise: str | None) -> Roster:
     """Store the keys, and then a roster with only this machine. The supervisor reacts to the roster."""
     data = cluster.directory
     stored = layout.load_layout(data)
-    if stored is None or not any(server.votes for server in cluster.servers):
+    if stored is None:
         raise UserError(
             N_(
-                "Machines can only be added to a board that the command 'start' runs without etcd. For this "
+                "Machines can only be added to a board that the command 'start' runs. For this "
                 "board, start each service on the new machine yourself."
             )
         )
@@ -132,6 +146,11 @@ def _create_roster(cluster: ClusterView, advertise: str | None) -> Roster:
     host = _choose_host(data, advertise)
     own = Machine(token_hex(16), 1, host, base_port, tuple(range(1, count + 1)), Stage.SETTLED)
     for server in cluster.servers:
+        if cluster.uses_etcd and server.name not in own.server_names:
+            template = N_(
+                "{server} was started by hand, so other machines could not reach it. Stop it first."
+            )
+            raise UserError(template, server=server.name)
         if server.votes and server.name not in own.server_names:
             template = N_(
                 "The voter {server} was started by hand, so other machines could not reach it. Remove it "
@@ -168,14 +187,15 @@ def _store_keys(path: Path, in_use: str | None) -> None:
 
 async def _wait_until_reachable(admin: Admin, own: Machine) -> CurveKeys:
     """Wait until the board has a leader that knows this machine's servers by their public address."""
-    deadline = admin.now().monotonic + RESTART_TIMEOUT_SECONDS
-    while admin.now().monotonic < deadline:
+    wait = Wait(admin, RESTART_TIMEOUT_SECONDS, N_("the servers"))
+    while True:
         with suppress(UserError):  # no server answers while the board restarts
             state = (await fetch_local_states(admin))[0]
             rows = [row for row in state["servers"] if row["name"] == state["name"]]
             if state["ready"] and state["keys"] and any(f"//{own.host}:" in row["address"] for row in rows):
                 return key_options.read_key_file(Path(state["keys"]))
-        await deferLater(admin.reactor, POLL_INTERVAL_SECONDS)
+        if not await wait.pause():
+            break
     raise UnavailableError(
         N_("The board is not ready. To find out why, run: {command}"), command=admin.command("doctor")
     )
@@ -209,10 +229,12 @@ async def remove_machine(admin: Admin, address: str) -> None:
             )
             await admin.confirm(question, machine=leaving.address)
             cluster = await inspect_cluster(admin)  # the answer may have taken long
-        if (spare := _plan_removal(cluster, roster, leaving)) is not None:
+        if cluster.uses_etcd:
+            _require_complete_copy_elsewhere(cluster, leaving)
+        elif (spare := _plan_removal(cluster, roster, leaving)) is not None:
             await change_vote(admin, spare, votes=True, pins=False)
         for server in cluster.servers:
-            if server.name in leaving.server_names:
+            if server.name in leaving.server_names and not cluster.uses_etcd:
                 await change_vote(admin, server, votes=False, pins=True)
         update_roster(cluster.directory, lambda latest: latest.without([leaving.id]))
         cluster = await inspect_cluster(admin)
@@ -232,6 +254,20 @@ def is_running_replacement(cluster: ClusterView, machine: Machine) -> bool:
     return bool(machine.replaces) and any(
         server.answers for server in cluster.servers if server.name in machine.server_names
     )
+
+
+def _require_complete_copy_elsewhere(cluster: ClusterView, leaving: Machine) -> None:
+    """Refuse to remove the best copy of a board on etcd, which holds neither old posts nor attachments."""
+    missing = {
+        each.name: each.files_missing for each in cluster.working_servers if each.files_missing is not None
+    }
+    fewest = min(missing.values(), default=0)  # some attachments may be lost everywhere
+    if not any(count == fewest and name not in leaving.server_names for name, count in missing.items()):
+        raise UserError(
+            N_(
+                "No other machine has a ready server with all attachments. Start one, or wait until it has caught up."
+            )
+        )
 
 
 def _plan_removal(cluster: ClusterView, roster: Roster, leaving: Machine) -> ServerRow | None:

@@ -17,8 +17,9 @@ from bulletin.cli.admin.cluster_view import (
     translate_problem,
 )
 from bulletin.cli.admin.command_runner import Admin, command
+from bulletin.cli.admin.control_client import request_probe
 from bulletin.cli.admin.tolerance import say_tolerance
-from bulletin.cli.admin.votes import change_vote
+from bulletin.cli.admin.votes import change_vote, forget_server
 from bulletin.cli.parser import Argument
 from bulletin.core.errors import N_
 from bulletin.i18n import UserError
@@ -111,12 +112,34 @@ async def add(admin: Admin, server: str) -> None:
 )
 async def remove(admin: Admin, server: str) -> None:
     cluster = await inspect_cluster(admin)
+    if cluster.uses_etcd:
+        await _remove_from_etcd(admin, cluster, server)
+        return
     leaving = _servers_named(cluster, server)[-1]
     if [each for each in cluster.servers if each.votes] == [leaving]:
         template = N_("{server} is the only voter. Add another voter first.")
         raise UserError(template, server=leaving.name)
     await change_vote(admin, leaving, votes=False, pins=True)
     await _print_voters(admin)
+
+
+async def _remove_from_etcd(admin: Admin, cluster: ClusterView, name: str) -> None:
+    known = (await request_probe(admin, cluster.local_servers[0]["directory"])).get("known_servers") or ()
+    running = {each.name for each in cluster.servers if each.answers}
+    stopped = [
+        ServerRow("", each, "", votes=False, leads=False, answers=False)
+        for each in known
+        if each not in running
+    ]
+    name = _servers_named(attrs.evolve(cluster, servers=[*cluster.servers, *stopped]), name)[0].name
+    if name in running or name not in known:
+        template = N_(
+            "This board uses etcd, so it has no voters. Stop {server}, wait five seconds, and then remove it."
+        )
+        raise UserError(template, server=name)
+    await forget_server(admin, name)
+    admin.show.record(removed=name)
+    admin.show.say(N_("{server} has left the board. It rejoins if it is started again."), server=name)
 
 
 @command(

@@ -1,12 +1,10 @@
 """The ``upgrade`` command, which shows the state of a rolling upgrade, and finishes a held one."""
 
-from twisted.internet.task import deferLater
-
 from bulletin.cli.admin.cluster_view import ClusterView, inspect_cluster
 from bulletin.cli.admin.command_runner import Admin, UnavailableError, command
 from bulletin.cli.admin.control_client import ask_leader
 from bulletin.cli.admin.upgrade_steps import Step, describe_step, has_mixed_builds, next_step
-from bulletin.cli.admin.votes import POLL_INTERVAL_SECONDS
+from bulletin.cli.admin.waiting import Wait
 from bulletin.core.errors import N_
 from bulletin.core.wire.reference import HEARTBEAT_TIMEOUT_SECONDS
 from bulletin.i18n import UserError
@@ -60,24 +58,22 @@ async def upgrade(admin: Admin, finish: bool) -> None:
 
 async def _inspect_when_ready(admin: Admin) -> ClusterView:
     """Inspect the cluster, waiting briefly for unready servers, since their last heartbeat may be stale."""
-    deadline = admin.now().monotonic + HEARTBEAT_TIMEOUT_SECONDS
+    wait = Wait(admin, HEARTBEAT_TIMEOUT_SECONDS, N_("the servers"))
     while True:
         cluster = await inspect_cluster(admin)
-        if next_step(cluster)[0] is not Step.WAIT or admin.now().monotonic >= deadline:
+        if next_step(cluster)[0] is not Step.WAIT or not await wait.pause():
             return cluster
-        await deferLater(admin.reactor, POLL_INTERVAL_SECONDS)
 
 
 async def _finish(admin: Admin, cluster: ClusterView) -> ClusterView:
     """Ask the leader to raise the level until it has risen, and return the new view of the cluster."""
     if next_step(cluster)[0] not in (Step.FINISH, Step.FINISHING):
         raise UserError(N_("The upgrade cannot be finished yet. {step}"), step=describe_step(admin, cluster))
-    level, deadline = cluster.level, admin.now().monotonic + admin.options["timeout"]
+    level, wait = cluster.level, Wait(admin, admin.options["timeout"], N_("the servers"))
     while cluster.level <= level:
-        if admin.now().monotonic >= deadline:
+        await ask_leader(admin, "POST /finish")
+        if not await wait.pause():
             template = N_("The upgrade did not finish in time. To see what it waits for, run: {command}")
             raise UnavailableError(template, command=admin.command("doctor"))
-        await ask_leader(admin, "POST /finish")
-        await deferLater(admin.reactor, POLL_INTERVAL_SECONDS)
         cluster = await inspect_cluster(admin)
     return cluster

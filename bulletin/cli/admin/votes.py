@@ -3,18 +3,21 @@
 from collections.abc import Mapping
 from secrets import token_hex
 from typing import Any, Final
-
-from twisted.internet.task import deferLater
+from urllib.parse import quote
 
 from bulletin.cli.admin.cluster_view import ServerRow
 from bulletin.cli.admin.command_runner import Admin, UnavailableError
 from bulletin.cli.admin.control_client import ask_leader
+from bulletin.cli.admin.waiting import Wait
 from bulletin.core.errors import N_
 from bulletin.core.log.membership import ID_BYTES
 from bulletin.core.server.cluster.membership_messages import VoterChangeOutcome
 from bulletin.i18n import UserError
 
-POLL_INTERVAL_SECONDS: Final = 0.25
+CHANGE_TIMEOUT_SECONDS: Final = 60.0
+
+CATCH_UP_TIMEOUT_SECONDS: Final = 1800.0
+"""Applies instead once the change waits for a server that is fetching posts or attachments."""
 
 NO_LEADER: Final = N_(
     "The board has no leader, so its membership cannot be changed. Start the missing servers."
@@ -52,8 +55,14 @@ async def reserve_server_number(admin: Admin, above: int) -> int:
     return int((await _repeat(admin, f"POST /number?request={token_hex(ID_BYTES)}&above={above}"))["number"])
 
 
+async def forget_server(admin: Admin, name: str) -> None:
+    """Stop expecting a server of a board whose log is in etcd."""
+    await _repeat(admin, f"POST /forget?name={quote(name)}")
+
+
 async def _repeat(admin: Admin, request: str, server: str = "") -> Mapping[str, Any]:
     leader_seen_at, reported_catch_up = admin.now().monotonic, False
+    wait = Wait(admin, max(CHANGE_TIMEOUT_SECONDS, admin.options["timeout"]), N_("the membership change"))
     while True:
         reply = await ask_leader(admin, request)
         outcome = VoterChangeOutcome(reply.get("outcome", VoterChangeOutcome.DONE))
@@ -65,9 +74,14 @@ async def _repeat(admin: Admin, request: str, server: str = "") -> Mapping[str, 
         if outcome is not VoterChangeOutcome.NO_LEADER:
             leader_seen_at = now
         elif now - leader_seen_at >= admin.options["timeout"]:
+            if "etcd" in reply:
+                template = N_("The request to etcd failed ({reason}). To find out why, run: {command}")
+                raise UnavailableError(template, reason=reply["etcd"], command=admin.command("doctor"))
             raise UnavailableError(NO_LEADER)
         if outcome is VoterChangeOutcome.BEHIND and not reported_catch_up:
-            reported_catch_up = True
+            reported_catch_up, wait.seconds = True, max(wait.seconds, CATCH_UP_TIMEOUT_SECONDS)
             template = N_("{server} is still catching up. You can wait, or run the command again later.")
             admin.show.notice(template, server=server)
-        await deferLater(admin.reactor, POLL_INTERVAL_SECONDS)
+        if not await wait.pause():
+            template = N_("The membership change timed out. Try again later, or find out why with: {command}")
+            raise UnavailableError(template, command=admin.command("doctor"))

@@ -240,6 +240,15 @@ class EtcdKeys:
         """
         return {"key": self._key("board"), "revision": str(revision)}
 
+    def list_all_but_log(self) -> Json:
+        """Build a transaction that lists the keys below the prefix: those before ``log/``, and those after it."""
+        after = {"key": self._key("log0"), "range_end": _encode(f"{self.prefix}0".encode())}
+        return {
+            "success": [
+                {"request_range": span | {"keys_only": True}} for span in (self._span("", "log/"), after)
+            ]
+        }
+
     # The servers
 
     def poll(self) -> Json:

@@ -1,7 +1,8 @@
 """Brings a machine's roster in line with what the leader has decided. It does no I/O."""
 
-from collections.abc import Collection
+from collections.abc import Collection, Mapping
 
+from bulletin.core.server.cluster.blob_census import KEEPERS_WITH_ETCD
 from bulletin.roles.machine.roster import Roster, Stage, server_name
 
 
@@ -13,6 +14,22 @@ def awaits_decisions(roster: Roster) -> bool:
         or (len(own.servers) > 1 and bool(roster.peers))
         or not roster.removed.issuperset(own.replaces)
     )
+
+
+def needed_with_etcd(roster: Roster, files_missing: Mapping[str, int]) -> Collection[str]:
+    """Return the servers of this machine that a board on etcd needs. They take the place of its voters.
+
+    Uploads go to the oldest servers, so those must not all stay on the first machine.
+
+    :param files_missing: the number of attachments that each live server lacks, if it has reported that.
+    """
+    fewest = min(files_missing.values(), default=0)  # some may be lost everywhere
+    complete = {name for name, count in files_missing.items() if count == fewest}
+    peers = sum(
+        each.stage is Stage.SETTLED and not complete.isdisjoint(each.server_names) for each in roster.peers
+    )
+    needed = roster.own.server_names[: max(1, KEEPERS_WITH_ETCD - peers)]
+    return needed if peers and complete.issuperset(needed) else roster.own.server_names
 
 
 def follow(

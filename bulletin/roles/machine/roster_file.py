@@ -52,7 +52,7 @@ def write_private(path: Path, data: bytes) -> None:
 def locked(directory: Path) -> Iterator[None]:
     """Exclude the other writers of the roster and the invitations: the agent and administration commands."""
     path = directory / "machines.lock"
-    descriptor = lock_file(path, wait=True)
+    descriptor = lock_file(path, is_brief=True)
     try:
         give_to_owner(path)
         yield

@@ -169,6 +169,12 @@ class Agent(Role):
             return  # the server is restarting
         state = json.loads(response.body)
         voters = {row["name"] for row in state["servers"] if row["votes"]}
+        if not voters:
+            reports = state["files_missing"]
+            missing = {
+                row["name"]: reports[row["member"]] for row in state["servers"] if row["member"] in reports
+            }
+            voters = {*following.needed_with_etcd(self._roster, missing)}
         follow = partial(following.follow, voters=voters, placed=state["placed"], pinned=state["pinned"])
         if self.running and state["ready"] and follow(self._roster) != self._roster:
             self._update(follow)

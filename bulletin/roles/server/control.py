@@ -6,9 +6,11 @@
     POST /vote?member=ID&votes=yes|no    promote or demote a member; repeat until the outcome is ``done``
          &pins=yes                       and pin it
     POST /number?request=ID&above=N      reserve a server number; repeat until the reply has a ``number``
+    POST /forget?name=NAME               with etcd: stop expecting a server; repeat while there is an ``outcome``
     POST /finish                         finish a held upgrade; repeat until the outcome is ``done``
     POST /barrier                        answer once the tables have every write that was acknowledged before
     POST /probe                          try etcd and the S3 store, and measure the limits; see ``probes.py``
+    POST /leftovers                      look for earlier boards, given their prefixes; see ``leftovers.py``
     POST /request                        a client request in JSON, run with all permissions
     POST /requests                       several of them, one on each line, started in order; one reply on each line
 
@@ -17,7 +19,7 @@ DIR/control http://x/state``.
 """
 
 import json
-from collections.abc import Callable
+from collections.abc import Callable, Coroutine
 from functools import partial
 from pathlib import Path
 from typing import Any
@@ -27,9 +29,11 @@ from twisted.application.service import Service
 from twisted.internet.defer import Deferred
 from twisted.internet.error import CannotListenError
 from twisted.logger import Logger
+from twisted.python.failure import Failure
 from twisted.web.resource import Resource
 from twisted.web.server import NOT_DONE_YET
 
+from bulletin.core.etcd.requests import RequestFailed
 from bulletin.core.levels import NEWEST_LEVEL
 from bulletin.core.server.cluster.membership_messages import (
     Answer,
@@ -39,9 +43,11 @@ from bulletin.core.server.cluster.membership_messages import (
     ReserveNumber,
     ServerList,
     ServerRow,
+    VoterChangeOutcome,
 )
 from bulletin.monitoring.control_socket import CONTROL_SOCKET_NAME, ControlSocketPath
 from bulletin.monitoring.site import make_bounded_site
+from bulletin.roles.server.leftovers import find_leftovers
 from bulletin.roles.server.probes import probe
 from bulletin.roles.server.service import ServerRole
 from bulletin.runtime.version import installed_version, version
@@ -151,6 +157,11 @@ class _ControlResource(Resource):
         def answered(answer: Answer) -> None:
             respond(_json(attrs.asdict(answer)))
 
+        def respond_when_done(work: Coroutine[Any, Any, object]) -> None:
+            Deferred.fromCoroutine(work).addErrback(_report_etcd_failure).addCallback(_json).addCallback(
+                respond
+            )
+
         match request.method, request.path:
             case b"GET", b"/state":
                 server.administer(
@@ -163,6 +174,10 @@ class _ControlResource(Resource):
             case b"POST", b"/vote":
                 member, votes = bytes.fromhex(argument(b"member")), argument(b"votes") == "yes"
                 server.administer(ChangeVoter(member, votes, argument(b"pins") == "yes"), answered)
+            case b"POST", b"/forget" if server.etcd is not None:
+                respond_when_done(server.etcd.forget_server(argument(b"name")))
+            case b"POST", b"/number" if server.etcd is not None:
+                respond_when_done(server.etcd.reserve_number(int(argument(b"above"))))
             case b"POST", b"/number":
                 server.administer(
                     ReserveNumber(bytes.fromhex(argument(b"request")), int(argument(b"above"))), answered
@@ -170,13 +185,20 @@ class _ControlResource(Resource):
             case b"POST", b"/finish":
                 server.administer(FinishUpgrade(), answered)
             case b"POST", b"/probe":
-                Deferred.fromCoroutine(probe(server)).addCallback(lambda result: respond(_json(result)))
+                respond_when_done(probe(server))
+            case b"POST", b"/leftovers":
+                respond_when_done(find_leftovers(server, json.load(request.content)))
             case b"POST", b"/barrier":
                 server.await_tables(lambda is_current: respond(_json({"current": is_current})))
             case _:
                 request.setResponseCode(404)
                 return b""
         return NOT_DONE_YET
+
+
+def _report_etcd_failure(failure: Failure) -> dict[str, str]:
+    failure.trap(RequestFailed)
+    return {"outcome": VoterChangeOutcome.NO_LEADER, "etcd": failure.getErrorMessage()}
 
 
 def _handle_batch(server: ServerRole, bodies: list[bytes], respond: Callable[[bytes], None]) -> None:

@@ -1,6 +1,7 @@
 """A client for etcd's HTTP/JSON gateway."""
 
 import json
+import re
 from collections.abc import Callable
 from io import BytesIO
 from typing import Any, Final
@@ -9,7 +10,7 @@ from twisted.internet.defer import Deferred, DeferredLock
 from twisted.internet.endpoints import HostnameEndpoint
 from twisted.internet.protocol import Protocol, connectionDone
 from twisted.python.failure import Failure
-from twisted.web.client import Agent, FileBodyProducer, HTTPConnectionPool
+from twisted.web.client import Agent, FileBodyProducer, HTTPConnectionPool, readBody
 from twisted.web.http import OK
 from twisted.web.http_headers import Headers
 from twisted.web.iweb import IAgentEndpointFactory
@@ -35,6 +36,8 @@ USERS_CHANGED: Final = "revision of auth store is old"
 
 The status code alone does not identify this error.
 """
+
+_METRIC: Final = re.compile(rb"^(\w+) (\S+)$", re.MULTILINE)
 
 HTTPConnectionPool._factory.noisy = False  # noqa: SLF001 - the only way to stop Twisted from logging each connection
 
@@ -124,6 +127,16 @@ class EtcdClient:
         task = Deferred.fromCoroutine(self._send(request))
         self._pending.add(task)
         task.addBoth(lambda _: self._pending.discard(task))
+
+    async def fetch_metrics(self, member: int) -> dict[str, float]:
+        """Return a member's metrics that have no labels. The result is empty if it serves none."""
+        self._member_index = member
+        self._connect()
+        try:
+            body = await readBody(await self._agent.request(b"GET", f"{self._url}/metrics".encode()))
+            return {name.decode(): float(value) for name, value in _METRIC.findall(body)}
+        except Exception:  # noqa: BLE001 - the caller reports the metrics as unavailable
+            return {}
 
     def close(self) -> None:
         """Cancel all pending requests and close idle connections."""

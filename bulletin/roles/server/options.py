@@ -73,6 +73,11 @@ class EtcdAddress:
     password: str = attrs.field(default="", repr=False)
     files: dict[str, Path] = attrs.Factory(dict)
 
+    @property
+    def location(self) -> str:
+        """The address without credentials and files."""
+        return f"{'etcds' if self.encrypted else 'etcd'}://{','.join(self.members)}/{self.name}"
+
 
 def _parse_etcd_address(text: str) -> EtcdAddress:
     match = _ETCD_URL.fullmatch(text)

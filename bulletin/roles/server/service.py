@@ -45,12 +45,14 @@ from bulletin.runtime.service import Role, StartError, waiting_for
 from bulletin.runtime.version import installed_version, version
 from bulletin.storage.blobs.s3_bucket import Bucket
 from bulletin.storage.disk.upgrade_hold import remember_hold
+from bulletin.storage.prefixes import record_etcd_prefix
 from bulletin.storage.store import SqliteStore, StoreTuning
 from bulletin.transport.endpoints import EndpointError, with_bound_port
 
 if TYPE_CHECKING:
     from random import Random
 
+    from bulletin.roles.server.etcd_admin import EtcdAdmin
     from bulletin.roles.server.etcd_client import EtcdClient
 
 DISK_CHECK_INTERVAL_SECONDS: Final = 5.0
@@ -122,6 +124,7 @@ class ServerRole(Role):
         self._store: Store | None = None
         self.core: core.ServerCore | None = None
         self.links: ServerSockets | None = None
+        self.etcd: EtcdAdmin | None = None
         self._etcd_client: EtcdClient | None = None
         self._disk_full_reason: str | None = None
         """The error message while a full disk prevents startup, otherwise None."""
@@ -205,8 +208,14 @@ class ServerRole(Role):
         admin_command = invocation.command(invocation.ADMIN, data=options["data"])
         etcd = None
         if address is not None:
+            from bulletin.roles.server.etcd_admin import EtcdAdmin  # noqa: PLC0415 - as below
             from bulletin.roles.server.etcd_client import EtcdClient  # noqa: PLC0415 - Twisted's HTTP client is large
 
+            try:
+                record_etcd_prefix(options["data"], address.location)
+            except OSError as error:  # a server must also start on a full disk
+                _warn(f"Cannot record --log in the data directory ({error.strerror}). Check the disk.")
+            self.etcd = EtcdAdmin(self.reactor, address)
             self._etcd_client = EtcdClient(self.reactor, address)
             etcd = EtcdBackend(
                 address.name, address.members, self._rng, self._etcd_client.send, admin_command

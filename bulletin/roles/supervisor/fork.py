@@ -41,7 +41,7 @@ def import_all(*, uses_etcd: bool = False, has_laboratory: bool = False) -> None
     for module in PRELOADED_MODULES:
         import_module(module)
     if uses_etcd:
-        import_module("bulletin.roles.server.etcd_client")
+        import_module("bulletin.roles.server.etcd_admin")
     load_page(PAGE_DIRECTORY, laboratory=has_laboratory)
     load_prototypes()  # so that the servers share the table
     gc.freeze()  # a collection writes to every object, which would defeat copy-on-write

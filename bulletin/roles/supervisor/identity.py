@@ -18,7 +18,13 @@ from bulletin.core.store.errors import StoreError
 from bulletin.i18n import UserError
 from bulletin.roles.machine.invitations import INVITATIONS_FILE, Secret, was_issued_here
 from bulletin.roles.machine.roster import Port, Roster
-from bulletin.roles.machine.roster_file import ROSTER_FILE, update_roster, write_private
+from bulletin.roles.machine.roster_file import (
+    ROSTER_FILE,
+    load_shared_options,
+    save_shared_options,
+    update_roster,
+    write_private,
+)
 from bulletin.runtime import shutdown
 from bulletin.runtime.errors import UsageError
 from bulletin.storage.disk.server_directory import RETIRED_SUFFIX
@@ -79,6 +85,9 @@ def _switch_roster(directory: Path, roster: Roster, cluster: bytes) -> Roster:
             own_path = path  # one file per cluster, so that no stale one comes back
         elif (earlier.cluster, earlier.own_id) == (cluster, roster.own_id):
             replacement, earlier_path = earlier, path
+    options = load_shared_options(directory)
+    if options.pop("log", None):  # that prefix in etcd belongs to the other cluster
+        save_shared_options(directory, options)
     write_private(own_path, roster.encode())
     (directory / INVITATIONS_FILE).unlink(missing_ok=True)  # the old board reserved their server numbers
     update_roster(directory, lambda _: replacement)

@@ -41,7 +41,7 @@ _SERVER_OPTIONS: Final = (
 _WEB_OPTIONS: Final = ("address", "hostnames", "origins")
 """The options of ``bulletin-board`` that it passes on unchanged, to its servers and to its web role."""
 
-SHARED_OPTIONS: Final = frozenset({"open", "encrypted-only", *_SERVER_OPTIONS, *_WEB_OPTIONS})
+SHARED_OPTIONS: Final = frozenset({"open", "encrypted-only", "log", *_SERVER_OPTIONS, *_WEB_OPTIONS})
 """The options that a board on several machines remembers, and that a new machine inherits when it joins."""
 
 _INTERNAL_ENDPOINT_OPTIONS: Final = frozenset({"servers", "publishers", "joining", "gossip"})

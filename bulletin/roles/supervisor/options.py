@@ -170,6 +170,7 @@ class Options(ProgramOptions):
         is_new = self._load_layout()
         self._load_roster()
         shared = self._complete_shared_options()
+        self._check_log()  # it may be a remembered one now
         self._check_files()
         if self["keys"] is None and exists(directory / layout.KEYS_FILE):
             self["keys"] = read_key_file(directory / layout.KEYS_FILE)
@@ -268,13 +269,15 @@ class Options(ProgramOptions):
         )
 
     def _join(self) -> None:
-        if self["secret"] is None or self["servers"] not in {None, 1} or self["log"] or self["keys"]:
-            raise UsageError("--join needs --secret, and cannot be combined with --servers, --log or --keys")
+        if self["secret"] is None or self["servers"] not in {None, 1} or self["keys"]:
+            raise UsageError("--join needs --secret, and cannot be combined with --servers or --keys")
         self["servers"], self["base-port"] = 1, self["base-port"] or DEFAULT_BASE_PORT
         if self["base-port"] > BASE_PORT_MAX:
             raise UsageError(f"--base-port can be at most {BASE_PORT_MAX} on a machine that joins")
         self._reserve_ports(is_new=True, is_joining=True)  # before the secret is used up
         join.join(self["data"], self["join"], self["secret"], self["advertise"], self["base-port"])
+        if self["log"] is not None and "log" not in load_shared_options(self["data"]):
+            raise UsageError("that board does not use etcd. Repeat the command without --log")
 
     def _load_roster(self) -> None:
         directory = self["data"]

@@ -16,6 +16,7 @@ from typing import Final
 from bulletin.core.board.content.attachments import blob_hash
 from bulletin.core.limits import MIB, PIECE_BYTES
 from bulletin.core.store.blobs import BlobsUnavailable, NoRoomForBlobs
+from bulletin.storage.disk.directory_lock import flock_with_timeout
 from bulletin.storage.disk.filesystem import SYSTEM_FILES, Files
 from bulletin.storage.disk.server_directory import is_disk_full, is_out_of_descriptors
 
@@ -174,7 +175,10 @@ def _locked(directory: Path, operation: int) -> Iterator[None]:
         with contextlib.suppress(FileNotFoundError):
             descriptor = os.open(directory, os.O_RDONLY | os.O_DIRECTORY | os.O_CLOEXEC)
             stack.callback(os.close, descriptor)
-            fcntl.flock(descriptor, operation)
+            if operation & fcntl.LOCK_NB:
+                fcntl.flock(descriptor, operation)
+            else:
+                flock_with_timeout(descriptor, operation, directory)
         yield
 
 

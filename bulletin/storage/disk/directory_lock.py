@@ -4,12 +4,15 @@ import contextlib
 import errno
 import fcntl
 import os
+import time
 from collections.abc import Callable
 from pathlib import Path
 from typing import Final
 
 from bulletin.core.store.errors import StoreBusy, StoreError
 from bulletin.system.paths import exists
+
+BRIEF_LOCK_TIMEOUT_SECONDS: Final = 20.0
 
 LOCK_FILE: Final = "lock"
 
@@ -67,7 +70,26 @@ def make_directory(path: Path, mode: int = 0o777) -> None:
         raise
 
 
-def lock_file(path: Path, *, wait: bool = False) -> int:
+def flock_with_timeout(descriptor: int, operation: int, path: Path) -> None:
+    """Take a lock that others hold only briefly.
+
+    :raises StoreBusy: it stays taken, as by a suspended process.
+    """
+    deadline = time.monotonic() + BRIEF_LOCK_TIMEOUT_SECONDS
+    while True:
+        try:
+            fcntl.flock(descriptor, operation | fcntl.LOCK_NB)
+        except BlockingIOError:
+            if time.monotonic() >= deadline:
+                raise StoreBusy(
+                    f"Another process keeps {path} locked. Resume or stop it, and try again."
+                ) from None
+            time.sleep(0.01)  # flock has no timeout
+        else:
+            return
+
+
+def lock_file(path: Path, *, wait: bool = False, is_brief: bool = False) -> int:
     """Take an exclusive lock on a file.
 
     The kernel releases the lock when the process exits for any reason, unless a forked child still holds it,
@@ -76,6 +98,7 @@ def lock_file(path: Path, *, wait: bool = False) -> int:
 
     :param path: the lock file, created if necessary. Its directory must exist.
     :param wait: whether to block until the lock is free.
+    :param is_brief: whether to wait as :func:`flock_with_timeout` does.
     :returns: a file descriptor. Closing it releases the lock.
     :raises StoreBusy: another process holds the lock.
     :raises StoreError: the directory cannot be used.
@@ -87,7 +110,13 @@ def lock_file(path: Path, *, wait: bool = False) -> int:
             f"Cannot keep data in {path.parent}: {error.strerror}. Check the permissions and the disk."
         ) from error
     try:
-        fcntl.flock(descriptor, fcntl.LOCK_EX | (0 if wait else fcntl.LOCK_NB))
+        if is_brief:
+            flock_with_timeout(descriptor, fcntl.LOCK_EX, path)
+        else:
+            fcntl.flock(descriptor, fcntl.LOCK_EX | (0 if wait else fcntl.LOCK_NB))
+    except StoreBusy:
+        os.close(descriptor)
+        raise
     except OSError as error:
         os.close(descriptor)
         if isinstance(error, BlockingIOError):

@@ -41,6 +41,7 @@ from bulletin.storage.offline.offline_errors import (
     report_io_errors,
 )
 from bulletin.storage.offline.provenance import read_provenance
+from bulletin.storage.prefixes import prefixes_in_use, stored_prefixes
 from bulletin.storage.sql import database
 from bulletin.storage.sql.migrations import last_entry, load_legacy_log
 from bulletin.storage.sql.snapshots import STAGED_FILE
@@ -64,6 +65,7 @@ class OfflineData:
     :param entries: the log entries after that one. They are read only if the server is stopped.
     :param unreadable_entries: a lower bound on the number of unreadable entries after ``entries``.
     :param is_running: whether the server is running.
+    :param directory: the server's data directory, or None for a backup.
     """
 
     connection: apsw.Connection
@@ -72,6 +74,10 @@ class OfflineData:
     entries: Sequence[Entry] = ()
     unreadable_entries: int = 0
     is_running: bool = False
+    directory: Path | None = None
+
+    def prefixes_in_use(self) -> list[str]:
+        return [] if self.directory is None else prefixes_in_use(self.directory, self.document.cluster)
 
 
 def find_server_directories(directory: Path) -> list[Path]:
@@ -172,6 +178,16 @@ def read_origin(directory: Path) -> bytes:
         return read_provenance(connection, _require_document(directory, connection).cluster).origin
 
 
+def read_recovery(directory: Path) -> tuple[float, list[str]]:
+    """Return when a server's board was last recovered, or 0, and the prefixes that its predecessors used."""
+    with (
+        report_io_errors(directory),
+        report_damage(directory, DAMAGED_SERVER_MESSAGE),
+        closing(_open_tables(directory, is_running=True)) as connection,
+    ):
+        return read_provenance(connection, b"").recovered / 1e9, stored_prefixes(connection)
+
+
 def read_membership(data: OfflineData) -> Membership:
     """Return the membership as of the last entry that was applied to the tables."""
     return Membership.from_stored(data.document, read_applied_state(data.connection).membership)
@@ -231,7 +247,9 @@ def _open_data(directory: Path, *, is_running: bool) -> OfflineData:
     with database.close_on_failure(connection):
         connection.execute("BEGIN")
         document = _require_document(directory, connection)
-        offline_data = OfflineData(connection, document, last_entry(connection), is_running=is_running)
+        offline_data = OfflineData(
+            connection, document, last_entry(connection), is_running=is_running, directory=directory
+        )
         return offline_data if is_running else _with_unapplied_entries(directory, offline_data)
 
 

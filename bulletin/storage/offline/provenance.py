@@ -4,10 +4,23 @@ A restore or a rescue changes the cluster id. These rows relate the new board to
 other servers in their first snapshot, and from there every backup.
 """
 
-from typing import Any
+import os
+from typing import Any, Final
 
 import apsw
 import attrs
+
+_INHERITED_ID_BYTES: Final = 8
+
+
+def successor_id(cluster: bytes) -> bytes:
+    """Return the cluster id for a recovered board. It ends like the old one; see :func:`are_related`."""
+    return os.urandom(len(cluster) - _INHERITED_ID_BYTES) + cluster[-_INHERITED_ID_BYTES:]
+
+
+def are_related(one: bytes, other: bytes) -> bool:
+    """Return whether two different boards stem from the same one. This needs the tables of neither."""
+    return one != other and one[-_INHERITED_ID_BYTES:] == other[-_INHERITED_ID_BYTES:]
 
 
 @attrs.frozen

@@ -39,6 +39,7 @@ from bulletin.storage.offline.offline_errors import (
 )
 from bulletin.storage.offline.offline_reader import open_offline_data
 from bulletin.storage.offline.provenance import record_backup
+from bulletin.storage.prefixes import store_prefixes
 from bulletin.storage.recovery.backup_blobs import FETCH_WAIT_SECONDS, Batch, BlobAppender, copy_blobs
 from bulletin.storage.recovery.backup_room import space_to_leave
 from bulletin.storage.sql import database
@@ -137,6 +138,7 @@ def copy_server(
                 contents = attrs.evolve(contents, migrated_from=format_)
         with closing(connection):
             set_committed(connection, offline_data.last[0])
+            store_prefixes(connection, offline_data.prefixes_in_use())
             record_backup(connection, time.time_ns())
             has_started = freshness is Freshness.STOPPED and offline_data.is_running
             if has_started or freshness is Freshness.UNCONFIRMED:

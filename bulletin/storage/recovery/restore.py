@@ -50,7 +50,8 @@ from bulletin.storage.offline.offline_errors import (
 )
 from bulletin.storage.offline.offline_moves import is_mount_point, live_entries
 from bulletin.storage.offline.offline_reader import OfflineData
-from bulletin.storage.offline.provenance import record_recovery
+from bulletin.storage.offline.provenance import record_recovery, successor_id
+from bulletin.storage.prefixes import store_prefixes
 from bulletin.storage.recovery.backup_blobs import (
     BackupTruncated,
     Batch,
@@ -195,6 +196,7 @@ def bootstrap_from(
                     missing = fill(connection, blobs)
                     if bucket is not None:
                         record_address(directory, bucket.address)
+                    store_prefixes(connection, offline_data.prefixes_in_use())
                     record_recovery(connection, offline_data.document.cluster, time.time_ns())
                     _write_identity(connection, document)
                     connection.pragma("application_id", database.APPLICATION_ID)
@@ -238,7 +240,12 @@ def require_empty_directory(directory: Path, apart_from: str = "") -> None:
 def _new_document(old: BootstrapDocument, name: str) -> BootstrapDocument:
     member = Member(os.urandom(ID_BYTES), name, "", 1)
     return BootstrapDocument(
-        os.urandom(ID_BYTES), (member,), old.users_max, old.channels_max, RECOVERED_EPOCH, level=old.level
+        successor_id(old.cluster),
+        (member,),
+        old.users_max,
+        old.channels_max,
+        RECOVERED_EPOCH,
+        level=old.level,
     )
 
 

@@ -9,7 +9,8 @@ the evidence is against it, and an `Unchecked` if there is none. Only a board wi
     verdicts        the two results of a check
     report          runs all checks, and orders their results
     presence        every expected machine, server and role answers as part of this board
-    copies          every server has the latest posts and all attachments, and etcd and S3 work
+    copies          every server has the latest posts and all attachments, and S3 works
+    etcd            etcd's members serve requests, and have room
     clocks          the clocks agree
     room            there is room on the disks and under the board-wide limits
 """

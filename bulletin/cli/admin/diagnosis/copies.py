@@ -1,4 +1,4 @@
-"""Checks that every server holds a current copy of the posts and attachments, and that etcd and S3 work."""
+"""Checks that every server holds a current copy of the posts and attachments, and that S3 works."""
 
 from collections.abc import Iterator
 
@@ -21,8 +21,6 @@ def check_copies(evidence: Evidence) -> Iterator[Verdict]:
         yield Unchecked(template, cluster.local_servers[0]["name"], is_transient=False)
     yield from (Finding(*problem) for problem in copy_problems(cluster))
     yield from _check_bucket(evidence)
-    if cluster.uses_etcd:
-        yield from _check_etcd(evidence)
 
 
 def _check_log(evidence: Evidence, server: ServerRow) -> Iterator[Verdict]:
@@ -47,15 +45,3 @@ def _check_bucket(evidence: Evidence) -> Iterator[Verdict]:
             yield Finding("files_unavailable", state["name"], template, values)
     if not evidence.probe and any(uses_bucket(evidence.cluster, state["name"]) for state in states):
         yield Unchecked(N_("the S3 store"), is_transient=False)
-
-
-def _check_etcd(evidence: Evidence) -> Iterator[Verdict]:
-    if not evidence.probe:
-        yield Unchecked(N_("the members of etcd"), is_transient=False)
-    template = N_(
-        "The etcd member {server} serves no requests ({reason}). Start it, or read its log. If it was "
-        "removed, take it out of --log."
-    )
-    for member, reason in evidence.probe.get("etcd", {}).items():
-        if reason is not None:
-            yield Finding("etcd", member, template, {"reason": reason})

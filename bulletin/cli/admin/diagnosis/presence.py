@@ -58,7 +58,15 @@ def _check_unlisted_servers(evidence: Evidence) -> Iterator[Verdict]:
         for machine in (each for each in cluster.roster.peers if each not in silent_machines(cluster)):
             for name in sorted({*machine.server_names} - known - cluster.roster.retired_servers):
                 yield Finding("server_silent", name, template, {"machine": machine.address})
-    if cluster.uses_etcd and evidence.expected_servers is None:
+    if ever_seen := evidence.probe.get("known_servers"):
+        if cluster.roster is not None:  # the servers of its machines have findings of their own
+            known |= cluster.roster.retired_servers.union(
+                *(each.server_names for each in cluster.roster.peers)
+            )
+        yield from map(_stopped_with_etcd, sorted({*ever_seen} - known))
+    elif (
+        cluster.uses_etcd and evidence.expected_servers is None
+    ):  # earlier versions don't record their servers
         template = N_(
             "No server runs in {directory}. Start it. If you have retired it, move that directory away."
         )
@@ -69,6 +77,13 @@ def _check_unlisted_servers(evidence: Evidence) -> Iterator[Verdict]:
                 "whether servers are missing, since etcd lists only running ones (add --expect-servers)"
             )
             yield Unchecked(template, is_transient=False)
+
+
+def _stopped_with_etcd(name: str) -> Finding:
+    template = N_(
+        "{server} is not running, or cannot reach etcd. Start it. If you have retired it, run: {command}"
+    )
+    return Finding("server_silent", name, template, command=("remove", name))
 
 
 def _check_expected_numbers(evidence: Evidence) -> Iterator[Finding]:
@@ -216,6 +231,9 @@ def _check_silent_server(cluster: ClusterView, server: ServerRow) -> Iterator[Fi
     namesakes = [each for each in cluster.servers if each.name == server.name and each is not server]
     if not server.votes:
         if namesakes:  # it was replaced
+            return
+        if cluster.uses_etcd:
+            yield _stopped_with_etcd(server.name)
             return
         template = N_("{server}, a learner, does not answer. Start it, unless you removed it on purpose.")
     elif any(each.answers for each in namesakes):

@@ -6,6 +6,7 @@ import attrs
 
 from bulletin.cli.admin.diagnosis.clocks import check_clocks
 from bulletin.cli.admin.diagnosis.copies import check_copies
+from bulletin.cli.admin.diagnosis.etcd import check_etcd
 from bulletin.cli.admin.diagnosis.evidence import Evidence
 from bulletin.cli.admin.diagnosis.presence import check_presence
 from bulletin.cli.admin.diagnosis.room import check_room
@@ -18,6 +19,7 @@ _CODES_BY_SEVERITY: Final = (
     "address_changed",
     "stray_machine",
     "other_board",
+    "etcd_full",
     "no_leader",
     "machine_silent",
     "server_silent",
@@ -27,6 +29,7 @@ _CODES_BY_SEVERITY: Final = (
     "files_lost",
     "files_at_risk",
     "disk_space",
+    "etcd_space",
     "no_vote",
 )
 """The sort order of the doctor's findings, most severe first. Findings with other codes follow these."""
@@ -38,6 +41,8 @@ def diagnose(evidence: Evidence) -> tuple[list[Finding], list[Unchecked]]:
         evidence = attrs.evolve(evidence, cluster=attrs.evolve(evidence.cluster, servers=[]))
     checks = check_presence, check_copies, check_room, check_clocks
     verdicts = [verdict for check in checks for verdict in check(evidence)]
+    if evidence.cluster.uses_etcd or evidence.probe.get("etcd"):
+        verdicts += check_etcd(evidence.probe)
     findings = [each for each in verdicts if isinstance(each, Finding)]
     # If the broker is down, the other roles' reports of that are redundant.
     redundant = (

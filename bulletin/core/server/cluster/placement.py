@@ -38,6 +38,8 @@ def next_vote_change(
 
     This is the rule for a board on several machines.
     """
+    if not membership.voters:  # the log is in etcd
+        return None
     pinned, count = layout.pinned.union(membership.pinned), len(membership.voters)
     lost = [each for each in membership.voters if each.name in layout.replaced and each.id not in responsive]
     surplus: list[Member] = []

@@ -11,6 +11,7 @@ from twisted.internet.task import Clock
 
 from bulletin.cli.admin import Options, control_client
 from bulletin.cli.admin.command_runner import Admin
+from bulletin.cli.admin.waiting import POLL_INTERVAL_SECONDS
 from bulletin.cli.output import Console, Printer
 from bulletin.i18n import Language
 from tests.core.server.case import AccountsTestCase
@@ -98,8 +99,8 @@ class ImportCase(AccountsTestCase):
         admin.done.addCallback(statuses.append)
         admin.startService()
         while not statuses:
-            self.cluster.run(control_client.RETRY_SECONDS)
-            clock.advance(control_client.RETRY_SECONDS)
+            self.cluster.run(POLL_INTERVAL_SECONDS)
+            clock.advance(POLL_INTERVAL_SECONDS)
         self.out, self.err = out.getvalue().decode(), err.getvalue().decode()
         self.records = [json.loads(line) for line in self.out.splitlines() if json_output]
         return statuses[0]

@@ -1,0 +1,39 @@
+"""Paces a command that polls, so that it waits neither silently nor forever."""
+
+from typing import Final
+
+from twisted.internet.task import deferLater
+
+from bulletin.cli.admin.command_runner import Admin
+from bulletin.core.errors import N_
+
+POLL_INTERVAL_SECONDS: Final = 0.25
+
+FIRST_NOTICE_SECONDS: Final = 3.0
+NOTICE_INTERVAL_SECONDS: Final = 30.0
+
+
+class Wait:
+    """A wait that began when it was created.
+
+    :param seconds: its timeout, which the caller may change.
+    :param what: what is awaited, marked for translation.
+    """
+
+    def __init__(self, admin: Admin, seconds: float, what: str) -> None:
+        self.seconds = seconds
+        self._admin, self._what = admin, what
+        self._began_at = admin.now().monotonic
+        self._notice_due = FIRST_NOTICE_SECONDS
+
+    async def pause(self) -> bool:
+        """Sleep until the next attempt and return True, or return False after the timeout."""
+        show, elapsed = self._admin.show, self._admin.now().monotonic - self._began_at
+        if elapsed >= self.seconds:
+            return False
+        if elapsed >= self._notice_due:
+            self._notice_due = elapsed + NOTICE_INTERVAL_SECONDS
+            template = N_("Waiting up to {seconds} s more for {what}.")
+            show.notice(template, seconds=round(self.seconds - elapsed), what=show.translate(self._what))
+        await deferLater(self._admin.reactor, POLL_INTERVAL_SECONDS)
+        return True
