@@ -6,6 +6,7 @@
     parser, arguments, commands       how commands are declared; their shared arguments; their table
     command_runner, foreground_job    run one command, and set the exit status
     connect_address, login            the transport for ``connect``; passwords and devices
+    take_back                         revoking bots, webhooks and links after a new password
     posting, reading, polls           write posts; show and follow them; vote
     finding, threads, unread          search, pins and mentions; threads; unread posts
     channels, moderation              list and create channels; change their settings

@@ -84,6 +84,10 @@ async def interactive(client: CommandRunner) -> int:
 INTERACTIVE: Final = COMMANDS[-1]
 
 
+_REVOKE_ALL: Final = Option(
+    "revoke-all", FLAG, N_("also revoke your bots, webhooks and links, without asking")
+)
+
 command(
     "login",
     N_("register a user, or log in"),
@@ -95,6 +99,8 @@ command(
     options=(
         Option("password", _PASSWORD_FLAG, N_("prompt for your password, or set one if you have none")),
         Option("new-password", FLAG, N_("change your password; other devices are logged out")),
+        _REVOKE_ALL,
+        Option("unlink", FLAG, N_("with --new-password: also unlink your single sign-on identity")),
         Option("invite", TEXT, N_("the invitation link or code, if the board requires one")),
     ),
     too_many_arguments=N_(
@@ -535,6 +541,10 @@ command(
     N_("Logs you out here, or on DEVICE, which is a name or number listed by the devices command."),
     Argument(N_("DEVICE"), "device", optional=True),
     needs_user=True,
+    options=(
+        Option("everywhere", FLAG, N_("log out on all devices, and list your bots, webhooks and links")),
+        _REVOKE_ALL,
+    ),
     portuguese="desconectar",
 )(login.logout)
 

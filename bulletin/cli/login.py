@@ -2,10 +2,11 @@
 
 import re
 import unicodedata
-from collections.abc import Iterable
-from typing import TYPE_CHECKING, Any, Final, Protocol
+from collections.abc import Callable, Iterable
+from typing import TYPE_CHECKING, Any, Final, Protocol, cast
 
 from bulletin.cli.output import CommandContext, describe_refusal, format_time
+from bulletin.cli.take_back import review_grants
 from bulletin.client.api import Board
 from bulletin.client.connection import Refused
 from bulletin.core.board.settings import INVITE_ONLY, TOKEN
@@ -63,9 +64,13 @@ class LoginPrompt:
 
     :param board: the client, whose ``user`` is the name to log in.
     :param prompter: the source of passwords.
+    :param on_change: receives the new password after a change.
     """
 
-    def __init__(self, board: Board, prompter: PasswordPrompter) -> None:
+    def __init__(
+        self, board: Board, prompter: PasswordPrompter, on_change: Callable[[str], object] = lambda _: None
+    ) -> None:
+        self._on_change = on_change
         self._board = board
         self._prompter = prompter
 
@@ -148,6 +153,7 @@ class LoginPrompt:
         if not new:
             return None
         result = await self._board.login(password, new_password=new)
+        self._on_change(new)
         self._prompter.report_progress(
             N_("Your password was changed, and your other devices were logged out.")
         )
@@ -225,16 +231,27 @@ class TerminalPrompter:
 
 
 async def login(
-    client: "CommandRunner", user: str, *, password: bool, new_password: bool, invite: str | None
+    client: "CommandRunner",
+    user: str,
+    *,
+    password: bool,
+    new_password: bool,
+    invite: str | None,
+    revoke_all: bool,
+    unlink: bool,
 ) -> None:
     """Log in, and save or print the token if a password was used."""
+    if (revoke_all or unlink) and not new_password:
+        raise UserError(N_("--revoke-all and --unlink need --new-password."))
     # A script supplies the passwords in the order of the interactive prompts.
     secret = read_variable(client.options.environment, "BULLETIN_PASSWORD")
     secrets = [] if secret is None else [secret]
     if (password + new_password > len(secrets) or invite) and not can_prompt():
         secrets += filter(None, read_standard_input().split("\n"))
     client.board.user = user
-    prompt = LoginPrompt(client.board, TerminalPrompter(client, secrets))
+    prompter = TerminalPrompter(client, secrets)
+    changed_to: list[str] = []
+    prompt = LoginPrompt(client.board, prompter, changed_to.append)
     if password or new_password or invite:
         result = await prompt.log_in_with_password(change=new_password, invite=invite)
         assert result is not None, "cancelling at a terminal raises an error"
@@ -251,6 +268,11 @@ async def login(
     else:
         show.say(message, user=name)
     show.record(user=client.board.user, existente=result.existing, **({"token": token} if token else {}))
+    if changed_to and unlink:
+        await client.board.end_logins(unlink_password=changed_to[0])
+        show.notice(N_("No identity is linked to your account now."))
+    if changed_to:
+        await review_grants(client, revoke_all=revoke_all, is_interactive=prompter.is_interactive)
 
 
 async def _fetch_logins(host: CommandContext) -> dict[str, dict[str, Any]]:
@@ -283,7 +305,20 @@ async def devices(host: CommandContext) -> None:
         host.show.result([line], id=id_, **device)
 
 
-async def logout(host: CommandContext, device: str | None) -> None:
+async def logout(
+    host: CommandContext, device: str | None, *, everywhere: bool = False, revoke_all: bool = False
+) -> None:
+    """Log out one device, or all."""
+    if (everywhere and device) or (revoke_all and not everywhere):
+        raise UserError(N_("--everywhere takes no device, and --revoke-all needs --everywhere."))
+    if everywhere and await _fetch_logins(host):
+        client = cast("CommandRunner", host)  # Slash commands have no options.
+        if not await review_grants(client, revoke_all=revoke_all, is_interactive=can_prompt()):
+            await host.board.end_logins()
+    await _log_out_device(host, device)
+
+
+async def _log_out_device(host: CommandContext, device: str | None) -> None:
     """Revoke a login that was made with a password.
 
     :param device: the device's name or a prefix of the login's id, or None for this device.

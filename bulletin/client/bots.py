@@ -96,12 +96,17 @@ class BotOperations(ConversationOperations):
         """Return the bots, webhooks and links that the user has created, which outlast a change of password."""
         return await self.ask(ListGrants(_LEVEL, self.user), GrantList)
 
-    async def end_logins(self, *, revoke: bool = False, keep: Iterable[Grant] = ()) -> None:
+    async def end_logins(
+        self, *, revoke: bool = False, keep: Iterable[Grant] = (), unlink_password: str | None = None
+    ) -> None:
         """Log out the user's other devices.
 
         :param revoke: also revoke all the user's `grants`, except those in ``keep``.
+        :param unlink_password: the user's password, to unlink their single sign-on identity as well.
         """
-        await self.ask(EndLogins(self.user, revoke, tuple(grant.id for grant in keep)), Noted)
+        await self.ask(
+            EndLogins(self.user, revoke, tuple(grant.id for grant in keep), unlink_password), Noted
+        )
 
     async def revoke_bot(self, name: str) -> None:
         """Revoke a bot's token. Adding the bot again gives it a new one."""

@@ -15,6 +15,7 @@ from bulletin.cli.admin.diagnosis.report import diagnose
 from bulletin.cli.admin.diagnosis.room import is_nearly_full
 from bulletin.cli.admin.diagnosis.verdicts import Finding, Unchecked
 from bulletin.cli.admin.leftovers import say_leftovers
+from bulletin.cli.admin.lockouts import say_lockouts
 from bulletin.cli.admin.tolerance import say_tolerance
 from bulletin.cli.admin.upgrade_steps import Step, describe_step, next_step
 from bulletin.cli.output import format_time
@@ -86,6 +87,7 @@ async def doctor(
     say_last_backup(admin, backups)
     if cluster.leader is not None:
         await say_busiest(admin)
+        await say_lockouts(admin)
     _suggest_room(admin, cluster, findings)
     await say_leftovers(admin, cluster.local_servers[0]["directory"])
     if next_step(cluster)[0] not in (Step.NONE, Step.WAIT):  # the findings cover a server that is not ready

@@ -10,7 +10,7 @@ from contextlib import suppress
 from pathlib import Path
 from typing import Any, Final
 
-from bulletin.cli import finding, moderation, profile, reading
+from bulletin.cli import finding, moderation, profile, reading, take_back
 from bulletin.cli.arguments import CHANNEL, DISPLAY_NAME, EMOJI, LEVEL, NUMBER, USER
 from bulletin.cli.chat.line_parser import (
     COMMANDS,
@@ -630,10 +630,9 @@ async def ignore(session: Session, user: str | None) -> None:
 @command("senha", "password", N_("log in again, or choose a new password"))
 async def password(session: Session) -> None:
     await session.board.has_password()  # detects whether another device has revoked this login
+    changes = session.client.link.caller.token is not None
     try:
-        result = await session.login_prompt.log_in_with_password(
-            change=session.client.link.caller.token is not None
-        )
+        result = await session.login_prompt.log_in_with_password(change=changes)
     finally:
         session.end_secret()
     if result is None:
@@ -641,6 +640,24 @@ async def password(session: Session) -> None:
     session.on_login(result)
     session.show.notice(N_("You are logged in."))
     await session.subscriptions.positions.load()
+    if changes and await take_back.list_grants(session) and session.show.screen is not None:
+        line = session.show.command("revoke-all")
+        session.show.notice(
+            N_("{command} revokes them. Add the ids of any that you want to keep."), command=line
+        )
+        session.show.screen.prefill(f"{line} ")
+
+
+@command(
+    "revogar-tudo",
+    "revoke-all",
+    N_("end your other logins, and revoke your bots, webhooks and links except these"),
+    Argument(N_("IDS"), "keep", optional=True, is_text=True),
+    listed=False,
+)
+async def revoke_all(session: Session, keep: str | None) -> None:
+    listing = await session.board.grants()
+    await take_back.revoke_grants(session, take_back.select_grants(listing.grants, keep or ""))
 
 
 # The session itself

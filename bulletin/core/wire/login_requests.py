@@ -9,7 +9,7 @@ from bulletin.core.board.text import validation
 from bulletin.core.limits import CLOCK_MAX
 from bulletin.core.value_class import value
 from bulletin.core.wire import budgets
-from bulletin.core.wire.fields import Field, Integer, OneOf, Real, list_of
+from bulletin.core.wire.fields import FLAG, Field, Integer, OneOf, Real, list_of, string
 from bulletin.core.wire.operations import Query, Write, operation
 from bulletin.core.wire.people_replies import objects_field
 from bulletin.core.wire.replies import MORE, Noted, Reply
@@ -33,13 +33,16 @@ class ExtendLogin(Write):
         return logins.EXTEND_LOGIN.draft("", None)
 
 
-@operation("encerrar logins", "end_logins", result=Noted, budget=budgets.WRITE, first_level=20)
+@operation(
+    "encerrar logins", "end_logins", result=Noted, budget=budgets.WRITE, has_steps=True, first_level=20
+)
 @value
 class EndLogins(Write):
     """A request to end the user's other logins.
 
     :param revokes: whether to revoke the user's bots, webhooks and links too.
     :param kept: the ids of those that are not revoked.
+    :param unlink_password: the user's password, to unlink their single sign-on identity as well.
     """
 
     user: Annotated[str, OPTIONAL_USER] = ""
@@ -47,9 +50,9 @@ class EndLogins(Write):
     kept: Annotated[
         tuple[str, ...], Field("manter keep", list_of(validation.name, GRANTS_LISTED_MAX), ())
     ] = ()
-
-    def draft(self) -> Draft:
-        return logins.END_LOGINS.draft("", logins.Revocation(self.revokes, list(self.kept)))
+    unlink_password: Annotated[
+        str | None, Field("senha_desvincular unlink_password", validation.secret, None)
+    ] = None
 
 
 @value
@@ -75,16 +78,21 @@ class GrantList(Reply):
     """The credentials that a change of password leaves valid.
 
     :param more: whether the list was truncated.
+    :param provider: the label of the provider at which the user has a linked identity, or empty.
+    :param may_unlink: whether the user's password can unlink that identity.
     """
 
     grants: Annotated[tuple[Grant, ...], objects_field("acessos grants", Grant)]
     more: Annotated[bool, MORE] = False
+    provider: Annotated[str, Field("provedor provider", string, "")] = ""
+    linked_at: Annotated[float, Field("vinculado linked", _TIME, 0.0)] = 0.0
+    may_unlink: Annotated[bool, Field("pode_desvincular may_unlink", FLAG, default=False)] = False
 
 
 @operation("listar acessos", "grants", result=GrantList, budget=budgets.NAMES, first_level=20)
 @value
 class ListGrants(Query):
-    """A request for the bots, webhooks and links that the user has created."""
+    """A request for the bots, webhooks and links that the user has created, and the linked identity."""
 
     user: Annotated[str, OPTIONAL_USER] = ""
 

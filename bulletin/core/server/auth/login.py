@@ -12,7 +12,7 @@ from bulletin.core.board.actor import Actor
 from bulletin.core.board.commands import AuthMethod, invite_hash, secret_hash, token_id
 from bulletin.core.board.handlers.accounts import LOGIN, NewToken, is_invited, link_of_login, login_refusal
 from bulletin.core.board.handlers.joining import new_account_refusal
-from bulletin.core.board.handlers.logins import token_expiry
+from bulletin.core.board.handlers.logins import END_LOGINS, Revocation, token_expiry
 from bulletin.core.board.settings import INVITE, INVITE_ONLY, PASSWORD, TOKEN
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.board.text.invitation_codes import looks_generated
@@ -31,6 +31,7 @@ from bulletin.core.server.auth.passwords import (
 from bulletin.core.server.auth.throttle import FAILED_GUESSES_MAX, Throttle
 from bulletin.core.server.features import RequestContext, handles
 from bulletin.core.server.request_steps import CATCH_UP, Derive, LoginLane, Propose, Request
+from bulletin.core.wire.login_requests import EndLogins
 from bulletin.core.wire.people_requests import LinkLogin, ResetPassword, SetUp
 from bulletin.core.wire.replies import LoggedIn, Result
 from bulletin.core.wire.requests import (
@@ -95,6 +96,20 @@ class PasswordLogins:
         device = self._known_device(request, login, verifier, board)
         lane = LoginLane.KNOWN_DEVICE if device else LoginLane.ACCOUNT
         await self._check_password(request, login, verifier, device, lane)
+
+    @handles(EndLogins)
+    async def end_logins(self, context: RequestContext, operation: EndLogins) -> Result:
+        """End the other logins. Unlinking needs the password, or a login left open could lock its user out."""
+        request, password = context.request, operation.unlink_password
+        # The state machine refuses a request without a valid token, unless it is a retry.
+        if password is not None and request.auth_method is AuthMethod.TOKEN:
+            login, verifier = (
+                PasswordLogin(request.user, password),
+                context.board.settings.get(PASSWORD, request.user),
+            )
+            await self._check_password(request, login, verifier, request.token, LoginLane.ACCOUNT)
+        revocation = Revocation(operation.revokes, list(operation.kept), unlinks=password is not None)
+        return await context.propose(END_LOGINS.draft("", revocation))
 
     def _link_fields(self, request: Request, board: StateMachine) -> tuple[dict[str, Any], bool]:
         """Return the fields of `NewToken` that describe a request's link, and whether it resets the password now.

@@ -1,6 +1,7 @@
 """Answers the query that lists a user's bots, webhooks and links."""
 
 from bulletin.core.board.access.grants import grants_of
+from bulletin.core.board.access.identities import has_usable_password, linked_identity
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.server.reading.read_access import Askers, forbidden, resolves
 from bulletin.core.server.request_steps import Request
@@ -9,11 +10,17 @@ from bulletin.core.wire.login_requests import GRANTS_LISTED_MAX, Grant, GrantLis
 
 @resolves(ListGrants, Askers.MEMBERS)
 def _list_grants(board: StateMachine, request: Request, _query: ListGrants) -> GrantList:
-    if not request.user:
+    settings, user = board.settings, request.user
+    if not user:
         raise forbidden(request)
-    stored = grants_of(board.settings, request.user, request.time)
+    stored = grants_of(settings, user, request.time)
     listed = tuple(
         Grant(each.id, each.kind, each.name, each.channel, each.created_at, each.expires_at)
         for each in stored[:GRANTS_LISTED_MAX]
     )
-    return GrantList(listed, len(stored) > len(listed))
+    more, identity, provider = len(stored) > len(listed), linked_identity(settings, user), settings.provider
+    if identity is None or provider is None:
+        return GrantList(listed, more)
+    accepts_password = not provider.required_since or settings.is_administrator(user)
+    may_unlink = accepts_password and has_usable_password(settings, user)
+    return GrantList(listed, more, provider.label or provider.issuer, identity.linked_at, may_unlink)

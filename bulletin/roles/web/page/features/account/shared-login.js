@@ -40,6 +40,8 @@ export function logOutWhenIdle(account, logOut) {
     if (idleMsLeft() <= 0) check(); // Timers stop during sleep, and whoever wakes the computer may be a stranger.
     else if (Date.now() - lastInput() > CHECK_INTERVAL_MS) recordInput();
   };
+  // Nobody is there to confirm the reload that revokes the token.
+  addEventListener('beforeunload', (event) => hasEnded && event.stopImmediatePropagation(), true);
   setInterval(check, CHECK_INTERVAL_MS);
   document.addEventListener('visibilitychange', check);
   for (const type of ['pointerdown', 'click', 'keydown', 'input', 'wheel']) {

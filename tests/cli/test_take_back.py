@@ -1,0 +1,74 @@
+"""Listing and revoking a user's bots from the command line, against the real server logic."""
+
+from bulletin.cli import login
+from bulletin.cli.command_runner import CommandRunner
+from tests.support.canned_accounts import AccountTestCase
+from tests.support.core_backed_board import CoreBoard
+from tests.support.fake_terminal import SessionTestCase
+
+
+class TakeBackTests(AccountTestCase):
+    def setUp(self):
+        super().setUp()
+        self.board = self.sockets.board = CoreBoard()
+        self.environment["BULLETIN_TOKEN"] = self.board.account("ana")
+        token = self.board.account("ana")
+        for name in ("meu", "intruso"):
+            self.board.do("add_bot", token=token, name=name, key=f"bib_{name:x<32}")
+        self.ids = {
+            grant["name"]: grant["id"][:6] for grant in self.board.do("grants", token=token)["grants"]
+        }
+
+    def with_tokens(self):
+        return [name for name in ("ana", "meu", "intruso") if self.board.settings.tokens(name)]
+
+    def log_out_everywhere(self, *lines):
+        typed = iter(lines)
+
+        async def read_line(_runner):
+            return next(typed).encode()
+
+        self.patch(login, "can_prompt", lambda: True)
+        self.patch(CommandRunner, "read_line", read_line)
+        self.run_command("logout", "--everywhere")
+
+    def test_script_gets_the_list_and_revokes_only_with_the_option(self):
+        for options, expected in ((), ["ana", "meu", "intruso"]), (["--revoke-all"], ["ana"]):
+            self.set_stdin("a password\nanother one\n")
+            [token] = self.run_command("login", "ana", "--new-password", *options)
+            self.environment["BULLETIN_TOKEN"] = token
+            self.assertIn("intruso", "".join(self.screen.stderr_lines))
+            self.assertEqual(self.with_tokens(), expected)
+
+    def test_enter_revokes_all(self):
+        self.log_out_everywhere("\n")
+        self.assertEqual(self.with_tokens(), [])
+
+    def test_mistyped_id_is_asked_again(self):
+        self.log_out_everywhere("meu\n", f"{self.ids['meu'].upper()}\r\n")
+        self.assertEqual(self.with_tokens(), ["meu"])
+
+    def test_end_of_input_only_logs_out(self):
+        self.log_out_everywhere("")
+        self.assertEqual(self.with_tokens(), ["meu", "intruso"])
+
+    def test_option_without_its_action_is_refused(self):
+        self.run_command("logout", "--revoke-all", status=1)
+        self.run_command("login", "ana", "--unlink", status=1)
+        self.assertEqual(len(self.board.settings.tokens("ana")), 2)
+
+
+class ChatTests(SessionTestCase):
+    def test_new_password_puts_the_revoking_command_into_the_input_line(self):
+        self.board = self.sockets.board = CoreBoard()
+        self.begin()
+        self.type("/password")
+        self.answer("a password", "a password")
+        self.board.do("add_bot", token=self.board.account("ana"), name="robo", key="bib_" + "r" * 32)
+        self.type("/password")
+        self.answer("a password", "another one", "another one")
+        [line] = self.screen.prefilled
+        self.type(line + "a post")
+        self.assertTrue(self.board.settings.tokens("robo"))
+        self.type(line)
+        self.assertFalse(self.board.settings.tokens("robo"))
