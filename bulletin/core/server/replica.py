@@ -8,7 +8,6 @@ from functools import partial
 from math import inf
 from typing import TYPE_CHECKING, Final
 
-from bulletin.core.board.access.permissions import is_private
 from bulletin.core.board.outcome import Outcome
 from bulletin.core.board.reading.search import SearchQuery
 from bulletin.core.board.rows import WriteBatch
@@ -110,7 +109,7 @@ class Replica:
             f"{document.cluster.hex()[:12]}{document.epoch}",
             self.applied,
             tables.applied_state.clock,
-            partial(is_private, self.board.settings),
+            self.board.settings,
         )
         self.reads: Final = Reads(self.log, self.board, context.finished)
         self.table_barriers: Final = TableBarriers(self.log)

@@ -2,11 +2,11 @@
 
 from bisect import bisect_right
 from collections import OrderedDict, deque
-from collections.abc import Callable
 from enum import Enum, auto
 from itertools import takewhile
 from typing import Final, NamedTuple
 
+from bulletin.core.board.access.permissions import is_private
 from bulletin.core.board.content.reports import split_report_key
 from bulletin.core.board.model import StreamKind, split_post_key
 from bulletin.core.board.outcome import Outcome
@@ -19,6 +19,7 @@ from bulletin.core.board.settings import (
     FOLLOWING,
     IMPORTING,
     LINKED_IDENTITY,
+    MAY_INVITE,
     PASSWORD,
     PINNED,
     POLL,
@@ -33,9 +34,11 @@ from bulletin.core.board.settings import (
     RESOLVED,
     ROLE,
     RULES,
+    SPACE,
     THREAD_READ,
     VOTE,
 )
+from bulletin.core.board.settings_store import SettingsStore
 from bulletin.core.board.streams import StreamIndex
 
 CHANGES_MAX: Final = 20_000
@@ -82,14 +85,13 @@ class Journal:
     :param board_id: tells this board's log indexes from those of another board, such as one that was restored.
     :param applied: the last log index that is applied already.
     :param clock: the Lamport clock at that index.
-    :param is_private: returns whether a channel is private.
     """
 
     def __init__(
-        self, streams: StreamIndex, board_id: str, applied: int, clock: int, is_private: Callable[[str], bool]
+        self, streams: StreamIndex, board_id: str, applied: int, clock: int, settings: SettingsStore
     ) -> None:
         self._streams: Final = streams
-        self._is_private: Final = is_private
+        self._settings: Final = settings
         self.public_authors: Final[set[str]] = set()
         """The users who have posted in a public channel since this journal began."""
         self.board_id: Final = board_id
@@ -120,7 +122,7 @@ class Journal:
             if indexes is None:
                 indexes = self._post_indexes[post.stream] = deque(maxlen=COUNTED_POSTS_MAX)
             indexes.append(index)
-            if not self._is_private(post.stream):
+            if not is_private(self._settings, post.stream):
                 self.public_authors.add(post.user)
             self._post_indexes.move_to_end(post.stream)
             if type(rows[0]) is not StreamRow and type(rows[0]) is not SettingRow:
@@ -166,7 +168,7 @@ class Journal:
             return [Change(Kind.READ, subject, detail=which)]
         if rule.of_user:
             candidates = {
-                Change(Kind.PERSON, subject): setting in (PASSWORD, DISPLAY_NAME),
+                Change(Kind.PERSON, subject): setting in (PASSWORD, DISPLAY_NAME, MAY_INVITE),
                 Change(Kind.ACCOUNT, subject): is_shown or setting in (LINKED_IDENTITY, PASSWORD, PUSH),
             }
         elif setting == REPORT:
@@ -181,6 +183,7 @@ class Journal:
                 Change(Kind.LISTING, subject): setting in (PRIVATE, REMOVED),
                 Change(Kind.ACCOUNT, which): setting == ROLE,
             }
+            candidates |= dict.fromkeys(self._changes_in_space(row), True)
         else:
             candidates = {
                 Change(Kind.PERSON, which): rule.key is Key.USER,
@@ -189,6 +192,13 @@ class Journal:
                 Change(Kind.BOARD): is_shown and rule.key is not Key.USER,
             }
         return [change for change, applies in candidates.items() if applies]
+
+    def _changes_in_space(self, row: SettingRow) -> list[Change]:
+        """Return what a channel's setting changes for the other channels and the members of its space."""
+        if row.setting == SPACE:
+            return [Change(Kind.ACCOUNT, user) for user in self._settings.roles_in(row.subject)]
+        channels = self._settings.channels_affected(row.setting, row.subject)
+        return [Change(Kind.CHANNEL, channel) for channel in channels if channel != row.subject]
 
     def _put(self, change: Change, index: int) -> None:
         changes = self._changes
