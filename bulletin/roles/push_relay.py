@@ -1,4 +1,4 @@
-"""``bulletin-push``: lets servers that are kept off the internet reach the push services, and nothing else.
+"""``bulletin-push``: lets servers that are kept off the internet reach push services and the login provider.
 
 It is an HTTP proxy that supports only ``CONNECT``. TLS runs from the server to the service, so the relay sees
 neither endpoints nor messages.
@@ -9,6 +9,7 @@ from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping
 from typing import Any, ClassVar, Final
 
+import attrs
 from twisted.internet.defer import Deferred, maybeDeferred
 from twisted.internet.endpoints import HostnameEndpoint, connectProtocol
 from twisted.internet.protocol import Factory, Protocol
@@ -32,6 +33,9 @@ IDLE_TIMEOUT_SECONDS: Final = 60.0
 TUNNELS_MAX: Final = 1500
 """Leaves room for the idle connections of several servers. A tunnel takes two of the systemd unit's 4096 files."""
 
+KNOWN_PROVIDER_HOSTS: Final = ("accounts.google.com", "www.googleapis.com", "login.microsoftonline.com")
+"""Where Google and Microsoft publish their OpenID Connect documents and keys."""
+
 _CONNECT: Final = re.compile(rb"CONNECT ([!-.0-~]+) HTTP/1\.[01]\r\n")
 
 
@@ -41,6 +45,12 @@ class Options(ProgramOptions):
     table = (
         Option("listen", HOST_PORT, "HOST:PORT that the servers name in --push-relay", "127.0.0.1:5554"),
         PUSH_ORIGINS,
+        attrs.evolve(
+            PUSH_ORIGINS,
+            name="sso-origins",
+            doc="where the single sign-on provider publishes its discovery document and keys, such as "
+            "https://login.example.edu. Not needed for Google and Microsoft",
+        ),
         HTTP,
     )
 
@@ -87,7 +97,7 @@ class _ServerEnd(_End, TimeoutMixin):
         if b"\r\n\r\n" in self._head or len(self._head) > HEAD_BYTES_MAX:
             match, self._head = _CONNECT.match(self._head), None
             parts = match and split_url(f"https://{match[1].decode()}")
-            if parts and self._relay.services.name_of(parts[0]):
+            if parts and self._relay.allows(parts[0]):
                 self._connect(parts[0])
             else:
                 self._answer("refused", "403 The relay's --push-origins lacks this push service")
@@ -134,8 +144,13 @@ class PushRelay(Role):
         self._listen = options["listen"]
         self._port: Any = None
         self.services: Final = PushServices(options["push-origins"] or ())
+        known = (Origin("https", host, 443) for host in KNOWN_PROVIDER_HOSTS)
+        self._providers: Final = frozenset((*known, *(options["sso-origins"] or ())))
         self.connections: Final[set[_ServerEnd]] = set()
         self.counts: Final = Counter(opened=0, refused=0, failed=0)
+
+    def allows(self, origin: Origin) -> bool:
+        return origin in self._providers or self.services.name_of(origin) is not None
 
     def open(self) -> None:
         factory = Factory()

@@ -19,6 +19,7 @@ from bulletin.core.raft.node import TICK_SECONDS
 from bulletin.core.reference.coordinator import Coordinator
 from bulletin.core.reference.registration import ReferenceRecord
 from bulletin.core.server.auth.passwords import DeriveKey, derive_at_once
+from bulletin.core.server.auth.provider_keys import without_network
 from bulletin.core.server.replica import Replica
 from bulletin.core.server.server import ServerCore as Core
 from bulletin.core.server.settings import ServerSettings
@@ -94,6 +95,7 @@ class MemoryServer:
             derive=self._derive,
             etcd=self.etcd(),
             push=self.cluster.push_gateway,
+            fetch_keys=self.fetch_keys,
         )
         self._tick(self.life)
 
@@ -103,6 +105,9 @@ class MemoryServer:
     def etcd(self) -> Any:
         """Return the etcd backend that holds the log, or None if the servers use Raft."""
         return None
+
+    def fetch_keys(self, issuer, done) -> None:
+        self.cluster.fetch_keys(issuer, done)
 
     def kill(self) -> None:
         """Kill the process and cut the power, so that unsynced data may be lost."""
@@ -254,6 +259,7 @@ class MemoryCluster:
     retain_seconds: float = LOG_RETENTION_SECONDS
     requires_policy = False
     trace = False
+    fetch_keys: Any = staticmethod(without_network)
     push_gateway: Any = None
 
     def __init__(

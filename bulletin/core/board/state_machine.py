@@ -50,6 +50,7 @@ from bulletin.core.board.handlers import (  # noqa: F401 - importing a module de
     posts,
     read_receipts,
     setting_changes,
+    sso,
     threads,
     uploads,
     webhooks,
@@ -90,6 +91,8 @@ _TOKEN: Final = AuthMethod.TOKEN
 _WEBHOOK: Final = AuthMethod.WEBHOOK
 _FILE: Final = StreamKind.FILE
 # In Python 3.11, a global is ten times as fast to look up as an enum member.
+
+_LOGINS: Final = (accounts.NewToken, sso.IdentityLogin)
 
 
 def _pack_settings(rows: tuple[Row, ...]) -> bytes:
@@ -299,8 +302,8 @@ class StateMachine(BoardState):
         """Refuse a command that its declaration doesn't allow."""
         rule, settings, auth = COMMAND_RULES[command.kind], self.settings, actor.auth
         target, code = rule.applies_to, None
-        # Without restrictions, everybody may do everything. A password login is how a user gets authenticated.
-        if (auth or settings.has_restrictions) and type(payload) is not accounts.NewToken:
+        # Without restrictions, everybody may do everything. A login is how a user gets authenticated.
+        if (auth or settings.has_restrictions) and type(payload) not in _LOGINS:
             code = self._user_refusal(command, actor)
         if code is not None and (not target.before_user or self._is_stranger(actor)):
             raise Refusal(code, "user")

@@ -17,6 +17,7 @@ from bulletin.core.wire.operations import Write
 from bulletin.core.wire.people_requests import LinkLogin
 from bulletin.core.wire.requests import PasswordLogin, Present
 from bulletin.core.wire.setting_requests import SetSetting
+from bulletin.core.wire.sso_requests import SsoLogin
 
 _NAMING_A_SPACE: Final = (
     Reason.ROLE_OF_SPACE,
@@ -78,6 +79,6 @@ def _confirms_erased_name(settings: SettingsStore, operation: object, refusal: R
         refusal.code is Code.USER_REMOVED
         and settings.policy == INVITE_ONLY
         and isinstance(operation, Write | Present)
-        and not isinstance(operation, PasswordLogin | LinkLogin)  # These have shown an invitation or a link.
+        and not isinstance(operation, PasswordLogin | LinkLogin | SsoLogin)  # These have shown credentials.
         and settings.is_erased(operation.user)
     )

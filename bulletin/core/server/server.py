@@ -30,6 +30,8 @@ from bulletin.core.server import file_requests, space_operations
 from bulletin.core.server.admission.disk_space import DiskSpace
 from bulletin.core.server.auth.login import PasswordLogins
 from bulletin.core.server.auth.passwords import SALT_BYTES, DeriveKey, derive_at_once
+from bulletin.core.server.auth.provider_keys import FetchKeys, ProviderKeys, without_network
+from bulletin.core.server.auth.sso_login import SsoLogins
 from bulletin.core.server.blobs.service import BlobService
 from bulletin.core.server.cluster.addresses import Addresses
 from bulletin.core.server.cluster.bootstrap import Bootstrap
@@ -120,6 +122,7 @@ class ServerCore:
     :param derive: derives keys from passwords. The default is only suitable for simulations.
     :param etcd: the etcd backend that holds the log, or None if the servers replicate it with Raft.
     :param push: sends Web Push messages, or None to refuse subscriptions.
+    :param fetch_keys: downloads the keys of the single sign-on provider.
     """
 
     def __init__(
@@ -137,6 +140,7 @@ class ServerCore:
         derive: DeriveKey = derive_at_once,
         etcd: "EtcdBackend | None" = None,
         push: PushGateway | None = None,
+        fetch_keys: FetchKeys = without_network,
     ) -> None:
         self.settings: Final = settings
         self.member: Final = opened.member
@@ -166,14 +170,14 @@ class ServerCore:
         self.requests: Final = Requests(
             self.lamport, self.time, now, rng.randbytes, self.security_log, self._trace
         )
+        passwords = PasswordLogins(
+            self.time, now, rng.randbytes(SALT_BYTES), self.requests.command, self.security_log.record_lockout
+        )
+        self._provider_keys: Final = ProviderKeys(fetch_keys, now, self.notices)
         self.requests.register(
-            PasswordLogins(
-                self.time,
-                now,
-                rng.randbytes(SALT_BYTES),
-                self.requests.command,
-                self.security_log.record_lockout,
-            ),
+            passwords,
+            self._provider_keys,
+            SsoLogins(self._provider_keys, passwords, self.requests.command),
             self.security_log,
             post_inspection.EditInspector(),
             post_inspection.ReactionInspector(),
@@ -532,6 +536,7 @@ class ServerCore:
         self.security_log.tick(self.now)
         self.blobs.tick(self.now)
         if self.replica is not None:
+            self._provider_keys.tick(self.replica.board.settings.provider)
             self._tick_replica(self.replica)
         self._reference.tick(self._last_replica, self.leader, self.not_ready_reason(), self.now)
 

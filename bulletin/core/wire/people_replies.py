@@ -39,11 +39,16 @@ def objects_field(names: str, cls: type) -> Field:
 
 @value
 class About(Reply):
-    """What anybody may know about a board. ``name`` is empty until an administrator sets it."""
+    """What anybody may know about a board. ``name`` is empty until an administrator sets it.
+
+    :param sso: the name of its single sign-on provider, or empty.
+    """
 
     name: Annotated[str, _optional_name("nome name")]
     policy: Annotated[str, Field("politica policy", validation.name)]
     has_administrator: Annotated[bool, Field("administrado has_administrator", FLAG)]
+    sso: Annotated[str, Field("sso", validation.name, "")] = ""
+    is_sso_required: Annotated[bool, Field("sso_required", FLAG, default=False)] = False
 
     @property
     def access(self) -> str:

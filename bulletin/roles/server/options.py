@@ -223,7 +223,9 @@ class Options(ProgramOptions):
         PUSH_ORIGINS,
         NO_PUSH,
         Option(
-            "push-relay", HOST_PORT, "HOST:PORT of bulletin-push or another HTTP proxy, for the push services"
+            "push-relay",
+            HOST_PORT,
+            "HOST:PORT of bulletin-push or another HTTP proxy, for push and single sign-on",
         ),
         Option(
             "hold-upgrade",

@@ -35,6 +35,7 @@ from bulletin.core.wire.request_codec import read
 from bulletin.monitoring.health import Health
 from bulletin.monitoring.metrics import RecentMaximum, Sample, gauge
 from bulletin.roles.server.configured_settings import ConfiguredSettings
+from bulletin.roles.server.key_fetcher import KeyFetcher
 from bulletin.roles.server.metrics import disk_full_sample, server_samples
 from bulletin.roles.server.options import Options
 from bulletin.roles.server.push_gateway import WebPushGateway
@@ -252,6 +253,7 @@ class ServerRole(Role):
             derive=self._derive_in_thread,
             etcd=etcd,
             push=self._push,
+            fetch_keys=KeyFetcher(self.reactor, options["push-relay"]),
         )
         if self._push is None:
             _log.info("Push notifications are switched off (--no-push).")

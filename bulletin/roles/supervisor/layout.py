@@ -158,7 +158,8 @@ def plan_roles(options: Mapping[str, Any], machine: Machine | None = None) -> li
             {"listen": at(internal_host, Port.REFERENCE), "data": str(data / "reference"), **common},
         ),
         *map(server, numbers),
-        RoleSpec("web", web | reference | keys | passed_on(*_WEB_OPTIONS)),
+        # Roles are forks, so the secret appears in no command line.
+        RoleSpec("web", web | reference | keys | passed_on(*_WEB_OPTIONS, "sso-secret")),
         *([] if machine is None else [RoleSpec("machine", agent | common)]),
     ]
 

@@ -30,7 +30,7 @@ from bulletin.roles.supervisor.layout import (
     SHARED_OPTIONS,
     required_ports,
 )
-from bulletin.roles.web.options import Options as WebOptions
+from bulletin.roles.web.options import SSO_SECRET, Options as WebOptions
 from bulletin.runtime import shutdown
 from bulletin.runtime.errors import UsageError
 from bulletin.runtime.key_options import ENCRYPTED_ONLY, KEYS, read_key_file
@@ -94,6 +94,7 @@ class Options(ProgramOptions):
         CLOSED_UNTIL_SETUP,
         PUSH_ORIGINS,
         NO_PUSH,
+        SSO_SECRET,
         Option(
             "open",
             FLAG,

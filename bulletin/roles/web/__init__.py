@@ -12,6 +12,7 @@ what they missed from the history.
     visitor_connection, people_list         carry all visitors' requests; share reads of the list of people
     origins, cookies                        check ``Host`` and ``Origin`` (CORS); tokens and cookies
     board_check, readers                    refuse requests for an earlier board; guard the cluster's pages
+    sso                                     the code flow of single sign-on
     openapi, json_schemas                   describe the API
     uploads, downloads, file_cache          transfer attachments, and keep recent ones
     webhooks, slack/                        accept incoming webhooks, and convert their messages
@@ -52,6 +53,7 @@ def makeService(options: Options) -> "Process":
         origin_check,
         tls=options.tls,
         reference=options["reference"],
+        sso_secret=options["sso-secret"] or "",
         keys=options["keys"],
         http=options["http"],
     )

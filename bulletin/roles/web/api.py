@@ -2,6 +2,7 @@
 
 import re
 from codecs import BOM_UTF16_LE
+from collections.abc import Callable
 from functools import partial
 from typing import Any, Final
 from urllib.parse import unquote_to_bytes
@@ -23,6 +24,7 @@ from bulletin.core.wire.people_requests import OpenGroup
 from bulletin.core.wire.poll_requests import CastVote, CreatePoll
 from bulletin.core.wire.requests import PasswordLogin
 from bulletin.core.wire.space_requests import CreateSpace, ListSpaces, SetRoles
+from bulletin.core.wire.sso_requests import SsoLogin, SsoResult
 from bulletin.roles.web.cookies import (
     bearer_token,
     cookie_device_key,
@@ -164,13 +166,19 @@ def _ignored(name: str, fields: dict[str, Any]) -> list[str]:
 
 
 async def call_operation(
-    link: BoardConnection, name: str, request: StreamingRequest, fields: dict[str, Any] | None = None
+    link: BoardConnection,
+    name: str,
+    request: StreamingRequest,
+    fields: dict[str, Any] | None = None,
+    *,
+    on_login: Callable[[], object] = lambda: None,
 ) -> HttpResponse:
     """Send an operation to the board on behalf of the user it names, and return the HTTP response.
 
     A token that the board issues is stored in a cookie.
 
     :param fields: used instead of the fields in the HTTP request.
+    :param on_login: called once a token is stored.
     """
     fields = with_wire_names(request_fields(request, name) if fields is None else fields)
     incoming = _read_operation(name, fields, bearer := bearer_token(request))
@@ -179,7 +187,7 @@ async def call_operation(
         return refusal_response(request, board_request, header.id)
     id_ = header.id if isinstance(board_request, Write) else None
     user = str(fields.get("user") or fields.get("src") or "")
-    if isinstance(board_request, PasswordLogin) and board_request.device_key is None:
+    if isinstance(board_request, PasswordLogin | SsoLogin) and board_request.device_key is None:
         key = cookie_device_key(request, user)
         board_request = attrs.evolve(
             board_request, device_key=key if key and _DEVICE_KEY.fullmatch(key) else None
@@ -201,7 +209,9 @@ async def call_operation(
     except (Refused, NoAnswer) as error:
         return refusal_response(request, error, header.id)
     if isinstance(result, replies.LoggedIn) and result.token:
+        user = result.user if isinstance(result, SsoResult) else user
         store_login(request, user, result, shared=getattr(board_request, "shared", False))
+        on_login()
     return HttpResponse(
         200, json_body(request, replies.fields_of_result(header, result), _ignored(name, fields))
     )

@@ -48,6 +48,12 @@ ORIGINS: Final = Option(
 )
 """The ``--origins`` option, shared by all commands that serve the web page."""
 
+SSO_SECRET: Final = Option(
+    "sso-secret",
+    OptionType(str.strip),
+    "the board's client secret at the single sign-on provider; safer to set in the variable",
+)
+
 
 class Options(ProgramOptions):
     """The options of ``bulletin-web``."""
@@ -70,6 +76,7 @@ class Options(ProgramOptions):
         ADDRESS,
         HOSTNAMES,
         ORIGINS,
+        SSO_SECRET,
         Option("certificate", FILE, "a file with the certificate for HTTPS, in PEM format"),
         Option("key", FILE, "a file with the certificate's private key"),
         KEYS,

@@ -41,6 +41,7 @@ from bulletin.roles.web.people_list import PeopleList
 from bulletin.roles.web.push import handle_push
 from bulletin.roles.web.qr_codes import draw_qr_code
 from bulletin.roles.web.readers import Readers
+from bulletin.roles.web.sso import SingleSignOn
 from bulletin.roles.web.static_files import Page, without_version
 from bulletin.roles.web.stream_routes import StreamRoutes
 from bulletin.roles.web.uploads import Uploads
@@ -116,6 +117,7 @@ class RootResource(Resource):
         cluster: ClusterStatus,
         page: Page,
         *,
+        sso: SingleSignOn,
         now: Callable[[], Instant],
     ) -> None:
         super().__init__()
@@ -135,6 +137,9 @@ class RootResource(Resource):
             "/api/openapi.json": Route(READ_METHODS, serve_openapi),
             "/api/qr": Route(WRITE_METHODS, partial(draw_qr_code, link)),
             "/api/push": Route(READ_METHODS + WRITE_METHODS, partial(handle_push, link)),
+            "/api/sso_start": Route(WRITE_METHODS, sso.start),
+            "/api/sso_exchange": Route(WRITE_METHODS, sso.exchange),
+            "/api/sso_finish": Route(WRITE_METHODS, sso.finish),
             "/api/cluster": Route(READ_METHODS + WRITE_METHODS, self._cluster_state),
         }
         for name, row in OPERATIONS_BY_NAME.items():

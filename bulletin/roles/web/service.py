@@ -13,14 +13,16 @@ from twisted.internet.defer import Deferred, maybeDeferred
 from bulletin.client.cluster_status import ClusterStatus
 from bulletin.client.connection import NO_ANSWER_MESSAGE, BoardConnection, ConnectionSettings
 from bulletin.monitoring.health import Health
-from bulletin.monitoring.metrics import Sample, gauge
+from bulletin.monitoring.metrics import Sample, counter, gauge
 from bulletin.monitoring.site import make_bounded_site
+from bulletin.roles.oidc.workers import Workers
 from bulletin.roles.web.eager_writes import EagerConnection
 from bulletin.roles.web.file_cache import LIFETIME_SECONDS
 from bulletin.roles.web.http_channel import StreamingChannel, StreamingRequest
 from bulletin.roles.web.origins import OriginCheck
 from bulletin.roles.web.readers import Readers
 from bulletin.roles.web.routes import RootResource, Route
+from bulletin.roles.web.sso import THREADS_MAX, SingleSignOn
 from bulletin.roles.web.static_files import load_page
 from bulletin.roles.web.stream_routes import StreamRoutes
 from bulletin.roles.web.streams import encode_event
@@ -62,6 +64,7 @@ class Web(Role):
     :param listen: the address to listen on.
     :param tls: the TLS context factory, or None to serve plain HTTP.
     :param reference: the reference's endpoint.
+    :param sso_secret: the board's client secret at the single sign-on provider.
     """
 
     label: ClassVar[str] = "web service"
@@ -77,6 +80,7 @@ class Web(Role):
         *,
         tls: Any = None,
         reference: str = "tcp://127.0.0.1:5560",
+        sso_secret: str = "",
         **arguments: Any,
     ) -> None:
         super().__init__(**arguments)
@@ -87,6 +91,8 @@ class Web(Role):
         self.streams = StreamRoutes(
             self.link, self._poll_link, lambda: self.now().monotonic, self._call_later
         )
+        workers = Workers(self.reactor, THREADS_MAX)
+        self._sso = SingleSignOn(self.link, sso_secret, workers.run, lambda: self.now().monotonic)
         self.events = self.streams.events
         self.readers = Readers(self.link, self.events, lambda: self.now().monotonic)
 
@@ -101,7 +107,14 @@ class Web(Role):
         page = load_page(PAGE_DIRECTORY, laboratory=self.laboratory_routes is not None)
         self.streams.build_event = encode_event("build", str(page.build))
         root = RootResource(
-            self._origin_check, self.link, self.streams, self.readers, cluster, page, now=self.now
+            self._origin_check,
+            self.link,
+            self.streams,
+            self.readers,
+            cluster,
+            page,
+            sso=self._sso,
+            now=self.now,
         )
         root.set_laboratory(self.laboratory_routes)
         factory = make_bounded_site(
@@ -171,3 +184,6 @@ class Web(Role):
 
     def samples(self) -> Iterable[Sample]:
         yield gauge("web_listeners", "Open event streams.", len(self.streams.streams))
+        for reason, count in self._sso.failures.items():
+            cause = reason.name.lower().removeprefix("sso_")
+            yield counter("web_sso_failures_total", "Failed calls to the login provider.", count, cause=cause)

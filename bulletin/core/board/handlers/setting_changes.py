@@ -7,6 +7,7 @@ import attrs
 
 from bulletin.core.board.access.audit_log import audit
 from bulletin.core.board.access.blocking import check_reachable
+from bulletin.core.board.access.identities import check_access_policy
 from bulletin.core.board.access.join_links import revoke_unauthorized_links
 from bulletin.core.board.access.links import LinkKind, drop_links, drop_unused_links
 from bulletin.core.board.access.permissions import (
@@ -61,6 +62,7 @@ from bulletin.core.board.settings import (
     OWNER,
     PASSWORD,
     PAUSE,
+    POLICY,
     PRIVATE,
     PURGED,
     PUSH,
@@ -309,6 +311,8 @@ def draft_change(setting: str, subject: str, which: str, value: Value, **options
 def _store_and_audit(board: BoardState, actor: Actor, change: SettingChange) -> None:
     rule, row_count = RULES[change.setting], len(board.rows)
     previous = board.settings.get(change.setting, change.subject, change.which)
+    if change.setting == POLICY:
+        check_access_policy(board.settings.provider, change.value)
     stored = _store_value(board, actor, change)
     is_audited = len(board.rows) > row_count and actor.auth is not AuthMethod.UNAUTHENTICATED
     if change.setting == ROLE:

@@ -22,6 +22,7 @@ from bulletin.core.wire.file_requests import Download, Upload
 from bulletin.core.wire.operations import Query
 from bulletin.core.wire.people_requests import CheckLink, LinkLogin, ShowAbout
 from bulletin.core.wire.requests import Login, PasswordLogin
+from bulletin.core.wire.sso_requests import ShowProvider, SsoLogin
 
 UNITS_PER_SECOND: Final = 40
 BURST_SECONDS: Final = 10
@@ -40,7 +41,7 @@ WAIT_SECONDS: Final = 0.9
 WAITING_MAX: Final = 96
 """Waiting requests occupy the broker's slots, so they must leave most of those free."""
 
-_LOGIN_STEPS: Final = (PasswordLogin, LinkLogin, CheckLink, ShowAbout)
+_LOGIN_STEPS: Final = (PasswordLogin, LinkLogin, CheckLink, ShowAbout, ShowProvider, SsoLogin)
 
 
 @attrs.define

@@ -33,8 +33,14 @@ PEOPLE_PER_PAGE: Final = 1000
 
 @resolves(ShowAbout, Askers.ANYBODY)
 def _about(board: StateMachine, _request: Request, _query: ShowAbout) -> About:
-    settings = board.settings
-    return About(settings.get(BOARD_NAME) or "", settings.policy, bool(settings.get_all(ADMINISTRATOR)))
+    settings, provider = board.settings, board.settings.provider
+    return About(
+        settings.get(BOARD_NAME) or "",
+        settings.policy,
+        bool(settings.get_all(ADMINISTRATOR)),
+        provider.label if provider else "",
+        bool(provider and provider.required_since),
+    )
 
 
 @resolves(CheckLink, Askers.ANYBODY)

@@ -74,6 +74,7 @@ from bulletin.core.server.reading.read_access import (
     resolves,
 )
 from bulletin.core.server.reading.search_filters import extract_filters
+from bulletin.core.server.reading.sso_queries import own_sso_settings
 from bulletin.core.server.request_steps import IndexQuery, Request
 from bulletin.core.server.similar_names import unknown_name_refusal
 from bulletin.core.wire.envelope import Encoding
@@ -411,6 +412,7 @@ def _user_settings(board: StateMachine, request: Request, query: ShowSettings) -
             for id_, token in settings.tokens(user).items()
         }
     if request.user == user != "":
+        shown |= own_sso_settings(settings, user)
         # Posts in restricted channels are not published, so the client needs their heads.
         is_closed = settings.policy == INVITE_ONLY
         restricted = _fitting_names(readable, LIST_BYTES_MAX)[0] if is_closed else readable_with(PRIVATE)

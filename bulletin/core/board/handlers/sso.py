@@ -1,0 +1,217 @@
+"""The commands of single sign-on. The proposing server verifies the ID token, which never enters the log."""
+
+from typing import Any, Final
+
+import attrs
+
+from bulletin.core.board.access.audit_log import audit
+from bulletin.core.board.access.identities import (
+    LinkedIdentity,
+    account_of_identity,
+    check_access_policy,
+    is_terminal_token,
+    linked_identity,
+    unlink,
+)
+from bulletin.core.board.access.permissions import has_admin_rights
+from bulletin.core.board.actor import Actor
+from bulletin.core.board.command_rules import BOARD, Access, CommandRule, Effect, anybody, operator_only
+from bulletin.core.board.commands import AuthMethod, Command, Payload
+from bulletin.core.board.handlers.accounts import LOGIN, NewToken, accept_login, link_of_login
+from bulletin.core.board.identity_provider import Provider
+from bulletin.core.board.model import StreamKind
+from bulletin.core.board.settings import (
+    BOT,
+    DISPLAY_NAME,
+    IDENTITY_OWNER,
+    LINKED_IDENTITY,
+    PROVIDER,
+    PUSH,
+    TERMINAL_TOKEN,
+    TOKEN,
+    USED_NONCES,
+)
+from bulletin.core.board.settings_store import SettingsStore
+from bulletin.core.board.state import BoardState
+from bulletin.core.board.text.validation import ERASED_NAME
+from bulletin.core.errors import Code, Reason, Refusal
+from bulletin.core.value_class import value
+
+NONCE_RETENTION_SECONDS: Final = 1800
+"""Twice as long as an ID token can be accepted, so that a new leader's clock may be behind."""
+
+NONCES_PER_SHARD_MAX: Final = 100
+_SHARD_DIGITS: Final = 3
+"""Used nonces are grouped by their first digits, so that a login prunes only a few."""
+
+TERMINAL_DEVICE: Final = "terminal"
+
+
+# Logins
+
+
+@value
+class IdentityLogin(Payload):
+    """The payload of a login whose ID token was verified.
+
+    :param new_token: the packed `NewToken`.
+    :param identity: the hash of the issuer and the subject.
+    :param nonce: the ID token's nonce, in hexadecimal.
+    :param has_password: whether the server has also checked the account's password.
+    :param is_admitted: whether the identity matches the provider's join rule.
+    :param name_claim: the provider's name claim, if its value is the user name.
+    :param display_name: for a new account, or empty.
+    :param replaces: the id of the token that this login renews, or empty.
+    """
+
+    new_token: bytes
+    issuer: str
+    identity: str
+    nonce: str
+    has_password: bool = False
+    is_admitted: bool = False
+    name_claim: str = ""
+    display_name: str = ""
+    replaces: str = ""
+
+
+def _log_in(board: BoardState, actor: Actor, _command: Command, login: IdentityLogin) -> Effect:
+    settings, user, new_token = board.settings, actor.user, NewToken.unpack(login.new_token)
+    if settings.provider is None or settings.provider.issuer != login.issuer:
+        raise Refusal(Code.FORBIDDEN, reason=Reason.SSO_OFF)
+    holder, shard = account_of_identity(settings, login.identity), login.nonce[:_SHARD_DIGITS]
+    used = [entry for entry in settings.get(USED_NONCES, "", shard) or () if entry[1] > actor.time]
+    if any(nonce == login.nonce for nonce, _ in used):
+        if holder == user and settings.get(TOKEN, user, new_token.token) is not None:
+            return Effect(existing=True)  # a retry
+        raise Refusal(Code.FORBIDDEN, "id_token", Reason.SSO_EXPIRED)
+    if len(used) >= NONCES_PER_SHARD_MAX:
+        raise Refusal(Code.FORBIDDEN, "id_token", Reason.SSO_EXPIRED)  # the next attempt has another shard
+    if holder not in ("", user):
+        raise Refusal(Code.FORBIDDEN, "user", Reason.SSO_IDENTITY_TAKEN)
+    if not holder:
+        _check_new_link(board, actor, login, new_token)
+    previous, subscription = linked_identity(settings, user), settings.get(PUSH, user, login.replaces)
+    # A control socket's permissions would skip the checks.
+    visitor = attrs.evolve(actor, auth=AuthMethod.UNAUTHENTICATED)
+    accept_login(board, visitor, new_token, is_admitted=login.is_admitted)
+
+    settings.set(USED_NONCES, "", shard, [*used, [login.nonce, actor.time + NONCE_RETENTION_SECONDS]])
+    linked_at = previous.linked_at if holder and previous else actor.time
+    identity = LinkedIdentity(login.identity, login.issuer, linked_at, login.name_claim)
+    if identity != linked_identity(settings, user):
+        settings.set(LINKED_IDENTITY, user, "", list(identity))
+        settings.set(IDENTITY_OWNER, "", login.identity, user)
+    _end_renewed_login(settings, user, login.replaces, new_token.token, subscription)
+    existed, name = board.create_stream(StreamKind.INBOX, user, actor.position), login.display_name
+    if name and not (existed or settings.user_by_display_name(name) or board.has_inbox(name)):
+        settings.set(DISPLAY_NAME, user, "", name)
+    return Effect(existing=existed)
+
+
+def _check_new_link(board: BoardState, actor: Actor, login: IdentityLogin, new_token: NewToken) -> None:
+    """Refuse to link an identity, except by a reset link, with the password, or to a new account."""
+    if link_of_login(board.settings, actor, new_token) is not None:
+        return
+    if not login.has_password:
+        if board.has_inbox(actor.user):
+            raise Refusal(Code.NAME_IN_USE, "user")
+    elif linked_identity(board.settings, actor.user) is not None:
+        # Otherwise a stolen password would bypass the provider's second factor.
+        raise Refusal(Code.FORBIDDEN, "user", Reason.SSO_ACCOUNT_TAKEN)
+
+
+def _end_renewed_login(settings: SettingsStore, user: str, old: str, new: str, subscription: Any) -> None:
+    if old != new and settings.get(TOKEN, user, old) is not None:
+        settings.set(TOKEN, user, old, None)
+    if subscription is not None:
+        settings.set(PUSH, user, new, subscription)
+
+
+SSO_LOGIN: Final = CommandRule(
+    kind=60, payload=IdentityLogin, handler=_log_in,
+    applies_to=LOGIN.applies_to, needs=Access.NONE, who=anybody, when_muted=True,
+)  # fmt: skip
+
+
+@value
+class TerminalToken(Payload):
+    """The payload of a command that issues a token for the terminal: its :func:`token_id`."""
+
+    id: str
+
+
+def _issue_terminal_token(board: BoardState, actor: Actor, command: Command, token: TerminalToken) -> None:
+    """Add a token that ends with the requesting login, and replaces that login's earlier one."""
+    settings, user = board.settings, actor.user
+    if actor.auth is not AuthMethod.TOKEN or not isinstance(command.auth, bytes):
+        raise Refusal(Code.NOT_AUTHORIZED, "user")
+    parent_id = command.auth.hex()
+    if settings.owner_of(user):
+        raise Refusal(Code.FORBIDDEN, BOT, Reason.NOT_FOR_BOTS)
+    if is_terminal_token(settings, user, parent_id):
+        raise Refusal(Code.FORBIDDEN, "user")
+    if settings.token_owner(token.id, 0.0) is not None:
+        raise Refusal(Code.INVALID_FIELD, "chave")
+    if (earlier := settings.get(TERMINAL_TOKEN, user, parent_id)) in settings.get_all(TOKEN, user):
+        settings.set(TOKEN, user, earlier, None)
+    parent = settings.tokens(user)[parent_id]
+    # With the parent's time of issue, a shorter limit on logins also ends both at once.
+    settings.set(TOKEN, user, token.id, [TERMINAL_DEVICE, parent.issued_at, parent.expires_at])
+    settings.set(TERMINAL_TOKEN, user, parent_id, token.id)
+
+
+ISSUE_TERMINAL_TOKEN: Final = CommandRule(
+    kind=61, payload=TerminalToken, handler=_issue_terminal_token,
+    applies_to=BOARD, needs=Access.NONE, who=anybody, when_muted=True,
+)  # fmt: skip
+
+
+# Administration
+
+
+@value
+class ProviderChange(Payload):
+    """The payload of a command that sets the provider.
+
+    :param fields: those of `Provider` before ``required_since``; empty to remove the provider.
+    """
+
+    fields: tuple[Any, ...] | list[Any]
+    is_required: bool = False
+
+
+def _set_provider(board: BoardState, actor: Actor, _command: Command, change: ProviderChange) -> None:
+    settings, old = board.settings, board.settings.provider
+    new = Provider(*change.fields) if change.fields else None
+    if new is not None and change.is_required:
+        new = new._replace(required_since=old.required_since if old and old.required_since else actor.time)
+    check_access_policy(new, settings.policy)
+    if new != old:
+        settings.set(PROVIDER, "", "", None if new is None else list(new))
+        mode = "required" if change.is_required else "optional"
+        audit(settings, actor, PROVIDER, "", "", None if new is None else mode)
+
+
+SET_PROVIDER: Final = CommandRule(
+    kind=62, payload=ProviderChange, handler=_set_provider,
+    applies_to=BOARD, needs=Access.NONE, who=operator_only, when_muted=True,
+)  # fmt: skip
+
+
+def _release(board: BoardState, actor: Actor, command: Command, _payload: None) -> None:
+    """Forget the identities of a removed or erased user, so that they can get another account."""
+    settings, user = board.settings, command.target
+    hashes = sorted(hash_ for hash_, owner in settings.get_all(IDENTITY_OWNER).items() if owner == user)
+    if not (hashes and settings.is_banned(user)):
+        raise Refusal(Code.FORBIDDEN, "qual", Reason.SSO_NOT_BLOCKED)
+    for hash_ in hashes:
+        settings.set(IDENTITY_OWNER, "", hash_, None)
+    unlink(settings, user)
+    audit(settings, actor, IDENTITY_OWNER, "", ERASED_NAME if settings.is_erased(user) else user, None)
+
+
+RELEASE_IDENTITY: Final[CommandRule[None]] = CommandRule(
+    kind=63, payload=None, handler=_release, applies_to=BOARD, needs=Access.NONE, when_muted=True,
+    who=lambda settings, actor, _command, _payload: has_admin_rights(settings, actor.user, actor.auth),
+)  # fmt: skip

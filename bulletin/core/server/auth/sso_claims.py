@@ -1,0 +1,88 @@
+"""Reads an ID token's claims for a new account: whether it may join, and under which names."""
+
+import unicodedata
+from collections.abc import Callable
+from typing import Final
+
+from bulletin.core.board.identity_provider import Provider
+from bulletin.core.board.model import StreamKind
+from bulletin.core.board.settings import DISPLAY_NAME
+from bulletin.core.board.state_machine import StateMachine
+from bulletin.core.board.text import validation
+from bulletin.core.board.text.chosen_text import check_name
+from bulletin.core.errors import Code, Refusal
+from bulletin.core.limits import NAME_BYTES_MAX
+from bulletin.core.server.auth.provider_keys import Claims
+from bulletin.core.server.similar_names import check_new_names
+from bulletin.core.wire.requests import Login
+from bulletin.core.wire.setting_requests import SetSetting
+
+_NUMBERED_NAMES_MAX: Final = 50
+
+
+def _values(claims: Claims, name: str) -> list[str]:
+    """Return a claim's values as texts. An e-mail address counts only if the provider has verified it."""
+    if name == "email" and claims.get("email_verified") is not True:
+        return []
+    raw = claims.get(name)
+    items = raw if isinstance(raw, list) else [raw]
+    return [
+        each if isinstance(each, str) else str(each).lower() for each in items if isinstance(each, str | int)
+    ]
+
+
+def _single_value(claims: Claims, name: str) -> str:
+    values = _values(claims, name)
+    return unicodedata.normalize("NFC", values[0]) if len(values) == 1 else ""
+
+
+def matches_join_rule(provider: Provider, claims: Claims) -> bool:
+    name, _, wanted = provider.join_rule.partition("=")
+    return bool(wanted) and wanted in _values(claims, name)
+
+
+def _is_valid_name(name: str) -> bool:
+    try:
+        return check_name(validation.writable_name(name, "user"), "user") is None
+    except Refusal:
+        return False
+
+
+def fixed_name(provider: Provider, claims: Claims) -> str:
+    """Return the user name that the provider fixes, or an empty string if it sends no valid one."""
+    name = _single_value(claims, provider.name_claim) if provider.name_claim else ""
+    return name if _is_valid_name(name) else ""
+
+
+def user_name_refusal(board: StateMachine, name: str, *, is_fixed: bool) -> Refusal | None:
+    """Return why a new account can't have a name, or None.
+
+    A fixed name may resemble others, as ``jsmith1`` does ``jsmithl``, because its holder has no choice.
+    """
+    settings = board.settings
+    if name in board.streams.by_name or settings.is_webhook_name(name) or settings.user_by_display_name(name):
+        return Refusal(Code.NAME_IN_USE, "user")
+    if not is_fixed:
+        return check_new_names(board, Login(name, careful=True))
+    similar = board.similar_name(StreamKind.INBOX, name) or ""
+    return Refusal(Code.NAME_IN_USE, "user") if similar.lower() == name.lower() else None
+
+
+def display_name_refusal(board: StateMachine, user: str, name: str) -> Refusal | None:
+    if board.settings.user_by_display_name(name):
+        return Refusal(Code.NAME_IN_USE, "apelido")
+    return check_new_names(board, SetSetting(user, DISPLAY_NAME, "", "", name))
+
+
+def suggest_name(claims: Claims, refusal_of: Callable[[str], Refusal | None], login_name: str = "") -> str:
+    """Return the person's name, for a namesake with their login name or a number; or an empty string."""
+    login_name = (login_name or _single_value(claims, "preferred_username")).partition("@")[0]
+    name = " ".join(_single_value(claims, "name").split()) or login_name
+    suffixes = ["", f" ({login_name})"] if login_name not in ("", name) else [""]
+    suffixes += [f" {number}" for number in range(2, _NUMBERED_NAMES_MAX)]
+    for suffix in suffixes if name else ():
+        room = NAME_BYTES_MAX - len(suffix.encode(errors="replace"))
+        candidate = name.encode(errors="replace")[:room].decode(errors="ignore").rstrip() + suffix
+        if _is_valid_name(candidate) and refusal_of(candidate) is None:
+            return candidate
+    return ""

@@ -1,0 +1,153 @@
+"""Logs users in with an ID token of the OpenID Connect provider.
+
+The web role is an ordinary client, so the server verifies the token itself. The request must also have the
+secret behind the token's nonce, which makes a leaked token useless. The state machine refuses a replay.
+"""
+
+from collections.abc import Callable
+from functools import partial
+
+import attrs
+
+from bulletin.core.board.access.identities import (
+    UNUSABLE_VERIFIER_PREFIX,
+    account_of_identity,
+    identity_hash,
+)
+from bulletin.core.board.commands import token_id
+from bulletin.core.board.handlers.accounts import NewToken
+from bulletin.core.board.handlers.logins import token_expiry
+from bulletin.core.board.handlers.sso import SSO_LOGIN, IdentityLogin
+from bulletin.core.board.identity_provider import Provider
+from bulletin.core.board.settings import INVITE_ONLY
+from bulletin.core.board.text.chosen_text import check_label
+from bulletin.core.errors import Code, Reason, Refusal
+from bulletin.core.server.auth.login import PasswordLogins, invite_hash_for
+from bulletin.core.server.auth.provider_keys import Claims, ProviderKeys
+from bulletin.core.server.auth.sso_claims import (
+    display_name_refusal,
+    fixed_name,
+    matches_join_rule,
+    suggest_name,
+    user_name_refusal,
+)
+from bulletin.core.server.features import RequestContext, handles
+from bulletin.core.server.request_steps import CATCH_UP, Propose
+from bulletin.core.wire.replies import TOKEN_PREFIX
+from bulletin.core.wire.requests import PasswordLogin
+from bulletin.core.wire.sso_requests import SsoLogin, SsoResult, derive
+
+
+class SsoLogins:
+    """Handles logins through the provider, which may also create an account or link an existing one.
+
+    :param passwords: checks passwords and invitation codes, under the same throttles as for other logins.
+    :param command: returns an awaitable that proposes a command and yields its result.
+    """
+
+    def __init__(
+        self, keys: ProviderKeys, passwords: PasswordLogins, command: Callable[..., Propose]
+    ) -> None:
+        self._keys, self._passwords, self._command = keys, passwords, command
+
+    @handles(SsoLogin, authenticates=True)
+    async def log_in(self, context: RequestContext, login: SsoLogin) -> SsoResult:
+        await CATCH_UP  # A new leader may lack the effect of an earlier attempt.
+        settings, provider = context.board.settings, context.board.settings.provider
+        if provider is None:
+            raise Refusal(Code.FORBIDDEN, reason=Reason.SSO_OFF)
+        if refusal := check_label(login.device, "aparelho"):
+            raise refusal
+        claims = self._keys.verify(login.id_token, provider, derive(login.secret, "nonce"), context.time())
+        holder = account_of_identity(settings, identity_hash(provider.issuer, claims["sub"]))
+        if login.password or login.key:
+            if not login.user:
+                raise Refusal(Code.INVALID_FIELD, "user", Reason.MISSING)
+            login = attrs.evolve(login, creates=False)
+        elif holder:
+            login = attrs.evolve(login, user=holder, creates=False)
+        elif login.creates:
+            login = attrs.evolve(login, user=self._new_user_name(context, login, provider, claims))
+        else:
+            return self._offer_account(context, login, provider, claims)
+        return await self._issue_token(context, login, provider, claims)
+
+    async def _issue_token(
+        self, context: RequestContext, login: SsoLogin, provider: Provider, claims: Claims
+    ) -> SsoResult:
+        request, board, user = context.request, context.board, login.user
+        request.operation = login  # The command takes its user from there.
+        verifier_hash = board.settings.verifier_hash(user)  # The state machine refuses if it changes.
+        if login.password:
+            attempt = PasswordLogin(user, login.password, device_key=login.device_key)
+            await self._passwords.verify_password(request, attempt, board)
+        # A retry gets the same token, but a later login with the same secret revives none.
+        seed, nonce = f"{login.secret}\n{user}\n{claims['iat']}", derive(login.secret, "nonce")
+        token = TOKEN_PREFIX + derive(seed, "token")
+        unusable_verifier = UNUSABLE_VERIFIER_PREFIX + bytes.fromhex(derive(seed, "verifier"))
+        new_token = NewToken(
+            verifier_hash,
+            unusable_verifier if login.creates or login.key else b"",
+            token_id(token),
+            login.device,
+            token_expiry(context.time(), provider.login_days, shared=login.shared, level=board.level),
+            invite_hash_for(login.invite, board),
+            link=token_id(login.key) if login.key else "",
+            request=bytes.fromhex(token_id(token)) if login.key else b"",
+        )
+        payload = IdentityLogin(
+            new_token.pack(),
+            provider.issuer,
+            identity_hash(provider.issuer, claims["sub"]),
+            nonce,
+            has_password=bool(login.password),
+            is_admitted=matches_join_rule(provider, claims),
+            name_claim=provider.name_claim if fixed_name(provider, claims) == user else "",
+            display_name=login.display_name if login.creates else "",
+            replaces=token_id(request.incoming.token) if request.incoming.token else "",
+        )
+        # Bypass deduplication, as a password login does: a retry has a later expiry.
+        result = await self._command(request, context.now(), SSO_LOGIN.draft("", payload), deduplicate=False)
+        assert isinstance(result, SsoResult)
+        return attrs.evolve(result, token=token)
+
+    def _admission_refusal(
+        self, context: RequestContext, login: SsoLogin, provider: Provider, claims: Claims
+    ) -> Refusal | None:
+        if matches_join_rule(provider, claims):
+            return None
+        if context.board.settings.policy == INVITE_ONLY:
+            return self._passwords.check_invitation(context.request, "", login.invite, context.board)
+        return Refusal(Code.WRONG_INVITE, "user") if provider.join_rule else None
+
+    def _new_user_name(
+        self, context: RequestContext, login: SsoLogin, provider: Provider, claims: Claims
+    ) -> str:
+        """Return the name of the account to create, or refuse to create one."""
+        board, is_fixed = context.board, bool(provider.name_claim)
+        user = fixed_name(provider, claims) if is_fixed else login.user
+        if not user:
+            raise Refusal(Code.INVALID_FIELD, "user", Reason.MISSING)
+        refusal = (
+            self._admission_refusal(context, login, provider, claims)
+            or user_name_refusal(board, user, is_fixed=is_fixed)
+            or (login.display_name and display_name_refusal(board, user, login.display_name))
+        )
+        if refusal:
+            raise attrs.evolve(refusal, similar=None)  # "Did you mean" would suggest another's account
+        return user
+
+    def _offer_account(
+        self, context: RequestContext, login: SsoLogin, provider: Provider, claims: Claims
+    ) -> SsoResult:
+        """Describe the account that an unknown identity could create. The uninvited learn no names."""
+        board, offer = context.board, partial(SsoResult, existing=False)
+        if self._admission_refusal(context, login, provider, claims):
+            return offer(obstacle="uninvited")
+        if not provider.name_claim:
+            return offer(user=suggest_name(claims, partial(user_name_refusal, board, is_fixed=False)))
+        user = fixed_name(provider, claims)
+        if not user or user_name_refusal(board, user, is_fixed=True):
+            return offer(user=user, is_name_fixed=True, obstacle="name_taken" if user else "no_name")
+        display_name = suggest_name(claims, partial(display_name_refusal, board, user), user)
+        return offer(user=user, is_name_fixed=True, display_name=display_name)

@@ -1,0 +1,65 @@
+"""Resolves the queries in :mod:`bulletin.core.wire.sso_requests`."""
+
+from typing import Any, Final
+
+from bulletin.core.board.access.identities import has_usable_password, linked_identity
+from bulletin.core.board.access.permissions import has_admin_rights
+from bulletin.core.board.settings import PAGE_URL, PROVIDER
+from bulletin.core.board.settings_store import SettingsStore
+from bulletin.core.board.state_machine import StateMachine
+from bulletin.core.limits import KIB
+from bulletin.core.server.reading.read_access import Askers, resolves
+from bulletin.core.server.request_steps import Request
+from bulletin.core.wire.sso_requests import ListUnlinked, ProviderShown, ShowProvider, UnlinkedAccounts
+
+NAME_BYTES_PER_PAGE: Final = 16 * KIB
+
+
+@resolves(ShowProvider, Askers.ANYBODY)
+def _show_provider(board: StateMachine, request: Request, _query: ShowProvider) -> ProviderShown:
+    settings = board.settings
+    provider, page = settings.provider, settings.get(PAGE_URL)
+    is_administrator = has_admin_rights(settings, request.user, request.auth_method)
+    redirect_uri = f"{page.rstrip('/')}/" if page else ""
+    if provider is None:
+        return ProviderShown(redirect_uri=redirect_uri if is_administrator else "")
+    return ProviderShown(
+        provider.issuer,
+        provider.client_id,
+        provider.label,
+        provider.scope,
+        provider.join_rule if is_administrator else "",
+        provider.name_claim,
+        provider.login_days,
+        bool(provider.required_since),
+        redirect_uri,
+    )
+
+
+@resolves(ListUnlinked, Askers.ADMINISTRATORS)
+def _list_unlinked(board: StateMachine, _request: Request, query: ListUnlinked) -> UnlinkedAccounts:
+    settings = board.settings
+    names, more = board.users(query.after, NAME_BYTES_PER_PAGE)
+    unlinked = (
+        name
+        for name in names
+        if settings.has_password(name)
+        and linked_identity(settings, name) is None
+        and not (settings.is_administrator(name) or settings.owner_of(name) or settings.is_banned(name))
+    )
+    return UnlinkedAccounts(tuple(unlinked), names[-1] if more else "", more)
+
+
+def own_sso_settings(settings: SettingsStore, user: str) -> dict[str, Any]:
+    """Return what an authenticated user's settings say about single sign-on: nothing without a provider."""
+    provider = settings.provider
+    if provider is None:
+        return {}
+    is_required = bool(provider.required_since) and not settings.is_administrator(user)
+    return {
+        PROVIDER: {
+            "label": provider.label,
+            "linked": linked_identity(settings, user) is not None,
+            "password_login": has_usable_password(settings, user) and not is_required,
+        }
+    }

@@ -1,0 +1,126 @@
+"""Blocking requests to an OpenID Connect provider. No redirect is followed."""
+
+import json
+import time
+from base64 import b64encode
+from contextlib import closing
+from http.client import HTTPException
+from typing import Any, Final
+from urllib.parse import quote, urlencode
+
+import attrs
+
+from bulletin.core.errors import Reason
+from bulletin.core.limits import KIB
+from bulletin.core.server.push.services import Origin, split_url
+from bulletin.roles.oidc.workers import ProviderError
+from bulletin.roles.outgoing_http import new_connection
+from bulletin.runtime.option_types import HostPort
+
+ALGORITHMS: Final = ("RS256", "ES256")
+TIMEOUT_SECONDS: Final = 10.0
+RESPONSE_BYTES_MAX: Final = 512 * KIB
+
+
+@attrs.frozen
+class Discovery:
+    """What the board needs of a provider's discovery document."""
+
+    authorization_endpoint: str
+    token_endpoint: str
+    jwks_uri: str
+    accepts_basic_auth: bool
+
+
+def _split(url: object, *, allows_http: bool = True) -> tuple[Origin, str]:
+    parts = split_url(url) if isinstance(url, str) else None
+    if parts is None or not (parts[0].scheme == "https" or (allows_http and parts[0].is_loopback)):
+        raise ProviderError(f"{url!r:.200} is not an https URL.")
+    return parts
+
+
+def _request(
+    url: str, relay: HostPort | None, body: str | None, headers: dict[str, str]
+) -> tuple[int, dict[str, Any]]:
+    """Return the status and the JSON object of a response. The object is empty if the body is none."""
+    origin, path = _split(url)
+    headers = {"Accept": "application/json", "User-Agent": "BulletInBoard", **headers}
+    data, deadline = b"", time.monotonic() + TIMEOUT_SECONDS
+    try:
+        with closing(new_connection(origin, relay, TIMEOUT_SECONDS)) as connection:
+            connection.request("GET" if body is None else "POST", path, body, headers)
+            with connection.getresponse() as response:
+                while chunk := response.read1(64 * KIB):
+                    data += chunk
+                    if len(data) > RESPONSE_BYTES_MAX or time.monotonic() > deadline:
+                        raise ProviderError(f"The response of {url} is too large or too slow.")
+    except (OSError, HTTPException) as error:
+        if "Tunnel connection failed: 403" in str(error):
+            message = f"The relay does not allow {origin}. Add that to its BULLETIN_SSO_ORIGINS."
+            raise ProviderError(message) from error
+        raise ProviderError(f"Cannot reach {origin}: {error!s:.200}.") from error
+    try:
+        document = json.loads(data)
+    except (ValueError, RecursionError):
+        return response.status, {}
+    return response.status, document if isinstance(document, dict) else {}
+
+
+def get_json(url: str, relay: HostPort | None) -> dict[str, Any]:
+    status, document = _request(url, relay, None, {})
+    if status != 200 or not document:
+        raise ProviderError(f"{url} answered with HTTP {status}, but not with the expected JSON.")
+    return document
+
+
+def discover(issuer: str, relay: HostPort | None = None) -> Discovery:
+    """Fetch and check an issuer's discovery document."""
+    document = get_json(f"{issuer.removesuffix('/')}/.well-known/openid-configuration", relay)
+
+    def supports(name: str, *wanted: str) -> bool:
+        listed = document.get(f"{name}_supported")
+        return not isinstance(listed, list) or any(each in listed for each in wanted)
+
+    announced = document.get("issuer")
+    if "{tenantid}" in str(announced):
+        raise ProviderError(
+            "This issuer serves all tenants. Use your tenant's own, ending in /TENANT-ID/v2.0."
+        )
+    if announced != issuer:
+        raise ProviderError(f"The provider's issuer is {announced!r:.200}. Configure exactly that.")
+    if not supports("id_token_signing_alg_values", *ALGORITHMS):
+        message = "The provider does not sign ID tokens with RS256 or ES256. Give it a signing key."
+        raise ProviderError(message, Reason.SSO_ALGORITHM)
+    if not (supports("response_types", "code") and supports("code_challenge_methods", "S256")):
+        raise ProviderError("The provider does not offer the code flow with PKCE (S256). Enable it.")
+    for name in ("authorization_endpoint", "token_endpoint", "jwks_uri"):
+        if name not in document:
+            raise ProviderError(f"The provider's discovery document lacks {name}.")
+        _split(document[name], allows_http=issuer.startswith("http:"))
+    return Discovery(
+        document["authorization_endpoint"],
+        document["token_endpoint"],
+        document["jwks_uri"],
+        supports("token_endpoint_auth_methods", "client_secret_basic"),
+    )
+
+
+def exchange_code(discovery: Discovery, client_id: str, client_secret: str, grant: dict[str, str]) -> str:
+    """Exchange an authorization code, and return the unverified ID token. The access token is discarded."""
+    form = {"grant_type": "authorization_code", **grant}
+    headers = {"Content-Type": "application/x-www-form-urlencoded"}
+    if client_secret and discovery.accepts_basic_auth:
+        credentials = f"{quote(client_id, safe='')}:{quote(client_secret, safe='')}"
+        headers["Authorization"] = f"Basic {b64encode(credentials.encode()).decode()}"
+    else:
+        form |= {"client_id": client_id, **({"client_secret": client_secret} if client_secret else {})}
+    status, answer = _request(discovery.token_endpoint, None, urlencode(form), headers)
+    id_token, error = answer.get("id_token"), answer.get("error")
+    if status == 200 and isinstance(id_token, str) and id_token.isascii():
+        return id_token
+    if error == "invalid_grant":
+        raise ProviderError("The provider refused a used or expired code.", Reason.SSO_EXPIRED)
+    if status == 401 or error in ("invalid_client", "unauthorized_client"):
+        cause = "is wrong or has expired, or the client id is wrong" if client_secret else "is not set"
+        raise ProviderError(f"BULLETIN_SSO_SECRET {cause}.", Reason.SSO_CLIENT_REJECTED)
+    raise ProviderError(f"The provider sent no ID token: HTTP {status}, error {error!r:.60}.")

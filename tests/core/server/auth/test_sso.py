@@ -1,0 +1,309 @@
+"""Single sign-on at the servers: who gets which account, and for how long."""
+
+from bulletin.core.board.access.identities import is_unverified_name
+from bulletin.core.board.commands import token_id
+from bulletin.core.board.settings import RULES
+from bulletin.core.errors import Reason
+from tests.core.server.case import AccountsTestCase
+from tests.core.server.push.test_push import KEYS, SERVICE, ScriptedGateway
+from tests.support.id_tokens import ISSUER, PROVIDER, TokenIssuer
+from tests.support.memory_cluster import WALL, MemoryCluster
+
+LINK, TERMINAL, DAY = "l" * 22, "bib_" + "t" * 32, 86_400
+
+
+class SsoTestCase(AccountsTestCase):
+    size = 1
+
+    def setUp(self):
+        self.cluster = cluster = MemoryCluster(7, size=self.size)
+        self.provider = TokenIssuer(lambda: WALL + cluster.time)
+        cluster.fetch_keys, cluster.push_gateway = self.provider.fetch_keys, ScriptedGateway(cluster)
+        cluster.form()
+        self.done("login", user="imported")
+        self.ana, self.root = self.token("ana"), self.token("root")
+        self.operate("set", setting="administrador", which="root", value=True)
+        self.operate("set", setting="politica", value="contas")
+        self.configure()
+
+    @property
+    def settings(self):
+        return self.cluster.leader.core.replica.board.settings
+
+    def operate(self, service, **fields):
+        reply = self.administer(service, **fields)
+        self.assertNotIn("erro", reply)
+        return reply
+
+    def configure(self, **fields):
+        self.operate("sso_set", **PROVIDER | fields)
+        self.cluster.run(0.3)
+
+    def sso(self, subject, claims=(), **fields):
+        return self.ask("sso_login", **self.provider.proof(subject, **dict(claims)), **fields)
+
+    def join(self, subject, user, claims=(), **fields):
+        reply = self.sso(subject, claims, user=user, create=True, **fields)
+        self.assertIn("token", reply)
+        return reply["token"]
+
+    def account(self, reply):
+        """Return the user whom a reply has logged in, or None."""
+        return self.holder(reply.get("token", ""))
+
+    def holder(self, token, days=0):
+        return self.settings.token_owner(token_id(token), self.provider.now() + days * DAY)
+
+    def assert_reason(self, reply, reason):
+        self.assertEqual(reply.get("motivo"), reason.word, reply)
+
+    def log_out(self, token):
+        self.done("set", token=token, setting="ficha", which=token_id(token))
+
+    def reset_link(self, user):
+        self.operate("create_link", kind="reset", which=user, key=LINK)
+        return {"user": user, "key": LINK}
+
+
+class LoginTests(SsoTestCase):
+    def test_only_issuer_and_subject_find_an_account(self):
+        claims = {
+            "name": "Bia",
+            "preferred_username": "Bia",
+            "email": "b@school.invalid",
+            "email_verified": True,
+        }
+        self.join("1", "Bia", claims)
+        self.assertEqual(self.account(self.sso("1", {"name": "ana"}, user="ana", create=True)), "Bia")
+        self.assertIsNone(self.account(self.sso("2", claims, user="Bia")))
+        self.configure(issuer=f"{ISSUER}/other")
+        self.assertIsNone(self.account(self.sso("1", {"iss": f"{ISSUER}/other"})))
+
+    def test_new_account_has_no_password_that_works_or_can_be_set(self):
+        token = self.join("1", "bia")
+        self.refused("nao_autorizado", "login", user="bia")
+        self.refused("senha_errada", "login", user="bia", password="segredo")
+        self.refused("nao_autorizado", "login", user="bia", new_password="segredo", token=token)
+
+    def test_namesakes_are_offered_distinguishable_names(self):
+        claims = {"name": "Bia Lima", "preferred_username": "bl@school.invalid"}
+        for subject, expected in enumerate(("Bia Lima", "Bia Lima (bl)", "Bia Lima 2")):
+            self.assertEqual(self.sso(str(subject), claims)["user"], expected)
+            self.join(str(subject), expected)
+        self.assertEqual(self.sso("9", user="BIA LIMA", create=True)["erro"], "nome_parecido")
+
+    def test_odd_names_from_the_provider_do_no_harm(self):
+        for name in (None, 7, ["a", "b"], {}, "\x1b[2J", " ", "é" * 500, "servers", "\u202eana"):
+            suggested = self.sso(repr(name), {"name": name}).get("user")
+            self.join(repr(name), suggested or f"user {token_id(repr(name))}")
+
+    def test_retry_gets_the_same_token_but_a_replay_after_logout_gets_none(self):
+        request = self.provider.proof("1") | {"user": "bia", "create": True}
+        token = self.done("sso_login", **request)["token"]
+        self.assertEqual(self.done("sso_login", **request)["token"], token)
+        self.log_out(token)
+        self.assert_reason(self.ask("sso_login", **request), Reason.SSO_EXPIRED)
+        self.assertIsNone(self.holder(token))
+        self.operate("login", user="bia", new_password="unlinks her")
+        self.assert_reason(self.ask("sso_login", **request | {"user": "other"}), Reason.SSO_EXPIRED)
+
+    def test_id_token_is_useless_without_its_secret(self):
+        self.join("1", "bia")
+        reply = self.ask("sso_login", **self.provider.proof("1") | {"secret": "0" * 48})
+        self.assert_reason(reply, Reason.SSO_INVALID_TOKEN)
+
+    def test_log_has_no_token_secret_subject_or_address(self):
+        proof = self.provider.proof("subject-4711", email="bia@school.invalid")
+        token = self.done("sso_login", **proof, user="bia", create=True)["token"]
+        files = self.cluster.leader.disk.files
+        log = b"".join(map(files.content, files.numbers()))
+        self.assertIn(token_id(token).encode(), log)
+        for text in (*proof.values(), token, "subject-4711", "bia@"):
+            self.assertNotIn(text.encode(), log)
+
+    def test_joining_needs_an_invitation_or_the_claim(self):
+        self.operate("set", setting="politica", value="convite")
+        self.operate("create_link", kind="invite", key=LINK)
+        self.configure(join_rule="hd=school.invalid")
+        for claims in ({}, {"hd": "notschool.invalid"}, {"email": "a@school.invalid"}):
+            self.assertEqual(self.sso("1", claims)["obstacle"], "uninvited")
+            self.assertEqual(self.sso("1", claims, user="ana", create=True)["erro"], "convite_errado")
+        self.join("1", "bia", invite=LINK)
+        self.join("2", "caio", {"hd": "school.invalid"})
+        self.join("3", "dora", {"hd": ["other", "school.invalid"]})
+        self.operate("set", setting="politica", value="contas")
+        self.assertEqual(self.sso("4")["obstacle"], "uninvited")
+
+    def test_new_key_is_fetched_at_most_once_a_minute(self):
+        self.join("1", "bia")
+        self.provider.rotate()
+        self.assertEqual(self.sso("1")["erro"], "sobrecarregado")
+        self.assertEqual(self.account(self.sso("1")), "bia")
+        self.provider.rotate()
+        self.assert_reason(self.sso("1"), Reason.SSO_INVALID_TOKEN)
+        self.assertEqual(self.provider.fetches, 2)
+
+    def test_outage_of_the_provider_ends_no_login(self):
+        token, self.provider.is_down = self.join("1", "bia"), True
+        self.cluster.run(2)
+        self.assertEqual(self.operate("sso_check", issuer=ISSUER)["failure"], "It is down.")
+        self.done("channel", token=token, channel="geral")
+
+    def test_renewal_ends_the_old_token_and_keeps_the_push_subscription(self):
+        old = self.join("1", "bia")
+        self.done("subscribe_push", token=old, subscription={"endpoint": f"{SERVICE}/1", "keys": KEYS})
+        new = self.sso("1", token=old)["token"]
+        self.assertIsNone(self.holder(old))
+        self.assertTrue(self.done("settings", token=new)["settings"]["push"])
+
+    def test_shared_computer_gets_a_short_login(self):
+        token = self.join("1", "bia", shared=True)
+        self.assertEqual([self.holder(token), self.holder(token, 1 / 24)], ["bia", None])
+
+    def test_terminal_token_ends_with_its_login(self):
+        token = self.join("1", "bia")
+        self.refused("campo_invalido", "terminal_token", token=token, key=self.ana)
+        for key in (TERMINAL + "1", TERMINAL):
+            self.done("terminal_token", token=token, key=key)
+        self.assertIsNone(self.holder(TERMINAL + "1"))
+        self.assertEqual([self.holder(TERMINAL, days) for days in (6.9, 7.1)], ["bia", None])
+        self.refused("sem_permissao", "terminal_token", token=TERMINAL, key=TERMINAL + "2")
+        self.log_out(token)
+        self.assertIsNone(self.holder(TERMINAL))
+
+
+class FailoverTests(SsoTestCase):
+    size = 3
+
+    def test_next_leader_has_the_keys_and_knows_the_retry(self):
+        request = self.provider.proof("1") | self.reset_link("ana")
+        token = self.done("sso_login", **request)["token"]
+        self.cluster.run(1)
+        self.provider.is_down = True
+        self.cluster.leader.kill()
+        self.cluster.run(5)
+        self.assertEqual(self.done("sso_login", **request)["token"], token)
+
+
+class LinkTests(SsoTestCase):
+    def test_existing_name_is_not_linked_by_asking_or_by_its_token(self):
+        for fields in ({}, {"create": True}, {"password": "wrong"}, {"key": LINK}):
+            for user in ("ana", "imported"):
+                self.assertIsNone(self.account(self.sso("1", user=user, token=self.ana, **fields)))
+        self.assertIsNone(self.account(self.sso("1")))
+
+    def test_password_links_one_identity_to_one_account(self):
+        self.sso("1", user="ana", password="segredo")
+        self.assertEqual(self.account(self.sso("1")), "ana")
+        self.token("ana")
+        self.assert_reason(self.sso("2", user="ana", password="segredo"), Reason.SSO_ACCOUNT_TAKEN)
+        self.assert_reason(self.sso("1", user="root", password="segredo"), Reason.SSO_IDENTITY_TAKEN)
+
+    def test_guesses_count_towards_the_lockout(self):
+        for number in range(12):
+            self.sso("1", user="ana", password=f"guess {number}")
+        self.refused("muitas_tentativas", "login", user="ana", password="segredo")
+
+    def test_reset_link_replaces_identity_password_and_logins_once(self):
+        intruder = self.sso("intruder", user="ana", password="segredo")["token"]
+        link = self.reset_link("ana")
+        self.assertEqual(self.sso("1", user="root", key=LINK)["erro"], "link_invalido")
+        self.assertEqual(self.account(self.sso("1", **link)), "ana")
+        self.assertEqual(self.sso("intruder", **link)["erro"], "link_invalido")
+        self.assertEqual([self.holder(intruder), self.account(self.sso("intruder"))], [None, None])
+        self.refused("senha_errada", "login", user="ana", password="segredo")
+
+    def test_every_reset_unlinks(self):
+        resets = (
+            lambda: self.done("reset_password", **self.reset_link("ana"), password="segredo"),
+            lambda: self.operate("login", user="ana", new_password="segredo"),
+            lambda: self.operate("set", setting="senha", which="ana"),
+        )
+        for reset in resets:
+            self.assertEqual(self.account(self.sso("1", user="ana", password="segredo")), "ana")
+            reset()
+            self.assertIsNone(self.account(self.sso("1")))
+
+    def test_removed_person_cannot_return_until_released(self):
+        self.join("1", "bia")
+        self.assert_reason(self.ask("sso_release", token=self.root, which="bia"), Reason.SSO_NOT_BLOCKED)
+        self.operate("set", setting="banido", which="bia", value=True)
+        self.assertEqual(self.sso("1")["erro"], "usuario_removido")
+        while self.operate("erase_user", which="bia").get("more"):
+            pass
+        self.assertEqual([setting for setting in RULES if self.settings.get_all(setting, "bia")], [])
+        for fields in ({"user": "bia2", "create": True}, {"user": "ana", "password": "segredo"}):
+            self.assertEqual(self.sso("1", **fields)["erro"], "usuario_removido")
+        self.refused("sem_permissao", "sso_release", token=self.ana, which="bia")
+        self.done("sso_release", token=self.root, which="bia")
+        self.join("1", "bia2")
+
+
+class FixedNameTests(SsoTestCase):
+    def setUp(self):
+        super().setUp()
+        self.configure(name_claim="uid")
+
+    def test_claim_fixes_the_name_and_namesakes_get_other_display_names(self):
+        for uid, expected in ((101, "Bia Lima"), ("1O1", "Bia Lima (1O1)")):
+            claims = {"uid": uid, "name": "Bia Lima"}
+            self.assertEqual(self.sso(str(uid), claims)["display_name"], expected)
+            self.assertEqual(self.holder(self.join(str(uid), "x", claims, display_name=expected)), str(uid))
+            self.assertEqual(self.settings.display_name(str(uid)), expected)
+
+    def test_claim_opens_no_account_but_a_reset_link_settles_the_collision(self):
+        for uid in ("ana", "ANA", "imported"):
+            self.assertEqual(self.sso("1", {"uid": uid})["obstacle"], "name_taken")
+            self.assertEqual(self.sso("1", {"uid": uid}, user="free", create=True)["erro"], "nome_em_uso")
+        self.assertEqual(
+            self.account(self.sso("1", {"uid": "imported"}, **self.reset_link("imported"))), "imported"
+        )
+        self.assertFalse(is_unverified_name(self.settings, "imported"))
+
+    def test_name_stays_unverified_if_somebody_else_links_it(self):
+        self.assertEqual(self.account(self.sso("1", {"uid": "eve"}, user="ana", password="segredo")), "ana")
+        self.assertTrue(is_unverified_name(self.settings, "ana"))
+
+    def test_missing_claim_or_unverified_address_creates_nothing(self):
+        self.assertIsNone(self.account(self.sso("1", user="bia", create=True)))
+        self.configure(name_claim="email")
+        self.assertEqual(self.sso("1", {"email": "bia@school.invalid"})["obstacle"], "no_name")
+
+    def test_only_the_provider_creates_accounts(self):
+        for user in ("bia", "imported"):
+            self.assert_reason(self.ask("login", user=user, password="segredo"), Reason.SSO_REQUIRED)
+        self.token("ana")
+        for policy in ("aberto", None):
+            self.assert_reason(
+                self.administer("set", setting="politica", value=policy), Reason.SSO_OPEN_POLICY
+            )
+        self.configure()
+        self.operate("set", setting="politica", value="aberto")
+        self.assert_reason(self.administer("sso_set", **PROVIDER, name_claim="uid"), Reason.SSO_OPEN_POLICY)
+
+
+class RequiredTests(SsoTestCase):
+    def setUp(self):
+        super().setUp()
+        self.bot = "bib_" + "b" * 32
+        self.done("add_bot", token=self.ana, name="robo", key=self.bot)
+        self.done("terminal_token", token=self.ana, key=TERMINAL)
+        self.configure(required=True, days=3)
+
+    def test_password_serves_only_for_linking_except_for_administrators(self):
+        self.assertEqual(self.operate("sso_unlinked")["unlinked"], ["ana"])
+        for fields in ({"user": "ana"}, {"user": "ana", "new_password": "outra"}, {"user": "bia"}):
+            self.assert_reason(self.ask("login", password="segredo", **fields), Reason.SSO_REQUIRED)
+        self.assert_reason(
+            self.ask("reset_password", **self.reset_link("ana"), password="x"), Reason.SSO_REQUIRED
+        )
+        self.token("root")
+        self.assertEqual(self.account(self.sso("1", user="ana", password="segredo")), "ana")
+        self.assertEqual(self.operate("sso_unlinked")["unlinked"], [])
+
+    def test_existing_logins_last_days_except_those_of_administrators_and_bots(self):
+        tokens = self.ana, TERMINAL, self.root, self.bot
+        self.assertEqual([self.holder(each, 2.9) for each in tokens], ["ana", "ana", "root", "robo"])
+        self.assertEqual([self.holder(each, 3.1) for each in tokens], [None, None, "root", "robo"])
+        self.operate("set", setting="administrador", which="root")
+        self.assertIsNone(self.holder(self.root, 3.1))
