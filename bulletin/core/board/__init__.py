@@ -14,7 +14,7 @@
     legacy_mentions             the mentions of old posts, which store none
     legacy_reasons              the reasons of old refusals, which record none
     text/                       the rules for names and texts: validation, look-alikes and mentions
-    content/                    how attachments, polls, reactions and the hash chain are stored
+    content/                    how attachments, polls, reactions, reports and the hash chain are stored
     reading/                    queries for posts: pages of history, searches and other selections
     access/                     permissions, quotas, invitation links and the audit log
     handlers/                   declares and applies the commands, with one module per subject

@@ -111,6 +111,7 @@ class Findings(Payload):
         ``refusal``, that refusal is remembered. An upload that is permitted after all gets ``TIMED_OUT``, which is not.
     :param content: the content hash of the whole request, if its text is left out for the same reason.
     :param already_deleted: how many of ``posts`` were deleted before, and only join a bulk-deleted range.
+    :param copy: the text of the post to report, its time, and whether a webhook wrote it.
     """
 
     refusal: str = ""
@@ -129,6 +130,7 @@ class Findings(Payload):
     lacks_blobs: bool = False
     content: bytes = b""
     already_deleted: int = 0
+    copy: tuple[Any, ...] | list[Any] = ()
 
 
 NO_FINDINGS: Final = Findings()

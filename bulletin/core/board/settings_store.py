@@ -13,6 +13,7 @@ from bulletin.core.board.commands import secret_hash
 from bulletin.core.board.content.attachments import FileIndex, StoredFile
 from bulletin.core.board.content.polls import StoredPoll, read_poll
 from bulletin.core.board.content.reaction_index import ReactionIndex
+from bulletin.core.board.content.reports import ReportIndex
 from bulletin.core.board.group_index import GroupIndex
 from bulletin.core.board.identity_provider import Provider
 from bulletin.core.board.model import File, Post, ReactionCounts, StreamHead, post_key, split_post_key
@@ -46,6 +47,7 @@ from bulletin.core.board.settings import (
     PUSH,
     REACTION,
     REMOVED,
+    REPORT,
     RESOLVED,
     RESTRICTING,
     ROLE,
@@ -67,7 +69,7 @@ from bulletin.core.board.text.validation import ERASED_NAME
 
 _EMPTY: Final[Mapping[str, Any]] = {}
 
-_COUNTED_SETTINGS: Final = frozenset({GROUP, REMOVED, GROUP_CREATOR, BANNED, BOT, AUDIT_LOG})
+_COUNTED_SETTINGS: Final = frozenset({GROUP, REMOVED, GROUP_CREATOR, BANNED, BOT, AUDIT_LOG, REPORT})
 _TITLE_SETTINGS: Final = frozenset({TITLE, SPACE, SPACE_TITLE})
 
 
@@ -118,6 +120,7 @@ class SettingsStore:
         """Whether any setting restricts users. If none does, permissions need no check."""
         self.files: Final = FileIndex()
         self.groups: Final = GroupIndex()
+        self.reports: Final = ReportIndex()
         self.attention: Final = AttentionIndex()
         self.spaces: Final = SpaceIndex()
         self._audit_index: AuditIndex | None = None
@@ -259,7 +262,7 @@ class SettingsStore:
             self._index_webhook(row, row.value, 1)
 
     def _update_limit_indexes(self, row: SettingRow, old: Any) -> None:
-        """Update the indexes of group conversations and of the audit log for a row that replaces ``old``."""
+        """Update the indexes of groups, reports and the audit log for a row that replaces ``old``."""
         name, new = row.subject, row.value
         if row.setting == GROUP:
             self.groups.put_group(name, exists=bool(new) and not self.is_deleted(name))
@@ -269,6 +272,8 @@ class SettingsStore:
             self.groups.put_creator(name, old, new, is_removed=self.is_banned(new))
         elif row.setting == BANNED:
             self.groups.put_removal(row.which, is_removed=bool(new))
+        elif row.setting == REPORT:
+            self.reports.put(row)
         elif row.setting == BOT and new != old:
             if self._audit_index is not None and self._audit_index.has_entries_of(old or row.subject):
                 self._audit_index = None
@@ -563,7 +568,10 @@ class SettingsStore:
         return self._reactions.of_user(user)
 
     def files_of(self, post: Post) -> tuple[File, ...]:
-        ids = self.files.of_post(post.stream, post.seq)
+        return self.files_at(post.stream, post.seq)
+
+    def files_at(self, stream: str, seq: int) -> tuple[File, ...]:
+        ids = self.files.of_post(stream, seq)
         stored = {id_: file for id_ in ids if (file := self.file(id_)) is not None}
         return tuple(
             File(id_, file.name, file.type, file.size, file.width, file.height)

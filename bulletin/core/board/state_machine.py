@@ -49,6 +49,7 @@ from bulletin.core.board.handlers import (  # noqa: F401 - importing a module de
     marks,
     posts,
     read_receipts,
+    reports,
     setting_changes,
     sso,
     threads,

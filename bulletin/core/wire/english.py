@@ -63,7 +63,7 @@ SETTINGS: Final = {
     "sem_dono": "ownerless", "importados": "imported", "seguindo": "following", "lido_fios": "threads_read",
     "canais": "restricted_channels", "novos": "new_channels", "registro": "log", "push": "push",
     "fios_moderados": "moderated_threads",
-    "denuncias": "open_reports", "ultima_denuncia": "newest_report",
+    "denuncias": "open_reports",
     "provedor": "provider",
     # only in a personal export
     "vinculo": "linked_identity",

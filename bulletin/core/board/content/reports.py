@@ -17,7 +17,7 @@ _OVERHEAD_BYTES: Final = 4 * KIB
 class StoredReport(NamedTuple):
     """An open report, with the copy of its post. The first three fields are the address of the others.
 
-    :param id: the Lamport clock of the command that created it.
+    :param id: the log position of the command that created it.
     :param accused: the account behind the post: its author, a bot's owner, or a webhook's creator.
     :param holder: the account towards whose limit it counts; empty for all names without a password.
     """

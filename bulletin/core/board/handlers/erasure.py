@@ -18,7 +18,7 @@ from bulletin.core.board.commands import AuthMethod, Command, Payload
 from bulletin.core.board.gates import Gate
 from bulletin.core.board.handlers.bulk_deletion import BATCH_SETTINGS, delete_posts, remove_reactions
 from bulletin.core.board.handlers.setting_changes import end_membership
-from bulletin.core.board.handlers.uploads import drop_file
+from bulletin.core.board.handlers.uploads import drop_file, release_held_files
 from bulletin.core.board.handlers.webhooks import revoke_webhooks_of
 from bulletin.core.board.model import StreamKind
 from bulletin.core.board.personal_data import values_naming
@@ -73,11 +73,13 @@ def _erase(board: BoardState, actor: Actor, command: Command, batch: ErasedPosts
         return Effect(more=True, seq=len(batch.posts))
     anonymize_entries(settings, names)
     is_declared = actor.revision >= Gate.DECLARED_ERASURE
+    reported_posts = set(settings.reports.by_post)
     is_unfinished = (
         _remove_settings(settings, names, actor.revision)
         or (not is_declared and remove_reactions(settings, names))
         or _drop_uploads(board, names)
     )
+    release_held_files(board, reported_posts - settings.reports.by_post.keys())
     return Effect(more=is_unfinished or _remove_accounts(settings, names), erases=is_declared)
 
 

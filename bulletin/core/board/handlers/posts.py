@@ -15,7 +15,7 @@ from bulletin.core.board.content.attachments import file_stream_name, piece_coun
 from bulletin.core.board.content.polls import StoredPoll
 from bulletin.core.board.gates import Gate
 from bulletin.core.board.handlers.threads import follow_on_reply
-from bulletin.core.board.handlers.uploads import drop_file
+from bulletin.core.board.handlers.uploads import drop_attachment
 from bulletin.core.board.model import Post, StreamHead, StreamKind, post_key
 from bulletin.core.board.rows import EditRow
 from bulletin.core.board.settings import CREATED, DELETED, EDITED, FILE, POLL, USER_SHARE
@@ -256,5 +256,5 @@ def purge_posts(board: BoardState, stream: StreamHead, last: int) -> None:
 def remove_dependents(board: BoardState, stream: str, after: int, last: int) -> None:
     """Remove the files and settings, such as reactions and pins, of the posts with ``after < seq <= last``."""
     for id_ in board.settings.files.between(stream, after, last):
-        drop_file(board, id_)
+        drop_attachment(board, id_)
     board.settings.remove_with_posts(stream, range(after + 1, last + 1))

@@ -32,6 +32,7 @@ from bulletin.core.board.handlers.read_positions import (
     implied_generation,
     stored_position,
 )
+from bulletin.core.board.handlers.reports import escalate_reports
 from bulletin.core.board.handlers.roles import finish_role_change, may_assign_role
 from bulletin.core.board.handlers.space_settings import (
     check_change_in_space,
@@ -365,6 +366,7 @@ def _empty_channel(board: BoardState, channel: str) -> None:
     if board.settings.purged_seq(channel) < stream.seq:
         purge_posts(board, stream, stream.seq)
     board.settings.remove_with(Ends.WITH_CHANNEL, channel)
+    escalate_reports(board.settings, channel)
 
 
 def _delete_abandoned(board: BoardState, groups: Iterable[str]) -> None:

@@ -1,5 +1,6 @@
 """The commands that upload and remove files."""
 
+from collections.abc import Iterable
 from typing import Final
 
 import attrs
@@ -12,6 +13,7 @@ from bulletin.core.board.commands import Command, Payload
 from bulletin.core.board.content.attachments import (
     StoredFile,
     file_stream_name,
+    held_stream_name,
     piece_count,
     split_references,
 )
@@ -72,6 +74,7 @@ def _accept_piece(board: BoardState, actor: Actor, file: str, piece: UploadPiece
         stored = settings.file(file)
         if (
             stored is None
+            or stored.is_held
             or (stored.owner, stored.size) != (actor.owner, piece.size)
             or piece.number > stream.seq + 1
         ):
@@ -127,7 +130,7 @@ def _choose_evictions(board: BoardState, actor: Actor, shortfall: int) -> list[s
 def _cancel_upload(board: BoardState, actor: Actor, command: Command, _payload: None) -> None:
     """Remove a file that is not attached to a post. Do nothing if the file doesn't exist."""
     stored = board.settings.file(command.target)
-    if stored is None:
+    if stored is None or stored.is_held:  # a refusal would tell the author of a report
         return
     if stored.stream or stored.owner != actor.owner:
         raise Refusal(Code.NO_SUCH_FILE, "arquivo")
@@ -144,3 +147,21 @@ def drop_file(board: BoardState, id_: str) -> None:
     board.settings.set(FILE, id_, "", None)
     pieces = board.streams.by_name[file_stream_name(id_)]
     board.settings.mark_purged(pieces, pieces.seq)
+
+
+def drop_attachment(board: BoardState, id_: str) -> None:
+    """Remove a deleted post's file, or hold it while the post has an open report."""
+    stored = board.settings.file(id_)
+    assert stored is not None
+    if stored.post in board.settings.reports.by_post:
+        board.settings.set(FILE, id_, "", attrs.evolve(stored, stream=held_stream_name(stored.stream)).pack())
+    else:
+        drop_file(board, id_)
+
+
+def release_held_files(board: BoardState, posts: Iterable[tuple[str, int]]) -> None:
+    """Remove the held files of those of the posts that have no open report any more."""
+    for stream, seq in sorted(posts):
+        if (stream, seq) not in board.settings.reports.by_post:
+            for id_ in sorted(board.settings.files.of_post(held_stream_name(stream), seq)):
+                drop_file(board, id_)

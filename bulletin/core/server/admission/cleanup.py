@@ -14,6 +14,7 @@ from bulletin.core.wire.bot_requests import RevokeBot
 from bulletin.core.wire.erasure_requests import EraseUser
 from bulletin.core.wire.login_requests import EndLogins, ExtendLogin, ListLockouts
 from bulletin.core.wire.people_requests import DeleteRecent
+from bulletin.core.wire.report_requests import CloseReport
 from bulletin.core.wire.requests import EditPost, Login, PasswordLogin
 from bulletin.core.wire.setting_requests import SetSetting
 from bulletin.core.wire.traffic_requests import ListBusiest
@@ -48,6 +49,8 @@ def reserve_share(request: Request, settings: SettingsStore, time: float) -> flo
             channels = [channel]
         case EditPost(message="", stream=channel) | RevokeWebhook(channel=channel):
             channels = [channel]
+        case CloseReport(report=id_) if id_ in settings.reports.by_id:
+            channels = [settings.reports.by_id[id_].queue]
         case DeleteRecent() | EraseUser() | RevokeBot() | ListBusiest() | ListLockouts():
             pass
         case _:

@@ -13,6 +13,7 @@ from operator import itemgetter
 from typing import Any, Final
 
 from bulletin.core.board.access.permissions import is_private, is_read_restricted
+from bulletin.core.board.access.reviewers import Reviewers
 from bulletin.core.board.attention import parent_author
 from bulletin.core.board.content.polls import StoredPoll, count_votes
 from bulletin.core.board.handlers.imports import last_imported_seq
@@ -313,7 +314,9 @@ def _events(
         yield from _channel_events(
             board, channel, listeners, is_listed=channel in listed, is_brief=query.caches_people
         )
-    for user in names(Kind.ACCOUNT):
+    reviewers = Reviewers(board.settings)
+    notified = [sorted(reviewers.of(one.name, one.detail)) for one in changes if one.kind is Kind.REPORT]
+    for user in dict.fromkeys(chain(names(Kind.ACCOUNT), *notified)):
         yield listeners.of_users([user]), {"event": "account"}
     for kind, user, _, conversation in changes:
         if kind is Kind.READ and user in listeners and not board.settings.is_erased(conversation):

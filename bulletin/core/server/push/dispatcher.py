@@ -14,7 +14,7 @@ from bulletin.core.server.context import ServerContext
 from bulletin.core.server.push.contact import vapid_contact
 from bulletin.core.server.push.gateway import PushGateway, PushRequest, PushResponse
 from bulletin.core.server.push.outbox import Audience, Outbox, Push
-from bulletin.core.server.push.payload import post_payload, trial_payload
+from bulletin.core.server.push.payload import post_payload, report_payload, trial_payload
 from bulletin.core.server.requests import Requests
 
 RESULTS: Final = ("accepted", "retried", "gone", "failed", "dropped")
@@ -89,6 +89,8 @@ class Dispatcher:
         page = subscription.page or board_page
         if push.audience is None:
             payload = trial_payload(page, subscription.language)
+        elif push.audience.post is None:
+            payload = report_payload(page, subscription.language)
         else:
             payload = post_payload(settings, push.audience.post, push.user, page)
         private_key, contact = settings.vapid_key().private, vapid_contact(board_page, page)

@@ -15,7 +15,7 @@ import attrs
 from bulletin.core.board.model import Post
 from bulletin.core.board.notifications import StoredSubscription
 from bulletin.core.server.push.gateway import PushResponse
-from bulletin.core.server.push.payload import conversation_of
+from bulletin.core.server.push.payload import REPORTS_TAG, conversation_of
 from bulletin.core.server.push.services import Endpoint
 
 IN_FLIGHT_RESERVED: Final = 8
@@ -47,10 +47,11 @@ Device = tuple[str, str]
 class Audience:
     """A post, and the users who should be notified of it.
 
+    :param post: None for the notice that there are new reports.
     :param checked_at: when both were read, in monotonic seconds.
     """
 
-    post: Post
+    post: Post | None
     users: set[str]
     checked_at: float
 
@@ -80,7 +81,9 @@ class Push:
 
     @property
     def conversation(self) -> str:
-        return conversation_of(self.audience.post) if self.audience else ""
+        if self.audience is None:
+            return ""
+        return conversation_of(self.audience.post) if self.audience.post else REPORTS_TAG
 
 
 class Outbox:

@@ -25,6 +25,10 @@ GROUP_NAMES_MAX: Final = 3
 BADGE: Final = f"{SHIELD}\ufe0f Admin"
 """Begins an administrator's post's title, in both languages. ``model/names/push-title.js`` has it too."""
 
+REPORTS_TAG: Final = "reports"
+
+_REPORT_BODY_ENGLISH: Final = "A post was reported."
+_REPORT_BODY_PORTUGUESE: Final = "Uma mensagem foi denunciada."
 _TEST_BODY_ENGLISH: Final = "Notifications work on this device."
 _TEST_BODY_PORTUGUESE: Final = "As notificações funcionam neste aparelho."
 
@@ -69,6 +73,12 @@ def trial_payload(page: str, language: str) -> bytes:
     """Return the push that "Send a test" shows."""
     body = _TEST_BODY_PORTUGUESE if language.lower().startswith("pt") else _TEST_BODY_ENGLISH
     return _encode("BulletInBoard", body, "test", _with_slash(page), {})
+
+
+def report_payload(page: str, language: str) -> bytes:
+    """Return the push for reviewers. It has no names or text, because others may see a lock screen."""
+    body = _REPORT_BODY_PORTUGUESE if language.lower().startswith("pt") else _REPORT_BODY_ENGLISH
+    return _encode("BulletInBoard", body, REPORTS_TAG, f"{_with_slash(page)}#/reports", {})
 
 
 def _in_title(name: str) -> str:

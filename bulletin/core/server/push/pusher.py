@@ -11,10 +11,12 @@ from typing import Final
 
 import attrs
 
+from bulletin.core.board.access.reviewers import Reviewers, reports_for
 from bulletin.core.board.attention import parent_author
 from bulletin.core.board.handlers.setting_changes import draft_change
 from bulletin.core.board.model import Post, StreamKind
-from bulletin.core.board.notifications import recipients
+from bulletin.core.board.notifications import is_quiet, recipients
+from bulletin.core.board.outcome import Outcome
 from bulletin.core.board.reading.history import HistoryPage, PageQuery
 from bulletin.core.board.settings import PUSH
 from bulletin.core.clocks import CorrectedClock, Instant
@@ -72,14 +74,23 @@ class Pusher:
         self.dispatcher: Final = Dispatcher(context, time, requests, gateway)
         self._operations: Final = PushOperations(requests, self.dispatcher, context.finished)
         self._backlogs: dict[Stream, _Backlog] = {}
+        self._reports: list[int] = []
+        """The ids of the reports that are not pushed yet. They share one push."""
+        self._reports_due_at = inf
         self._round: Request | None = None
         self._is_hurrying = False
-        context.proposals.on_post = self._note
+        context.proposals.on_applied = self._note
         requests.register(self._operations)
 
-    def _note(self, post: Post, now: Instant) -> None:
-        """Remember a new post. This takes constant time, since the post's reply waits for it."""
-        if self.dispatcher.board.settings.by_subject(PUSH):
+    def _note(self, outcome: Outcome, now: Instant) -> None:
+        """Remember a new post or report. This takes constant time, since the reply waits for it."""
+        settings, post = self.dispatcher.board.settings, outcome.post
+        if not settings.by_subject(PUSH):
+            return
+        if outcome.position in settings.reports.by_id:
+            self._reports.append(outcome.position)
+            self._reports_due_at = min(self._reports_due_at, now.monotonic + DELAY_SECONDS)
+        elif post is not None and not post.imported:
             stream, due_at = (post.kind, post.stream), now.monotonic + DELAY_SECONDS
             if stream not in self._backlogs:
                 self._backlogs[stream] = _Backlog(due_at)
@@ -92,7 +103,7 @@ class Pusher:
     @property
     def is_idle(self) -> bool:
         """Whether every post has had its first attempt."""
-        return not (self._backlogs or self.dispatcher.outbox.is_sending)
+        return not (self._backlogs or self._reports or self.dispatcher.outbox.is_sending)
 
     def is_making_progress(self, now: Instant) -> bool:
         """Return whether there is more to send, and some service is accepting it."""
@@ -118,6 +129,8 @@ class Pusher:
         if self._round is not None:
             return None
         horizon = inf if self._is_hurrying else now.monotonic
+        if self._reports and self._reports_due_at <= horizon:
+            self._push_reports(now)
         streams = [stream for stream, backlog in self._backlogs.items() if backlog.due_at <= horizon]
         stale = dispatcher.outbox.stale_audiences(now.monotonic)
         if not (streams or stale or dispatcher.gone):
@@ -142,6 +155,26 @@ class Pusher:
         finally:
             self._round = None
         return Noted()
+
+    def _push_reports(self, now: Instant) -> None:
+        settings = self.dispatcher.board.settings
+        reviewers = Reviewers(settings)
+        users = {
+            user
+            for report in filter(None, map(settings.reports.by_id.get, self._reports))
+            for user in reviewers.of(report.queue, report.accused)
+            if not is_quiet(settings, user, report.time)
+        }
+        self._reports, self._reports_due_at = [], inf
+        audience = Audience(None, self._not_quiet(users), now.monotonic)
+        for user in sorted(audience.users):
+            for device in self.dispatcher.devices_of(user):
+                self.dispatcher.enqueue(user, device, audience)
+        self.dispatcher.send_ready()
+
+    def _not_quiet(self, users: set[str]) -> set[str]:
+        settings, time = self.dispatcher.board.settings, self._time.read(self._requests.now())
+        return {user for user in users if not is_quiet(settings, user, time)}
 
     async def _push_stream(self, stream: Stream, horizon: float) -> None:
         backlog = self._backlogs[stream]
@@ -177,8 +210,12 @@ class Pusher:
 
     async def _refresh(self, audience: Audience) -> None:
         post = audience.post
-        found = await self._read((post.kind, post.stream), post.seq, post.seq)
-        if found and not found[0].deleted:
+        if post is None:
+            settings = self.dispatcher.board.settings
+            audience.users = {user for user in self._not_quiet(audience.users) if reports_for(settings, user)}
+        elif (found := await self._read((post.kind, post.stream), post.seq, post.seq)) and not found[
+            0
+        ].deleted:
             audience.post, audience.users = found[0], (await self._audience_of(found[0])).users
         else:
             audience.users = set()

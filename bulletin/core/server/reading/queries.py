@@ -16,6 +16,7 @@ from bulletin.core.board.access.permissions import (
     may_pin,
     may_read,
 )
+from bulletin.core.board.access.reviewers import Reviewers, reports_for
 from bulletin.core.board.command_rules import CommandRule
 from bulletin.core.board.commands import AuthMethod, token_id
 from bulletin.core.board.content.attachments import file_stream_name, piece_count
@@ -179,9 +180,13 @@ def _search_query(board: StateMachine, request: Request, search: Search) -> Sear
 
 @resolves(Download, Askers.MEMBERS)
 def _file_query(board: StateMachine, request: Request, download: Download) -> PageQuery | FileRead:
-    """Return the query for a file's pieces, if the user may read the post that it is attached to."""
+    """Return the query for a file's pieces, if the user may read its post or reviews a report of it."""
     stored = board.settings.file(download.file)
     if stored is None or not stored.stream:
+        raise Refusal(Code.NO_SUCH_FILE, "arquivo")
+    reports = board.settings.reports.of_post(*stored.post)
+    is_reviewer = bool(Reviewers(board.settings).visible_to(request.user, reports))
+    if stored.is_held and not is_reviewer:
         raise Refusal(Code.NO_SUCH_FILE, "arquivo")
     kind = StreamKind.CHANNEL if board.has_channel(stored.stream) else StreamKind.INBOX
     is_sender = (
@@ -190,7 +195,7 @@ def _file_query(board: StateMachine, request: Request, download: Download) -> Pa
         and request.user == stored.owner
     )
     is_operator = request.auth_method is AuthMethod.ADMINISTRATOR  # who exports a user's attachments
-    if not (is_sender or is_operator) and not _may_read(board, request, kind, stored.stream):
+    if not (is_sender or is_operator or is_reviewer) and not _may_read(board, request, kind, stored.stream):
         raise forbidden(request)
     if (download.since or 0) >= piece_count(stored.size):  # The web role checks a permission this way.
         return FileRead(stored.name, stored.type, stored.size, (), more=False)
@@ -419,6 +424,7 @@ def _user_settings(board: StateMachine, request: Request, query: ShowSettings) -
         shown["canais"] = {name: board.last_seq(name) for name in restricted}
         if moderated := [name for name in shown[THREADED] if watches_new_threads(settings, user, name)]:
             shown["fios_moderados"] = moderated
+        shown["denuncias"] = len(reports_for(settings, user))
         shown["novos"] = _unopened_channels(board, user, readable)
     return SettingsShown(shown)
 

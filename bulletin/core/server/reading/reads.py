@@ -50,6 +50,7 @@ from bulletin.core.server.reading import (
     import_queries,  # noqa: F401 - they declare resolvers
     people_queries,  # noqa: F401 - they declare resolvers
     receipt_queries,  # noqa: F401 - they declare resolvers
+    report_queries,  # noqa: F401 - they declare resolvers
 )
 from bulletin.core.server.reading.author_queries import authors_page
 from bulletin.core.server.reading.erased_conversation import (

@@ -35,13 +35,14 @@ def inspect_text(
     """Return a command without its long text if it will be refused, or else with the text's mentions."""
     message, payload = draft.message, draft.payload
     if (
-        len(message) > UNCHECKED_TEXT_MAX
+        (len(message) > UNCHECKED_TEXT_MAX or findings.copy)
         and draft.rule is not UPLOAD  # its text is only a list of hashes
         and command.revision >= Gate.REFUSED_TEXT_OMITTED
         and not board.would_execute(command, payload, request.auth_method, findings)
     ):
         # The command must still be replicated: it may be a retry, and a retry must get the same refusal.
-        findings = attrs.evolve(findings, content=content_hash(command))
+        copy = findings.copy and (_OMITTED_TEXT, *findings.copy[1:])
+        findings = attrs.evolve(findings, content=content_hash(command), copy=copy)
         command = attrs.evolve(command, message=_OMITTED_TEXT, findings=findings.pack())
     elif "@" in message:
         findings = _with_mentions(board, request, draft, findings)

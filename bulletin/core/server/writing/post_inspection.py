@@ -8,6 +8,7 @@ from bulletin.core.board.commands import NO_FINDINGS, AuthMethod, Findings, secr
 from bulletin.core.board.handlers.bulk_deletion import BATCH_POSTS, DELETE_RECENT, RECENT_SECONDS
 from bulletin.core.board.handlers.marks import REACT, Pin
 from bulletin.core.board.handlers.posts import EDIT, PUBLISH
+from bulletin.core.board.handlers.reports import REPORT_POST
 from bulletin.core.board.handlers.threads import FOLLOW, RESOLVE
 from bulletin.core.board.model import Post, StreamKind
 from bulletin.core.board.reading.history import HistoryPage, PageQuery
@@ -93,6 +94,14 @@ async def _inspect_post(context: RequestContext, draft: Draft) -> Findings:
     is_unpinning = isinstance(draft.payload, Pin) and draft.payload.removes
     await require_post(context.request, draft, may_be_deleted=is_unpinning)
     return NO_FINDINGS
+
+
+@inspects(REPORT_POST)
+async def _copy_reported_post(context: RequestContext, draft: Draft) -> Findings:
+    post = await require_post(context.request, draft)
+    if post is None:
+        return NO_FINDINGS
+    return Findings(author=post.user, copy=(post.message, post.time, post.by_webhook))
 
 
 @inspects(FOLLOW, RESOLVE)

@@ -6,7 +6,6 @@ from typing import Any, Final
 import attrs
 
 from bulletin.core.board.access.permissions import is_read_restricted
-from bulletin.core.board.model import Post
 from bulletin.core.board.outcome import Outcome
 from bulletin.core.board.rows import EditRow
 from bulletin.core.board.settings import IMPORTING
@@ -32,6 +31,7 @@ from bulletin.core.wire.people_replies import GroupOpened
 from bulletin.core.wire.people_requests import DeleteRecent
 from bulletin.core.wire.poll_requests import CastVote
 from bulletin.core.wire.publications import Head
+from bulletin.core.wire.report_requests import CloseReport
 from bulletin.core.wire.request_codec import result_of
 from bulletin.core.wire.requests import CreateChannel, EditPost, React
 from bulletin.core.wire.setting_requests import SetSetting
@@ -54,8 +54,8 @@ class Proposals:
         self._security_log: Final = security_log
         self._publisher: Final = publisher
         self._finished: Final = finished
-        self.on_post: Callable[[Post, Instant], None] | None = None
-        """Is told of each post that this server has proposed, once it is applied."""
+        self.on_applied: Callable[[Outcome, Instant], None] | None = None
+        """Is told of each command that this server has proposed, once it is applied."""
         self.queued: list[tuple[Request, bytes]] = []
         """The commands for the next log entry, each with its request."""
         self.in_flight: dict[Hashable, Sequence[Request]] = {}
@@ -81,6 +81,8 @@ class Proposals:
         operation = request.operation
         assert isinstance(operation, Write)
         self._announce(operation, outcome, board, now)
+        if self.on_applied is not None:
+            self.on_applied(outcome, now)
         result = result_of(operation, outcome.answer)
         if isinstance(result, Refusal):
             finding = request.finding
@@ -99,8 +101,6 @@ class Proposals:
         elif post is not None:
             is_hidden = settings.has_restrictions and is_read_restricted(settings, post.kind, post.stream)
             self._publisher.publish(post, now, secret=is_hidden)
-            if self.on_post is not None:
-                self.on_post(post, now)
         elif not outcome.answer.code and (changed := _changed_posts(board, operation, outcome)):
             for head in changed:
                 self._publisher.publish_post_change(head, now)
@@ -145,6 +145,6 @@ def _changed_posts(board: StateMachine, operation: Write, outcome: Outcome) -> l
     if isinstance(operation, EditPost | React | CastVote | ResolveThread):
         stream = board.streams.by_name[operation.stream]
         return [Head(stream.kind, stream.name, outcome.answer.seq)]
-    rows = outcome.rows if isinstance(operation, DeleteRecent | EraseUser) else ()
+    rows = outcome.rows if isinstance(operation, DeleteRecent | EraseUser | CloseReport) else ()
     edits = ((board.streams.by_number(row.number), row.seq) for row in rows if isinstance(row, EditRow))
     return [Head(stream.kind, stream.name, seq) for stream, seq in edits]

@@ -1,0 +1,68 @@
+"""Decides who reviews the report of a post. Reviewers follow the current roles, and are never bots."""
+
+from collections.abc import Iterable
+from typing import Final
+
+from bulletin.core.board.content.reports import StoredReport
+from bulletin.core.board.settings import ADMINISTRATOR, MODERATOR, OWNER, WEBHOOK_CREATOR
+from bulletin.core.board.settings_store import SettingsStore
+from bulletin.core.board.state import BoardState
+
+_STAFF_ROLES: Final = OWNER, MODERATOR
+
+
+class Reviewers:
+    """The reviewers at one moment. It reads each roster once, so don't keep it across a change."""
+
+    def __init__(self, settings: SettingsStore) -> None:
+        self._settings: Final = settings
+        self._staff_by_queue: Final[dict[str, frozenset[str]]] = {}
+
+    def current_queue(self, queue: str, accused: str) -> str:
+        """Return ``queue``, or the administrators' if it has no moderators or the accused is staff."""
+        moderators = self._staff(queue)
+        is_staff = accused in moderators or self._settings.is_administrator(accused)
+        return queue if moderators and not is_staff else ""
+
+    def of(self, queue: str, accused: str) -> frozenset[str]:
+        """Return who reviews a queue's reports about an account."""
+        staff = self._staff(self.current_queue(queue, accused))
+        return staff - {accused} if accused in staff else staff
+
+    def visible_to(self, user: str, reports: Iterable[StoredReport]) -> list[StoredReport]:
+        """Return those of the reports that an authenticated user reviews."""
+        return [report for report in reports if user in self.of(report.queue, report.accused)]
+
+    def _staff(self, queue: str) -> frozenset[str]:
+        if queue not in self._staff_by_queue:
+            settings = self._settings
+            users = (
+                [user for user, role in settings.roles_in(queue).items() if role in _STAFF_ROLES]
+                if queue
+                else settings.get_all(ADMINISTRATOR)
+            )
+            self._staff_by_queue[queue] = frozenset(user for user in users if not settings.owner_of(user))
+        return self._staff_by_queue[queue]
+
+
+def route_report(board: BoardState, stream: str, author: str) -> tuple[str, str]:
+    """Return the queue and the accused account for a new report of this author's post."""
+    settings = board.settings
+    if not board.has_user(author):  # a webhook, which speaks for the channel's owners
+        creators = [each.creator for each in settings.webhooks(stream).values() if each.name == author]
+        recorded = settings.get_all(WEBHOOK_CREATOR, stream).values()  # these outlast a revocation
+        creators = creators or [creator for name, creator in recorded if name == author]
+        return "", settings.account_of(min(creators, default=author))
+    accused = settings.account_of(author)
+    is_channel = board.has_channel(stream) and not settings.is_group(stream)
+    return Reviewers(settings).current_queue(stream if is_channel else "", accused), accused
+
+
+def reports_for(settings: SettingsStore, user: str) -> list[StoredReport]:
+    """Return the open reports that an authenticated user reviews, in no fixed order."""
+    index = settings.reports
+    candidates: Iterable[StoredReport] = index.by_id.values()
+    if index.by_id and not settings.is_administrator(user):
+        queues = [each for each in settings.channels_of(user) if settings.role_in(each, user) in _STAFF_ROLES]
+        candidates = (report for queue in queues for report in index.in_queue(queue))
+    return Reviewers(settings).visible_to(user, candidates)

@@ -1,0 +1,140 @@
+"""The commands that report a post, and that close a report.
+
+Neither a report nor its dismissal is audited: the accused may be an administrator, who reads the audit log.
+"""
+
+from typing import Final
+
+from bulletin.core.board.access.audit_log import audit
+from bulletin.core.board.access.reviewers import Reviewers, route_report
+from bulletin.core.board.access.shares import SHARES_WITHOUT_PASSWORD
+from bulletin.core.board.actor import Actor
+from bulletin.core.board.command_rules import BOARD, POST, Access, CommandRule, Effect, authenticated
+from bulletin.core.board.commands import Command, Payload
+from bulletin.core.board.content.reports import StoredReport
+from bulletin.core.board.handlers.posts import remove_dependents
+from bulletin.core.board.handlers.uploads import release_held_files
+from bulletin.core.board.rows import EditRow
+from bulletin.core.board.settings import DELETED, REPORT
+from bulletin.core.board.settings_store import SettingsStore
+from bulletin.core.board.state import BoardState
+from bulletin.core.errors import Code, Reason, Refusal
+from bulletin.core.limits import MIB
+from bulletin.core.value_class import value
+
+OPEN_REPORTS_MAX: Final = 20
+"""An account can have this many open reports with moderators, and as many with administrators."""
+
+REPORTS_BYTES_MAX: Final = 64 * MIB
+"""The size limit of all open reports, which are kept in memory."""
+
+
+@value
+class ReportedPost(Payload):
+    """The payload of a command that reports a post. The command's text is the reason."""
+
+    inbox: bool
+    seq: int
+
+
+def _may_report(_settings: SettingsStore, actor: Actor, command: Command, post: ReportedPost) -> bool:
+    return not post.inbox or command.target == actor.user
+
+
+def _new_report(board: BoardState, actor: Actor, command: Command, post: ReportedPost) -> StoredReport:
+    author, holder = actor.findings.author, board.settings.account_of(actor.owner)
+    queue, accused = route_report(board, command.target, author)
+    return StoredReport(
+        queue, actor.position, accused, actor.user, author, actor.time, command.message,
+        command.target, post.seq, holder, *actor.findings.copy,
+    )  # fmt: skip
+
+
+def _check_report(board: BoardState, actor: Actor, command: Command, post: ReportedPost) -> None:
+    settings, index = board.settings, board.settings.reports
+    report = _new_report(board, actor, command, post)
+    if not board.has_user(report.reporter):
+        raise Refusal(Code.NO_SUCH_USER, "user")
+    if settings.is_erased(report.author):  # the erasure has overtaken this command
+        raise Refusal(Code.NO_SUCH_POST, "seq")
+    if report.accused == settings.account_of(report.reporter):
+        raise Refusal(Code.FORBIDDEN, "seq", Reason.OWN_POST)
+    if not Reviewers(settings).of(report.queue, report.accused):
+        raise Refusal(Code.FORBIDDEN, "seq", Reason.NO_REVIEWER)
+    allowed = OPEN_REPORTS_MAX * (1 if report.holder else SHARES_WITHOUT_PASSWORD)
+    if index.counts[report.quota_key] >= allowed:
+        raise Refusal(Code.FULL, "seq", Reason.TOO_MANY_REPORTS)
+    if index.size >= REPORTS_BYTES_MAX:
+        raise Refusal(Code.FULL, "seq", Reason.REPORTS_FULL)
+
+
+def _report(board: BoardState, actor: Actor, command: Command, post: ReportedPost) -> Effect:
+    """Store a report. The effect's ``seq`` is 1 if it goes to the moderators."""
+    report = _new_report(board, actor, command, post)
+    # A repetition succeeds silently. A refusal would tell anybody who claims a name what it has reported.
+    if not any(
+        (each.reporter, each.text, each.reason) == (report.reporter, report.text, report.reason)
+        for each in board.settings.reports.of_post(report.stream, report.seq)
+    ):
+        board.settings.set(REPORT, report.queue, report.key, report.pack())
+    return Effect(seq=int(bool(report.queue)))
+
+
+REPORT_POST: Final = CommandRule(
+    kind=40, payload=ReportedPost, handler=_report, precheck=_check_report,
+    applies_to=POST, needs=Access.READ, who=_may_report, when_muted=True,
+)  # fmt: skip
+
+
+@value
+class Verdict(Payload):
+    """The payload of a command that closes a report."""
+
+    report: int
+    deletes: bool = False
+
+
+def _close(board: BoardState, actor: Actor, _command: Command, verdict: Verdict) -> Effect:
+    """Close a report, and this reviewer's other reports of the same version of the post."""
+    settings = board.settings
+    report = settings.reports.by_id.get(verdict.report)
+    of_post = settings.reports.of_post(report.stream, report.seq) if report else ()
+    visible = Reviewers(settings).visible_to(actor.user, of_post)
+    if report is None or report not in visible:
+        raise Refusal(Code.FORBIDDEN, "denuncia", Reason.NO_SUCH_REPORT)
+    if settings.is_muted(actor.user, report.queue, actor.time) and not settings.is_administrator(actor.user):
+        raise Refusal(Code.MUTED, "user")
+    for each in visible:
+        if each.text == report.text:
+            settings.set(REPORT, each.queue, each.key, None)
+    if verdict.deletes and report.seq > settings.purged_seq(report.stream):
+        _delete_post(board, actor, report)
+    release_held_files(board, [(report.stream, report.seq)])
+    return Effect(erases=True)
+
+
+def _delete_post(board: BoardState, actor: Actor, report: StoredReport) -> None:
+    stream, seq = report.stream, report.seq
+    # The feed takes the editor of a private message for its sender.
+    editor = actor.user if board.has_channel(stream) else ""
+    board.rows.append(EditRow(board.streams.by_name[stream].number, seq, "", editor, actor.time, None, False))
+    remove_dependents(board, stream, seq - 1, seq)
+    audit(board.settings, actor, DELETED, named_channel(board, report), report.author, seq)
+
+
+def named_channel(board: BoardState, report: StoredReport) -> str:
+    """Return the channel of a reported post, or an empty string for a private or group conversation."""
+    return "" if board.has_inbox(report.stream) or board.settings.is_group(report.stream) else report.stream
+
+
+CLOSE_REPORT: Final = CommandRule(
+    kind=41, payload=Verdict, handler=_close,
+    applies_to=BOARD, needs=Access.NONE, who=authenticated, when_muted=True,
+)  # fmt: skip
+
+
+def escalate_reports(settings: SettingsStore, channel: str) -> None:
+    """Move a deleted channel's reports to the administrators, so that its name's next owner gets none."""
+    for report in settings.reports.in_queue(channel):
+        settings.set(REPORT, channel, report.key, None)
+        settings.set(REPORT, "", report.key, report.pack())

@@ -1,0 +1,62 @@
+"""Answers the queries about reports of posts."""
+
+from operator import attrgetter
+from typing import Final
+
+from bulletin.core.board.access.reviewers import Reviewers, reports_for, route_report
+from bulletin.core.board.content.attachments import held_stream_name
+from bulletin.core.board.content.reports import StoredReport
+from bulletin.core.board.handlers.reports import named_channel
+from bulletin.core.board.reading.history import take_within_size
+from bulletin.core.board.state_machine import StateMachine
+from bulletin.core.limits import KIB
+from bulletin.core.server.reading.read_access import Askers, check_channel, forbidden, resolves
+from bulletin.core.server.request_steps import Request
+from bulletin.core.wire.report_requests import CheckReport, ListReports, Report, ReportAudience, ReportList
+
+NAMED_REVIEWERS_MAX: Final = 10
+
+REPORT_PAGE_BYTES_MAX: Final = 200 * KIB
+"""About 50 reports of short posts."""
+
+
+@resolves(CheckReport, Askers.MEMBERS)
+def _check_report(board: StateMachine, request: Request, query: CheckReport) -> ReportAudience:
+    if query.channel:
+        check_channel(board, request, query.channel)
+    queue, accused = route_report(board, query.channel, query.author)
+    names = sorted(Reviewers(board.settings).of(queue, accused))
+    return ReportAudience(bool(queue), tuple(names[:NAMED_REVIEWERS_MAX]), len(names) > NAMED_REVIEWERS_MAX)
+
+
+@resolves(ListReports, Askers.MEMBERS)
+def _list_reports(board: StateMachine, request: Request, query: ListReports) -> ReportList:
+    if not request.user:
+        raise forbidden(request)
+    visible = sorted(reports_for(board.settings, request.user), key=attrgetter("id"))
+    version = attrgetter("stream", "seq", "text")
+    cases = {version(report): report.id for report in reversed(visible)}
+    remaining = [report for report in visible if report.id > query.after]
+    page, more = take_within_size(remaining, attrgetter("size"), REPORT_PAGE_BYTES_MAX)
+    reviewers = Reviewers(board.settings)
+    return ReportList(tuple(_describe(board, reviewers, each, cases[version(each)]) for each in page), more)
+
+
+def _describe(board: StateMachine, reviewers: Reviewers, report: StoredReport, case: int) -> Report:
+    settings, stream, seq, channel = board.settings, report.stream, report.seq, named_channel(board, report)
+    return Report(
+        id=report.id,
+        case=case,
+        timestamp=report.time,
+        reporter=report.reporter,
+        reason=report.reason,
+        to_moderators=bool(reviewers.current_queue(report.queue, report.accused)),
+        channel=channel,
+        seq=seq if channel else 0,
+        in_group=settings.is_group(stream),
+        author=report.author,
+        by_webhook=report.by_webhook,
+        posted_at=report.posted_at,
+        message=report.text,
+        files=settings.files_at(stream, seq) or settings.files_at(held_stream_name(stream), seq),
+    )

@@ -1,0 +1,268 @@
+"""Tests who gets the report of a post, what it shows them, and when its copy goes."""
+
+import json
+
+from bulletin.core.board.commands import token_id
+from bulletin.core.board.handlers import reports
+from tests.core.server.case import PHOTO, PLAN, AttachmentTestCase
+from tests.core.server.push.test_push import KEYS, SERVICE, ScriptedGateway
+from tests.support.memory_cluster import MemoryCluster
+
+TEXT, OTHER, ROOM = "uma ofensa", "outro assunto", {"channel": "sala"}
+KEY = "bib_" + "k" * 32
+USERS = "head", "deputy", "teacher", "tutor", "author", "victim", "friend"
+ADMINISTRATORS, MODERATORS = {"head", "deputy"}, {"teacher", "tutor"}
+
+
+class ReportTests(AttachmentTestCase):
+    def setUp(self):
+        self.cluster = MemoryCluster(7, size=1)
+        self.gateway = self.cluster.push_gateway = ScriptedGateway(self.cluster)
+        self.cluster.form()
+        self.login = {user: {"user": user, "token": self.token(user)} for user in USERS}
+        for user in sorted(ADMINISTRATORS):
+            self.administer("set", setting="administrador", which=user, value=True)
+        self.by("teacher", "channel", **ROOM)
+        self.assign("tutor", "moderador")
+
+    def by(self, user, operation, /, **fields):
+        return self.done(operation, **self.login[user] | fields)
+
+    def refusal(self, user, operation, **fields):
+        answer = self.ask(operation, **self.login[user] | fields)
+        return answer.get("motivo") or answer["erro"]
+
+    def assign(self, user, role):
+        self.by("head", "set", setting="papel", which=user, value=role, **ROOM)
+
+    def write(self, author="author", channel="sala", text=TEXT, file=None):
+        """Post in a channel or, without one, to the victim. Return the fields that name the post."""
+        if file:
+            self.upload(file, b"abc", **self.login[author])
+        files = [{"id": file, "name": "montagem.jpg"}] if file else []
+        operation, place = ("publish", {"channel": channel}) if channel else ("message", {"dst": "victim"})
+        return place | {"seq": self.by(author, operation, message=text, files=files, **place)["seq"]}
+
+    def report(self, *arguments, **options):
+        post = self.write(*arguments, **options)
+        self.by("victim", "report", reason="me magoou", **post)
+        return post
+
+    def listed(self, user):
+        return self.by(user, "reports")["reports"]
+
+    def reviewers(self):
+        return {user for user in self.login if self.listed(user)}
+
+    def close(self, user, **fields):
+        self.by(user, "close_report", report=self.listed(user)[0]["id"], **fields)
+
+    def has_file(self):
+        return self.cluster.leader.core.replica.board.settings.file(PHOTO) is not None
+
+    def test_preview_list_event_and_push_agree_on_the_reviewers(self):
+        self.done("channel", channel="livre")
+        group = self.by("author", "group", members=["victim", "teacher"])["channel"]
+        for owner in ("author", "tutor", "head"):
+            self.by(owner, "add_bot", name=f"{owner}_bot", key=KEY + owner)
+            self.login[f"{owner}_bot"] = {"user": f"{owner}_bot", "token": KEY + owner}
+        self.assign("author_bot", "moderador")
+        self.done("push_key")
+        for user in USERS:
+            self.by(user, "subscribe_push", subscription={"endpoint": f"{SERVICE}/{user}", "keys": KEYS})
+        for author, channel, expected in (
+            ("author", "sala", MODERATORS),
+            ("author_bot", "sala", MODERATORS),
+            ("author", "", ADMINISTRATORS),
+            ("author", group, ADMINISTRATORS),
+            ("author", "livre", ADMINISTRATORS),
+            ("tutor", "sala", ADMINISTRATORS),
+            ("tutor_bot", "sala", ADMINISTRATORS),
+            ("head", "sala", {"deputy"}),
+            ("head_bot", "", {"deputy"}),
+        ):
+            post = self.write(author, channel)
+            self.cluster.run(6)
+            self.gateway.requests.clear()
+            cursor = self.by("head", "changes")["cursor"]
+            preview = self.by("victim", "check_report", channel=channel, author=author)
+            self.assertEqual(self.by("victim", "report", **post)["to_moderators"], expected == MODERATORS)
+            self.cluster.run(6)
+            pushed = {each.endpoint.path[1:] for each in self.gateway.requests}
+            listing = self.reviewers()
+            self.close(min(expected))
+            told = {user for user in self.login if self.by(user, "changes", cursor=cursor)["deliveries"]}
+            self.assertEqual([set(preview["reviewers"]), listing, told, pushed], [expected] * 4, post)
+            self.assertNotIn(TEXT, str([each.payload for each in self.gateway.requests]))
+
+    def test_webhook_post_does_not_go_to_its_creator(self):
+        self.by("head", "create_webhook", name="ci", key=KEY, **ROOM)
+        self.done("hook", user="ci", token=KEY, message=TEXT, **ROOM)
+        self.by("head", "revoke_webhook", webhook=token_id(KEY), **ROOM)
+        self.by("victim", "report", seq=1, **ROOM)
+        self.assertEqual(self.reviewers(), {"deputy"})
+
+    def test_reports_share_a_push_and_a_pause_drops_it(self):
+        self.done("push_key")
+        for user in sorted(MODERATORS):
+            self.by(user, "subscribe_push", subscription={"endpoint": f"{SERVICE}/{user}", "keys": KEYS})
+        self.by("tutor", "set", setting="pausa", value=10)
+        for _ in range(3):
+            self.report()
+        self.cluster.run(20)
+        self.assertEqual([each.endpoint.path for each in self.gateway.requests], ["/teacher"])
+        self.assertEqual(self.by("tutor", "settings")["settings"]["denuncias"], 3)
+
+    def test_reviewers_follow_the_roles(self):
+        self.report()
+        for user, role, expected in (
+            ("author", "moderador", ADMINISTRATORS),
+            ("author", None, MODERATORS),
+            ("tutor", None, {"teacher"}),
+            ("teacher", None, ADMINISTRATORS),
+        ):
+            self.assign(user, role)
+            self.assertEqual(self.reviewers(), expected)
+
+    def test_report_outlives_its_channel_and_the_next_owner_gets_nothing(self):
+        self.report(file=PHOTO)
+        self.by("teacher", "set", setting="removido", value=True, **ROOM)
+        self.by("friend", "channel", **ROOM)
+        self.assertEqual(self.reviewers(), ADMINISTRATORS)
+        self.assertEqual(self.refusal("friend", "download", file=PHOTO), "arquivo_inexistente")
+        self.by("head", "download", file=PHOTO)
+        self.close("head", delete=True)
+        self.assertFalse(self.has_file())
+
+    def test_copy_survives_edit_deletion_and_restart_for_reviewers_only(self):
+        post = self.write(file=PHOTO)
+        self.by("victim", "report", message="forjada", author="friend", **post)
+        self.by("author", "edit", message="um elogio", **post)
+        self.by("author", "delete", **post)
+        self.cluster.run(2)
+        server = self.cluster.leader
+        server.kill()
+        server.start()
+        self.cluster.until(lambda: server.is_leader)
+        (report,) = self.listed("tutor")
+        self.assertEqual((report["author"], report["message"]), ("author", TEXT))
+        self.assertIn("YWJj", str(self.by("tutor", "download", file=report["arquivos"][0]["id"])))
+        for user in ("author", "victim", "head"):
+            self.assertEqual(self.refusal(user, "download", file=PHOTO), "arquivo_inexistente")
+        for operation in ("history", "files", "search"):
+            self.assertNotIn(PHOTO, str(self.by("author", operation, text="montagem", **ROOM)))
+        self.assertEqual(self.by("author", "search", text="montagem")["messages"], [])
+        self.by("author", "cancel_upload", file=PHOTO)
+        self.assertTrue(self.has_file())
+        self.close("tutor")
+        self.assertFalse(self.has_file())
+
+    def test_reviewer_sees_and_deletes_only_the_reported_post(self):
+        group = self.by("author", "group", members=["victim", "friend"])["channel"]
+        for channel, reported, other in (("", PHOTO, PLAN), (group, "b" * 32, "c" * 32)):
+            neighbour = self.write(channel=channel, text=OTHER, file=other)
+            self.report(channel=channel, file=reported)
+            conversation = {"channel": channel} if channel else {"user": "victim", "with": "author"}
+            for operation, fields in (
+                ("history", conversation),
+                ("thread", neighbour),
+                ("download", {"file": other}),
+                ("delete", neighbour),
+                ("report", neighbour),
+            ):
+                self.assertIn("erro", self.ask(operation, **self.login["head"] | fields), operation)
+            seen = str([self.listed("head"), self.by("head", "search", text="outro")])
+            self.assertEqual([text in seen for text in (TEXT, OTHER, group, "friend")], [True] + [False] * 3)
+            self.by("head", "download", file=reported)
+            cursor = self.by("author", "changes")["cursor"]
+            self.close("head", delete=True)
+            posts = self.by("victim", "history", **conversation)["messages"]
+            self.assertEqual([bool(post.get("deleted")) for post in posts], [False, True])
+            self.assertIn("deleted", str(self.by("author", "changes", cursor=cursor)))
+            self.assertEqual(self.refusal("victim", "download", file=reported), "arquivo_inexistente")
+
+    def test_dismissal_keeps_the_post_and_ends_access(self):
+        self.report(channel="", file=PHOTO)
+        id_ = self.listed("head")[0]["id"]
+        for user in ("author", "victim", "teacher"):
+            self.assertEqual(self.refusal(user, "close_report", report=id_), "denuncia_inexistente")
+        self.close("head")
+        self.by("victim", "download", file=PHOTO)
+        self.assertEqual(self.refusal("head", "download", file=PHOTO), "sem_permissao")
+        self.assertEqual(
+            self.refusal("head", "close_report", report=id_, delete=True), "denuncia_inexistente"
+        )
+
+    def test_each_version_of_a_post_is_one_case(self):
+        post = self.report(file=PHOTO)
+        for _ in range(2):
+            self.by("friend", "report", reason=" duas\r\nlinhas ", **post)
+        self.by("author", "edit", message="pior", **post)
+        self.by("friend", "report", **post)
+        first, second, third = self.listed("tutor")
+        self.assertEqual((second["case"], second["reason"]), (first["case"], "duas linhas"))
+        self.close("tutor", delete=True)
+        self.assertEqual(self.listed("tutor"), [third])
+
+    def test_refusals_name_their_cause(self):
+        self.assertEqual(self.refusal("author", "report", **self.write()), "propria_mensagem")
+        self.administer("set", setting="administrador", which="deputy")
+        self.assertEqual(self.refusal("victim", "report", **self.write("head")), "sem_revisor")
+        self.patch(reports, "REPORTS_BYTES_MAX", 1)
+        self.report()
+        self.assertEqual(self.refusal("friend", "report", **self.write()), "denuncias_lotadas")
+
+    def test_quota_covers_bots_and_leaves_the_way_to_administrators_open(self):
+        self.by("victim", "add_bot", name="robo", key=KEY)
+        self.login["robo"] = {"user": "robo", "token": KEY}
+        for _ in range(reports.OPEN_REPORTS_MAX):
+            self.report()
+        post = self.write()
+        for user in ("victim", "robo"):
+            self.assertEqual(self.refusal(user, "report", **post), "denuncias_demais")
+        self.by("friend", "report", **post)
+        self.report(channel="")
+        self.close("tutor")
+        self.by("victim", "report", **post)
+
+    def test_refused_report_does_not_copy_the_post_into_the_log(self):
+        post = self.write()
+        self.refusal("author", "report", **post)
+        self.assertEqual(self.log().count(TEXT.encode()), 1)
+
+    def log(self):
+        files = self.cluster.leader.disk.files
+        return b"".join(map(files.content, files.numbers()))
+
+    def test_closed_report_leaves_the_log(self):
+        self.report()
+        self.assertIn(b"me magoou", self.log())
+        self.close("tutor")
+        self.cluster.run(120)
+        self.assertNotIn(b"me magoou", self.log())
+
+    def exported(self, user):
+        entries, cursor = [], {}
+        while page := self.administer("user_data", which=user, **cursor):
+            entries += page.get("entries", ())
+            if not page.get("cursor"):
+                break
+            cursor = {"cursor": page["cursor"]}
+        return json.dumps([entry for entry in entries if entry["setting"] == "denuncia"])
+
+    def test_only_the_reporter_exports_a_report(self):
+        self.report()
+        self.assertEqual([text in self.exported("victim") for text in ("me magoou", TEXT)], [True, False])
+        self.assertEqual([self.exported(user) for user in ("author", "tutor")], ["[]", "[]"])
+
+    def check_erasure(self, user):
+        self.by("author", "delete", **self.report(file=PHOTO))
+        while self.administer("erase_user", which=user).get("more"):
+            pass
+        self.assertEqual((self.listed("tutor"), self.has_file()), ([], False))
+
+    def test_erasing_the_author_removes_the_copy(self):
+        self.check_erasure("author")
+
+    def test_erasing_the_reporter_removes_the_copy(self):
+        self.check_erasure("victim")
